@@ -25,7 +25,7 @@ const CASES = [
 async function microsEach({ rate, parent, requests }: (typeof CASES)[number]): Promise<number> {
   const tracer = rate === undefined ? undefined : new Tracer(rate, () => undefined);
   const monitor = new RequestMonitor(new MetricRegistry(), { tracer });
-  const put = monitor.operation('rest', 'put');
+  const put = monitor.monitorFor('rest', 'put');
   const request = {
     requestId: 'one',
     field: (name: string) => (name === 'traceparent' ? parent : undefined),
@@ -35,7 +35,7 @@ async function microsEach({ rate, parent, requests }: (typeof CASES)[number]): P
     const arrivedMs = performance.now();
     const trace = tracer?.begin(request);
     const work = async (): Promise<unknown> => tracer?.current;
-    await (tracer?.within(trace, work) ?? work());
+    await (tracer?.runWithTrace(trace, work) ?? work());
     put.record('OK', arrivedMs, request, trace);
   }
   return ((performance.now() - beganMs) * 1_000) / requests;

@@ -68,7 +68,7 @@ function otherMetrics(): readonly ServedMetric[] {
   observeTls(registry, () => 0)('version');
   observeFailover(registry, () => ({ isServing: true, isPeerOk: true, isWitnessOk: true }));
   const [main] = linkedThreads(1);
-  if (main !== undefined) new ConnectionCounts(main, 'http').observe(registry);
+  if (main !== undefined) new ConnectionCounts(main, 'http').registerMetrics(registry);
   return metricsOf(registry, ['gateway']);
 }
 

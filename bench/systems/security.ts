@@ -20,7 +20,10 @@ export const USER = { username: 'root', password: 'password of the benchmark' };
 export function makeCertificate(directory: string): CertificateFiles {
   const authority = Authority.open(join(directory, 'authority'), 'benchmark');
   setDefaultCACertificates([...getCACertificates('default'), authority.cert]);
-  return authority.keep('server', { name: 'localhost', hosts: ['localhost', '127.0.0.1'] });
+  return authority.ensureCertificate('server', {
+    name: 'localhost',
+    hosts: ['localhost', '127.0.0.1'],
+  });
 }
 
 /** Converts headers to command-line options for the load generators. */

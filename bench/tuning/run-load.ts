@@ -109,7 +109,7 @@ class Storage {
 
   /** Writes these keys in one entry, and lets the time of a batch pass. */
   async batch(keys: readonly number[]): Promise<void> {
-    while (this.#engine.stalled) await this.#segments.pass(BATCH);
+    while (this.#engine.isStalled) await this.#segments.pass(BATCH);
     const put = { ...WRITE, value: VALUE, contentType: '', tags: [], conditions: [] };
     if (keys.length > 0) {
       this.#apply(keys.map((key) => ({ kind: 'put', ...put, ttlMs: undefined, key: keyOf(key) })));

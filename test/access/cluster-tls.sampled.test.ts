@@ -63,7 +63,10 @@ longTest()(
     const plain = await new ServiceProcess('storage', env).refusal();
     expect(plain).toMatch(/NATS_TLS.*nats_tls\.ca_file/);
     const foreign = Authority.open(join(folder.path, 'foreign'), 'foreign');
-    const { certFile, keyFile } = foreign.keep('storage-1', { name: 'storage-1', hosts: [] });
+    const { certFile, keyFile } = foreign.ensureCertificate('storage-1', {
+      name: 'storage-1',
+      hosts: [],
+    });
     const stranger = {
       ...env,
       KVSTORE_NATS_TLS_CA_FILE: join(tls, 'ca.crt'),
@@ -78,7 +81,10 @@ longTest()(
     // As if that start had been eleven months ago.
     for (const file of ['gateway-1.crt', 'gateway-1.key']) rmSync(join(tls, file));
     const then = Authority.open(tls, 'not used', Date.now() - 340 * DAY_MS);
-    then.keep('gateway-1', { name: 'gateway-1', hosts: ['localhost', '127.0.0.1', '::1'] });
+    then.ensureCertificate('gateway-1', {
+      name: 'gateway-1',
+      hosts: ['localhost', '127.0.0.1', '::1'],
+    });
     const again = await launch();
     expect(again.output).toContain('uses TLS because it was once started with --tls');
     expect(await read(again)).toBe('hello');

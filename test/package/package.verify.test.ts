@@ -194,7 +194,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
 
       test('a client without a certificate is refused, also when it offers its last TLS session', async () => {
         const authority = Authority.open(join(directory, 'tls'), 'test');
-        const { certFile, keyFile } = authority.keep('server', {
+        const { certFile, keyFile } = authority.ensureCertificate('server', {
           name: 'server',
           hosts: ['127.0.0.1'],
         });

@@ -259,7 +259,7 @@ class SeedRun {
     for (const { id, replica } of this.#cluster.nodes) {
       if (replica === undefined) continue;
       this.#checker.storages.checkState(id, replica.store);
-      this.#checker.storages.compared(id, replica.replica.compared);
+      this.#checker.storages.compared(id, replica.replica.comparisonResults);
       this.#checker.storages.past?.countDropped(replica.store);
     }
     this.#checker.storages.checkReplayed(committed.length, replayed.hash);

@@ -135,7 +135,7 @@ export async function openService(
       storages,
       clusterTag,
       version,
-      committed: async () => {
+      fetchCommitIndex: async () => {
         // Sync the clock now, because the backup gets its timestamp right after this.
         const [nodes] = await Promise.all([
           context.client.status(STATUS_TIMEOUT_MS),
@@ -164,7 +164,7 @@ export async function openService(
     logClock,
     timers,
     client: context.client,
-    ownHistory: () => service.ownHistory(),
+    ownHistory: () => service.ownHistoryId(),
     wasTakenOver: () => service.wasTakenOver(),
     keys: settings.keys,
     isEncrypted: context.keyring !== undefined,

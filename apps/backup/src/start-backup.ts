@@ -212,7 +212,7 @@ async function clusterIdFrom(
   let nodes = founders;
   const marks = lanes.control.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark !== undefined && choice.hear(mark) !== 'foreign') nodes = mark.members;
+    if (mark !== undefined && choice.receiveMark(mark) !== 'foreign') nodes = mark.members;
   });
   try {
     for (let attempt = 0; ; attempt++) {
@@ -226,7 +226,8 @@ async function clusterIdFrom(
         STATUS_TIMEOUT_MS,
       );
       const id = status?.clusterId;
-      if (id !== undefined && isDoneListening() && choice.admits(clusterTagOf(id))) return id;
+      if (id !== undefined && isDoneListening() && choice.acceptsCluster(clusterTagOf(id)))
+        return id;
       await new Promise((done) => setTimeout(done, POLL_INTERVAL_MS));
     }
   } finally {

@@ -33,9 +33,9 @@ export function monitorStore(options: StoreMonitorOptions): BusSubscription {
   const { bus, frames, subjects, clock, clusterTag, members, onReplaced, onOtherStore } = options;
   const choice = new ClusterChoice({ onOtherStore }, clock);
   // Make the backed-up store the initial choice, as if its mark had just arrived.
-  choice.hear({ clusterTag, members });
+  choice.receiveMark({ clusterTag, members });
   return bus.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark !== undefined && choice.hear(mark) === 'changed') onReplaced();
+    if (mark !== undefined && choice.receiveMark(mark) === 'changed') onReplaced();
   });
 }

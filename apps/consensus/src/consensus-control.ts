@@ -68,7 +68,7 @@ export class ConsensusControl {
       if (encryption === 'check' || encryption === 'discard-unarchived') {
         this.consensus.sealedData.discardsUnarchived = encryption === 'discard-unarchived';
       }
-      const state = this.consensus.encryption.answer(encryption);
+      const state = this.consensus.encryption.handleRequest(encryption);
       return { ...status, encryption: { ...state, plainSecrets: storedSecrets(this.#dataPath) } };
     }
     if (request.clock !== undefined)
@@ -93,7 +93,7 @@ export class ConsensusControl {
 
   async members(question: MemberQuestion): Promise<MemberReply> {
     const { sequencer } = this.consensus;
-    return sequencer?.answerAboutMembers(question) ?? { kind: 'not-leader', leader: undefined };
+    return sequencer?.handleMemberRequest(question) ?? { kind: 'not-leader', leader: undefined };
   }
 }
 
@@ -107,7 +107,7 @@ function selfOf(
     const { disks = [], removed = [] } = consensus.sequencer?.committedConfiguration ?? {};
     const admitted = Object.fromEntries(disks.map((each) => [each.node, each.disk]));
     const { term } = consensus.status();
-    const start = consensus.stores.starts.own;
+    const start = consensus.stores.starts.ownStart;
     return {
       disk,
       clusterId,

@@ -11,11 +11,19 @@ function observed(role: string) {
   const log: Pick<Sequencer['log'], 'onSynced'> = {};
   const status = () => ({ node: 'node-1', role, lastIndex: 100, progress });
   const configuration = { voters: ['node-1', 'node-3'], learners: [], joining: [] };
-  const silent = [{ node: 'node-3', part: 'consensus' }];
+  const silentProcesses = [{ node: 'node-3', part: 'consensus' }];
   const clocksAheadMs = new Map([['node-3', 1_500]]);
   const metrics = new MetricRegistry();
-  const seen = { silent, clocks: { aheadMs: clocksAheadMs } };
-  const sequencer = { log, status, configuration, commits: {}, counters: {}, dropped: {}, ...seen };
+  const seen = { silentProcesses, clocks: { aheadMs: clocksAheadMs } };
+  const sequencer = {
+    log,
+    status,
+    configuration,
+    commits: {},
+    counters: {},
+    droppedMessages: {},
+    ...seen,
+  };
   observeConsensus(metrics, sequencer as unknown as Sequencer, 'g0');
   const series = (name: string) => metrics.families().find((each) => each.name === name)?.series;
   return { log, series };

@@ -48,7 +48,7 @@ export function observeConsensus(
     '1 while the leader receives nothing from a member process. Only the leader reports it.',
     () => {
       if (sequencer.status().role !== 'leader') return [];
-      const silent = new Set(sequencer.silent.map(({ node, part }) => `${part} ${node}`));
+      const silent = new Set(sequencer.silentProcesses.map(({ node, part }) => `${part} ${node}`));
       const { voters, learners, joining } = sequencer.configuration;
       return [...voters, ...learners, ...joining].flatMap((member) =>
         ['consensus', 'storage'].map((part) => ({
@@ -183,7 +183,7 @@ export function observeConsensus(
     'kvstore_raft_messages_dropped_total',
     'Messages between consensus processes that were rejected, by reason.',
     () =>
-      Object.entries<number>({ ...sequencer.dropped }).map(([reason, value]) => ({
+      Object.entries<number>({ ...sequencer.droppedMessages }).map(([reason, value]) => ({
         labels: { ...labels, reason },
         value,
       })),

@@ -150,7 +150,7 @@ export class Consensus {
    * Creates the sequencer, but does not start it. Called once, when the directory knows the
    * founders.
    */
-  begin(): Sequencer {
+  createSequencer(): Sequencer {
     assert(this.#sequencer === undefined, 'the sequencer must be created only once');
     const { log, hardStates, backupHold } = this.#stores;
     this.#sequencer = new Sequencer({
@@ -204,7 +204,7 @@ export class Consensus {
     const { onFatal } = this.#context;
     if (!(error instanceof LogError) || error.code !== 'LOG_OUTDATED') return onFatal(error);
     try {
-      await this.#stores.starts.doubt();
+      await this.#stores.starts.markDoubted();
     } catch (failed) {
       onFatal(failed);
     }

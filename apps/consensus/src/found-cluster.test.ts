@@ -121,13 +121,13 @@ test.each([
   expect(consensus.sequencer).toBeUndefined();
   expect(consensus.status()).toMatchObject({ clusterId: undefined, lastIndex: 0, progress: [] });
   expect(await found({ context, consensus })).toBe(clusterIdOf(founders));
-  const sequencer = consensus.begin();
+  const sequencer = consensus.createSequencer();
   expect(sequencer.configuration.voters).toEqual([]);
   await sequencer.stop();
 
   const again = await open(n4!, nodes);
   await found(again);
-  expect(again.consensus.begin().configuration.voters).toEqual([]);
+  expect(again.consensus.createSequencer().configuration.voters).toEqual([]);
   await again.consensus.sequencer?.stop();
 });
 
@@ -136,18 +136,20 @@ test('a founder that starts late, after members changed, votes among the founder
   const told = { ...founders, [n3!]: context.directory.identity.disk };
   answer(n1!, begun('disk-1', { clusterId: clusterIdOf(told), founders: told }));
   expect(await found({ context, consensus })).toBe(clusterIdOf(told));
-  const sequencer = consensus.begin();
+  const sequencer = consensus.createSequencer();
   expect(sequencer.configuration.voters).toEqual([n1, n2, n3]);
   await sequencer.stop();
 });
 
 test('the founders become the voters, and a member cannot begin before they are known', async () => {
   const { consensus, context } = await open(n1!, [n1!, n2!]);
-  expect(() => consensus.begin()).toThrow('the founders must be known before a member starts');
+  expect(() => consensus.createSequencer()).toThrow(
+    'the founders must be known before a member starts',
+  );
   answer(n2!, { disk: 'disk-2', clusterId: undefined, founders: undefined });
   const { disk } = context.directory.identity;
   expect(await found({ context, consensus })).toBe(clusterIdOf({ [n1!]: disk, [n2!]: 'disk-2' }));
-  const sequencer = consensus.begin();
+  const sequencer = consensus.createSequencer();
   expect(sequencer.configuration.voters).toEqual([n1, n2]);
   await sequencer.stop();
 });

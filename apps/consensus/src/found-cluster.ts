@@ -97,7 +97,7 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
       if ('founders' in decision) {
         await directory.found(clusterIdOf(decision.founders), decision.founders);
       }
-      await directory.establish();
+      await directory.markEstablished();
       options.consensus.founding = undefined;
       assert(
         directory.identity.clusterId !== undefined,

@@ -69,8 +69,8 @@ async function restart(keyring: RotatingKeyring | undefined) {
     onFatal: (error) => failures.push(error),
   };
   running = await Consensus.open(context, {}, logger);
-  await directory.establish();
-  running.begin();
+  await directory.markEstablished();
+  running.createSequencer();
   return { directory, log: running.stores.log, encryption: running.sealedData };
 }
 

@@ -44,7 +44,7 @@ const NOT_ARCHIVED =
   'If this store has no backups, or you do not need to restore to any time since backups stopped, add --discard-unarchived';
 
 export interface EncryptedArchive {
-  readonly keys: Pick<ArchiveKeys, 'inUse' | 'usage' | 'deleteStale'>;
+  readonly keys: Pick<ArchiveKeys, 'keysInUse' | 'usage' | 'deleteStale'>;
   /** Wakes the archiver if it is paused. */
   readonly wake: () => void;
 }
@@ -126,7 +126,7 @@ export class LogEncryption implements SealedData {
   }
 
   keys(): readonly WrappedKey[] {
-    return [...this.#log.keys, ...(this.archive?.keys.inUse ?? [])];
+    return [...this.#log.keys, ...(this.archive?.keys.keysInUse ?? [])];
   }
 
   /** Rejects with a reason for the operator if the reseal does not finish within two minutes. */

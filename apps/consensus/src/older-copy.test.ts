@@ -127,7 +127,7 @@ class Member {
     };
     if (this.isOfEarlierVersion) return of({});
     const forgotten = request.start && (await answerStart(starts, decodeDiskStart(request.start)));
-    return of({ term: this.hardStates?.recovered.term, start: starts.own, forgotten });
+    return of({ term: this.hardStates?.recovered.term, start: starts.ownStart, forgotten });
   }
 }
 

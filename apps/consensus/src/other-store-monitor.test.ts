@@ -59,7 +59,7 @@ async function hear({ other, storage }: Scene, voters: readonly NodeId[] = [n1])
     node: n1,
     directory: {
       identity: { disk: 'new', clusterId: 'newer' },
-      yieldTo: async (node: string) => void done.push(`yield to ${node}`),
+      recordYieldedTo: async (node: string) => void done.push(`yield to ${node}`),
     },
     clock: { ...realClock, monotonicMs: () => ++clockReads },
     onFatal: (error: unknown) => done.push(String(error)),
@@ -78,7 +78,7 @@ async function hear({ other, storage }: Scene, voters: readonly NodeId[] = [n1])
     subjects,
     self: { process: 'p1' },
     log: { event: () => undefined },
-  }).heard(n2);
+  }).onForeignFrame(n2);
   // The clock is read before a check and after it.
   await eventually('no check is under way', () => clockReads !== 1);
   return done;

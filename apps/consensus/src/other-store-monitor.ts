@@ -59,7 +59,7 @@ export class OtherStoreMonitor {
   }
 
   /** Called for each frame that `sender` has sent as a member of another store. */
-  heard(sender: string): void {
+  onForeignFrame(sender: string): void {
     const { context, alarm } = this.#options;
     alarm.raise(`${sender} is a member of another store than ${context.node}`);
     if (this.#isChecking || this.#isDecided || !this.#isAlone || !isNodeId(sender)) return;
@@ -104,7 +104,7 @@ export class OtherStoreMonitor {
     const isCurrent = storage.appliedIndex === sequencer.status().lastIndex;
     if (!isUnusedStore(storage) || !isCurrent || !this.#isAlone) return;
     this.#isDecided = true;
-    await Promise.all([this.#options.stop(), directory.yieldTo(other)]);
+    await Promise.all([this.#options.stop(), directory.recordYieldedTo(other)]);
     logYielded(log, node, other);
   }
 }

@@ -122,7 +122,8 @@ export async function serveConsensus(
     consensus.close();
     await server.close();
   });
-  consensus.onFeatureLevel = (level) => void plainLinks.learnLevel(level).catch(context.onFatal);
+  consensus.onFeatureLevel = (level) =>
+    void plainLinks.recordFeatureLevel(level).catch(context.onFatal);
   consensus.plainTraffic = () => [
     ...(nats === undefined ? [] : plainToNats(config.natsUrl, nats.data).map(({ what }) => what)),
     ...plainLinks.peers().map((peer) => `links with ${peer}, until it is upgraded`),
@@ -183,12 +184,12 @@ export async function serveConsensus(
         alarm.raise(`${notice.node} is a member of another store than ${name}`);
     },
   });
-  const sequencer = consensus.begin();
+  const sequencer = consensus.createSequencer();
   // `monitorFrames` above keeps a reference to `codecs`, so this adds the sequencer's frames to the
   // monitoring.
   codecs.push(sequencer.frames);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
-  consensus.encryption.observe(metrics);
+  consensus.encryption.registerMetrics(metrics);
   const writers = [() => sequencer.log.spaceError];
   const { dataPath: path, probe } = context;
   monitorDisk({ path, probe, writers, metrics, log, shutdown });
@@ -197,7 +198,7 @@ export async function serveConsensus(
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopping ??= sequencer.stop());
   const otherStores = new OtherStoreMonitor({ ...peerOptions, context, sequencer, stop, alarm });
-  consensus.onOtherStore = (sender) => otherStores.heard(sender);
+  consensus.onOtherStore = (sender) => otherStores.onForeignFrame(sender);
   await sequencer.start(clusterId);
   shutdown.add(ROLE, stop);
   const renewTimer = context.timers.every(RENEW_MS, () => {

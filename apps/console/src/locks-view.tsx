@@ -29,7 +29,7 @@ const FOUND_MAX = 100;
 export function LocksView({ session: { kv, standing } }: { session: Session }) {
   const [range, setRange] = useState<Range>(firstRange(standing));
   const found = useLoaded(() => search(kv, range), [kv, range]);
-  const action = useAction(found.again);
+  const action = useAction(found.reload);
   const result = found.error === undefined ? found.value : undefined;
   const { namespace = '', entries, leases, searched = 0, next } = result ?? {};
   const mayWrite = may(standing, 'kvstore:write');

@@ -19,7 +19,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
   // storage.
   const status = useLoaded(() => kv.call('Status', {}, { timeout: '3s' }), [kv], POLL_MS);
   const states = status.error === undefined ? status.value?.groups?.[0]?.members : undefined;
-  const action = useAction(list.again);
+  const action = useAction(list.reload);
   const { leader, members } = list.value?.members ?? {};
   const mayChange = may(standing, 'cluster:write');
   const change = (call: () => Promise<unknown>, notice: string): void =>

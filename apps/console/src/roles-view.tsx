@@ -17,7 +17,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
     () => Promise.all([kv.call('RoleList', {}), kv.call('UserList', {})]),
     [kv],
   );
-  const action = useAction(lists.again);
+  const action = useAction(lists.reload);
   const [{ roles } = {}, { users } = {}] = lists.value ?? [];
   const change = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then((reply) => [notice, ...warningsIn(reply)].join(' ')));

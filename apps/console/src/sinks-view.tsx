@@ -33,7 +33,7 @@ function stateOf({ state = '', destination, detail, read_at: readAt }: Sink): st
 
 export function SinksView({ session: { kv, standing } }: { session: Session }) {
   const list = useLoaded(() => kv.call('SinkList', {}, { timeout: '3s' }), [kv], POLL_MS);
-  const action = useAction(list.again);
+  const action = useAction(list.reload);
   const { destinations = [] } = list.value ?? {};
   const sinks = list.value?.sinks?.map((sink) => ({ ...sink, state: stateOf(sink) }));
   const mayChange = may(standing, 'cluster:write');

@@ -68,7 +68,7 @@ export class Gateway {
     this.#options = options;
     this.#openGateways = openGateways;
     const graphql = http.get(GraphqlController);
-    graphql.observe(options.metrics);
+    graphql.registerMetrics(options.metrics);
     const restRoutes = withJsonRoutes(
       hotKeyRoutes(http.get(KeyRoutes), service.calls),
       service.calls,
@@ -77,10 +77,10 @@ export class Gateway {
     http.serveHot(withStoreCheck(hotRoutes, service.storeIdentity));
     this.#sockets = serveSockets(http, service, log);
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
-    if (proxies !== undefined) http.onConnection((socket) => proxies.inspect(socket));
+    if (proxies !== undefined) http.onConnection((socket) => proxies.registerIfTrusted(socket));
     if (tls !== undefined) serveBehindTls(tls, http, this.#grpc);
     health.addReadiness('cluster', () => service.kv.notReady ?? this.threads?.notReady);
-    health.addInquiry('members', () => faultyMembers(service));
+    health.addAsyncNote('members', () => faultyMembers(service));
   }
 
   /** Binds no port yet. Throws the `StartError` of an imported module. */
@@ -134,17 +134,17 @@ export class Gateway {
     return this;
   }
 
-  /** Replaces `listen` for a gateway that gets its connections through `acceptors`. */
-  begin(): void {
+  /** Replaces `listen` for a gateway that gets its connections through `createAcceptors`. */
+  startWithoutListening(): void {
     this.#prepare();
     this.#startWork();
   }
 
   /** Serves connections that another thread has accepted. Call it once. */
-  async acceptors(): Promise<Acceptors> {
+  async createAcceptors(): Promise<Acceptors> {
     return {
-      http: await this.http.acceptor(),
-      grpc: this.#grpc.acceptor(this.#options.tls),
+      http: await this.http.createAcceptor(),
+      grpc: this.#grpc.createAcceptor(this.#options.tls),
       etcd: this.#etcd?.acceptor() ?? ((socket) => socket.destroy()),
     };
   }
@@ -155,7 +155,7 @@ export class Gateway {
     access.attachClient(client);
     access.warnOfUnusedSettings(authenticator.logins).catch(crash);
     if (tls?.requiresClientCertificate !== true)
-      warnIfOpen({ authenticator, host, isIsolated, log, health, known: access.known() });
+      warnIfOpen({ authenticator, host, isIsolated, log, health, known: access.waitUntilKnown() });
     health.addNote('upgrade', () => {
       const pending = client.upgradePending;
       if (pending.length === 0) return undefined;
@@ -183,13 +183,13 @@ export class Gateway {
    * arrive are served until `close`.
    */
   leave(): void {
-    this.service.kv.leave();
+    this.service.kv.reportNotReady();
     this.threads?.leave();
   }
 
   /**
    * Stops accepting, then waits up to `graceMs` for requests in flight. `drained` resolves when the
-   * connections that came through `acceptors` have closed.
+   * connections that came through `createAcceptors` have closed.
    */
   async close(graceMs = CLOSE_GRACE_MS, drained?: Promise<void>): Promise<void> {
     this.#openGateways?.stop();
@@ -225,8 +225,8 @@ function monitorOpenGateways(options: GatewayOptions): OpenGateways | undefined 
  * that HTTP and gRPC can share one port behind a load balancer.
  */
 function serveBehindTls(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void {
-  http.putBehind((serve) =>
-    tls.listener(
+  http.setFrontListener((serve) =>
+    tls.createListener(
       ['http/1.1', 'h2'],
       (socket, protocol) => {
         if (protocol === 'h2') grpc.accept(socket);
@@ -256,13 +256,13 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
           ? handlerFactory(request)
           : (opened) => refuseSocket(opened, refusal);
       };
-      sockets.take(request, socket, head, factoryOf()).catch(onError);
+      sockets.upgrade(request, socket, head, factoryOf()).catch(onError);
     });
   serve('/api/v1/watch', async (request) => {
     const caller = await service.calls.authenticateWatcher(originOfSocket(request).credentials);
     return (socket) => {
       if (caller.kind === 'caller') return new WatchSocket(socket, service);
-      service.audit?.refused('websocket', 'Connect', socket.sender, caller);
+      service.audit?.recordRefusal('websocket', 'Connect', socket.sender, caller);
       return refuseSocket(socket, caller);
     };
   });
@@ -286,6 +286,6 @@ async function monitorImport({ etcd, client, health }: GatewayOptions) {
   if (etcd === undefined) return {};
   const { unfinishedImport } = await import('@kvstore/features/etcd/api');
   const check = (timeoutMs?: number) => unfinishedImport(client, etcd.namespace, timeoutMs);
-  health.addInquiry('import', check);
+  health.addAsyncNote('import', check);
   return { unfinishedImport: check };
 }

@@ -85,7 +85,7 @@ export interface OpenedGateway {
    * Checks that no other process on `bus` uses this gateway's name, and keeps monitoring for one.
    * Throws `StartError`.
    */
-  readonly claim: (bus: Bus) => Promise<void>;
+  readonly claimGatewayName: (bus: Bus) => Promise<void>;
 }
 
 /**
@@ -244,7 +244,15 @@ export async function openGateway(
       metrics,
     });
   gateway.threads = threads;
-  return { gateway, client, health, allMetrics, hasTls: tls !== undefined, threads, claim };
+  return {
+    gateway,
+    client,
+    health,
+    allMetrics,
+    hasTls: tls !== undefined,
+    threads,
+    claimGatewayName: claim,
+  };
 }
 
 function etcdOptions(
@@ -255,7 +263,7 @@ function etcdOptions(
   const { etcdPort: port, etcdClientUrls: clientUrls } = config;
   const namespace = config.etcdNamespace ?? 'etcd';
   if (port === undefined) return undefined;
-  const revisionMemory = thread?.shared('etcd-revision', 8);
+  const revisionMemory = thread?.sharedMemory('etcd-revision', 8);
   return { port, namespace, clientUrls, leadership, revisionMemory, secret };
 }
 

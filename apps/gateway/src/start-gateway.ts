@@ -26,7 +26,7 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
   const name = config.gatewayName;
   const nodes = initialNodes(config);
   const { secret, lanes, metrics } = await joinCluster(start, { group: GROUP, role: ROLE, name });
-  const { gateway, client, health, claim } = await openGateway(start, {
+  const { gateway, client, health, claimGatewayName } = await openGateway(start, {
     cluster: {
       gateway: name,
       cluster: config.cluster,
@@ -53,7 +53,7 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
   shutdown.add(ROLE, () => gateway.close());
   await serveMetrics(metrics, config, shutdown, health);
   // Make sure that no other gateway uses this name.
-  await claim(lanes.control);
+  await claimGatewayName(lanes.control);
   client.start();
   log.event('info', 'gateway serves', { gateway: name, http_port: gateway.httpPort });
 }

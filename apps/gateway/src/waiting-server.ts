@@ -79,7 +79,7 @@ export class WaitingServer {
       });
     });
     const serve = (socket: Socket): void => void http.emit('connection', socket);
-    const secure = tls?.listener(['http/1.1'], serve);
+    const secure = tls?.createListener(['http/1.1'], serve);
     this.#tcpServer.maxConnections = CONNECTIONS_MAX;
     this.#tcpServer.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);

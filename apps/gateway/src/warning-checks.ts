@@ -19,7 +19,7 @@ export function addWarningChecks(
   log: EventLog,
 ): void {
   const add = (topic: ProcessWarning['topic'], textOf: (text: string) => string): void =>
-    health.addInquiry(topic, async () => {
+    health.addAsyncNote(topic, async () => {
       const nodes = await kv.status(STATUS_TIMEOUT_MS);
       const warnings = clusterWarnings(identity, isFailure(nodes) ? [] : nodes);
       const lines = warnings
@@ -31,7 +31,7 @@ export function addWarningChecks(
   // master key's location.
   if (hasEncryption(config)) add('master-key', () => 'unavailable, see kvstore status');
   if (hasBackups(config) && identity.backups !== undefined) {
-    health.addInquiry('backups', async () => {
+    health.addAsyncNote('backups', async () => {
       const nodes = (await identity.backups?.())?.troubles?.map(({ node }) => node) ?? [];
       return nodes.length === 0 ? undefined : `failing on ${nodes.join(', ')}, see kvstore status`;
     });

@@ -52,13 +52,13 @@ export async function createWithThreads(
       ...(await partsOf(thread)),
     };
     const gateway = await Gateway.create({ ...common, ...own });
-    const connections = new ThreadConnections(thread, await gateway.acceptors());
+    const connections = new ThreadConnections(thread, await gateway.createAcceptors());
     return { gateway, connections, access: own.access };
   });
   gateway.threads = {
     notReady: undefined,
     listen: async () => {
-      for (const each of serving) each.gateway.begin();
+      for (const each of serving) each.gateway.startWithoutListening();
       const [http, grpc] = [await ports.http.listen(host, 0), await ports.grpc.listen(host, 0)];
       return { http, grpc, etcd: options.etcd && (await ports.etcd.listen(host, 0)) };
     },
@@ -68,7 +68,7 @@ export async function createWithThreads(
     close: async () => {
       for (const port of Object.values(ports)) port.close();
       await Promise.all(
-        serving.map((each) => each.gateway.close(GRACE_MS, each.connections.drained())),
+        serving.map((each) => each.gateway.close(GRACE_MS, each.connections.untilDrained())),
       );
       for (const each of serving) each.access.stop();
     },
@@ -81,6 +81,7 @@ function joined(views: readonly AccessView[]): AccessView {
     get revision() {
       return Math.min(...views.map(({ revision }) => revision));
     },
-    reach: async (revision) => void (await Promise.all(views.map((view) => view.reach(revision)))),
+    waitForRevision: async (revision) =>
+      void (await Promise.all(views.map((view) => view.waitForRevision(revision)))),
   };
 }

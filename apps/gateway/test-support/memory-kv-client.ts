@@ -253,7 +253,7 @@ export class MemoryKvClient implements KvClient {
   async #tellRules(): Promise<void> {
     const { accessRevision } = this.#machine;
     if (accessRevision > (this.access?.revision ?? accessRevision)) {
-      await this.access?.reach(accessRevision);
+      await this.access?.waitForRevision(accessRevision);
     }
   }
 

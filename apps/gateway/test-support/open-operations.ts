@@ -33,7 +33,7 @@ export function openOperations(client: MemoryKvClient, log = new KvLogger('fatal
       call: Pick<Call, 'credentials' | 'timeoutMs' | 'requestId'>,
     ) {
       const serve = messageEndpoint(calls, 'grpc', name);
-      return serve({ ...call, arrivedMs: 0, hasLeft: () => false, request: () => request });
+      return serve({ ...call, arrivedMs: 0, hasDisconnected: () => false, request: () => request });
     },
   };
 }

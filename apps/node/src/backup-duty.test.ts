@@ -26,7 +26,7 @@ function cluster(named?: string) {
         members: () => state.members.map(nodeId),
         isReady: () => state.reachable.includes(name),
       },
-      others: async () => ({
+      fetchOtherNodes: async () => ({
         isRunning: seen(true).length > 0,
         node: seen(true)[0],
         standby: usable(),

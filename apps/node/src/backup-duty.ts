@@ -32,7 +32,7 @@ export interface BackupDutyOptions {
   readonly named: string | undefined;
   readonly cluster: { members(): readonly NodeId[]; isReady(): boolean };
   /** Fetches the backup state of the other processes. */
-  readonly others: () => Promise<OtherNodes>;
+  readonly fetchOtherNodes: () => Promise<OtherNodes>;
   /** Whether this node cannot use its destination or its disk, or its service hangs. */
   readonly isBlocked: () => boolean;
   readonly startService: () => RunningService;
@@ -85,7 +85,7 @@ export class BackupDuty {
 
   /** To be called every few seconds, one call at a time. */
   async review(): Promise<void> {
-    const others = await this.#options.others();
+    const others = await this.#options.fetchOtherNodes();
     if (this.#isStopped) return;
     if (this.isRunning && this.#options.isBlocked())
       this.#blockedSinceMs ??= this.#options.clock.monotonicMs();

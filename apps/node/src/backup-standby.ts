@@ -17,7 +17,7 @@ export interface BackupStandbyOptions {
 
 interface Probes {
   /** Reads from the cluster what the destinations are expected to contain. */
-  readonly expectation: () => Promise<Expectation | undefined>;
+  readonly readExpectation: () => Promise<Expectation | undefined>;
   /** Checks the primary destination. */
   readonly first: DestinationProbe;
   /** Checks the second destination, which holds a copy of the backups. */
@@ -56,7 +56,7 @@ export class BackupStandby {
     if (clock.monotonicMs() < this.#checkAtMs) return;
     this.#checkAtMs = Infinity;
     this.#probes ??= await this.#openProbes();
-    const expectation = await this.#probes?.expectation();
+    const expectation = await this.#probes?.readExpectation();
     if (this.#probes && expectation) {
       const { first, copy } = this.#probes;
       const includesWrite = isSuspect || clock.monotonicMs() >= this.#writeAtMs;
@@ -88,7 +88,7 @@ export class BackupStandby {
     const checks = await import('@kvstore/backup/standby-check');
     const options = { config, client, clusterId, isEncrypted: hasEncryption(config) };
     return {
-      expectation: () => checks.readExpectation(options),
+      readExpectation: () => checks.readExpectation(options),
       first: new checks.DestinationProbe('first', options),
       copy: new checks.DestinationProbe('copy', options),
     };

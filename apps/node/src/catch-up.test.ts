@@ -21,7 +21,7 @@ function prober(): (atMs: number, ...members: NodeStatus[]) => Promise<string | 
   const catchUp = new CatchUp(OWN, members, { monotonicMs: () => now.atMs });
   return (atMs, ...present) => {
     now = { atMs, members: present };
-    return catchUp.failing();
+    return catchUp.whyNotCaughtUp();
   };
 }
 

@@ -38,7 +38,7 @@ export class CatchUp {
   }
 
   /** Returns why the node has not caught up yet, or undefined if it has. */
-  async failing(): Promise<string | undefined> {
+  async whyNotCaughtUp(): Promise<string | undefined> {
     if (this.#isDone) return undefined;
     const why = this.#describeLag(await this.#members.status(STATUS_TIMEOUT_MS));
     this.#isDone ||= why === undefined;

@@ -45,7 +45,7 @@ await runMain(async () => {
   const onStatus = (): void => {
     for (const each of servers) each.publishStatus();
   };
-  const { connection, lanes, nats, follow, known, moved } = await joinNodes(start, {
+  const { connection, lanes, nats, followMembership, knownNodes, moved } = await joinNodes(start, {
     group: GROUP,
     localTag,
     onStatus,
@@ -92,7 +92,7 @@ await runMain(async () => {
   main.on('message', (message: ToThread | ToEveryThread) => {
     switch (message.kind) {
       case 'pong':
-        watchdog.answered();
+        watchdog.recordPong();
         return;
       case 'stop':
         watchdog.stop();
@@ -102,7 +102,7 @@ await runMain(async () => {
         post({ kind: 'answer', id: message.id, result: metrics.families() });
         return;
       case 'nodes':
-        post({ kind: 'answer', id: message.id, result: known() });
+        post({ kind: 'answer', id: message.id, result: knownNodes() });
         return;
       case 'moved':
         moved(message.node, message.endpoint);
@@ -126,7 +126,7 @@ await runMain(async () => {
     serveControl,
   };
   // Start consensus, then keep the list of peers in sync with its membership.
-  follow(await serveConsensus(start, options));
+  followMembership(await serveConsensus(start, options));
   // Each thread has its own compile cache. Flush it now, or a killed process would have to compile
   // this thread's code again.
   flushCompileCache();

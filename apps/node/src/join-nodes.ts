@@ -34,9 +34,9 @@ export interface JoinedNodes {
    * Starts keeping the peer list in sync with the membership. Called once this process owns the
    * data directory.
    */
-  readonly follow: (sequencer: Members) => void;
+  readonly followMembership: (sequencer: Members) => void;
   /** Returns the nodes' names and addresses, or undefined if the cluster uses NATS. */
-  readonly known: () => KnownNodes | undefined;
+  readonly knownNodes: () => KnownNodes | undefined;
   /** Adds an address at which to try the node. */
   readonly moved: (node: string, endpoint: LinkEndpoint) => void;
 }
@@ -69,9 +69,9 @@ export async function joinNodes(
       connection,
       lanes: connection.lanes,
       nats: undefined,
-      follow,
-      known: () => knownNodes(connection, members),
-      moved: (name, endpoint) => connection.peers.hear(name, endpoint),
+      followMembership: follow,
+      knownNodes: () => knownNodes(connection, members),
+      moved: (name, endpoint) => connection.peers.recordReported(name, endpoint),
     };
   }
   const connection = await connectToNats(start, {
@@ -88,8 +88,8 @@ export async function joinNodes(
     connection,
     lanes: signingLanes(connection, localTag),
     nats: connection.lanes,
-    follow: () => undefined,
-    known: () => undefined,
+    followMembership: () => undefined,
+    knownNodes: () => undefined,
     moved: () => undefined,
   };
 }
@@ -108,7 +108,7 @@ function knownNodes(
         hostPort(name === peers.own ? ownHost : host, port),
       ]),
     ),
-    unreached: [...peers.endpoints.keys()].filter((name) => !lanes.control.reaches(name)),
+    unreached: [...peers.endpoints.keys()].filter((name) => !lanes.control.canReach(name)),
     peers: endpoints.map(([name, { host, port }]) => `${name}=${hostPort(host, port)}`),
     // The other node names that members have tried to reach at this node's address.
     calledHere: [...calledHere],
@@ -130,11 +130,11 @@ function followPeers(
   persistPeers(peerState, new NodeDisk(join(resolve(config.dataDir), nodeIdOf(config))), log);
   const follow = (): void => {
     const { voters, outgoing } = sequencer.configuration;
-    peers.count([...voters, ...outgoing]);
+    peers.setMembers([...voters, ...outgoing]);
     for (const name of sequencer.committedConfiguration?.removed ?? []) {
       // Drop a removed node only once it has disconnected, because it learns of its removal from
       // the others.
-      if (!lanes.data.reaches(name) && !lanes.control.reaches(name)) peers.leave(name);
+      if (!lanes.data.canReach(name) && !lanes.control.canReach(name)) peers.markDeparted(name);
     }
   };
   follow();

@@ -94,7 +94,7 @@ export class NodeBackups {
       named: config.backupNode,
       clock: context.clock,
       cluster: { members: () => client.memberNames, isReady: () => client.notReady === undefined },
-      others: async () => (others = await this.#queryMembers()),
+      fetchOtherNodes: async () => (others = await this.#queryMembers()),
       isBlocked: () => isBlocking(this.#trouble),
       startService: () => {
         const host = { nodes: client.memberNames, clusterId: undefined, outside };

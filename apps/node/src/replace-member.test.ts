@@ -26,7 +26,7 @@ async function replace({ lost, membership = 'joined', calledHere = [], failures 
     node: nodeId('node-4'),
     lost,
     membership,
-    calledHere: async () => calledHere,
+    namesDialedHere: async () => calledHere,
     log: {
       event: (level, message, fields) => {
         if (level !== 'info') errors.push(fields?.cause ?? message);

@@ -27,7 +27,7 @@ export interface Replacement {
   /** `joined` if this node became a voter during this run, and `member` if it already was one. */
   readonly membership: Membership;
   /** The other node names that members have tried to reach at this node's address. */
-  readonly calledHere: () => Promise<readonly string[]>;
+  readonly namesDialedHere: () => Promise<readonly string[]>;
   readonly log: EventLog;
   readonly wait?: (ms: number) => Promise<void>;
 }
@@ -38,7 +38,7 @@ const RETRY = { pauseMsMin: 250, pauseMsMax: 5_000 };
 /** The attempts to remove a member. They take about two minutes. */
 const ATTEMPTS_MAX = 28;
 /**
- * The attempts to learn the lost member's name from `calledHere`. They take about 8 s, and members
+ * The attempts to learn the lost member's name from `namesDialedHere`. They take about 8 s, and members
  * dial a lost member at least every 5 s.
  */
 const DIAL_WAIT_ATTEMPTS_MAX = 5;
@@ -58,11 +58,11 @@ export async function replaceMember(options: Replacement): Promise<void> {
 }
 
 async function formerMembers({
-  calledHere,
+  namesDialedHere,
   wait = waitUnref,
 }: Replacement): Promise<readonly string[]> {
   for (let attempts = 0; ; attempts++) {
-    const names = await calledHere();
+    const names = await namesDialedHere();
     if (names.length > 0 || attempts >= DIAL_WAIT_ATTEMPTS_MAX) return names;
     await wait(backoffMs(RETRY, attempts));
   }

@@ -84,36 +84,41 @@ export async function startNode(
   // With `peers`, nodes connect directly and run the backup service themselves. Otherwise they use
   // NATS, and backup is a separate process.
   const hasPeers = config.peers !== undefined;
-  const { gateway, client, health, allMetrics, hasTls, threads, claim } = await openGateway(start, {
-    cluster: {
-      ...context,
-      gateway: gatewayName,
-      incarnation,
-      home: node,
-      diskTag: () => context.directory.clusterTag,
-      lease: () => consensus.leases.read(),
-      isMesh: hasPeers,
-      isBackupStandby: hasPeers && hasBackups(config),
-    },
-    identity: {
-      nats: () => consensus.nats,
-      ...(hasPeers && {
-        addresses: async () => (await consensus.nodes())?.addresses ?? new Map<string, string>(),
-        backups: (): Promise<BackupDuties> => backups.duties(),
-      }),
-      // An invitation assigns a name to a joining node. Only nodes launched by `kvstore start`
-      // (`isLaunchedByStart`) invite, because `kvstore cluster` names its nodes itself.
-      ...(isLaunchedByStart(process.env) && {
-        invite: createInviter(node, secret, () => consensus.nodes()),
-      }),
-    },
-    metrics,
-    leases: consensus.leases.memory,
-    imports: [
-      StorageModule.register(context, { memory, config, metrics, archive: consensus.archive }, log),
-    ],
-    services: { [SenderRole.storage]: { name: node, frames: storageFrames } },
-  });
+  const { gateway, client, health, allMetrics, hasTls, threads, claimGatewayName } =
+    await openGateway(start, {
+      cluster: {
+        ...context,
+        gateway: gatewayName,
+        incarnation,
+        home: node,
+        diskTag: () => context.directory.clusterTag,
+        lease: () => consensus.leases.read(),
+        isMesh: hasPeers,
+        isBackupStandby: hasPeers && hasBackups(config),
+      },
+      identity: {
+        nats: () => consensus.nats,
+        ...(hasPeers && {
+          addresses: async () => (await consensus.nodes())?.addresses ?? new Map<string, string>(),
+          backups: (): Promise<BackupDuties> => backups.duties(),
+        }),
+        // An invitation assigns a name to a joining node. Only nodes launched by `kvstore start`
+        // (`isLaunchedByStart`) invite, because `kvstore cluster` names its nodes itself.
+        ...(isLaunchedByStart(process.env) && {
+          invite: createInviter(node, secret, () => consensus.nodes()),
+        }),
+      },
+      metrics,
+      leases: consensus.leases.memory,
+      imports: [
+        StorageModule.register(
+          context,
+          { memory, config, metrics, archive: consensus.archive },
+          log,
+        ),
+      ],
+      services: { [SenderRole.storage]: { name: node, frames: storageFrames } },
+    });
   const backups: NodeBackups = new NodeBackups({
     start,
     context,
@@ -135,7 +140,7 @@ export async function startNode(
   // Report a removed node as not ready, even if it still reaches the others, because the Helm chart
   // only drops pods that are not ready.
   const removal = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
-  health.setCatchUp(async () => (await catchUp.failing()) ?? removal());
+  health.setCatchUpCheck(async () => (await catchUp.whyNotCaughtUp()) ?? removal());
   const writers = [() => replica.status().flushError];
   const { dataPath: path, probe } = context;
   monitorDisk({ path, probe, writers, metrics, health, log, shutdown });
@@ -152,7 +157,7 @@ export async function startNode(
   await consensus.untilJoined();
   await Promise.all([
     claimName(outside.control, storageFrames, subjects, gateway.http.get<Self>(STORAGE_SELF)),
-    claim(outside.control),
+    claimGatewayName(outside.control),
   ]);
   await threads?.connect();
   consensus.gatewayThreads = threads;
@@ -173,7 +178,9 @@ export async function startNode(
     // address.
     const calledHere = async () => (await consensus.nodes())?.calledHere ?? [];
     becomeMember(client, node, log)
-      .then((membership) => replaceMember({ client, node, lost, membership, calledHere, log }))
+      .then((membership) =>
+        replaceMember({ client, node, lost, membership, namesDialedHere: calledHere, log }),
+      )
       .catch(context.onFatal);
   }
   if (config.join !== undefined && hasPeers) {

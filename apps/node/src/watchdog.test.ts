@@ -10,7 +10,7 @@ function watchdog(answers: (ping: number) => boolean) {
     timers: time,
     ping: () => {
       pings.push(time.nowMs / 1_000);
-      if (answers(pings.length)) watched.answered();
+      if (answers(pings.length)) watched.recordPong();
     },
     onHang: () => hangs.push(time.nowMs / 1_000),
   });

@@ -33,7 +33,7 @@ export class MainThreadWatchdog {
     });
   }
 
-  answered(): void {
+  recordPong(): void {
     this.#unanswered = 0;
   }
 

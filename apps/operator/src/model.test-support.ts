@@ -180,7 +180,7 @@ export class Model {
     return { kind: 'members', clusterId: this.clusterId, leader: this.leader, members };
   }
 
-  reasonsToKeep(): readonly string[] {
+  reasonsNotToStop(): readonly string[] {
     return this.objections;
   }
 

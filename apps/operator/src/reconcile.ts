@@ -45,7 +45,7 @@ export interface Store {
    * The reasons why the node must not be stopped, as `member can-stop` reports them. Empty if it is
    * safe to stop.
    */
-  reasonsToKeep(node: string): Promise<readonly string[]>;
+  reasonsNotToStop(node: string): Promise<readonly string[]>;
   /** Returns false if the name or the disk has belonged to a member before. */
   add(node: string): Promise<boolean>;
   remove(node: string): Promise<void>;
@@ -107,7 +107,7 @@ async function checkCanStop(
 ): Promise<Waiting | undefined> {
   const members = seen.store.kind === 'members' ? seen.store.members : [];
   if (members.filter(({ isVoter }) => isVoter).length < VOTERS_MIN) return undefined;
-  const reasons = await store.reasonsToKeep(node);
+  const reasons = await store.reasonsNotToStop(node);
   if (reasons.length === 0) return undefined;
   return waiting('Progressing', `Waiting until ${node} may be stopped. ${reasons.join(' ')}`);
 }

@@ -66,7 +66,7 @@ export class RemoteStore implements Store {
     }
   }
 
-  async reasonsToKeep(node: string): Promise<readonly string[]> {
+  async reasonsNotToStop(node: string): Promise<readonly string[]> {
     try {
       return (await this.#call('MemberCanStop', { node })).reasons ?? [];
     } catch (error) {

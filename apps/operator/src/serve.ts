@@ -14,7 +14,7 @@ await runMain(async () => {
     const api = new KubernetesApi(options.kubeconfig, options.namespace, process.env);
     const store = await RemoteStore.open(options);
     const log = new KvLogger('info');
-    new Shutdown({ log }).onSignals();
+    new Shutdown({ log }).listenForSignals();
     await new Operator(options.name, api, store, log).run();
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;

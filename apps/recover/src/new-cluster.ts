@@ -49,7 +49,7 @@ export async function foundCluster(
   await log.install({ position, configuration: configurationOf([node]), note });
   await log.close();
   // Mark the directory as in use: from now on, a missing log counts as damage.
-  await directory.establish();
+  await directory.markEstablished();
   return clusterId;
 }
 

@@ -110,12 +110,12 @@ export async function startStandalone(
   });
   const { consensus } = gateway.http.get(ConsensusControl);
   const replica = gateway.http.get<Replica>(REPLICA);
-  const sequencer = consensus.begin();
+  const sequencer = consensus.createSequencer();
   const isNew = sequencer.log.recovered.last.index === 0;
   await threads?.connect();
   await startServices(context, { sequencer, replica, client }, log, shutdown);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
-  consensus.encryption.observe(metrics);
+  consensus.encryption.registerMetrics(metrics);
   observeStorage(metrics, replica, GROUP);
   const writers = [() => sequencer.log.spaceError, () => replica.status().flushError];
   const { dataPath: path, probe } = context;
@@ -125,7 +125,7 @@ export async function startStandalone(
   }
   const alarm = OtherStoreAlarm.of(metrics, log);
   consensus.alarm = alarm;
-  guard?.watch(() => useOf(sequencer, replica), alarm);
+  guard?.watchForCalls(() => useOf(sequencer, replica), alarm);
   await guard?.untilSafeToServe();
   // Set up an edge mirror before the ports open, so that it never accepts a write.
   if (config.follow !== undefined) {
@@ -276,7 +276,7 @@ async function startServices(
     );
   }
   // Record that this node takes part. From now on, a missing log counts as damage.
-  await directory.establish();
+  await directory.markEstablished();
   // Start the client first, or it would miss the storage's first beacon (status broadcast), and
   // wait a second for the next one.
   client.start();

@@ -46,12 +46,16 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   );
   gauge('keys', 'Live keys.', () => replica.status().keys);
   gauge('leases', 'Leases that are alive.', () => replica.leases);
-  gauge('uploads', 'Values that are arriving in chunks.', () => replica.staged.uploads);
-  gauge('staged_bytes', 'Bytes of the chunks of uploads in progress.', () => replica.staged.bytes);
+  gauge('uploads', 'Values that are arriving in chunks.', () => replica.stagedTotals.uploads);
+  gauge(
+    'staged_bytes',
+    'Bytes of the chunks of uploads in progress.',
+    () => replica.stagedTotals.bytes,
+  );
   gauge(
     'chunks',
     'Chunks of large values, including uploads in progress and old versions.',
-    () => replica.staged.chunks,
+    () => replica.stagedTotals.chunks,
   );
   gauge('live_bytes', 'Bytes of live keys and their values.', () => replica.status().bytes);
   for (const feature of STORAGE_FEATURES) feature.observe(metrics, replica, labels);
@@ -82,54 +86,58 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   gauge(
     'compared_peers',
     'Other storages that this one can compare its data with. A single node has none, so wrong data is not detected there.',
-    () => replica.compared.peers,
+    () => replica.comparisonResults.peers,
   );
   gauge(
     'compared_timestamp_seconds',
     'When this storage last finished comparing all data with the others, as Unix time; 0: not yet. The storage on the leader node runs the comparison.',
-    () => replica.compared.passedAtMs / 1_000,
+    () => replica.comparisonResults.passedAtMs / 1_000,
   );
   counter(
     'compared_slices',
     'Slices of the data that a majority of the storages has compared.',
-    () => replica.compared.slices,
+    () => replica.comparisonResults.slices,
   );
   counter(
     'differences',
     'Slices of the data that differed between storages.',
-    () => replica.compared.differences,
+    () => replica.comparisonResults.differences,
   );
   gauge(
     'snapshots_held',
     'Snapshots that other storages are reading from this one.',
     () => replica.storeStatistics.snapshots,
   );
-  const { sent } = replica;
-  counter('snapshot_bytes_sent', 'Bytes of snapshots sent to other storages.', () => sent.bytes);
+  const { sentSnapshots } = replica;
+  counter(
+    'snapshot_bytes_sent',
+    'Bytes of snapshots sent to other storages.',
+    () => sentSnapshots.bytes,
+  );
   counter(
     'snapshot_bytes_received',
     'Bytes of snapshots received from other storages.',
-    () => replica.received.bytes,
+    () => replica.receivedSnapshots.bytes,
   );
   counter(
     'snapshot_waits',
     'Times that no other storage had the snapshot that this one needs.',
-    () => replica.received.waits,
+    () => replica.receivedSnapshots.waits,
   );
   for (const how of ['opened', 'refused', 'closed', 'expired'] as const) {
     metrics.observedCounter(
       'kvstore_storage_snapshots_sent_total',
       'Snapshots that other storages asked for: opened, refused, closed by the receiver, or expired.',
-      () => sent[how],
+      () => sentSnapshots[how],
       { ...labels, outcome: how },
     );
   }
-  const outcomes = [...replica.received.outcomes.keys()];
+  const outcomes = [...replica.receivedSnapshots.outcomes.keys()];
   for (const outcome of outcomes) {
     metrics.observedCounter(
       'kvstore_storage_snapshots_received_total',
       `Attempts to get a snapshot, by how they ended: ${outcomes.join(', ')}.`,
-      () => replica.received.outcomes.get(outcome) ?? 0,
+      () => replica.receivedSnapshots.outcomes.get(outcome) ?? 0,
       { ...labels, outcome },
     );
   }

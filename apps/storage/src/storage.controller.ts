@@ -55,7 +55,7 @@ export class StorageController {
   status(@Payload() { timesOf, encryption }: StatusRequest): StorageStatus {
     const replica = this.#replica;
     if (encryption !== undefined) {
-      return { ...replica.status(), encryption: this.#encryption.answer(encryption) };
+      return { ...replica.status(), encryption: this.#encryption.handleRequest(encryption) };
     }
     // For tracing, `timesOf` lists the log entries whose timings are requested.
     if (timesOf !== undefined) return { ...replica.status(), times: replica.times.of(timesOf) };

@@ -68,7 +68,7 @@ export class StorageModule {
           inject: [OPENED],
           useFactory({ sealed }: OpenedReplica) {
             const encryption = new DataEncryption('storage', context.keyring, sealed, log);
-            encryption.observe(options.metrics);
+            encryption.registerMetrics(options.metrics);
             return encryption;
           },
         },
@@ -156,7 +156,7 @@ async function openReplica(
       onFatal: onStoreFailure,
     });
     const entryMonitor = new UnfinishedEntries(join(dataPath, 'storage'), memory.limitBytes, log);
-    entryMonitor.report(node, store.durable.index);
+    entryMonitor.reportCrashes(node, store.durable.index);
     const open = (): Replica =>
       new Replica({
         features: APPLY_FEATURES,
@@ -242,7 +242,7 @@ async function openOrSetAside(
 function lockOutFirstRelease({ directory }: NodeContext, replica: Replica | undefined): void {
   if (replica === undefined || replica.status().featureLevel === RELEASED_LEVEL) return;
   // Ignore a failure: the data is just as safe without this, and the next start retries.
-  directory.refuseRelease().catch(() => undefined);
+  directory.lockOutFirstRelease().catch(() => undefined);
 }
 
 function handleNotice(
@@ -252,7 +252,7 @@ function handleNotice(
 ): void {
   switch (notice.kind) {
     case 'cluster-learned':
-      directory.learnCluster(notice.clusterTag).catch(onFatal);
+      directory.recordClusterTag(notice.clusterTag).catch(onFatal);
       return;
     case 'foreign-data':
       log.event(

@@ -15,19 +15,19 @@ function start(durableIndex = 6) {
   const reports: unknown[] = [];
   const log: EventLog = { event: (_level, _message, fields) => void reports.push(fields) };
   const monitor = new UnfinishedEntries(directory, 512 * MIB, log);
-  monitor.report('node-1', durableIndex);
-  return { monitor, reports, wantsEstimate: monitor.begin(durableIndex + 1) };
+  monitor.reportCrashes('node-1', durableIndex);
+  return { monitor, reports, wantsEstimate: monitor.beforeApply(durableIndex + 1) };
 }
 
 test('the third start names the heavy entry and the memory for it, until the entry is durable', () => {
   const first = start();
   expect(readdirSync(directory)).toEqual([]);
-  first.monitor.onHeavy(24 * MIB);
-  first.monitor.onHeavy(48 * MIB);
+  first.monitor.onHeavyWork(24 * MIB);
+  first.monitor.onHeavyWork(48 * MIB);
   const second = start();
   expect([first.wantsEstimate, second.wantsEstimate, second.reports]).toEqual([false, true, []]);
-  second.monitor.onHeavy(300 * MIB);
-  second.monitor.onHeavy(24 * MIB);
+  second.monitor.onHeavyWork(300 * MIB);
+  second.monitor.onHeavyWork(24 * MIB);
   expect(start().reports).toMatchObject([
     { index: 7, remedy: expect.stringContaining('1792 MiB') },
   ]);
@@ -35,8 +35,8 @@ test('the third start names the heavy entry and the memory for it, until the ent
 });
 
 test('an entry that throws twice is reported with its error', () => {
-  start().monitor.failed(new Error('broken'));
-  start().monitor.failed(new Error('broken'));
+  start().monitor.onApplyFailed(new Error('broken'));
+  start().monitor.onApplyFailed(new Error('broken'));
   expect(start().reports).toMatchObject([{ index: 7, cause: 'Error: broken' }]);
 });
 

@@ -40,7 +40,7 @@ interface Unfinished {
 }
 
 export class UnfinishedEntries implements EntryMonitor {
-  /** The work at which an entry counts as heavy, and `onHeavy` is called. */
+  /** The work at which an entry counts as heavy, and `onHeavyWork` is called. */
   readonly threshold: number;
   readonly #path: string;
   readonly #memoryBytes: number;
@@ -59,8 +59,8 @@ export class UnfinishedEntries implements EntryMonitor {
   }
 
   /** Called at startup. Logs the last entry at which the storage has crashed repeatedly. */
-  report(node: string, durableIndex: number): void {
-    this.durable(durableIndex);
+  reportCrashes(node: string, durableIndex: number): void {
+    this.onDurable(durableIndex);
     const entry = [...this.#entries.values()].findLast(({ attempts }) => attempts >= CRASHES_MIN);
     if (entry === undefined) return;
     const { index, attempts } = entry;
@@ -73,29 +73,29 @@ export class UnfinishedEntries implements EntryMonitor {
 
   /**
    * Called before an entry is applied. Returns true if an earlier process was killed at this entry.
-   * The caller then reports the estimated work to `onHeavy` first, so that it is saved before
+   * The caller then reports the estimated work to `onHeavyWork` first, so that it is saved before
    * another crash.
    */
-  begin(index: number): boolean {
+  beforeApply(index: number): boolean {
     this.#index = index;
     this.#isCounted = false;
     const earlier = this.#entries.get(index);
     return earlier !== undefined && earlier.error === undefined;
   }
 
-  onHeavy(work: number): void {
+  onHeavyWork(work: number): void {
     this.#record(work, undefined);
   }
 
-  failed(error: unknown): void {
+  onApplyFailed(error: unknown): void {
     this.#record(0, String(error));
   }
 
-  durable(index: number): void {
+  onDurable(index: number): void {
     const finished = [...this.#entries.values()].filter((entry) => entry.index <= index);
     for (const entry of finished) {
       this.#entries.delete(entry.index);
-      // Log the success only if `report` has logged the crashes. `attempts` includes the successful
+      // Log the success only if `reportCrashes` has logged the crashes. `attempts` includes the successful
       // one.
       if (entry.attempts <= CRASHES_MIN) continue;
       this.#log.event('info', `log entry ${entry.index} is applied and on disk now`);

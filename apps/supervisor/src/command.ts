@@ -157,7 +157,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   await upgradeCluster({
     processes: services,
     timeoutMs,
-    async takeBuild() {
+    async adoptBuild() {
       // The running supervisor copies the new package into `cluster/`. An older supervisor (commit
       // 540eda48) omits the native addons, so put them in `cluster/node_modules`, where the copy
       // can resolve them.
@@ -184,7 +184,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
     status: () => retry(() => admin.status()),
     canStop: (node) => retry(() => admin.canStop(node)),
     transfer: (node) => retry(() => admin.transfer(node)),
-    progress: (line) => process.stdout.write(`${line}\n`),
+    printProgress: (line) => process.stdout.write(`${line}\n`),
   });
 }
 
@@ -205,7 +205,7 @@ async function changeMembers(command: MemberCommand): Promise<void> {
       assert(node !== undefined, 'a node was added, and has no name');
       return node;
     },
-    nodeAdded: async (name) => {
+    notifyNodeAdded: async (name) => {
       await sendControlRequest(dataDir, { kind: 'node-added', name });
     },
     removeNode: async (name) =>
@@ -245,7 +245,7 @@ async function changeGateways(command: GatewayCommand): Promise<void> {
       assert(gateway !== undefined, 'a gateway was added, and has no name');
       return { name: gateway, state };
     },
-    gatewayAdded: async (name) => {
+    notifyGatewayAdded: async (name) => {
       await sendControlRequest(dataDir, { kind: 'gateway-added', name });
     },
     gateways: async () =>

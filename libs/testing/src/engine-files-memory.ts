@@ -20,7 +20,7 @@ export class MemoryEngineFiles implements EngineFiles {
   readonly incoming: MemoryIncomingFiles;
   /** The first state that was set aside since the store was fenced. */
   aside: ManifestState | undefined;
-  fenced: string | undefined;
+  fenceReason: string | undefined;
   /** Reported as damage right after the next open, unless the store is empty. */
   damage: Error | undefined;
 
@@ -35,17 +35,17 @@ export class MemoryEngineFiles implements EngineFiles {
   }
 
   fence(why: string): Promise<void> {
-    if (this.fenced === undefined) this.aside = undefined;
-    this.fenced ??= why;
+    if (this.fenceReason === undefined) this.aside = undefined;
+    this.fenceReason ??= why;
     return Promise.resolve();
   }
 
   unfence(): Promise<void> {
-    this.fenced = undefined;
+    this.fenceReason = undefined;
     return Promise.resolve();
   }
 
-  keepAside(): Promise<void> {
+  copyAside(): Promise<void> {
     this.aside ??= this.manifest.state;
     return Promise.resolve();
   }

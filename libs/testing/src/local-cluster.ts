@@ -190,7 +190,7 @@ export class LocalCluster {
       ),
       this.#serve(node, 'status', () => replica.statusWithSessions(), SenderRole.storage),
       this.#serve(node, 'members', (question) =>
-        sequencer.answerAboutMembers(question as MemberQuestion),
+        sequencer.handleMemberRequest(question as MemberQuestion),
       ),
     ];
   }

@@ -47,7 +47,7 @@ export function logStoreConformance(
       expect(await readAll()).toEqual([]);
       expect(await log.position(logIndex(1))).toBeUndefined();
       expect(await log.position(none)).toEqual({ term: LOG_START.term, chain: LOG_START.chain });
-      expect(log.cutPlace(logIndex(1), 0)).toBeUndefined();
+      expect(log.findCutIndex(logIndex(1), 0)).toBeUndefined();
     });
 
     test('appended entries are read back in order, also after a reopen', async () => {
@@ -158,7 +158,7 @@ export function logStoreConformance(
     }
 
     async function cutAt(entries: readonly Entry[], limit: number): Promise<number> {
-      const place = log.cutPlace(logIndex(limit), 0) ?? 0;
+      const place = log.findCutIndex(logIndex(limit), 0) ?? 0;
       expect(place).toBeGreaterThan(0);
       expect(place).toBeLessThanOrEqual(limit);
       await log.cut(makeBase(entries[place - 1] as Entry));
@@ -210,12 +210,12 @@ export function logStoreConformance(
 
     test('a cut stays within its limit, and keeps what it must', async () => {
       const entries = await long();
-      expect(log.cutPlace(logIndex(100), Number.MAX_SAFE_INTEGER)).toBeUndefined();
-      const free = log.cutPlace(logIndex(100), 0) ?? 0;
-      const kept = log.cutPlace(logIndex(100), log.sizeBytes / 2) ?? free;
+      expect(log.findCutIndex(logIndex(100), Number.MAX_SAFE_INTEGER)).toBeUndefined();
+      const free = log.findCutIndex(logIndex(100), 0) ?? 0;
+      const kept = log.findCutIndex(logIndex(100), log.sizeBytes / 2) ?? free;
       expect(kept).toBeLessThan(free);
       const base = await cutAt(entries, 60);
-      expect(log.cutPlace(logIndex(base), 0)).toBeUndefined();
+      expect(log.findCutIndex(logIndex(base), 0)).toBeUndefined();
       await log.cut(makeBase(entries[base - 2] as Entry));
       await expectBegins(entries, base);
     });
@@ -298,7 +298,7 @@ export function logStoreConformance(
 
     test('a cut below a base that was installed meanwhile does nothing', async () => {
       const entries = await long();
-      const place = log.cutPlace(logIndex(90), 0) as LogIndex;
+      const place = log.findCutIndex(logIndex(90), 0) as LogIndex;
       const leader = makeEntries(undefined, 3, bodies(120, 30, 9));
       const installed = log.install(makeBase(leader[110] as Entry));
       const cut = log.cut(makeBase(entries[place - 1] as Entry));

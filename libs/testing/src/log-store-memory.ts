@@ -110,7 +110,7 @@ export class MemoryLogStore implements LogStore {
     return appended;
   }
 
-  cutPlace(limit: LogIndex, keptBytes: number): LogIndex | undefined {
+  findCutIndex(limit: LogIndex, keptBytes: number): LogIndex | undefined {
     let bytes = 0;
     for (const entry of this.#entries.toReversed()) {
       if (bytes >= keptBytes && entry.index <= limit) return entry.index;

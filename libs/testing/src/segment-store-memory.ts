@@ -46,7 +46,7 @@ export class MemorySegmentStore implements SegmentStore {
   /** Number of blocks that were read. */
   blocksRead = 0;
   openSources = 0;
-  /** Number of calls of `hurry`. */
+  /** Number of calls of `skipPauses`. */
   hurries = 0;
 
   get files(): readonly string[] {
@@ -80,7 +80,7 @@ export class MemorySegmentStore implements SegmentStore {
     }
   }
 
-  hurry(): void {
+  skipPauses(): void {
     this.hurries += 1;
   }
 
@@ -183,7 +183,7 @@ class Files implements SegmentSinks {
   readonly segment = new Rows();
   readonly written = [this.segment];
 
-  values(): Rows {
+  createValueWriter(): Rows {
     const rows = new Rows();
     this.written.push(rows);
     return rows;
@@ -194,11 +194,11 @@ class Files implements SegmentSinks {
 class Rows implements SegmentSink {
   readonly rows = new Map<number, ChecksummedBytes>();
 
-  block(number: number, bytes: Uint8Array, checksum: number): void {
+  addBlock(number: number, bytes: Uint8Array, checksum: number): void {
     this.rows.set(number, { bytes, checksum });
   }
 
-  part(part: SegmentPart, bytes: Uint8Array, checksum: number): void {
+  addPart(part: SegmentPart, bytes: Uint8Array, checksum: number): void {
     this.rows.set(part, { bytes, checksum });
   }
 }

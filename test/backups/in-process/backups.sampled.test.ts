@@ -118,7 +118,7 @@ test('random revisions since the first backup are restored as they were acknowle
   const shared = { bus: lanes.data, frames, subjects, clock: realClock, timers: realTimers };
   const feed = new ClusterFeed({ ...shared, lanes, nodes: cluster.nodes });
   await eventually('the storages are heard', () => {
-    return feed.storages.sources(logIndex(1), realClock.monotonicMs()).length === 3;
+    return feed.storages.snapshotSources(logIndex(1), realClock.monotonicMs()).length === 3;
   });
   const { pulls, storages, clusterTag = 0 } = feed;
   const marked = (): typeof feed.mark => feed.mark;
@@ -130,7 +130,7 @@ test('random revisions since the first backup are restored as they were acknowle
     marked,
     clusterTag,
     version: 'test',
-    committed: async () => 0,
+    fetchCommitIndex: async () => 0,
     cluster: { id: CLUSTER_ID, name: 'test' },
   });
   const [before, first] = await Promise.all([write(1), maker.make(repository)]);
@@ -174,7 +174,7 @@ test('random revisions since the first backup are restored as they were acknowle
     const parts: Uint8Array[] = [];
     for await (const part of files.get(backup.manifest)) parts.push(part);
     const manifest = Buffer.concat(parts);
-    await scratch.take(manifest, (sha256, from) => files.getSegment(sha256, from));
+    await scratch.installSnapshot(manifest, (sha256, from) => files.getSegment(sha256, from));
     const entries = entriesSince(repository, backup);
     const restored = await replay(scratch, entries, { kind: 'revision', revision: revision(at) });
     const found = new Map<string, string>();

@@ -171,7 +171,7 @@ test.each(some(['level-2', 'level-6'], 1))('the log %s is restored', async (name
       timers: realTimers,
       clock: realClock,
     });
-    await scratch.take(manifest, (sha256, from) => only(files, sha256, from));
+    await scratch.installSnapshot(manifest, (sha256, from) => only(files, sha256, from));
     const places = Array.from({ length: POINTS }, () => first + random.below(steps.length - first));
     for (const place of places.toSorted((a, b) => a - b)) {
       const { revision, logTime } = steps[place] as Step;

@@ -38,8 +38,8 @@ async function lanesOf(node: NodeId, behind: Lanes): Promise<Lanes> {
       listener,
       lane,
       hasBeats: lane === 'control',
-      peerOf: subjects.nodeOf(OPERATIONS[lane]),
-      isOwn: (subject) => subject === subjects.consensus(node, OPERATIONS[lane]),
+      peerOf: subjects.nodeExtractorFor(OPERATIONS[lane]),
+      acceptsSubject: (subject) => subject === subjects.consensus(node, OPERATIONS[lane]),
       locate: async (peer) => {
         const port = proxies.get(peer)?.port;
         return port === undefined ? undefined : { host: HOST, port };

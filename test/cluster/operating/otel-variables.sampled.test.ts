@@ -28,7 +28,7 @@ test.each(some(['http/protobuf', 'grpc'], 1))(
   'variables alone configure %s with mutual TLS',
   async (protocol) => {
     const authority = Authority.open(join(directory.path, 'tls'), 'test');
-    const client = authority.keep('client', { name: 'client', hosts: [] });
+    const client = authority.ensureCertificate('client', { name: 'client', hosts: [] });
     const tls = {
       ca: authority.cert,
       ...authority.issue({ name: 'receiver', hosts: ['127.0.0.1'] }),

@@ -80,7 +80,7 @@ test('a build continues while clients write and the leader restarts, and no repl
   await cluster.stop(first);
   await cluster.start(first);
   await eventually('it is ready', isReady);
-  const compared = () => cluster.member(cluster.leader ?? first).replica.compared;
+  const compared = () => cluster.member(cluster.leader ?? first).replica.comparisonResults;
   for (let pass = 0; pass < 2; pass++) {
     const { passedAtMs } = compared();
     await eventually('the replicas are compared', () => compared().passedAtMs > passedAtMs);

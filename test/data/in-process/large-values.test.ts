@@ -63,7 +63,7 @@ async function upload(chunks: number): Promise<number> {
   return id;
 }
 
-const staged = (node: NodeId): Staged => cluster.member(node).replica.staged;
+const staged = (node: NodeId): Staged => cluster.member(node).replica.stagedTotals;
 
 /** Waits until every member matches `what`. */
 const untilAll = (what: Partial<Staged>): Promise<void> =>
@@ -75,7 +75,7 @@ const untilAll = (what: Partial<Staged>): Promise<void> =>
 
 test('the client reports when each write was sent and answered', async () => {
   const decided: unknown[] = [];
-  client.onDecided = ({ kind }, sentMs, answeredMs) => decided.push([kind, answeredMs >= sentMs]);
+  client.onWriteDecided = ({ kind }, sentMs, answeredMs) => decided.push([kind, answeredMs >= sentMs]);
   await upload(1);
   await write(put('a', 'v'));
   expect(decided).toEqual(['upload-begin', 'upload-chunk', 'put'].map((kind) => [kind, true]));

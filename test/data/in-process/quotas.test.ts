@@ -84,7 +84,7 @@ test('a large value of unknown size is refused at the first chunk above the quot
     yield new Uint8Array(2_000_000);
   })();
   let chunks = 0;
-  clients[0]!.onDecided = ({ kind }) => void (chunks += Number(kind === 'upload-chunk'));
+  clients[0]!.onWriteDecided = ({ kind }) => void (chunks += Number(kind === 'upload-chunk'));
   const kv = new KvApi(clients[0]!);
   const done = await kv.putParts(
     put('k', '', { namespace }),

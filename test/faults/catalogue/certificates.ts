@@ -17,7 +17,7 @@ const SUBJECT = { name: 'node-1', hosts: ['127.0.0.1'] };
 const certificateFiles: Need = ({ folder, setVariables, setClientVariables, preload }) => {
   for (const section of ['tls', 'nats_tls']) {
     const authority = Authority.open(join(folder, section), section);
-    const { certFile, keyFile } = authority.keep('own', SUBJECT);
+    const { certFile, keyFile } = authority.ensureCertificate('own', SUBJECT);
     const prefix = `KVSTORE_${section.toUpperCase()}`;
     const variables = {
       [`${prefix}_CA_FILE`]: authority.caFile,

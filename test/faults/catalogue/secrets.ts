@@ -29,7 +29,10 @@ const masterKeyInVault: Need = async ({ folder, setVariables, preload, onStop })
 
 const oldCertificate: Need = ({ folder, setVariables }) => {
   const authority = Authority.open(join(folder, 'tls'), 'old', Date.now() - 360 * DAY_MS);
-  const { certFile, keyFile } = authority.keep('server', { name: 'server', hosts: ['127.0.0.1'] });
+  const { certFile, keyFile } = authority.ensureCertificate('server', {
+    name: 'server',
+    hosts: ['127.0.0.1'],
+  });
   setVariables({ KVSTORE_TLS_CERT_FILE: certFile, KVSTORE_TLS_KEY_FILE: keyFile });
 };
 

@@ -93,7 +93,7 @@ function memberCommands(cluster: ClusterProcess): MemberCommands {
     addNode: async (name, replaces) => {
       return (await ask(cluster, { kind: 'add-node', name, replaces })) as string;
     },
-    nodeAdded: async (name) => {
+    notifyNodeAdded: async (name) => {
       await ask(cluster, { kind: 'node-added', name });
     },
     removeNode: async (name) => {

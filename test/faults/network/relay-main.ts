@@ -63,7 +63,7 @@ function hold({ node: from, on }: Silence): void {
 }
 
 function dialledBy(greeting: Uint8Array): string | undefined {
-  const [piece] = new PieceReader(HANDSHAKE_BYTES_MAX).take(greeting);
+  const [piece] = new PieceReader(HANDSHAKE_BYTES_MAX).feed(greeting);
   return piece === undefined ? undefined : decodeGreeting(piece).from;
 }
 

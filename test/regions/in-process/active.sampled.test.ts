@@ -82,7 +82,7 @@ test('both clusters end with the same keys, and no replica is fenced', async () 
   const first = east.leader as NodeId;
   await east.stop(first);
   await east.start(first);
-  const compared = () => east.member(east.leader ?? first).replica.compared;
+  const compared = () => east.member(east.leader ?? first).replica.comparisonResults;
   for (let pass = 0; pass < 2; pass++) {
     const { passedAtMs } = compared();
     await eventually('the replicas are compared', () => compared().passedAtMs > passedAtMs);

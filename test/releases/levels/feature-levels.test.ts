@@ -720,7 +720,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
         encode(into, { kind: 'register-session', ttlMs: 12 * HOUR_MS, ...knows }),
       );
       write(false, [writer.finish()]);
-      next.set(machine.liveSessions(Infinity).at(-1) as number, 1);
+      next.set(machine.liveSessionIds(Infinity).at(-1) as number, 1);
       continue;
     }
     const batches = Array.from({ length: random.below(4) }, () => {

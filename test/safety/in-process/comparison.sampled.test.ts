@@ -51,7 +51,7 @@ async function write(count: number): Promise<void> {
 const storeOf = (node: NodeId): MemoryReplicaStore => stores.get(node) as MemoryReplicaStore;
 const replicaOf = (node: NodeId) => cluster.member(node).replica;
 const fences = (): number[] => nodes.map((node) => replicaOf(node).counters.fences);
-const compared = () => replicaOf(cluster.leader as NodeId).compared;
+const compared = () => replicaOf(cluster.leader as NodeId).comparisonResults;
 
 /** Corrupts the last byte of one value under `prefix`, bypassing the log. */
 function spoil(node: NodeId, prefix: string, by = 1): void {

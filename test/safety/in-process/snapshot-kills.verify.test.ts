@@ -69,7 +69,7 @@ async function expectWhole(): Promise<void> {
     const { keys, healthy } = replica.status();
     expect({ keys, healthy }).toEqual({ keys: VALUES + 2, healthy: true });
   }
-  expect(cluster.storage(third).replica.received.outcomes.get('installed')).toBe(1);
+  expect(cluster.storage(third).replica.receivedSnapshots.outcomes.get('installed')).toBe(1);
 }
 
 test('if the source is killed, the other storage sends the snapshot, and writes continue', async () => {
@@ -81,7 +81,7 @@ test('if the source is killed, the other storage sends the snapshot, and writes 
   });
   await eventually('the source is dead', () => killed !== undefined);
   await write('meanwhile');
-  const { outcomes } = cluster.storage(third).replica.received;
+  const { outcomes } = cluster.storage(third).replica.receivedSnapshots;
   await eventually('installed', () => outcomes.get('installed') === 1);
   // The source is asked once more if its last beacon is still recent.
   expect([1, 2]).toContain(outcomes.get('lost'));
@@ -101,8 +101,8 @@ test('if the receiver is killed, it resumes where it stopped', async () => {
   await eventually('the receiver is dead', () => killed);
   await cluster.startStorage(third);
   await expectWhole();
-  const { received } = cluster.storage(third).replica;
-  expect(received.bytes).toBeLessThan(VALUES * VALUE_BYTES - 2 * 256 * 1024);
+  const { receivedSnapshots } = cluster.storage(third).replica;
+  expect(receivedSnapshots.bytes).toBeLessThan(VALUES * VALUE_BYTES - 2 * 256 * 1024);
 });
 
 test('if a majority of consensus processes is killed, the snapshot is installed when they return', async () => {

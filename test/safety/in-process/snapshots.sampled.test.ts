@@ -119,7 +119,7 @@ async function cutLogs(stores: ReadonlyMap<NodeId, ReplicaStore>, nodes: readonl
 }
 
 function outcomes(node: NodeId): Record<string, number> {
-  const { outcomes: all } = cluster.member(node).replica.received;
+  const { outcomes: all } = cluster.member(node).replica.receivedSnapshots;
   return Object.fromEntries([...all].filter(([, times]) => times > 0));
 }
 
@@ -218,7 +218,7 @@ describe('on stores in memory', () => {
       if (!subject.endsWith('beacon')) deliver();
     };
     await cluster.start(n3);
-    await eventually('it waits', () => cluster.member(n3).replica.received.waits > 1);
+    await eventually('it waits', () => cluster.member(n3).replica.receivedSnapshots.waits > 1);
     expect(outcomes(n3)).toEqual({});
     delivery = (_, deliver) => deliver();
     await untilEqual();
@@ -341,8 +341,8 @@ describe('on real files', () => {
     await Promise.all(writes);
     await untilEqual();
     await expectAllReadable(n3);
-    const { received } = cluster.member(n3).replica;
-    expect(received.bytes).toBeGreaterThan(VALUE_BYTES);
+    const { receivedSnapshots } = cluster.member(n3).replica;
+    expect(receivedSnapshots.bytes).toBeGreaterThan(VALUE_BYTES);
     await cluster.stop(n3);
     await cluster.start(n3);
     await untilEqual();

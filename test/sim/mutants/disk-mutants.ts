@@ -145,7 +145,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
       },
       {
         file: 'libs/storage/lsm/src/lsm-engine.ts',
-        find: "assert(sealed.position.index > this.durable.index, 'durable grows');",
+        find: "assert(sealed.position.index > this.durable.index, 'a flush must advance the durable index');",
         replace: '',
       },
     ],

@@ -122,7 +122,7 @@ function serveControl(options: ConsensusOptions, sequencer: Sequencer): void {
   );
   serve(ControlOperation.members, (question) => {
     process.membersAskedMs = process.clock.monotonicMs();
-    return sequencer.answerAboutMembers(question as MemberQuestion);
+    return sequencer.handleMemberRequest(question as MemberQuestion);
   });
 }
 

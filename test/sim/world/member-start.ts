@@ -55,7 +55,7 @@ export function serveHello(options: MemberStartOptions, state?: StartState): voi
     const told = decodeDiskStart(start);
     const forgotten = await answerStart(state.starts, told);
     if (forgotten === undefined) options.onRemembered(node, told.mark.token);
-    const more = { term: state.term(), start: state.starts.own, forgotten };
+    const more = { term: state.term(), start: state.starts.ownStart, forgotten };
     return { ...hello, member: { ...member, ...more } };
   });
 }

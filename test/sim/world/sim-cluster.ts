@@ -317,14 +317,14 @@ export class SimCluster {
     this.#scheduler.schedule(0, consensus, () => {
       if (consensus === undefined) return;
       consensus.membersAskedMs = consensus.clock.monotonicMs();
-      const asked = node.sequencer?.answerAboutMembers({ request, waitMs });
+      const asked = node.sequencer?.handleMemberRequest({ request, waitMs });
       asked?.catch((error: unknown) => this.fail(error));
     });
   }
 
   /** Whether an older copy of this disk would be recognised, whichever node answers. */
   isStartKnown({ id, starts }: SimNode): boolean {
-    const known = starts && this.#remembered.get(starts.own.mark.token);
+    const known = starts && this.#remembered.get(starts.ownStart.mark.token);
     return this.nodes.every((other) => other.id === id || known?.has(other.id) === true);
   }
 

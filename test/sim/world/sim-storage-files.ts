@@ -101,7 +101,7 @@ export class SimStorageFiles {
           },
         }),
       close: () => Promise.resolve(),
-      get fenced() {
+      get fenceReason() {
         return fenced();
       },
       fence: async (why) => {
@@ -112,7 +112,7 @@ export class SimStorageFiles {
         await step();
         this.#fenced = undefined;
       },
-      keepAside: step,
+      copyAside: step,
       setAside: () => this.#commit(process, () => EMPTY_MANIFEST),
     };
   }
@@ -181,8 +181,8 @@ class MountedSegments implements SegmentStore {
     await this.#inner.remove(segments);
   }
 
-  hurry(): void {
-    this.#inner.hurry();
+  skipPauses(): void {
+    this.#inner.skipPauses();
   }
 
   abandonMerge(): void {

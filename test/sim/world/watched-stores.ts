@@ -65,8 +65,8 @@ export class WatchedLog implements LogStore {
     return this.#inner.read(from, maxBytes);
   }
 
-  cutPlace(limit: LogIndex, keptBytes: number): LogIndex | undefined {
-    return this.#inner.cutPlace(limit, keptBytes);
+  findCutIndex(limit: LogIndex, keptBytes: number): LogIndex | undefined {
+    return this.#inner.findCutIndex(limit, keptBytes);
   }
 
   cut(base: LogBase): Promise<void> {

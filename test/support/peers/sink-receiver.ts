@@ -37,7 +37,10 @@ require('node:https')
 export async function webhookReceiver(folder: string): Promise<Receiver> {
   const [port, file] = [await freePort(), join(folder, 'received')];
   const authority = Authority.open(join(folder, 'receiver-tls'), 'receiver');
-  const { certFile, keyFile } = authority.keep('hook', { name: 'hook', hosts: ['127.0.0.1'] });
+  const { certFile, keyFile } = authority.ensureCertificate('hook', {
+    name: 'hook',
+    hosts: ['127.0.0.1'],
+  });
   writeFileSync(file, '');
   let child: ChildProcess;
   const restart = async (): Promise<void> => {

@@ -35,7 +35,9 @@ export function certificates(words: readonly string[]): string {
   const subjects = parseSubjects(given.words);
   try {
     const authority = Authority.open(to, 'KVStore');
-    const files = subjects.map((subject) => authority.keep(subject.name, subject).certFile);
+    const files = subjects.map(
+      (subject) => authority.ensureCertificate(subject.name, subject).certFile,
+    );
     return `${[authority.caFile, ...files].join('\n')}\n`;
   } catch (error) {
     if (error instanceof StartError) throw new CommandError(`${error.message}. ${error.remedy}`);

@@ -30,7 +30,7 @@ export interface ClientCommand {
   /** False if the command prints only JSON, or leaves the output to a child program. */
   readonly printsTables?: false;
   /** The arguments in `usage` that may be empty. An empty prefix, for example, matches all keys. */
-  emptyWords?(given: Arguments): readonly string[];
+  wordsAllowedEmpty?(given: Arguments): readonly string[];
   run(session: Session, given: Arguments): Promise<void>;
 }
 
@@ -98,7 +98,7 @@ export async function runClientCommand(
     return;
   }
   const given = readArguments(line, options, usage.includes('-- '));
-  checkWords(usage, given.words, command.emptyWords?.(given));
+  checkWords(usage, given.words, command.wordsAllowedEmpty?.(given));
   if (given.has('namespace') && !hasNamespace(command)) {
     throw new UsageError(
       `--namespace has no effect: ${command.name} does not apply to a single namespace`,

@@ -23,10 +23,10 @@ export function BackupsView({ session }: { session: Session }) {
     POLL_MS,
     isNotSetUp,
   );
-  const action = useAction(list.again);
+  const action = useAction(list.reload);
   if (list.value?.backups === undefined) {
     return isNotSetUp(list.error) ? (
-      <SetupHint onCheck={list.again} />
+      <SetupHint onCheck={list.reload} />
     ) : (
       <Problem of={list.error} />
     );
@@ -123,7 +123,7 @@ export function BackupsView({ session }: { session: Session }) {
           ],
         ]}
       />
-      {mayChange && <RestoreForm session={session} backups={backups} onStarted={list.again} />}
+      {mayChange && <RestoreForm session={session} backups={backups} onStarted={list.reload} />}
       {restore && <RestoreProgress of={restore} />}
     </>
   );

@@ -46,7 +46,7 @@ function IndexByName({ session, search }: { session: Session; search: Search }) 
 function IndexListing({ session, search }: { session: Session; search: Search }) {
   const { kv, standing } = session;
   const list = useLoaded(() => kv.call('IndexList', {}, { timeout: '3s' }), [kv], POLL_MS);
-  const action = useAction(list.again);
+  const action = useAction(list.reload);
   const [isAdding, setAdding] = useState(false);
   const indexes = list.value?.indexes;
   const selected = indexes?.find(

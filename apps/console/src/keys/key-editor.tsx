@@ -32,7 +32,7 @@ export function KeyEditor(props: KeyProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => heading.current?.focus(), []);
   const draft = useDrafts(session).at(place);
-  const { value, error, again } = useLoaded(
+  const { value, error, reload } = useLoaded(
     () => Promise.all([draft ? { entry: draft.opened } : read(session, place), loadEditor()]),
     [],
   );
@@ -42,7 +42,7 @@ export function KeyEditor(props: KeyProps) {
         {place.key}
       </h2>
       <Problem of={error} />
-      {error !== undefined && <button onClick={again}>Retry</button>}
+      {error !== undefined && <button onClick={reload}>Retry</button>}
       {value && <Editor {...props} first={value[0]} module={value[1]} />}
     </section>
   );

@@ -54,7 +54,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
     const isOpenKeyDeleted = selected.some(({ key }) => key === address.key);
     if (isOpenKeyDeleted) location.hash = linkTo({ ...address, key: undefined });
     select([]);
-    listing.again();
+    listing.reload();
   };
   const nameCell = (icon: keyof typeof ICONS, fullName: string, to: Partial<Address>) => (
     <td class="name">
@@ -129,7 +129,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
         namespace={address.namespace}
         selected={selected}
         onDeleted={onDeleted}
-        onConflict={listing.again}
+        onConflict={listing.reload}
       />
       <p class="row">
         {pageStarts.length > 0 && (

@@ -6,7 +6,7 @@ export interface Loaded<Value> {
   readonly value: Value | undefined;
   readonly error: unknown;
   /** Reloads the value now. */
-  readonly again: () => void;
+  readonly reload: () => void;
 }
 
 /**
@@ -50,7 +50,7 @@ export function useLoaded<Value>(
       clearTimeout(timer);
     };
   }, [...inputs, reloadCount]);
-  return { value: state.value, error: state.error, again: () => setReloadCount((it) => it + 1) };
+  return { value: state.value, error: state.error, reload: () => setReloadCount((it) => it + 1) };
 }
 
 export interface Action {

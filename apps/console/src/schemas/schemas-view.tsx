@@ -32,7 +32,7 @@ function SchemaList({
   namespace: string;
 }) {
   const list = useLoaded(() => kv.call('SchemaList', { namespace }), [kv]);
-  const action = useAction(list.again);
+  const action = useAction(list.reload);
   const remove = async (prefix: string): Promise<string> => {
     await kv.call('SchemaDelete', { namespace, prefix });
     return `The schema of ${prefix}* was deleted.`;

@@ -92,13 +92,13 @@ export class EtcdServer {
       responseBytesMax: RESPONSE_BYTES_MAX,
       bufferedBytesMax,
       onError: (error) => log.event('error', 'call failed', { err: error }),
-      onTick: () => health.set(notReady() === undefined),
+      onTick: () => health.setServing(notReady() === undefined),
     });
     serveGrpc(this.#grpc, routes);
     health.addTo(this.#grpc);
     const notReadable = async () => {
       const query = { kind: 'compaction', namespace: etcd.namespace } as const;
-      const answer = await options.client.query(query, keyspace.serializable, PROBE_MS);
+      const answer = await options.client.query(query, keyspace.serializableReadOptions, PROBE_MS);
       return isFailure(answer) ? answer.detail : undefined;
     };
     const pages = {
@@ -134,7 +134,7 @@ export class EtcdServer {
 
   /**
    * Used instead of `listen`: returns a function that serves a socket which another thread has
-   * accepted. Emitting 'listening' starts the timeouts of node:http. See `HttpApp.acceptor`.
+   * accepted. Emitting 'listening' starts the timeouts of node:http. See `HttpApp.createAcceptor`.
    */
   acceptor(): (socket: Socket) => void {
     this.#http.emit('listening');
@@ -165,7 +165,7 @@ export class EtcdServer {
     const startupDeadlineMs = performance.now() + STARTING_MS_MAX;
     let isStarting = true;
     const serve = (socket: Socket, protocol: Protocol): void => {
-      proxies?.inspect(socket);
+      proxies?.registerIfTrusted(socket);
       isStarting &&= client.notReady !== undefined && performance.now() < startupDeadlineMs;
       // Refuse gRPC connections during startup. A client spreads its calls over all open
       // connections, so it would send writes here, and it does not retry those that fail.
@@ -174,7 +174,7 @@ export class EtcdServer {
       else for (const listener of httpListeners) Reflect.apply(listener, http, [socket]);
     };
     // h2 is last, because a client that offers both, such as curl, wants JSON.
-    const secure = tls?.listener(['http/1.1', 'h2'], serve);
+    const secure = tls?.createListener(['http/1.1', 'h2'], serve);
     http.removeAllListeners('connection').on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));

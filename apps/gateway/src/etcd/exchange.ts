@@ -42,5 +42,5 @@ export interface StreamExchange extends Exchange, WatchConnection {
 export interface Inbox {
   /** `decode` throws `FailureException`. */
   message(decode: (layout: Layout) => Message, bytes: number): void;
-  halfClosed(): void;
+  onHalfClose(): void;
 }

@@ -43,7 +43,7 @@ export function serveGrpc(server: RpcServer, routes: EtcdRoutes): void {
         return {
           message: (bytes) =>
             inbox.message((layout) => decode(layout, Buffer.from(bytes)), bytes.length),
-          halfClosed: () => inbox.halfClosed(),
+          onHalfClose: () => inbox.onHalfClose(),
         };
       });
     } else server.serverStream(path, (message, call) => route.serve(new GrpcStream(message, call)));
@@ -107,7 +107,7 @@ class GrpcUnary extends GrpcExchange<UnaryCall> implements UnaryExchange {
   /** Takes over the call when the response is sent in parts. */
   #stream: StreamCall | undefined;
 
-  hasLeft(): boolean {
+  hasDisconnected(): boolean {
     return this.call.cancelled || this.#stream?.isEnded === true;
   }
 
@@ -129,7 +129,7 @@ class GrpcUnary extends GrpcExchange<UnaryCall> implements UnaryExchange {
 
   answerInParts(layout: Layout, response: Message): Promise<void> {
     const pieces = protobufPieces(layout, response);
-    this.#stream = this.call.stream();
+    this.#stream = this.call.startStream();
     return this.#stream.writeInParts(protobufLength(pieces), partsOf(pieces));
   }
 
@@ -154,7 +154,7 @@ class GrpcStream extends GrpcExchange<StreamCall> implements StreamExchange {
     call.onEnd = () => this.onEnd?.();
   }
 
-  hasLeft(): boolean {
+  hasDisconnected(): boolean {
     return this.call.isEnded;
   }
 
@@ -175,7 +175,7 @@ class GrpcStream extends GrpcExchange<StreamCall> implements StreamExchange {
     return this.call.bufferedBytes;
   }
 
-  cut(): void {
+  disconnect(): void {
     this.call.abort();
   }
 

@@ -37,7 +37,7 @@ export class JsonEdge {
     this.#pages = pages;
     this.#bodyBudget = new BodyRoom({
       bytesMax: bodiesBytesMax,
-      largest: () => BODY_BYTES_MAX,
+      bodyBytesMaxOf: () => BODY_BYTES_MAX,
       waitMsMax: () => Limits.timeoutMsDefault,
     });
   }
@@ -67,7 +67,7 @@ export class JsonEdge {
     if (request.headers.origin !== undefined) return exchange.fail(BROWSER_REQUEST_DENIED);
     if (route.kind === 'bidi-stream') return readMessages(request, route.serve(exchange));
     const body = await new Promise<string | Failure>((resolve) => {
-      this.#bodyBudget.take(request, response, (hasRoom) => {
+      this.#bodyBudget.reserve(request, response, (hasRoom) => {
         if (hasRoom) this.#readBody(request, response, resolve);
         else resolve(EtcdErrors.tooManyRequests);
       });
@@ -121,11 +121,11 @@ function readMessages(request: IncomingMessage, inbox: Inbox): void {
     }, text.length);
   request.on('data', (chunk: Buffer) => {
     for (const text of splitter.push(chunk)) deliver(text);
-    if (splitter.pendingBytes > STREAM_MESSAGE_BYTES_MAX) deliver(splitter.rest());
+    if (splitter.pendingBytes > STREAM_MESSAGE_BYTES_MAX) deliver(splitter.takeBuffered());
   });
   request.on('end', () => {
-    const rest = splitter.rest();
+    const rest = splitter.takeBuffered();
     if (rest.trim() !== '') deliver(rest);
-    inbox.halfClosed();
+    inbox.onHalfClose();
   });
 }

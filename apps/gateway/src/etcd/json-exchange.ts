@@ -76,7 +76,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     return this.#request.headers[name]?.toString();
   }
 
-  hasLeft(): boolean {
+  hasDisconnected(): boolean {
     return this.socket.destroyed;
   }
 
@@ -91,7 +91,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   holdUntilSent(memory: AnswerMemory): void {
     const response = this.#response;
     if (!memory.isCounted || !response.writableEnded) return memory.close();
-    memory.cover(response.writableLength);
+    memory.growTo(response.writableLength);
     onClosed(response.setTimeout(STALLED_MS_MAX), () => memory.close());
   }
 
@@ -136,7 +136,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     return this.#response.destroyed ? 0 : this.#response.writableLength;
   }
 
-  cut(): void {
+  disconnect(): void {
     this.#response.destroy();
   }
 

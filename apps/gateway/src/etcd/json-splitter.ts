@@ -20,7 +20,7 @@ export class JsonSplitter {
     for (let at = 0; at < chunk.length; at++) {
       if (!this.#closesObject(chunk[at])) continue;
       this.#parts.push(chunk.subarray(start, at + 1));
-      texts.push(this.rest());
+      texts.push(this.takeBuffered());
       start = at + 1;
     }
     this.#parts.push(chunk.subarray(start));
@@ -29,7 +29,7 @@ export class JsonSplitter {
   }
 
   /** Returns and clears the buffered text. */
-  rest(): string {
+  takeBuffered(): string {
     const text = Buffer.concat(this.#parts).toString();
     this.#parts = [];
     this.#bytes = 0;

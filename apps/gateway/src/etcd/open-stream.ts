@@ -71,7 +71,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     return this.#failed.promise;
   }
 
-  admit(context: OperationContext): void {
+  setContext(context: OperationContext): void {
     this.#context = context;
   }
 
@@ -113,7 +113,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     }
   }
 
-  halfClosed(): void {
+  onHalfClose(): void {
     this.#add({ request: undefined, bytes: 0 });
   }
 
@@ -123,7 +123,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
    */
   #abandon(error: unknown): void {
     this.failureOf(error);
-    this.exchange.cut();
+    this.exchange.disconnect();
   }
 
   #add(waiting: QueuedRequest): void {
@@ -142,7 +142,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
       while (this.#queue.length > 0) {
         for (const { request, bytes } of this.#queue.splice(0)) {
           if (this.signal.aborted) return;
-          await (request === undefined ? receiver.halfClosed() : receiver.message(request));
+          await (request === undefined ? receiver.onHalfClose() : receiver.message(request));
           this.#queuedBytes -= bytes;
         }
       }

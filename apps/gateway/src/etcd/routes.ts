@@ -140,7 +140,7 @@ export class EtcdRoutes implements EtcdRegistry {
       const audited = this.#audit
         ?.operation('etcd', name, { isAdministrative: false, subjectOf: this.#subjectOf })
         .begin(call);
-      audited?.decoded(request, client);
+      audited?.setInput(request, client);
       await open(request as RequestOf<Name>, stream);
       stream.failed
         .then((why) => audited?.interrupted(why))
@@ -165,7 +165,7 @@ export class EtcdRoutes implements EtcdRegistry {
    * Returns a function that runs one request within an open stream as a separate call through the
    * pipeline, with the stream's credentials.
    */
-  step<Request extends object, Response extends object>(
+  streamRequestRunner<Request extends object, Response extends object>(
     name: string,
     handler: EtcdHandler<Request, Response>,
   ): (request: Request, stream: EtcdStream<never>) => Promise<Response | Failure> {
@@ -188,7 +188,7 @@ export class EtcdRoutes implements EtcdRegistry {
         forwardedFor,
         arrivedMs: performance.now(),
         timeoutMs: Limits.timeoutMsDefault,
-        hasLeft: () => signal.aborted,
+        hasDisconnected: () => signal.aborted,
       });
     };
   }
@@ -206,7 +206,7 @@ export class EtcdRoutes implements EtcdRegistry {
     const opened = new WeakMap<Call, OpenStream>();
     const handler: EtcdHandler<object, object> = async (request, context) => {
       const stream = opened.get(context.call) as OpenStream;
-      stream.admit(context);
+      stream.setContext(context);
       this.#streams.add(stream);
       return stream.signal.aborted ? EMPTY_MESSAGE : open(request, stream);
     };
@@ -250,7 +250,7 @@ export class EtcdRoutes implements EtcdRegistry {
     // change.
     return this.#firstRevision.isReached
       ? request
-      : this.#firstRevision.reach().then(() => request);
+      : this.#firstRevision.ensureReached().then(() => request);
   }
 }
 

@@ -51,7 +51,7 @@ export class AnswerText implements TextMeter {
    * Charges new text to the budget. Sets `isFull` if the budget has no room, and the writer must
    * then await `waitForRoom`.
    */
-  count(characters: number): void {
+  countCharacters(characters: number): void {
     this.#unreservedBytes += characters * CHARACTER_BYTES;
     if (this.#unreservedBytes < STEP_BYTES || this.isFull) return;
     if (this.#memory.tryReserve(this.#unreservedBytes)) this.#unreservedBytes = 0;
@@ -85,7 +85,7 @@ export class AnswerText implements TextMeter {
    * Runs `work` in its own event loop turn, with `bytes` of temporary memory. Rejects with
    * `FailureException`.
    */
-  longStep<Result>(bytes: number, work: () => Result): Promise<Result> {
+  runLongStep<Result>(bytes: number, work: () => Result): Promise<Result> {
     return (this.#longSteps ??= new Semaphore(1)).run(async () => {
       if (this.isFull) await this.waitForRoom();
       await this.#reserve(bytes);

@@ -85,7 +85,7 @@ export class GraphqlEdge {
     this.#options = options;
     this.#answers = service.answers;
     this.#calls = service.calls;
-    this.#refused = service.monitor.operation('graphql', 'document');
+    this.#refused = service.monitor.monitorFor('graphql', 'document');
     this.#engine = engine;
     this.#endpoints = new Endpoints(service.calls);
     this.#subscriptions = { service, encoder: new ChangeEncoder(service.calls) };
@@ -166,7 +166,7 @@ export class GraphqlEdge {
     context: GraphqlContext,
     stream?: GraphqlStream,
   ): Promise<Outcome> {
-    const fetching = this.persisted.fetchFor(request.body);
+    const fetching = this.persisted.fetchIfUnknown(request.body);
     if (fetching !== undefined) await fetching;
     const prepared = this.#prepare(request);
     if (prepared.plan.operation === OperationTypeNode.SUBSCRIPTION) {
@@ -200,7 +200,7 @@ export class GraphqlEdge {
   #prepare({ body, mayWrite }: GraphqlRequest): Prepared {
     const call = decodeCall(body, this.persisted);
     const prepared = this.documents.prepare(call);
-    if (call.persists) this.persisted.keep(call.document);
+    if (call.persists) this.persisted.store(call.document);
     if (mayWrite || prepared.plan.operation !== OperationTypeNode.MUTATION) return prepared;
     const detail = 'A GET only reads: send a mutation as POST with a JSON body.';
     throw new FailureException(failure('METHOD_NOT_ALLOWED', detail));
@@ -212,7 +212,7 @@ export class GraphqlEdge {
   ): Promise<Outcome & { readonly json: string }> {
     // A refused request still counts toward the caller's rate limit. If that limit is exceeded, its
     // error is reported instead.
-    const limited = await this.#calls.countRefused(exchange.credentials);
+    const limited = await this.#calls.chargeRefusedRequest(exchange.credentials);
     const thrown = limited === undefined ? error : new FailureException(limited);
     const { requestId, arrivedMs, socket, forwardedFor } = exchange;
     const errors = refusalErrors(thrown, this.#calls, requestId);

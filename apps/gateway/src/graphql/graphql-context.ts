@@ -64,7 +64,7 @@ export class GraphqlContext {
     const request = requestOf(name, args);
     // A growing answer may have priority in the shared memory budget. Give that priority up before
     // waiting for a lock, so that other answers are not held up.
-    if (name === 'LockAcquire') this.#memory.settle();
+    if (name === 'LockAcquire') this.#memory.finishGrowing();
     const answer = await this.#running.run(() => {
       const { credentials, requestId, socket, forwardedFor } = this.#documentCall;
       const timeoutMs = Math.floor(this.#deadlineMs - performance.now());
@@ -75,7 +75,7 @@ export class GraphqlContext {
         forwardedFor,
         arrivedMs,
         timeoutMs,
-        hasLeft: () => this.#documentCall.hasLeft(),
+        hasDisconnected: () => this.#documentCall.hasDisconnected(),
         memory: this.#memory,
         needsValue,
         request() {

@@ -49,7 +49,7 @@ export class GraphqlController implements OnModuleDestroy {
     await this.#answer(request, reply);
   }
 
-  observe(metrics: MetricRegistry): void {
+  registerMetrics(metrics: MetricRegistry): void {
     metrics.additiveGauge(
       'kvstore_graphql_cache_bytes',
       'Estimated memory of the compiled GraphQL documents.',
@@ -64,7 +64,7 @@ export class GraphqlController implements OnModuleDestroy {
 
   /** The handler for WebSockets. */
   async handlerFactory(): Promise<SocketHandlerFactory> {
-    return (await this.edge()).handlerFactory;
+    return (await this.loadEdge()).handlerFactory;
   }
 
   async onModuleDestroy(): Promise<void> {
@@ -72,7 +72,7 @@ export class GraphqlController implements OnModuleDestroy {
   }
 
   async #answer(request: HttpRequest, reply: HttpReply): Promise<void> {
-    const edge = await this.edge();
+    const edge = await this.loadEdge();
     const exchange = new NodeExchange(request, reply);
     const { body = NO_BODY } = request as { readonly body?: Uint8Array };
     if (acceptsEvents(exchange.field('accept'))) await edge.answerWithEvents(exchange, body);
@@ -80,7 +80,7 @@ export class GraphqlController implements OnModuleDestroy {
   }
 
   /** If loading fails, the next request tries again. */
-  edge(): Promise<GraphqlEdge> {
+  loadEdge(): Promise<GraphqlEdge> {
     this.#edge ??= import('./edge.ts')
       .then(async ({ startEdge }) => {
         const edge = await startEdge(this.#service, this.#options, this.#threads);

@@ -292,7 +292,7 @@ test('a field that starts after its document has timed out sends no request', as
     requestId: 'one',
     arrivedMs: performance.now(),
     timeoutMs: 0,
-    hasLeft: () => false,
+    hasDisconnected: () => false,
   };
   const { calls, answers } = gateway.gateway.service;
   const context = new GraphqlContext(new Endpoints(calls), document, 0, new AnswerMemory(answers));

@@ -23,11 +23,11 @@ export function withGraphqlRoute(
     try {
       const caller = await calls.authenticate(exchange.credentials);
       if (isFailure(caller)) {
-        audit?.refused('graphql', exchange.method, exchange, caller);
+        audit?.recordRefusal('graphql', exchange.method, exchange, caller);
         answerProblem(exchange, caller);
         return;
       }
-      const edge = await controller.edge();
+      const edge = await controller.loadEdge();
       await edge.answer(exchange, exchange.readValue());
     } catch (error) {
       const failure = calls.failureOf(error, exchange.requestId);

@@ -48,7 +48,7 @@ export class PersistedQueries {
    * If the request names a hash that this thread does not know, fetches its query text from the
    * gateway's other threads. Otherwise returns undefined, so that the caller need not wait.
    */
-  fetchFor(body: unknown): Promise<void> | undefined {
+  fetchIfUnknown(body: unknown): Promise<void> | undefined {
     if (this.#threads === undefined) return undefined;
     const sha256 = namedHash(body);
     if (sha256 === undefined || this.find(sha256) !== undefined) return undefined;
@@ -60,7 +60,7 @@ export class PersistedQueries {
   async #fetch(threads: TextChannel, sha256: string): Promise<void> {
     const texts = await threads.askOthers(sha256).finally(() => this.#fetches.delete(sha256));
     const text = texts.find((each) => each !== undefined);
-    if (text !== undefined) this.keep(text);
+    if (text !== undefined) this.store(text);
   }
 
   /** Throws `PersistedQueryNotFound`. */
@@ -70,7 +70,7 @@ export class PersistedQueries {
     return text;
   }
 
-  keep(text: string): void {
+  store(text: string): void {
     this.#texts.set(hash('sha256', text), text);
   }
 }

@@ -31,7 +31,7 @@ export function encodeFound(name: KeyName, found: Found): Buffer {
 
 /** Encodes a `GetResponse` without the bytes of its value, which must follow it. */
 export function encodeFoundHead(name: KeyName, found: Found, valueBytes: number): Buffer {
-  return writeFound(name, found).bytesToFollow(3, valueBytes).finish();
+  return writeFound(name, found).bytesHeader(3, valueBytes).finish();
 }
 
 function writeFound({ namespace, key }: KeyName, { entry, revision }: Found): ProtoWriter {

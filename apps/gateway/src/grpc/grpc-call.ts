@@ -59,7 +59,7 @@ export class GrpcCall implements TraceableCall {
     return this.field('kv-retry-age');
   }
 
-  hasLeft(): boolean {
+  hasDisconnected(): boolean {
     return this.#call.cancelled;
   }
 
@@ -93,7 +93,7 @@ export class GrpcCall implements TraceableCall {
 
   /** Sends one message that ends with a large value. Propagates errors from reading the parts. */
   async respondParts(head: Uint8Array, { bytes, parts }: OutgoingValue): Promise<void> {
-    this.#stream = this.#call.stream();
+    this.#stream = this.#call.startStream();
     await this.#stream.writeInParts(head.length + bytes, prependHead(head, parts));
   }
 

@@ -57,7 +57,7 @@ export class GrpcServer {
         const remedy = 'let clients share channels, raise max_connections, or add a gateway';
         log.event('error', 'too many gRPC connections: further ones are closed', { remedy });
       }),
-      onTick: () => this.#health.set(service.kv.notReady === undefined),
+      onTick: () => this.#health.setServing(service.kv.notReady === undefined),
     });
     for (const name of operationNames) {
       const serve = unaryMethod(service.calls, name);
@@ -75,7 +75,7 @@ export class GrpcServer {
 
   /** Resolves with the port; `port` 0 chooses a free one. Throws `StartError`. */
   async listen(host: string, port: number, tls?: GatewayTls): Promise<number> {
-    const accept = this.acceptor(tls);
+    const accept = this.createAcceptor(tls);
     try {
       return await this.#server.listen(host, port, accept);
     } catch (error) {
@@ -84,15 +84,15 @@ export class GrpcServer {
   }
 
   /** Returns the function that serves a new connection of the gRPC port, with its TLS handshake. */
-  acceptor(tls?: GatewayTls): (socket: Socket) => void {
-    const listener = tls?.listener(['h2'], (socket) => this.accept(socket));
+  createAcceptor(tls?: GatewayTls): (socket: Socket) => void {
+    const listener = tls?.createListener(['h2'], (socket) => this.accept(socket));
     this.#listener = listener;
     return (socket) => (listener ?? this).accept(socket);
   }
 
   /** Serves an existing connection, which may have arrived on another port. */
   accept(socket: Duplex): void {
-    this.#proxies?.inspect(socket);
+    this.#proxies?.registerIfTrusted(socket);
     this.#server.accept(socket);
   }
 
@@ -130,7 +130,12 @@ export class GrpcServer {
     const target = metadata.get(':path');
     if (target?.startsWith(HEALTH_PATHS) === true) return undefined;
     const requestId = requestIdOf(metadata.get(REQUEST_ID_HEADER));
-    this.#service.audit?.refused('grpc', 'POST', { ...origin, requestId, socket, target }, caller);
+    this.#service.audit?.recordRefusal(
+      'grpc',
+      'POST',
+      { ...origin, requestId, socket, target },
+      caller,
+    );
     return grpcFailure(caller, requestId);
   }
 }

@@ -41,7 +41,7 @@ export class HealthService {
     server.unary(`${HEALTH_PATHS}List`, (_message, call) => call.respond(this.#encodeList()));
   }
 
-  set(serving: boolean): void {
+  setServing(serving: boolean): void {
     if (serving === this.#serving) return;
     this.#serving = serving;
     const answer = encode(this.#status);
@@ -86,9 +86,9 @@ function encode(status: number): Buffer {
 export function readService(message: Buffer): string {
   const reader = new ProtoReader(message);
   let service = '';
-  for (let field = reader.next(); field !== 0; field = reader.next()) {
+  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
     // `reader.is` skips the field if it has another wire type.
-    if (field === 1 && reader.is(WireType.bytes)) service = reader.text();
+    if (field === 1 && reader.matchOrSkip(WireType.bytes)) service = reader.text();
     else if (field !== 1) reader.skip();
   }
   return service;

@@ -9,6 +9,6 @@ export function holdUntilSent(call: UnaryCall, memory: AnswerMemory): void {
   const { unsentBytes } = call;
   if (unsentBytes === 0) return memory.close();
   // Raise the reservation to at least the unsent size.
-  memory.cover(unsentBytes);
+  memory.growTo(unsentBytes);
   call.onSent(() => memory.close());
 }

@@ -298,11 +298,11 @@ test('a nested message of any length leaves the following fields intact', () => 
     const writer = new ProtoWriter();
     writer.message(1, (inner) => inner.bytes(1, Buffer.alloc(length, 7))).uint(2, 9);
     const reader = new ProtoReader(writer.finish());
-    expect(reader.next()).toBe(1);
+    expect(reader.nextField()).toBe(1);
     const inner = reader.message();
-    expect(inner.next()).toBe(length === 0 ? 0 : 1);
+    expect(inner.nextField()).toBe(length === 0 ? 0 : 1);
     if (length > 0) expect(inner.bytes()).toEqual(Buffer.alloc(length, 7));
-    expect(reader.next()).toBe(2);
+    expect(reader.nextField()).toBe(2);
     expect(reader.uint64()).toBe(9);
   }
 });

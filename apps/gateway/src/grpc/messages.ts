@@ -125,33 +125,33 @@ function read<M extends Mutable<KeyName>>(
   take: (message: M, field: number, reader: ProtoReader) => void,
 ): M {
   const reader = new ProtoReader(bytes);
-  for (let field = reader.next(); field !== 0; field = reader.next()) {
-    if (field === 1 && reader.is(BYTES)) message.namespace = reader.text();
-    else if (field === 2 && reader.is(BYTES)) message.key = reader.utf8();
+  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
+    if (field === 1 && reader.matchOrSkip(BYTES)) message.namespace = reader.text();
+    else if (field === 2 && reader.matchOrSkip(BYTES)) message.key = reader.utf8();
     else if (field > 2) take(message, field, reader);
   }
   return message;
 }
 
 function readPutField(message: Mutable<PutMessage>, field: number, reader: ProtoReader): void {
-  if (field === 3 && reader.is(BYTES)) message.value = reader.bytes();
-  else if (field === 4 && reader.is(BYTES)) message.content_type = reader.text();
-  else if (field === 5 && reader.is(VARINT)) message.ttl_seconds = reader.int64();
-  else if (field === 6 && reader.is(BYTES)) {
+  if (field === 3 && reader.matchOrSkip(BYTES)) message.value = reader.bytes();
+  else if (field === 4 && reader.matchOrSkip(BYTES)) message.content_type = reader.text();
+  else if (field === 5 && reader.matchOrSkip(VARINT)) message.ttl_seconds = reader.int64();
+  else if (field === 6 && reader.matchOrSkip(BYTES)) {
     message.tags = readTag(reader.message(), message.tags);
-  } else if (field === 7 && reader.is(BYTES)) {
+  } else if (field === 7 && reader.matchOrSkip(BYTES)) {
     message.conditions = readConditions(reader.message(), message.conditions);
-  } else if (field === 8 && reader.is(BYTES)) message.idempotency_key = reader.text();
-  else if (field === 9 && reader.is(BYTES)) message.content_encoding = reader.text();
-  else if (field === 10 && reader.is(VARINT)) message.lease = reader.uint64();
-  else if (field === 11 && reader.is(VARINT)) message.keep_ttl = reader.bool();
+  } else if (field === 8 && reader.matchOrSkip(BYTES)) message.idempotency_key = reader.text();
+  else if (field === 9 && reader.matchOrSkip(BYTES)) message.content_encoding = reader.text();
+  else if (field === 10 && reader.matchOrSkip(VARINT)) message.lease = reader.uint64();
+  else if (field === 11 && reader.matchOrSkip(VARINT)) message.keep_ttl = reader.bool();
   else if (field > 11) reader.skip();
 }
 
 function readGetField(message: Mutable<GetMessage>, field: number, reader: ProtoReader): void {
-  if (field === 3 && reader.is(VARINT)) message.consistency = reader.uint64();
-  else if (field === 4 && reader.is(VARINT)) message.min_revision = reader.uint64();
-  else if (field === 5 && reader.is(VARINT)) message.revision = reader.uint64();
+  if (field === 3 && reader.matchOrSkip(VARINT)) message.consistency = reader.uint64();
+  else if (field === 4 && reader.matchOrSkip(VARINT)) message.min_revision = reader.uint64();
+  else if (field === 5 && reader.matchOrSkip(VARINT)) message.revision = reader.uint64();
   else if (field > 5) reader.skip();
 }
 
@@ -160,19 +160,19 @@ function readDeleteField(
   field: number,
   reader: ProtoReader,
 ): void {
-  if (field === 3 && reader.is(VARINT)) message.strict = reader.bool();
-  else if (field === 4 && reader.is(BYTES)) {
+  if (field === 3 && reader.matchOrSkip(VARINT)) message.strict = reader.bool();
+  else if (field === 4 && reader.matchOrSkip(BYTES)) {
     message.conditions = readConditions(reader.message(), message.conditions);
-  } else if (field === 5 && reader.is(BYTES)) message.idempotency_key = reader.text();
+  } else if (field === 5 && reader.matchOrSkip(BYTES)) message.idempotency_key = reader.text();
   else if (field > 5) reader.skip();
 }
 
 function readTag(reader: ProtoReader, into: Map<string, string> = new Map()): Map<string, string> {
   let name = '';
   let value = '';
-  for (let field = reader.next(); field !== 0; field = reader.next()) {
-    if (field === 1 && reader.is(BYTES)) name = reader.text();
-    else if (field === 2 && reader.is(BYTES)) value = reader.text();
+  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
+    if (field === 1 && reader.matchOrSkip(BYTES)) name = reader.text();
+    else if (field === 2 && reader.matchOrSkip(BYTES)) value = reader.text();
     else if (field > 2) reader.skip();
   }
   into.set(name, value);
@@ -187,9 +187,9 @@ function noConditions(): MutableConditions {
 /** Merges the conditions into `earlier`, if given. */
 function readConditions(reader: ProtoReader, earlier: Conditions | undefined): Conditions {
   const into = (earlier as MutableConditions | undefined) ?? noConditions();
-  for (let field = reader.next(); field !== 0; field = reader.next()) {
-    if (field === 1 && reader.is(VARINT)) into.exists = reader.bool();
-    else if (field === 2 && reader.is(VARINT)) into.version = reader.uint64();
+  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
+    if (field === 1 && reader.matchOrSkip(VARINT)) into.exists = reader.bool();
+    else if (field === 2 && reader.matchOrSkip(VARINT)) into.version = reader.uint64();
     else if (field === 3) readNumbers(reader, into.mod_revision_in);
     else if (field === 4) readNumbers(reader, into.mod_revision_not_in);
     else if (field > 4) reader.skip();
@@ -201,7 +201,7 @@ function readConditions(reader: ProtoReader, earlier: Conditions | undefined): C
 function readNumbers(reader: ProtoReader, into: number[]): void {
   if (reader.wireType === VARINT) {
     addRevision(into, reader.uint64());
-  } else if (reader.is(BYTES)) {
+  } else if (reader.matchOrSkip(BYTES)) {
     const packed = reader.message();
     while (!packed.done) addRevision(into, packed.uint64());
   }

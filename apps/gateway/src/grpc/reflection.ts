@@ -77,13 +77,13 @@ function encodeResponse(
 export function readReflectionRequest(request: Buffer): ReflectionRequest {
   const reader = new ProtoReader(request);
   let parsed: ReflectionRequest = { request, field: 0, name: '' };
-  for (let field = reader.next(); field !== 0; field = reader.next()) {
+  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
     if (
       field === RequestField.fileByName ||
       field === RequestField.fileOfSymbol ||
       field === RequestField.services
     ) {
-      if (reader.is(WireType.bytes)) parsed = { request, field, name: reader.text() };
+      if (reader.matchOrSkip(WireType.bytes)) parsed = { request, field, name: reader.text() };
     } else reader.skip();
   }
   return parsed;

@@ -56,7 +56,7 @@ class StreamOutput implements WatchOutput, WatchConnection {
     return this.#call.bufferedBytes;
   }
 
-  cut(): void {
+  disconnect(): void {
     this.#call.abort();
   }
 
@@ -65,11 +65,11 @@ class StreamOutput implements WatchOutput, WatchConnection {
   }
 
   /**
-   * Returns false to pause the watch until the stream drains. `as` caches the encoded message for
+   * Returns false to pause the watch until the stream drains. `renderCached` caches the encoded message for
    * all watchers.
    */
   changes(revision: WatchedRevision): boolean {
-    return this.#call.write(revision.as(asMessage));
+    return this.#call.write(revision.renderCached(asMessage));
   }
 
   progress(revision: Revision): void {

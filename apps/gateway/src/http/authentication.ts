@@ -54,7 +54,7 @@ export async function refusalBeforeRoute(
   if (route === EVENT_STREAM_ROUTE && isOutage(why)) return undefined;
   const { method = '', url: target, socket } = request;
   const protocol = route === '/graphql' ? 'graphql' : 'rest';
-  audit?.refused(protocol, method, { ...origin, requestId, socket, target }, why, caller);
+  audit?.recordRefusal(protocol, method, { ...origin, requestId, socket, target }, why, caller);
   return why;
 }
 

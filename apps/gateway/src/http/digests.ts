@@ -78,7 +78,7 @@ export async function* verifiedParts(
   digests: readonly Digest[],
 ): AsyncGenerator<Uint8Array> {
   const hashes = new Hashes(digests.map(({ algorithm }) => algorithm));
-  yield* hashes.over(parts);
+  yield* hashes.hashWhileYielding(parts);
   hashes.verify(digests);
 }
 
@@ -96,7 +96,7 @@ export async function* verifiedByTrailers(
 ): AsyncGenerator<Uint8Array> {
   const isAnnounced = ANNOUNCED.test(request.headers.trailer ?? '');
   const hashes = new Hashes(isAnnounced ? ALGORITHMS.keys() : []);
-  yield* hashes.over(parts);
+  yield* hashes.hashWhileYielding(parts);
   const digests = digestsInHeaders(request.trailers);
   if (digests === undefined) return;
   if (!isAnnounced)
@@ -140,7 +140,7 @@ class Hashes {
     for (const hash of this.#hashes.values()) hash.update(part);
   }
 
-  async *over(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  async *hashWhileYielding(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const part of parts) {
       this.update(part);
       yield part;

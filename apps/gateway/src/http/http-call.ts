@@ -44,7 +44,7 @@ export class HttpCall implements TraceableCall {
     return typeof value === 'string' ? value : undefined;
   }
 
-  hasLeft(): boolean {
+  hasDisconnected(): boolean {
     return this.socket.destroyed;
   }
 

@@ -55,7 +55,7 @@ export function booleanOf(query: Query, name: string): boolean {
 
 /** `tag=name=value`, repeatable; the value may hold further `=` signs. */
 export function tagsOf(query: Query): readonly Tag[] {
-  const tags = query.all('tag').map((text) => {
+  const tags = query.getAll('tag').map((text) => {
     const equals = text.indexOf('=');
     if (equals === -1) return refuse('tag must be written as tag=name=value');
     return { name: text.slice(0, equals), value: text.slice(equals + 1) };

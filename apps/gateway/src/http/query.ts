@@ -23,7 +23,7 @@ export class Query {
     return this.#values.get(name)?.[0];
   }
 
-  all(name: string): readonly string[] {
+  getAll(name: string): readonly string[] {
     return this.#values.get(name) ?? [];
   }
 }

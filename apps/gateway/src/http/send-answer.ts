@@ -52,7 +52,7 @@ export function sendBytes(
   // `isCounted` is false for an answer that is too small to count against the budget.
   if (!memory.isCounted || canWriteImmediately(exchange, body))
     return exchange.respond(status, fields, body);
-  memory.settle();
+  memory.finishGrowing();
   return exchange.respondParts(status, fields, {
     kind: 'value',
     bytes: body.length,
@@ -74,10 +74,10 @@ export function sendJson(
   const first = pieces.next().value as Buffer;
   // Only the last piece can be this short, so `first` is the whole document.
   if (first.length < PIECE_BYTES_MIN) {
-    memory.cover(first.length);
+    memory.growTo(first.length);
     return sendBytes(exchange, answer, first, memory);
   }
-  if (answer.isWrite) memory.add(PIECE_BYTES_MAX);
+  if (answer.isWrite) memory.forceReserve(PIECE_BYTES_MAX);
   else if (!memory.tryReserve(PIECE_BYTES_MAX))
     return sendWhenReserved(exchange, answer, resources);
   return sendInPieces(exchange, answer, memory, measure(exchange, pieces, memory, [first]));
@@ -121,7 +121,7 @@ async function measure(
       isKeeping = false;
       kept.length = 0;
       memory.release(memory.bytes - bytesBefore);
-      memory.settle();
+      memory.finishGrowing();
     }
     // Let other requests run. `ownTurn` resumes only one waiting answer per event loop turn.
     if (piece.length >= PIECE_BYTES_MIN) await (isKeeping ? yieldToEventLoop() : ownTurn());
@@ -138,7 +138,7 @@ async function sendInPieces(
   measuring: Promise<Measured>,
 ): Promise<void> {
   const { bytes, kept } = await measuring;
-  memory.settle();
+  memory.finishGrowing();
   const parts = kept === undefined ? oneAtEachTurn(pieces()) : slicesOf(kept);
   await exchange.respondParts(status, fields, { kind: 'value', bytes, parts });
 }

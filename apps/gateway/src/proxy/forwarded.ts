@@ -51,7 +51,7 @@ export function forwardedOfCall(call: {
   readonly socket: Duplex;
 }): Forwarded | undefined {
   return proxyOn(call.socket)?.read(
-    call.metadata.joined(FORWARDED_FOR),
-    call.metadata.joined(FORWARDED_CLIENT_CERT),
+    call.metadata.getJoined(FORWARDED_FOR),
+    call.metadata.getJoined(FORWARDED_CLIENT_CERT),
   );
 }

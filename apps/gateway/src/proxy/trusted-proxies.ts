@@ -45,7 +45,7 @@ export class TrustedProxies implements Proxy {
    * Registers the connection if its peer is a trusted proxy. Must be called for each new
    * connection, before its first request.
    */
-  inspect(connection: Duplex): void {
+  registerIfTrusted(connection: Duplex): void {
     const { remoteAddress } = connection as Partial<Socket>;
     if (remoteAddress !== undefined && this.#isTrusted(remoteAddress))
       registerProxy(connection, this);

@@ -10,8 +10,8 @@ export class ClusterBoard {
 
   constructor(thread: GatewayThread) {
     this.#index = thread.index;
-    this.#sessions = new BigUint64Array(thread.shared('sessions', 8 * (thread.count + 1)));
-    this.#diskTag = new BigUint64Array(thread.shared('disk-tag', 8));
+    this.#sessions = new BigUint64Array(thread.sharedMemory('sessions', 8 * (thread.count + 1)));
+    this.#diskTag = new BigUint64Array(thread.sharedMemory('disk-tag', 8));
   }
 
   /**
@@ -28,7 +28,7 @@ export class ClusterBoard {
   }
 
   /** Whether every thread has registered a session. */
-  get isComplete(): boolean {
+  get hasAllSessions(): boolean {
     return this.#sessions.every((_, index) => this.sessionOf(index) !== 0);
   }
 

@@ -14,10 +14,10 @@ export class ConnectionCounts {
 
   constructor(thread: GatewayThread, port: PortName) {
     this.#port = port;
-    this.#open = new Int32Array(thread.shared(`connections.${port}`, 4 * thread.count));
+    this.#open = new Int32Array(thread.sharedMemory(`connections.${port}`, 4 * thread.count));
   }
 
-  observe(metrics: MetricRegistry): void {
+  registerMetrics(metrics: MetricRegistry): void {
     for (const slot of this.#open.keys()) {
       metrics.gauge(
         'kvstore_gateway_thread_connections',

@@ -84,7 +84,7 @@ export class GatewayThreads implements ServingThreads {
   }
 
   get notReady(): string | undefined {
-    return this.#board.isComplete ? undefined : 'a gateway thread has no session yet';
+    return this.#board.hasAllSessions ? undefined : 'a gateway thread has no session yet';
   }
 
   /** Starts each thread's cluster client. */

@@ -60,13 +60,13 @@ await runMain(async () => {
   );
   linkClient(client, thread, board);
   const checks = thread.channel<HealthQuery, readonly CheckResult[]>(Topic.health);
-  health.delegate((question) => checks.ask(MAIN_THREAD_INDEX, question));
-  const connections = new ThreadConnections(thread, await gateway.acceptors());
+  health.delegateTo((question) => checks.ask(MAIN_THREAD_INDEX, question));
+  const connections = new ThreadConnections(thread, await gateway.createAcceptors());
   shutdown.add('client', async () => client.stop());
-  shutdown.add('gateway', () => gateway.close(undefined, connections.drained()));
+  shutdown.add('gateway', () => gateway.close(undefined, connections.untilDrained()));
 
   thread.channel(Topic.connect, () => client.start());
-  thread.channel(Topic.serve, () => gateway.begin());
+  thread.channel(Topic.serve, () => gateway.startWithoutListening());
   thread.channel(Topic.ping, () => undefined);
   thread.start();
   parentPort.on('message', (message: ToGatewayThread | { readonly kind: 'stop' }) => {

@@ -57,7 +57,7 @@ export class ServedLanes {
       return threadEnd;
     };
     return {
-      data: servePort(this.#data.busOf(index, this.#rounds?.requestOf(index))),
+      data: servePort(this.#data.busOf(index, this.#rounds?.requesterFor(index))),
       control: servePort(this.#control.busOf(index)),
     };
   }

@@ -61,7 +61,7 @@ export class SharedPort {
       const others = all.filter(({ address }) => address !== bound.address);
       await Promise.allSettled(others.map(({ address }) => this.#bind(address, bound.port)));
     }
-    this.#counts.observe(this.#parts.metrics);
+    this.#counts.registerMetrics(this.#parts.metrics);
     return bound.port;
   }
 

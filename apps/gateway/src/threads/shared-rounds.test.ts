@@ -27,7 +27,7 @@ function recordingRounds() {
   const rounds = new SharedRounds({ request }, frames, { clock: time, timers: time });
   const ask = async (thread: number, leader = 'a', isBusy = true): Promise<number> => {
     const frame = frames.seal(FrameKind.readIndex, term(1), encodeReadIndexRequest({ isBusy }));
-    const reply = await rounds.requestOf(thread)(leader, frame, 1_000);
+    const reply = await rounds.requesterFor(thread)(leader, frame, 1_000);
     return (reply as Uint8Array)[0] as number;
   };
   return { time, sent, rounds, ask };
@@ -65,7 +65,7 @@ test('three of four busy threads share a request, and other requests do not wait
 
   const held = [ask(1), ask(2)];
   const query = frames.seal(FrameKind.query, term(1), Uint8Array.of(1));
-  await rounds.requestOf(1)('storage', query, 1_000);
+  await rounds.requesterFor(1)('storage', query, 1_000);
   expect(await Promise.all([...held, ask(3)])).toEqual([1, 1, 1]);
   expect(sent).toEqual(['storage', 'a']);
 });

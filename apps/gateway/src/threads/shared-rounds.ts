@@ -44,7 +44,7 @@ export class SharedRounds {
    * Returns `Bus.request` for the thread with this index. Requests other than ReadIndex are
    * forwarded immediately.
    */
-  requestOf(index: number): Bus['request'] {
+  requesterFor(index: number): Bus['request'] {
     // The barrier groups requests from different gateways, so each thread acts as one gateway.
     const gateway = String(index);
     return (subject, payload, timeoutMs) => {

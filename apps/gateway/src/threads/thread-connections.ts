@@ -35,7 +35,7 @@ export class ThreadConnections {
   }
 
   /** Resolves when the connections that are open now have closed. */
-  async drained(): Promise<void> {
+  async untilDrained(): Promise<void> {
     const closed = (socket: Socket) => new Promise((resolve) => socket.once('close', resolve));
     await Promise.all([...this.#sockets].map(closed));
   }

@@ -62,7 +62,7 @@ export class GatewayTls {
       logRefusal(refusal);
       const { cause, address } = refusal;
       if (cause === 'certificate' || cause === 'no-certificate')
-        audit?.refusedHandshake(address, cause);
+        audit?.recordRefusedHandshake(address, cause);
     };
     health.addNote('certificate', () => {
       const report = CertificatesInUse.of(log)
@@ -116,7 +116,7 @@ export class GatewayTls {
       read,
       isSame: isSameIdentity,
       onChange: (identity) => tls.#replace(identity),
-      onInForce: (identity) => {
+      onAppliedByAllThreads: (identity) => {
         const until = new Date(identity.validToMs).toISOString();
         log.event('info', `the certificate has changed: it is valid until ${until}`, {});
       },
@@ -134,12 +134,12 @@ export class GatewayTls {
     return this.#config.tlsClientAuth === 'require_and_verify_client_cert';
   }
 
-  listener(
+  createListener(
     protocols: readonly Protocol[],
     onSecure: (socket: TLSSocket, protocol: Protocol) => void,
-    farewell?: TlsListenerOptions['farewell'],
+    farewell?: TlsListenerOptions['buildRefusalResponse'],
   ): TlsListener {
-    // `farewell` builds the response for an HTTP/1.1 client whose certificate is missing or
+    // `buildRefusalResponse` builds the response for an HTTP/1.1 client whose certificate is missing or
     // refused.
     const listener = new TlsListener({
       identity: this.#identity,
@@ -151,7 +151,7 @@ export class GatewayTls {
       },
       protocols,
       onRefused: this.#onRefused,
-      ...(farewell && { farewell }),
+      ...(farewell && { buildRefusalResponse: farewell }),
     });
     this.#listeners.push(listener);
     return listener;
@@ -159,7 +159,7 @@ export class GatewayTls {
 
   #replace(identity: Identity): void {
     this.#identity = identity;
-    for (const listener of this.#listeners) listener.replace(identity);
+    for (const listener of this.#listeners) listener.replaceIdentity(identity);
   }
 }
 

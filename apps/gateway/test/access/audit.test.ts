@@ -52,8 +52,8 @@ async function start(auditEvents: readonly AuditEvent[]): Promise<void> {
   );
   // On a busy machine, recording can exceed the timeout of the gateway. So only an unwritable file
   // counts as a failure here.
-  const recordNow = audit.recordNow.bind(audit);
-  audit.recordNow = async (entry) => (await recordNow(entry)) || audit.failing === undefined;
+  const recordNow = audit.recordAndWait.bind(audit);
+  audit.recordAndWait = async (entry) => (await recordNow(entry)) || audit.failing === undefined;
   gateway.audit = new RequestAudit(audit, access, DEFINITION_KINDS);
   etcd = await EtcdHarness.start(gateway, userAuthenticator(gateway));
   grpc = new GrpcTestClient(gateway.gateway.grpcPort);

@@ -63,7 +63,7 @@ test('a watch ends when the directory refuses its user', async () => {
   const ends: string[] = [];
   const end = ({ code }: Failure): void => void ends.push(code);
   const output = {
-    connection: { unsentBytes: 0, cut: jest.fn() },
+    connection: { unsentBytes: 0, disconnect: jest.fn() },
     format: JSON_FORMAT,
     open: jest.fn(),
     changes: () => true,
@@ -77,11 +77,11 @@ test('a watch ends when the directory refuses its user', async () => {
     output,
   );
   now.mockReturnValue(Date.now() + LATER_MS);
-  await watches.verifyAgain();
+  await watches.reverifyCredentials();
   expect(ends).toEqual([]);
   now.mockReturnValue(Date.now() + LATER_MS);
   ldap.mockResolvedValue(false);
-  await watches.verifyAgain();
+  await watches.reverifyCredentials();
   expect(ends).toEqual(['UNAUTHENTICATED']);
   watches.stop();
 });

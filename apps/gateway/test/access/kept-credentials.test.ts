@@ -80,7 +80,7 @@ test('a token is rejected if its signing keys are withdrawn during the check', a
   let [end, withdraw] = [(): void => undefined, (): void => undefined];
   const ended = new Promise<void>((resolve) => (end = resolve));
   const { gateway, authenticator } = await start({
-    onOtherKeys: (listener) => (withdraw = listener),
+    onIssuerKeysChanged: (listener) => (withdraw = listener),
     async jwt() {
       if (isWithdrawn) return failure('UNAUTHENTICATED', 'the signature of the token is wrong');
       isChecking = true;

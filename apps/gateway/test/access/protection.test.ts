@@ -31,7 +31,7 @@ beforeAll(async () => {
   grpc = new GrpcTestClient(gateway.gateway.grpcPort);
 });
 beforeEach(() => {
-  authenticator.replace([TOKEN]);
+  authenticator.replaceTokens([TOKEN]);
   gateway.client.clear();
 });
 afterAll(async () => {
@@ -172,7 +172,7 @@ test('subscriptions take the token in connection_init', async () => {
   expect((refusal as { reason: string }).reason).toContain('UNAUTHENTICATED');
   const told = open({ authorization }, 2);
   await eventually('the watch is open', () => openWatches(gateway, 'graphql') === 1);
-  authenticator.replace([NEXT]);
+  authenticator.replaceTokens([NEXT]);
   expect(JSON.stringify(await told)).toContain('UNAUTHENTICATED');
 });
 
@@ -187,9 +187,9 @@ test('a watch ends when its token is removed, and not before', async () => {
   const socket = await WatchClient.open(httpPort, ['kvstore', bearer(TOKEN)]);
   await socket.ask({ op: 'subscribe', id: 1, prefix: '' });
   await eventually('the call is open', () => openWatches(gateway, 'grpc') === 1);
-  authenticator.replace([TOKEN, NEXT]);
+  authenticator.replaceTokens([TOKEN, NEXT]);
   expect(openWatches(gateway, 'grpc')).toBe(1);
-  authenticator.replace([NEXT]);
+  authenticator.replaceTokens([NEXT]);
   expect(await ended).toMatchObject({ code: 16 });
   expect(await events.text()).toContain('UNAUTHENTICATED');
   expect(await socket.next(1, 1)).toMatchObject([{ op: 'error', id: 1, code: 'UNAUTHENTICATED' }]);

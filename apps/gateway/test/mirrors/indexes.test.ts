@@ -130,7 +130,7 @@ test('a standby that has the keys and no definitions yet is incomplete', async (
   expect(await standby.mirror('promote', { force: true })).toMatchObject({
     detail: expect.stringContaining('--incomplete'),
   });
-  expect(standby.harness.mirror?.follower.notUsable).toMatch(/no complete copy/);
+  expect(standby.harness.mirror?.follower.unusableReason).toMatch(/no complete copy/);
 });
 
 test('the primary warns of an index that stops an older standby, until the standby is upgraded', async () => {

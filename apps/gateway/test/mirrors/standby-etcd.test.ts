@@ -5,7 +5,7 @@ afterEach(() => Region.closeAll());
 
 test('until its promotion a standby is unhealthy, and serves only serializable reads and watches', async () => {
   const [east, west] = await pair();
-  await until(async () => west.harness.mirror?.follower.notUsable === undefined);
+  await until(async () => west.harness.mirror?.follower.unusableReason === undefined);
   const originOf = (region: Region) => `http://127.0.0.1:${region.harness.gateway.etcdPort}`;
   const post = (path: string, body: object, region = west) =>
     fetch(`${originOf(region)}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });

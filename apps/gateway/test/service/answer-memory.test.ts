@@ -35,7 +35,7 @@ afterAll(() => {
 
 function fillBudget(): AnswerMemory {
   const memory = new AnswerMemory(budget);
-  memory.add(budget.bytesMax);
+  memory.forceReserve(budget.bytesMax);
   return memory;
 }
 

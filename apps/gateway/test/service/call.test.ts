@@ -44,7 +44,7 @@ async function call(credentials: string | undefined, broken?: string) {
     requestId: 'r',
     arrivedMs,
     timeoutMs: 1_000,
-    hasLeft: () => false,
+    hasDisconnected: () => false,
   });
   const labels = JSON.stringify(metrics.families()).matchAll(/"op":"namespaces","code":"(\w+)"/g);
   return { steps, recorded: [...new Set(Array.from(labels, ([, code]) => code))] };

@@ -49,7 +49,7 @@ test('a large value has a key that is not UTF-8, in a nested list', async () => 
   } as const;
   const found = await client.get({ namespace: 'default', key: put.key, ...read }, 1_000);
   if (found.kind !== 'found') throw new Error(found.kind);
-  const whole = await gateway.gateway.service.kv.values.whole(found.entry, 60_000);
+  const whole = await gateway.gateway.service.kv.values.readWhole(found.entry, 60_000);
   expect(whole instanceof Uint8Array && Buffer.compare(whole, put.value)).toBe(0);
 });
 

@@ -113,7 +113,7 @@ test('the totals for the last minute exclude administrative and waiting requests
   await own.request('/api/v1/keys/a?wait=1s');
   await own.request('/api/v1/admin/status');
   await own.request('/api/v1/series/a');
-  own.monitor.operation('grpc', 'put').record('NO_LEADER', performance.now(), { requestId: '' });
+  own.monitor.monitorFor('grpc', 'put').record('NO_LEADER', performance.now(), { requestId: '' });
   const answer = await own.request('/api/v1/admin/metrics');
   await own.close();
   expect(answer.json()).toMatchObject({
@@ -152,7 +152,7 @@ test('up to 100 slow or failed requests per second are logged, and the rest are 
   const requestLog = new RequestLog({ which: 'slow_and_failed', slowMs: 100 }, log);
   const monitor = new RequestMonitor(gateway.metrics, { requestLog });
   const record = (op: string, code: 'OK' | 'KEY_NOT_FOUND' | 'NO_LEADER', ms: number): void =>
-    monitor.operation('rest', op).record(code, performance.now() - ms, { requestId: op });
+    monitor.monitorFor('rest', op).record(code, performance.now() - ms, { requestId: op });
   record('get', 'OK', 99);
   record('get', 'KEY_NOT_FOUND', 0);
   record('wait', 'OK', 30_000);

@@ -29,7 +29,7 @@ beforeAll(async () => {
 beforeEach(async () => {
   gateway.client.clear();
   token = FIRST;
-  authenticator.replace([WRITER, FIRST]);
+  authenticator.replaceTokens([WRITER, FIRST]);
   detour = await Detour.start(gateway.gateway.httpPort);
 });
 afterEach(() => {
@@ -77,10 +77,10 @@ describe.each(Object.entries(CLIENTS))('resuming %s', (_name, connect) => {
     detour.isOpen = true;
     expect(await nextText(results)).toBe('two');
     token = SECOND;
-    authenticator.replace([WRITER, SECOND]);
+    authenticator.replaceTokens([WRITER, SECOND]);
     await writer.put('k', 'three');
     expect(await nextText(results)).toBe('three');
-    authenticator.replace([WRITER]);
+    authenticator.replaceTokens([WRITER]);
     const refusal = await results.next().catch((error: Error) => error.message);
     expect(refusal).toMatch(/UNAUTHENTICATED: the credentials were refused|401/);
   });

@@ -184,7 +184,7 @@ test('pages are read as the client consumes them, and a stalled client is droppe
       return query.mock.calls.filter(([{ kind }]) => kind === 'range').length;
     };
     const output = {
-      connection: { unsentBytes: 0, cut: jest.fn() },
+      connection: { unsentBytes: 0, disconnect: jest.fn() },
       format: JSON_FORMAT,
       open: jest.fn(),
       changes: () => false,

@@ -7,7 +7,7 @@ test('a store whose replay does not end opens its ports, and does not yield when
   const shutdown = { add: () => undefined, run: (reason: string) => stops.push(reason) };
   const calls = { listenMs: 0, recent: { from: 'node-2', to: 'node-1', address: '10.0.0.2' } };
   const guard = new NewStoreGuard({ shutdown } as unknown as ServiceStart, calls as ClusterCalls);
-  guard.watch(() => 'replaying', {} as OtherStoreAlarm);
+  guard.watchForCalls(() => 'replaying', {} as OtherStoreAlarm);
   await guard.untilSafeToServe();
   expect(stops).toEqual([]);
 });

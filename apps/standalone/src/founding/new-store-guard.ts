@@ -53,7 +53,7 @@ export class NewStoreGuard {
   }
 
   /** Must be called after the storage has started, and before the gateway listens. */
-  watch(storeUse: () => StoreUse, alarm: OtherStoreAlarm): void {
+  watchForCalls(storeUse: () => StoreUse, alarm: OtherStoreAlarm): void {
     this.#storeUse = storeUse;
     // Check again at shutdown, because writes can be acknowledged until the gateway is closed.
     this.#start.shutdown.add('use of the store', async () => {

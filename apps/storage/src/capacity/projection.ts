@@ -29,7 +29,7 @@ interface Curve {
   /** Bytes per month for storage, or the fractional increase per quarter for requests. */
   readonly growth: number;
   readonly start: number;
-  after(days: number): number;
+  valueAfter(days: number): number;
   /** Days until the curve reaches `value`. Requires a rising curve and a value above `start`. */
   daysUntil(value: number): number;
 }
@@ -42,7 +42,7 @@ export function storageCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   const curve = (growth: number): Curve => ({
     growth,
     start,
-    after: (days) => Math.max(0, start + (growth * days) / MONTH_DAYS),
+    valueAfter: (days) => Math.max(0, start + (growth * days) / MONTH_DAYS),
     daysUntil: (value) => ((value - start) / growth) * MONTH_DAYS,
   });
   const horizonDays = plan.periods * MONTH_DAYS;
@@ -70,7 +70,7 @@ export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   const curve = (growth: number): Curve => ({
     growth,
     start,
-    after: (days) => start && start * (1 + growth) ** (days / QUARTER_DAYS),
+    valueAfter: (days) => start && start * (1 + growth) ** (days / QUARTER_DAYS),
     daysUntil: (value) => (Math.log(value / start) / Math.log1p(growth)) * QUARTER_DAYS,
   });
   const horizonDays = plan.periods * QUARTER_DAYS;
@@ -93,7 +93,7 @@ function capacityOf(
   const level = used >= critical * limit ? 'critical' : used >= warning * limit ? 'warning' : 'ok';
   const present = { resource, used, limit, level, warning, critical } as const;
   if (curve === undefined) return { ...present, horizonDays: Math.round(horizonDays) };
-  const atHorizon = curve.after(horizonDays);
+  const atHorizon = curve.valueAfter(horizonDays);
   const daysUntil = (value: number): number | undefined => {
     if (curve.start >= value) return 0;
     return atHorizon >= value ? Math.floor(curve.daysUntil(value)) : undefined;

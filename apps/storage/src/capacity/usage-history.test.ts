@@ -12,9 +12,9 @@ afterAll(() => directory.remove());
 
 test('a day records its last size and its highest rate, also after a restart', async () => {
   const history = await open('days');
-  history.note({ atMs: DAY_MS, diskBytes: 1, peakRate: 9 });
-  history.note({ atMs: DAY_MS + 5, diskBytes: 2, peakRate: 3 });
-  history.note({ atMs: 2 * DAY_MS, diskBytes: 4, peakRate: 1 });
+  history.record({ atMs: DAY_MS, diskBytes: 1, peakRate: 9 });
+  history.record({ atMs: DAY_MS + 5, diskBytes: 2, peakRate: 3 });
+  history.record({ atMs: 2 * DAY_MS, diskBytes: 4, peakRate: 1 });
   await history.save();
   expect((await open('days')).days).toEqual([
     { atMs: DAY_MS + 5, diskBytes: 2, peakRate: 9 },
@@ -26,11 +26,11 @@ test('a day records its last size and its highest rate, also after a restart', a
 test('a hundred days are kept, also when the clock is set back', async () => {
   const history = await open('many');
   for (let day = 1; day <= 150; day++)
-    history.note({ atMs: day * DAY_MS, diskBytes: 0, peakRate: 0 });
+    history.record({ atMs: day * DAY_MS, diskBytes: 0, peakRate: 0 });
   expect(history.days).toHaveLength(100);
-  history.note({ atMs: 60 * DAY_MS, diskBytes: 0, peakRate: 0 });
+  history.record({ atMs: 60 * DAY_MS, diskBytes: 0, peakRate: 0 });
   expect(history.days.map(({ atMs }) => atMs / DAY_MS).slice(-2)).toEqual([149, 150]);
-  history.note({ atMs: DAY_MS, diskBytes: 0, peakRate: 0 });
+  history.record({ atMs: DAY_MS, diskBytes: 0, peakRate: 0 });
   await history.save();
   expect((await open('many')).days).toEqual(history.days);
 });

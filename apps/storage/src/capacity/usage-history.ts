@@ -56,7 +56,7 @@ export class UsageHistory {
    * Records a measurement. Days after `now` are kept, because the clock may have been set back.
    * Projections ignore those days.
    */
-  note(now: Day): void {
+  record(now: Day): void {
     const dayOf = ({ atMs }: Day): number => Math.floor(atMs / DAY_MS);
     const same = this.#days.find((each) => dayOf(each) === dayOf(now));
     const before = this.#days.filter((each) => dayOf(each) < dayOf(now));

@@ -113,7 +113,7 @@ export class UsageMonitor {
       const { blocks, bfree, bavail, bsize } = await statfs(this.#options.directory);
       const used = (blocks - bfree) * bsize;
       if (blocks > 0) this.#disk = { used, limit: used + bavail * bsize };
-      this.#history.note({
+      this.#history.record({
         atMs: Date.now(),
         diskBytes: used,
         peakRate: this.#requestsPerSecond(),

@@ -42,15 +42,18 @@ test('the cluster is ready when every gateway is, and says until then what each 
   const readiness = new Readiness();
   const abort = new AbortController();
   const given = expect(readiness.untilReady(gateways, isThere, abort.signal)).rejects.toThrow();
-  await eventually('one is ready', () => readiness.missing.length === 2);
-  expect(readiness.missing).toEqual([
+  await eventually('one is ready', () => readiness.notReadyReasons.length === 2);
+  expect(readiness.notReadyReasons).toEqual([
     'gateway-2: there is no leader',
     'gateway-3: does not answer',
   ]);
   answer = [500, 'nonsense'];
-  await eventually('another', () => readiness.missing[0] === 'gateway-2: /readyz answers 500');
+  await eventually(
+    'another',
+    () => readiness.notReadyReasons[0] === 'gateway-2: /readyz answers 500',
+  );
   answer = [200, '{}'];
-  await eventually('ready', () => readiness.missing.length === 1);
+  await eventually('ready', () => readiness.notReadyReasons.length === 1);
   abort.abort();
   await given;
 });
@@ -61,15 +64,15 @@ test('a gateway that is removed meanwhile is not waited for', async () => {
   const gateways = await Promise.all([...there].map(silentGateway));
   const { signal } = new AbortController();
   const ready = readiness.untilReady(gateways, (name) => there.has(name), signal);
-  await eventually('it is looked at', () => readiness.missing.length === 2);
+  await eventually('it is looked at', () => readiness.notReadyReasons.length === 2);
   there.clear();
   await ready;
-  expect(readiness.missing).toEqual([]);
+  expect(readiness.notReadyReasons).toEqual([]);
 });
 
 test('the wait resolves when all are ready', async () => {
   const readiness = new Readiness();
   const one = await gateway('gateway-1', () => [200, '{}']);
   await readiness.untilReady([one], isThere, new AbortController().signal);
-  expect(readiness.missing).toEqual([]);
+  expect(readiness.notReadyReasons).toEqual([]);
 });

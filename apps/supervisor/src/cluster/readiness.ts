@@ -14,7 +14,7 @@ export class Readiness {
   readonly #notReadyReasons = new Map<string, string>();
 
   /** The last reason given by each gateway that is not ready. */
-  get missing(): readonly string[] {
+  get notReadyReasons(): readonly string[] {
     return [...this.#notReadyReasons].map(([name, why]) => `${name}: ${why}`);
   }
 

@@ -153,20 +153,20 @@ async function handleRequest(
         return { kind: 'done', state: supervisor.state, data };
       }
       case 'node-added':
-        await cluster.nodeAdded(request.name);
+        await cluster.markNodeAdded(request.name);
         break;
       case 'add-gateway': {
         const gateway = await cluster.addGateway(request.name);
         return { kind: 'done', state: supervisor.state, gateway };
       }
       case 'gateway-added':
-        await cluster.gatewayAdded(request.name);
+        await cluster.markGatewayAdded(request.name);
         break;
       case 'remove-gateway':
         await cluster.removeGateway(request.name);
         break;
       case 'take-build': {
-        const outdated = supervisor.take(await programsOf(request));
+        const outdated = supervisor.selectPrograms(await programsOf(request));
         return { kind: 'done', state: supervisor.state, outdated };
       }
       case 'renew':
@@ -212,7 +212,10 @@ async function announce({
   let reported = '';
   const progressTimer = setInterval(() => {
     const dead = supervisor.state.processes.filter(({ state }) => state === 'exited');
-    const missing = [...dead.map(({ name }) => `${name} is not running`), ...readiness.missing];
+    const missing = [
+      ...dead.map(({ name }) => `${name} is not running`),
+      ...readiness.notReadyReasons,
+    ];
     const line = `not ready yet: ${missing.join('; ')}`;
     if (line !== reported) terminal.notice(line);
     reported = line;

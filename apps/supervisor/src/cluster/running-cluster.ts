@@ -68,7 +68,7 @@ export class RunningCluster {
   }
 
   /** Records that the node has become a voter, so that the next `add` without a name creates a new node. */
-  nodeAdded(name: string): Promise<void> {
+  markNodeAdded(name: string): Promise<void> {
     return this.#serialize(async () =>
       this.#saveMembers(withAdded(this.#input.members, numberOf(name))),
     );
@@ -91,7 +91,7 @@ export class RunningCluster {
   }
 
   /** Records that the gateway is ready, so that the next `add` without a name creates a new gateway. */
-  gatewayAdded(name: string): Promise<void> {
+  markGatewayAdded(name: string): Promise<void> {
     return this.#serialize(async () => {
       const { numbers, begun } = this.#gateways;
       if (begun === gatewayNumber(name)) this.#saveMembers(this.#withGateways({ numbers }));
@@ -135,7 +135,7 @@ export class RunningCluster {
           `${name} is the only gateway, and the cluster would be unreachable without it: add another one first`,
         );
       }
-      await this.supervisor.retire(name);
+      await this.supervisor.drainAndStop(name);
       const { ports } = this.#input;
       const gateways = ports.gateways.filter((each) => each.number !== number);
       const list = withoutGateway(this.#gateways, number);
@@ -213,7 +213,7 @@ export class RunningCluster {
       const number = this.#requireMember(name);
       const remaining = withoutMember(members, number);
       if (options.layout === 'nodes') {
-        await this.supervisor.retire(name);
+        await this.supervisor.drainAndStop(name);
         // If a replacement was added for this node, it restarts on this node's ports.
         const successor = pendingNodeFor(members, number);
         const list =
@@ -221,7 +221,7 @@ export class RunningCluster {
         this.#applyPlan(list, withoutNode(ports, number, successor));
         if (successor !== undefined) await this.#restart(nodeName(successor));
       } else {
-        await this.supervisor.dismiss(name);
+        await this.supervisor.stopNode(name);
         const place = members.numbers.indexOf(number);
         this.#applyPlan(remaining, {
           ...ports,
@@ -235,7 +235,7 @@ export class RunningCluster {
   }
 
   async #restart(node: string): Promise<void> {
-    await this.supervisor.dismiss(node);
+    await this.supervisor.stopNode(node);
     this.supervisor.ensureNodeStarted(node);
   }
 

@@ -103,7 +103,7 @@ function publicUrl(port: number, { host, tls, isSecure }: ClusterOptions): strin
 
 function certificatesOf(name: string, { options, tls }: PlanContext): Partial<GatewayEntry> {
   const configured = options.tls;
-  const certFile = configured?.certFile ?? tls?.service(name, true).certFile;
+  const certFile = configured?.certFile ?? tls?.serviceCertificate(name, true).certFile;
   if (certFile === undefined) return {};
   const client =
     configured?.client ?? (configured?.needsClientCertificate === true ? tls?.client() : undefined);
@@ -124,9 +124,9 @@ function natsPlan(name: string, { options, directory, environment }: PlanContext
       KVSTORE_DATA_DIR: options.dataDir,
       GOMAXPROCS: environment['GOMAXPROCS'] ?? String(NATS_THREADS),
     },
-    arguments: ['-c', directory.natsConfig(name), '--log', directory.log(name)],
+    arguments: ['-c', directory.natsConfigPath(name), '--log', directory.logPath(name)],
     metrics: null,
-    log: directory.log(name),
+    log: directory.logPath(name),
   };
 }
 
@@ -227,7 +227,7 @@ function etcdClientUrls({ options, ports }: PlanContext): Readonly<Record<string
 /** Fills in the TLS settings of the public ports that the user has not set. */
 function publicTls(name: string, { options, tls }: PlanContext): Readonly<Record<string, string>> {
   if (tls === undefined) return {};
-  const { certFile, keyFile } = tls.service(name, true);
+  const { certFile, keyFile } = tls.serviceCertificate(name, true);
   return {
     ...(options.tls?.certFile === undefined && {
       KVSTORE_TLS_CERT_FILE: certFile,
@@ -266,8 +266,8 @@ function servicePlan(
       MALLOC_MMAP_THRESHOLD_: '40960',
       MALLOC_ARENA_MAX: '2',
       ...inheritedVariables(environment),
-      ...secretOf('KVSTORE_CLUSTER_SECRET', environment, () => directory.clusterSecret()),
-      ...secretOf('KVSTORE_CLUSTER_SECRET_ALSO', environment, () => directory.secondSecret()),
+      ...secretOf('KVSTORE_CLUSTER_SECRET', environment, () => directory.clusterSecretFile()),
+      ...secretOf('KVSTORE_CLUSTER_SECRET_ALSO', environment, () => directory.secondSecretFile()),
       KVSTORE_DATA_DIR: options.dataDir,
       KVSTORE_CLUSTER: options.cluster,
       ...(options.encryptionKeyFile !== undefined && {
@@ -280,19 +280,19 @@ function servicePlan(
         KVSTORE_NATS_PASSWORD_FILE: directory.passwordFile(natsUserName(user)),
       }),
       KVSTORE_METRICS_PORT: String(metrics),
-      [OWN_LOG_VARIABLE]: directory.log(name),
+      [OWN_LOG_VARIABLE]: directory.logPath(name),
       ...(tls && busTls(tls, name, app)),
       ...own,
     },
     arguments: [],
     metrics: `${httpOrigin(reachableHost(options.host), metrics)}/metrics`,
-    log: directory.log(name),
+    log: directory.logPath(name),
   };
 }
 
 function busTls(tls: ClusterTls, name: string, app: App): Readonly<Record<string, string>> {
   const isPublic = app === App.gateway || app === App.node;
-  const { certFile, keyFile } = tls.service(name, isPublic);
+  const { certFile, keyFile } = tls.serviceCertificate(name, isPublic);
   return {
     KVSTORE_NATS_TLS_CA_FILE: tls.caFile,
     KVSTORE_NATS_TLS_CERT_FILE: certFile,
@@ -356,7 +356,7 @@ function writeNatsConfigs(input: PlanContext): void {
       client,
       route,
       storeDir: join(options.dataDir, `nats-${i + 1}`),
-      tls: tls && { ...tls.natsServer(`nats-${i + 1}`), caFile: tls.caFile },
+      tls: tls && { ...tls.natsServerCertificate(`nats-${i + 1}`), caFile: tls.caFile },
     })),
     users: identities.map((identity) => ({
       ...identity,
@@ -368,7 +368,7 @@ function writeNatsConfigs(input: PlanContext): void {
     routePassword: directory.password(ROUTE_PASSWORD_NAME),
   };
   for (const server of all.servers) {
-    directory.write(directory.natsConfig(server.name), natsConfig(server, all));
+    directory.write(directory.natsConfigPath(server.name), natsConfig(server, all));
   }
 }
 

@@ -16,7 +16,7 @@ export interface GatewayCommands {
     name: string | undefined,
   ): Promise<{ readonly name: string; readonly state: ClusterState }>;
   /** Notifies the supervisor that the gateway is ready. */
-  gatewayAdded(name: string): Promise<void>;
+  notifyGatewayAdded(name: string): Promise<void>;
   /** The names of all gateways. */
   gateways(): Promise<readonly string[]>;
   /** Asks the supervisor; resolves when the process has exited. */
@@ -49,7 +49,7 @@ export async function addGateway(
     }
     await pause(POLL_MS);
   }
-  await commands.gatewayAdded(name);
+  await commands.notifyGatewayAdded(name);
   const { http, grpc, etcd } = gateway;
   commands.progress(
     `${name} is ready  REST ${http}  gRPC ${grpc}${etcd ? `  etcd ${etcd}` : ''}  metrics ${process?.metrics}`,

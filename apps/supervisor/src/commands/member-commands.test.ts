@@ -42,7 +42,7 @@ class Cluster {
         `spawn ${name ?? 'node-4'}${replaces === undefined ? '' : ` for ${replaces}`}`,
         name ?? 'node-4',
       ),
-    nodeAdded: (name: string) => this.#note(`${name} votes`, undefined),
+    notifyNodeAdded: (name: string) => this.#note(`${name} votes`, undefined),
     removeNode: (name: string) => this.#note(`end ${name}`, undefined),
     gateways: async () => [],
     untilReady: async () => undefined,

@@ -31,7 +31,7 @@ export interface MemberCommands {
    */
   addNode(name: string | undefined, replaces: string | undefined): Promise<string>;
   /** Notifies the supervisor that an added node has become a voter. */
-  nodeAdded(name: string): Promise<void>;
+  notifyNodeAdded(name: string): Promise<void>;
   /**
    * Asks the supervisor; resolves when the processes have exited, with a description of where the
    * data is.
@@ -59,7 +59,7 @@ export async function addMember(
 ): Promise<string> {
   const node = await commands.addNode(name, undefined);
   await admit(commands, node);
-  await commands.nodeAdded(node);
+  await commands.notifyNodeAdded(node);
   return node;
 }
 

@@ -32,7 +32,7 @@ function clusterOf(older: readonly ProcessEntry[], faults: Faults = {}) {
     upgradeCluster({
       processes: SERVICES,
       timeoutMs: 1,
-      takeBuild: async () => ({ older: older.map(({ name }) => name), last }),
+      adoptBuild: async () => ({ older: older.map(({ name }) => name), last }),
       untilReady: async ({ names }) =>
         names.flatMap((name) => (down.has(name) ? `${name} does not run` : [])),
       status: async () =>
@@ -49,7 +49,7 @@ function clusterOf(older: readonly ProcessEntry[], faults: Faults = {}) {
         steps.push(names.join(' '));
         for (const name of names) down[name === broken ? 'add' : 'delete'](name);
       },
-      progress: (line) => told.push(line),
+      printProgress: (line) => told.push(line),
     });
   return { steps, told, run };
 }

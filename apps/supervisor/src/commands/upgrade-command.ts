@@ -26,7 +26,7 @@ export interface UpgradeCommands {
    * result, `older` lists the processes on another version, and `last` those among them that an
    * earlier upgrade restarted last.
    */
-  takeBuild(): Promise<Outdated>;
+  adoptBuild(): Promise<Outdated>;
   /**
    * Resolves with an empty list once the processes are ready, or with what is still missing at the
    * timeout.
@@ -38,7 +38,7 @@ export interface UpgradeCommands {
   canStop(node: string): Promise<StopVerdict | undefined>;
   transfer(node: string): Promise<unknown>;
   /** Prints a progress line. */
-  readonly progress: (line: string) => void;
+  readonly printProgress: (line: string) => void;
 }
 
 /** The smallest cluster that keeps a majority while one voter is down. */
@@ -46,19 +46,21 @@ const VOTERS_MIN = 3;
 const RETRY_MS = 1_000;
 
 export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
-  const outdated = await commands.takeBuild();
+  const outdated = await commands.adoptBuild();
   const failed = await findNotReady(commands, outdated.last);
   if (failed.length > 0) await replace(commands, failed);
   else await requireReady(commands, 'nothing was changed');
   if (outdated.older.length === 0) {
-    return commands.progress('every process already runs this version');
+    return commands.printProgress('every process already runs this version');
   }
   const older = commands.processes.filter(
     ({ name }) => outdated.older.includes(name) && !failed.includes(name),
   );
   const isRedundant = await hasSpareVoter(commands);
   if (!isRedundant) {
-    commands.progress(`with fewer than ${VOTERS_MIN} voters, requests wait while one is replaced`);
+    commands.printProgress(
+      `with fewer than ${VOTERS_MIN} voters, requests wait while one is replaced`,
+    );
   }
   const nodes = new Set(older.flatMap(({ node }) => node ?? []));
   while (nodes.size > 0) {
@@ -82,8 +84,8 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
       'the processes were started again, and still run the released version: the cluster runs from another checkout, so update that one and run the command there',
     );
   }
-  commands.progress('every process runs this version');
-  if (pending?.length) commands.progress('new features can be used within a minute');
+  commands.printProgress('every process runs this version');
+  if (pending?.length) commands.printProgress('new features can be used within a minute');
 }
 
 /** Returns the next node to upgrade. If only the leader is left, transfers the leadership first. */
@@ -97,7 +99,7 @@ async function nextNode(
   const successor = members.find(({ node, role }) => node !== leader && role === 'voter');
   if (successor !== undefined) {
     await commands.transfer(successor.node);
-    commands.progress(`${successor.node} took over as leader from ${leader}`);
+    commands.printProgress(`${successor.node} took over as leader from ${leader}`);
   }
   return leader as string;
 }
@@ -105,7 +107,7 @@ async function nextNode(
 async function replace(commands: UpgradeCommands, names: readonly string[]): Promise<void> {
   await commands.renew(names);
   await requireReady(commands, `the upgrade stops after ${names.join(' and ')}`);
-  commands.progress(`upgraded: ${names.join(', ')}`);
+  commands.printProgress(`upgraded: ${names.join(', ')}`);
 }
 
 async function hasSpareVoter(commands: UpgradeCommands): Promise<boolean> {

@@ -41,12 +41,12 @@ export class ClusterDirectory {
   }
 
   /** Path of the cluster's secret, in the format that the services generate themselves. */
-  clusterSecret(): string {
+  clusterSecretFile(): string {
     return this.#ensureSecretFile(join(this.dataDir, 'cluster-secret'));
   }
 
   /** Path of the second secret. The file is empty until the user writes a secret into it. */
-  secondSecret(): string {
+  secondSecretFile(): string {
     const path = join(this.dataDir, 'cluster-secret-also');
     if (contentOf(path) === undefined) this.write(path, '');
     else chmodSync(path, 0o600);
@@ -61,11 +61,11 @@ export class ClusterDirectory {
     return decodeLine(readFileSync(this.passwordFile(user)));
   }
 
-  natsConfig(name: string): string {
+  natsConfigPath(name: string): string {
     return join(this.path, `${name}.conf`);
   }
 
-  log(name: string): string {
+  logPath(name: string): string {
     return join(this.dataDir, 'logs', `${name}.log`);
   }
 

@@ -44,17 +44,17 @@ export class ClusterTls {
 
   /** The client certificate for users, and for the command's own requests. */
   client(): CertificateFiles {
-    return this.#authority.keep('client', { name: 'admin', hosts: [] });
+    return this.#authority.ensureCertificate('client', { name: 'admin', hosts: [] });
   }
 
-  natsServer(name: string): CertificateFiles {
-    return this.#authority.keep(name, { name, hosts: LOCAL });
+  natsServerCertificate(name: string): CertificateFiles {
+    return this.#authority.ensureCertificate(name, { name, hosts: LOCAL });
   }
 
   /** A service's certificate for NATS. A gateway also uses it on its public ports. */
-  service(name: string, isGateway: boolean): CertificateFiles {
+  serviceCertificate(name: string, isGateway: boolean): CertificateFiles {
     const hosts = isGateway ? [...new Set([...LOCAL, ...namesOf(this.#host)])] : [];
-    return this.#authority.keep(name, { name, hosts });
+    return this.#authority.ensureCertificate(name, { name, hosts });
   }
 }
 

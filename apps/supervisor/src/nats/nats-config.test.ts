@@ -64,7 +64,10 @@ function withTls(config: NatsClusterConfig, by = 'tls'): NatsClusterConfig {
   const authority = Authority.open(join(directory, by), by);
   const { caFile } = authority;
   const hosts = ['127.0.0.1'];
-  const tlsOf = (name: string) => ({ ...authority.keep(name, { name, hosts }), caFile });
+  const tlsOf = (name: string) => ({
+    ...authority.ensureCertificate(name, { name, hosts }),
+    caFile,
+  });
   const servers = config.servers.map((server) => ({ ...server, tls: tlsOf(server.name) }));
   return { ...config, servers };
 }

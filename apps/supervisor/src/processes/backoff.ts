@@ -8,7 +8,7 @@ export class Backoff {
   #restarts = 0;
 
   /** Returns the delay before a restart, given the uptime of the last run. */
-  after(uptimeMs: number): number {
+  nextDelayMs(uptimeMs: number): number {
     if (uptimeMs >= STABLE_MS) this.#restarts = 0;
     return backoffMs(RESTART, this.#restarts++);
   }

@@ -27,7 +27,7 @@ export class Sentinel {
     this.#spawn();
   }
 
-  watch(groups: readonly number[]): void {
+  setGroups(groups: readonly number[]): void {
     this.#groups = groups;
     this.#shell?.stdin?.write(`${groups.join(' ')}\n`);
   }

@@ -42,7 +42,7 @@ function supervise(program: Program, restart = true): SupervisedProcess {
     changes.push({ at: performance.now(), runs: one.pid !== undefined });
   };
   const notice = (line: string): number => notices.push(line);
-  const one = new SupervisedProcess({ plan, program, restart, changed, notice });
+  const one = new SupervisedProcess({ plan, program, restart, onChange: changed, notice });
   started.push(one);
   return one;
 }
@@ -75,7 +75,7 @@ test('a process that ignores SIGTERM is killed after the grace period', async ()
   await one.stop(50);
   expect(isAlive(pid)).toBe(false);
   expect(one.exit).toBe('SIGKILL');
-  expect(one.isWanted).toBe(false);
+  expect(one.isRunningOrRestarting).toBe(false);
   expect(notices).toEqual([]);
 });
 
@@ -109,9 +109,9 @@ test('killing a process also kills the rest of its process group', async () => {
 test('a process that is waiting for its restart can be stopped and started immediately', async () => {
   const one = supervise(['false']);
   one.start();
-  await eventually('it waits', () => one.pid === undefined && one.isWanted);
+  await eventually('it waits', () => one.pid === undefined && one.isRunningOrRestarting);
   await one.stop(50);
-  expect(one.isWanted).toBe(false);
+  expect(one.isRunningOrRestarting).toBe(false);
   one.start();
   expect(one.pid).toBeDefined();
 });
@@ -122,7 +122,7 @@ test('a missing program is reported once, and retried', async () => {
   expect(one.pid).toBeUndefined();
   await eventually('told', () => notices.length > 0);
   expect(notices[0]).toMatch(/^storage-1 cannot start; restarting it: spawn .*absent ENOENT$/);
-  expect(one.isWanted).toBe(true);
+  expect(one.isRunningOrRestarting).toBe(true);
 });
 
 test('a process whose log was deleted restarts with a new log', async () => {
@@ -142,7 +142,7 @@ test('with restarts disabled, a process stays dead', async () => {
   one.start();
   await eventually('it is dead', () => one.pid === undefined);
   expect(one.exit).toBe('SIGKILL');
-  expect(one.isWanted).toBe(false);
+  expect(one.isRunningOrRestarting).toBe(false);
   expect(notices).toEqual([
     'storage-1 ended (SIGKILL); it will not be restarted: it was killed by a command, or by the system when memory ran out (see dmesg)',
   ]);

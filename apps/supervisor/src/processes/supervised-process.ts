@@ -23,7 +23,7 @@ export interface SupervisedProcessOptions {
   readonly program: Program;
   readonly restart: boolean;
   /** Called after every change of `pid` or `exit`. */
-  readonly changed: () => void;
+  readonly onChange: () => void;
   /** Prints a line to the terminal. */
   readonly notice: (line: string) => void;
 }
@@ -62,12 +62,12 @@ export class SupervisedProcess {
   }
 
   /** Sets the plan for the next start. */
-  replan(plan: ProcessPlan): void {
+  setPlan(plan: ProcessPlan): void {
     this.#plan = plan;
   }
 
   /** Sets the program for the next start. */
-  reprogram(program: Program): void {
+  setProgram(program: Program): void {
     this.#program = program;
   }
 
@@ -91,7 +91,7 @@ export class SupervisedProcess {
   }
 
   /** Whether the process is running, or waiting to be restarted. */
-  get isWanted(): boolean {
+  get isRunningOrRestarting(): boolean {
     return this.#run !== undefined || this.#restartTimer !== undefined;
   }
 
@@ -115,7 +115,7 @@ export class SupervisedProcess {
   }
 
   /** Has no effect if the process is not running. */
-  send(name: NodeJS.Signals): void {
+  sendSignal(name: NodeJS.Signals): void {
     this.#signal(name);
   }
 
@@ -156,7 +156,7 @@ export class SupervisedProcess {
     this.#lastPid = child.pid;
     this.#exit = null;
     child.once('exit', (code, signal) => this.#onExit(run, code ?? signal));
-    this.#options.changed();
+    this.#options.onChange();
   }
 
   #launch(): Pick<Run, 'child' | 'logOffset'> {
@@ -182,7 +182,7 @@ export class SupervisedProcess {
     this.#run = undefined;
     this.#exit = exit;
     this.#restartAfter(uptimeMs);
-    this.#options.changed();
+    this.#options.onChange();
     if (this.#shouldRun) this.#reportExit(exit, uptimeMs, run.logOffset);
   }
 
@@ -190,13 +190,13 @@ export class SupervisedProcess {
   #onSpawnFailed(reason: string): void {
     this.#exit = null;
     this.#restartAfter(0);
-    this.#options.changed();
+    this.#options.onChange();
     this.#reportOnce('cannot start', reason);
   }
 
   #restartAfter(uptimeMs: number): void {
     if (!this.#shouldRun || !this.#options.restart) return;
-    this.#restartTimer = setTimeout(() => this.#spawn(), this.#backoff.after(uptimeMs));
+    this.#restartTimer = setTimeout(() => this.#spawn(), this.#backoff.nextDelayMs(uptimeMs));
   }
 
   /** A start error is printed verbatim, and only once: it would be the same at every restart. */

@@ -77,7 +77,7 @@ export class Supervisor {
       program,
       restart,
       notice,
-      changed: () => this.#onChange(),
+      onChange: () => this.#onChange(),
     });
   }
 
@@ -118,7 +118,7 @@ export class Supervisor {
     this.#plan = plan;
     this.#processes = plan.processes.map((each) => {
       const process = known.get(each.name);
-      process?.replan(each);
+      process?.setPlan(each);
       return process ?? this.#createProcess(each);
     });
     this.#onChange();
@@ -129,7 +129,7 @@ export class Supervisor {
    * processes keep theirs, even across restarts. Returns the processes that still run another
    * program (`older`), and those among them that the latest `renew` restarted (`last`).
    */
-  take(programs: Programs): Outdated {
+  selectPrograms(programs: Programs): Outdated {
     this.#programs = programs;
     const older = this.#processes
       .filter(({ plan, program }) => program.join() !== programs[plan.app].join())
@@ -145,12 +145,12 @@ export class Supervisor {
     const children = names.map((name) => this.#find(name));
     this.#lastUpgradedNames = names;
     for (const each of children) await each.stop(STOP_GRACE_MS);
-    for (const each of children) each.reprogram(this.#programs[each.plan.app]);
+    for (const each of children) each.setProgram(this.#programs[each.plan.app]);
     for (const name of names.toReversed()) this.ensureStarted(name);
   }
 
   /** Stops the processes of a node without restarting them, and resolves when they have exited. */
-  async dismiss(node: string): Promise<void> {
+  async stopNode(node: string): Promise<void> {
     await Promise.all(this.#processesOf(node).map((each) => each.stop(STOP_GRACE_MS)));
   }
 
@@ -158,10 +158,10 @@ export class Supervisor {
    * Drains and stops a gateway permanently: for a moment it serves but reports not ready, so that
    * proxies send requests elsewhere. Resolves when it has exited.
    */
-  async retire(name: string): Promise<void> {
+  async drainAndStop(name: string): Promise<void> {
     const child = this.#find(name);
     if (child.pid !== undefined) {
-      child.send('SIGUSR2');
+      child.sendSignal('SIGUSR2');
       await pause(DRAIN_MS);
     }
     await child.stop(STOP_GRACE_MS);
@@ -177,8 +177,8 @@ export class Supervisor {
   /** Resolves when the process has exited. It stays stopped until `start`. Rejects with `CommandError`. */
   async stop(name: string): Promise<void> {
     const child = this.#find(name);
-    // `isWanted` is true while the process runs or waits to be restarted.
-    if (!child.isWanted) throw new CommandError(`${name} is not running`);
+    // `isRunningOrRestarting` is true while the process runs or waits to be restarted.
+    if (!child.isRunningOrRestarting) throw new CommandError(`${name} is not running`);
     await child.stop(STOP_GRACE_MS);
   }
 
@@ -224,7 +224,7 @@ export class Supervisor {
   }
 
   #onChange(): void {
-    this.#sentinel.watch(this.#processes.flatMap(({ pid }) => pid ?? []));
+    this.#sentinel.setGroups(this.#processes.flatMap(({ pid }) => pid ?? []));
     if (!this.#starting) this.#writeStateFiles();
   }
 

@@ -37,12 +37,12 @@ async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
     frames: framesOf(SenderRole.backup, 'backup-1'),
     subjects: new Subjects('test', 'g0'),
     storages: {
-      sources: (index: number) => wanted.push(index) && [NODE],
+      snapshotSources: (index: number) => wanted.push(index) && [NODE],
     } as unknown as StoragePeers,
     // No transfer is opened, so this is not used.
     pulls: {} as ConsensusPulls,
     marked: () => ({ commitIndex: 4 }) as Mark,
-    committed: async () => 5,
+    fetchCommitIndex: async () => 5,
     clock: time,
     timers: time,
     cluster: { id: 'id', name: 'test' },

@@ -24,7 +24,7 @@ export interface BackupMakerOptions extends Pick<
    * Asks the members for their commit index; 0 if none answers. Needed because the leader's mark
    * (its periodic commit broadcast) may be older than the last write.
    */
-  readonly committed: () => Promise<number>;
+  readonly fetchCommitIndex: () => Promise<number>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly cluster: BackupRecord['cluster'];
@@ -52,8 +52,8 @@ export class BackupMaker {
 
   /** Throws `BackupError`, in which case no backup was added. */
   async make(repository: Repository): Promise<MadeBackup> {
-    const { committed, marked } = this.#options;
-    const minIndex = logIndex(Math.max(1, await committed(), marked()?.commitIndex ?? 0));
+    const { fetchCommitIndex, marked } = this.#options;
+    const minIndex = logIndex(Math.max(1, await fetchCommitIndex(), marked()?.commitIndex ?? 0));
     const outcomes = new Map<NodeId, ReceiveOutcome>();
     for (let round = 0; round < ROUNDS_MAX; round++) {
       outcomes.clear();
@@ -80,7 +80,7 @@ export class BackupMaker {
     const { storages, clock, timers } = this.#options;
     const endMs = clock.monotonicMs() + SOURCES_WAIT_MS;
     for (;;) {
-      const sources = storages.sources(minIndex, clock.monotonicMs());
+      const sources = storages.snapshotSources(minIndex, clock.monotonicMs());
       if (sources.length > 0 || clock.monotonicMs() > endMs) return sources;
       await new Promise<void>((resolve) => void timers.after(SOURCES_POLL_MS, resolve));
     }
@@ -116,9 +116,9 @@ export class BackupMaker {
       pulls,
       marked,
       store: upload,
-      applied: () => NOTHING_APPLIED,
-      needs: () => undefined,
-      replace: (step) => step(),
+      appliedIndex: () => NOTHING_APPLIED,
+      reportNeededIndex: () => undefined,
+      replaceStore: (step) => step(),
     });
     try {
       const outcome = await receiver.receive(source, clusterTag, minIndex);
@@ -130,7 +130,7 @@ export class BackupMaker {
       const { sentBytes, ...snapshot } = uploaded;
       const time = new Date(timeMs).toISOString();
       const record: BackupRecord = { ...snapshot, cluster, version, time };
-      await repository.introduce({ name: cluster.name, version });
+      await repository.writeAbout({ name: cluster.name, version });
       await repository.backups.finish(record);
       return { record, sentBytes };
     } catch (error) {

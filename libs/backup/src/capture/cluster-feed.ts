@@ -100,13 +100,13 @@ export class ClusterFeed {
     if (received === undefined || this.#clusterTag === undefined) return;
     const { name } = received.frame.sender;
     if (!this.#acceptClusterTag(received.body.clusterTag) || !isNodeId(name)) return;
-    this.storages.hear(name, received.body, clock.monotonicMs());
+    this.storages.recordBeacon(name, received.body, clock.monotonicMs());
   }
 
   #acceptClusterTag(clusterTag: number): boolean {
     this.#clusterTag ??= clusterTag;
     if (clusterTag === this.#clusterTag) return true;
-    this.#options.frames.refuse(FrameRefusal.foreign);
+    this.#options.frames.recordRefusal(FrameRefusal.foreign);
     return false;
   }
 }

@@ -48,7 +48,7 @@ export class Handoff implements AsyncIterable<Uint8Array> {
   }
 
   /** Called when the reader has stopped. Writes resolve at once from now on. */
-  leave(): void {
+  detachReader(): void {
     this.#isReaderGone = true;
     this.#parts.length = 0;
     this.#wakeWriter();

@@ -44,7 +44,7 @@ function archive(read: () => AsyncGenerator<readonly LogEntry[]>): Promise<void>
 
 async function pieces(): Promise<string[]> {
   const found: string[] = [];
-  for await (const { first, last } of repository.log.steps(logIndex(1))) {
+  for await (const { first, last } of repository.log.coveringPieces(logIndex(1))) {
     found.push(`${first}-${last}`);
   }
   return found;

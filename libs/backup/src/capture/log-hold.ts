@@ -21,7 +21,7 @@ export class LogHold {
   }
 
   /** Sets the first entry that the members must retain. */
-  from(firstNeeded: LogIndex): void {
+  holdFrom(firstNeeded: LogIndex): void {
     const wasKnown = (this.#firstNeeded ?? 0) > 0;
     this.#firstNeeded = firstNeeded;
     // The first known position is sent at once. Later ones are sent by the timer.
@@ -31,8 +31,8 @@ export class LogHold {
   }
 
   /** Holds the log even if the position is unknown, which is sent as index 0. */
-  keep(): void {
-    this.from(this.#firstNeeded ?? logIndex(0));
+  ensureHeld(): void {
+    this.holdFrom(this.#firstNeeded ?? logIndex(0));
   }
 
   stop(): void {

@@ -173,7 +173,7 @@ class IncomingFiles implements IncomingSnapshot {
       () => undefined,
       (error: unknown) => (error instanceof Error ? error : new Error(String(error))),
     );
-    done.then(() => parts.leave()).catch(crash);
+    done.then(() => parts.detachReader()).catch(crash);
     return { parts, done };
   }
 }

@@ -118,7 +118,7 @@ class Site {
     const records = (await backups.list()).backups;
     for (const sha256 of records.flatMap(filesOf)) await joined(files.get(sha256));
     let end: number = records.at(-1)?.position.index ?? this.end;
-    for await (const step of log.steps(logIndex(end + 1))) {
+    for await (const step of log.coveringPieces(logIndex(end + 1))) {
       for await (const { index } of decodeEntries(log.read(step, true), '')) end = index;
     }
     return { ids: records.map(({ id }) => id), end };
@@ -152,7 +152,7 @@ test.each(Array.from({ length: amount(1, 6) }, (_, n) => n + 1))(
       };
       await site.round();
       for (const record of (await site.copy.backups.list()).backups) {
-        expect(await site.copy.files.missing(filesOf(record))).toEqual([]);
+        expect(await site.copy.files.findMissing(filesOf(record))).toEqual([]);
       }
       site.second.onChange = () => {};
       if (chance(5)) await site.start(daily);

@@ -44,7 +44,7 @@ export interface BackupCopierOptions extends CopySettings, OwnLogOptions {
   readonly source: () => CopySource | undefined;
   /** Undefined if verification is off. */
   readonly health?: DestinationHealth | undefined;
-  readonly guard?: Pick<DestinationGuard, 'admit'> | undefined;
+  readonly guard?: Pick<DestinationGuard, 'verifyDestination'> | undefined;
   /** Host and data directory of this service. */
   readonly location: string;
   readonly clock: Clock;
@@ -174,7 +174,7 @@ export class BackupCopier {
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       [this.#error, this.#progress] = [error, undefined];
-      health?.fail(error);
+      health?.recordOutage(error);
       delayMs = backoffMs(JOB_RETRY, this.#failures++);
     }
     const error = this.#error;
@@ -200,7 +200,7 @@ export class BackupCopier {
     }
     await last.claim.check();
     const transfer = new Transfer(source.repository, last.copy);
-    last.from = await transfer.log(last.from, last.isWanted);
+    last.from = await transfer.copyLog(last.from, last.isWanted);
     if (health?.isCheckDue) {
       const wasRestorable = health.state.isRestorable;
       await health.check(last.copy);
@@ -234,9 +234,9 @@ export class BackupCopier {
     const isUnneeded = unneededObjects([...kept], new Set(), sharedTo, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
     const transfer = new Transfer(repository, copy);
-    if (newest !== undefined) await transfer.backup(newest, clock.wallMs());
-    const from = await transfer.log(0, isWanted);
-    for (const backup of older) await transfer.backup(backup, clock.wallMs());
+    if (newest !== undefined) await transfer.copyBackup(newest, clock.wallMs());
+    const from = await transfer.copyLog(0, isWanted);
+    for (const backup of older) await transfer.copyBackup(backup, clock.wallMs());
     await this.#checkAndRepair(copy, transfer, isVerification);
     // Checking the copy shows that a backup is readable, but not that it matches the cluster. Only
     // the source is compared with the cluster. So prune only if both checks have passed for the
@@ -259,7 +259,7 @@ export class BackupCopier {
     await health.check(copy, { isFull });
     const [newest] = (await copy.backups.list()).backups;
     if (newest !== undefined && health.state.damagedBackups.includes(newest.id)) {
-      await transfer.backup(newest, clock.wallMs());
+      await transfer.copyBackup(newest, clock.wallMs());
       await health.check(copy, { isFull: true });
     }
     // `point` is how far the copy's log is verified. Copy the piece after it again, until the fault
@@ -307,7 +307,7 @@ export class BackupCopier {
         'Set backup.copy_to to another folder, bucket or prefix.',
       );
     }
-    await this.#options.guard?.admit();
+    await this.#options.guard?.verifyDestination();
     const last = await lastEntryOf(found);
     if (last !== undefined && (await ancestryOf(last, this.#options)) === 'foreign') {
       throw new BackupError(
@@ -319,7 +319,7 @@ export class BackupCopier {
     const claim = new WriterClaim(found.folder, { token: randomUUID(), location }, () => undefined);
     await claim.take();
     const copy = new Repository(target, history, keys, claim);
-    await copy.introduce({ name: newest.cluster.name, version: newest.version });
+    await copy.writeAbout({ name: newest.cluster.name, version: newest.version });
     return { copy, claim };
   }
 }

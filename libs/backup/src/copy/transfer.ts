@@ -37,7 +37,7 @@ export class Transfer {
   }
 
   /** Throws `BackupError` if a target fails. */
-  async backup(record: BackupRecord, nowMs: number): Promise<void> {
+  async copyBackup(record: BackupRecord, nowMs: number): Promise<void> {
     const { backups, files, folder } = this.#copy;
     const sizes = new Map(record.files.map(({ sha256, bytes }) => [sha256, bytes]));
     await backups.begin(record.id, filesOf(record), nowMs);
@@ -60,7 +60,7 @@ export class Transfer {
    * Copies the wanted pieces that begin at `from` or later. Returns the `from` of the next call.
    * Throws `BackupError` if a target fails.
    */
-  async log(from: number, isWanted: (piece: LogPiece) => boolean): Promise<number> {
+  async copyLog(from: number, isWanted: (piece: LogPiece) => boolean): Promise<number> {
     const { log, folder } = this.#copy;
     const stored = await log.list(from);
     let pieces = await this.#source.log.list(from);

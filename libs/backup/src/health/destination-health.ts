@@ -59,7 +59,7 @@ export class DestinationHealth {
   }
 
   /** Makes the next check due now. */
-  expire(): void {
+  makeCheckDue(): void {
     this.#checkedAtMs = -Infinity;
   }
 
@@ -86,7 +86,7 @@ export class DestinationHealth {
   }
 
   /** Records an outage. The destination counts as not restorable until a check succeeds. */
-  fail(error: BackupError): void {
+  recordOutage(error: BackupError): void {
     this.#outage = error;
     this.#checkedAtMs = this.#options.clock.monotonicMs();
   }
@@ -103,7 +103,7 @@ export class DestinationHealth {
   #adopt(repository: Repository, record: HealthRecord): void {
     this.#repository = repository;
     this.#record = record;
-    repository.files.distrust(Object.keys(record.damage));
+    repository.files.setDamagedFiles(Object.keys(record.damage));
   }
 
   async #saveRecord({ folder }: Repository): Promise<void> {
@@ -130,7 +130,7 @@ export class DestinationHealth {
   #enqueue(work: () => Promise<void>): Promise<void> {
     const done = this.#queueTail.then(work);
     this.#queueTail = done.catch((error: unknown) => {
-      if (error instanceof BackupError) this.fail(error);
+      if (error instanceof BackupError) this.recordOutage(error);
     });
     return done;
   }

@@ -61,7 +61,7 @@ export class Inspection {
     const { files, log } = this.#repository;
     const { backups } = await this.#repository.backups.list();
     const [newest] = backups;
-    this.#missingFiles = new Set(await files.missing(backups.flatMap(filesOf)));
+    this.#missingFiles = new Set(await files.findMissing(backups.flatMap(filesOf)));
     if (trial !== undefined) await this.#applyTrial(trial);
     if (isFull && newest !== undefined) await this.#readFiles(newest);
     // Continue from the point up to which the previous check verified the log. But if the newest

@@ -37,7 +37,11 @@ export async function proveLog(
   for (let attempt = 1; ; attempt++) {
     let reached = position.index;
     try {
-      for await (const step of log.steps(first, undefined, attempt === 1 ? point.listFrom : 0)) {
+      for await (const step of log.coveringPieces(
+        first,
+        undefined,
+        attempt === 1 ? point.listFrom : 0,
+      )) {
         // This piece holds the first entry after the backup, so later proofs can start listing
         // here.
         if (step.from === first) point = { ...point, listFrom: step.first };
@@ -45,7 +49,7 @@ export async function proveLog(
         reached = step.last;
       }
       const end = Math.max(archived, point.position.index);
-      if (reached < end) throw log.gap(reached + 1, end);
+      if (reached < end) throw log.gapError(reached + 1, end);
       return { point };
     } catch (error) {
       const fault = faultOf(error);

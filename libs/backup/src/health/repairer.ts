@@ -17,7 +17,7 @@ export interface RepairerOptions {
   readonly timers: Timers;
   readonly check: () => Promise<void>;
   /** Makes the archiver resume at the first gap. */
-  readonly refill: () => void;
+  readonly rearchiveFromGap: () => void;
   /** Resolves when the new backup has been verified. */
   readonly backUp: () => Promise<void>;
 }
@@ -67,10 +67,10 @@ export class Repairer {
   }
 
   async #repair(): Promise<void> {
-    const { health, timers, check, refill, backUp } = this.#options;
+    const { health, timers, check, rearchiveFromGap, backUp } = this.#options;
     await check();
     if (this.#shouldRepair && health.state.fault?.code === 'OUT_OF_RANGE') {
-      refill();
+      rearchiveFromGap();
       await new Promise<void>((resolve) => void timers.after(REFILL_MS, resolve));
       if (this.#shouldRepair) await check();
     }

@@ -27,9 +27,9 @@ function addBackup(target: BackupTarget, id: string): Promise<void> {
 async function use(target: BackupTarget): Promise<void> {
   registry = memoryRegistry();
   const guard = guardOf(target, 'writer');
-  await guard.admit();
+  await guard.verifyDestination();
   await addBackup(target, KNOWN);
-  await guard.remember(KNOWN);
+  await guard.recordNewestBackup(KNOWN);
 }
 
 test.each([
@@ -45,9 +45,9 @@ test.each([
   const found = new MemoryTarget();
   if (id !== undefined) await addBackup(found, id);
   const guard = guardOf(found, who);
-  if (isAdmitted) await guard.admit();
-  else await expect(guard.admit()).rejects.toMatchObject(REFUSED);
-  await guard.remember(id);
+  if (isAdmitted) await guard.verifyDestination();
+  else await expect(guard.verifyDestination()).rejects.toMatchObject(REFUSED);
+  await guard.recordNewestBackup(id);
   expect(await registry.list()).toMatchObject([{ backup: isAdmitted ? id : KNOWN }]);
 });
 
@@ -57,14 +57,14 @@ test('backups begin again in an emptied folder, and in a different folder only o
   mkdirSync(path);
   await use(target);
   rmSync(join(path, CLUSTER), { recursive: true });
-  await guardOf(target, 'writer').admit();
+  await guardOf(target, 'writer').verifyDestination();
 
   await use(target);
   renameSync(path, `${path}-away`);
   mkdirSync(path);
-  await expect(guardOf(target, 'writer').admit()).rejects.toMatchObject(REFUSED);
+  await expect(guardOf(target, 'writer').verifyDestination()).rejects.toMatchObject(REFUSED);
   expect(readdirSync(path)).toEqual([]);
   mkdirSync(join(path, CLUSTER));
-  await guardOf(target, 'writer').admit();
+  await guardOf(target, 'writer').verifyDestination();
   expect(await registry.list()).toEqual([]);
 });

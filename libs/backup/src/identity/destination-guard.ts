@@ -37,7 +37,7 @@ export class DestinationGuard {
   }
 
   /** Throws `BackupError`: TARGET_INVALID if this is not the cluster's destination. */
-  async admit(): Promise<void> {
+  async verifyDestination(): Promise<void> {
     const { registry, location } = this.#options;
     const { name } = this.#target;
     this.#isVerified = false;
@@ -58,7 +58,7 @@ export class DestinationGuard {
   }
 
   /** Records the id of the newest backup in the registry. Must be called regularly. Rejects only on a bug. */
-  async remember(backup: string | undefined): Promise<void> {
+  async recordNewestBackup(backup: string | undefined): Promise<void> {
     const { clock } = this.#options;
     if (backup === undefined || backup === this.#recordedBackupId) return;
     if (!this.#isVerified || clock.monotonicMs() < this.#nextAtMs) return;

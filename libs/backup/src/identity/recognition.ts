@@ -66,7 +66,7 @@ export async function checkKeys(
     // Errors are ignored: either the backup is in another history, or it is damaged, which the
     // service reports.
     const record = await backups.read(known.backup).catch(ignoreBackupError);
-    // `keyOf` is called only because it throws if no key has this id.
+    // `findMatchingKey` is called only because it throws if no key has this id.
     if (record?.keyId !== undefined) keyOf(`the backup ${record.id}`, record.keyId, keys);
   }
 }

@@ -60,7 +60,7 @@ export class RangeReader {
   }
 
   /** Clears the cache, so that the next `read` reads the pieces again. */
-  forget(): void {
+  clearCache(): void {
     this.#stamps.clear();
   }
 

@@ -60,9 +60,9 @@ export class RangeSurvey {
   }
 
   /** Waits for any running survey, then runs a new one with an empty cache. */
-  async repeat(): Promise<void> {
+  async rescan(): Promise<void> {
     await this.#running;
-    this.#reader.forget();
+    this.#reader.clearCache();
     await this.#run();
   }
 

@@ -62,7 +62,7 @@ export class BackupRecords {
 
   /** Writes the record. Throws `BackupError` NOT_FOUND if a file of the backup is not in the target. */
   async finish(record: BackupRecord): Promise<void> {
-    const missing = await this.#files.missing(filesOf(record));
+    const missing = await this.#files.findMissing(filesOf(record));
     if (missing.length > 0) {
       throw new BackupError(
         'NOT_FOUND',

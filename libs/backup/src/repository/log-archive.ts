@@ -71,7 +71,7 @@ export class LogArchive {
   }
 
   /** Returns the highest archived index, or 0 if there are no pieces. */
-  async end(): Promise<LogIndex> {
+  async lastArchivedIndex(): Promise<LogIndex> {
     let end = logIndex(0);
     for await (const { last } of this.pieces()) if (last > end) end = last;
     return end;
@@ -100,7 +100,7 @@ export class LogArchive {
    * At a gap, yields the pieces before it and then throws `BackupError` OUT_OF_RANGE. Pieces that
    * begin before `listFrom` are not considered.
    */
-  async *steps(
+  async *coveringPieces(
     first: LogIndex,
     last?: LogIndex,
     listFrom = 0,
@@ -117,18 +117,18 @@ export class LogArchive {
         if (last !== undefined && from > last) return;
         if (piece.last < from) continue;
       }
-      if (piece.first > from) throw this.gap(from, piece.first - 1);
+      if (piece.first > from) throw this.gapError(from, piece.first - 1);
       if (best === undefined || piece.last > best.last) best = piece;
     }
     if (best !== undefined) {
       yield { ...best, from };
       from = logIndex(best.last + 1);
     }
-    if (last !== undefined && from <= last) throw this.gap(from, last);
+    if (last !== undefined && from <= last) throw this.gapError(from, last);
   }
 
   /** The error for entries that are missing. */
-  gap(first: number, last: number): BackupError {
+  gapError(first: number, last: number): BackupError {
     return new ArchiveGapError(`the log in ${this.#folder.target.name}`, first, last);
   }
 }

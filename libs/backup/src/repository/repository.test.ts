@@ -162,7 +162,7 @@ describe('the log', () => {
   const read = async (first: number, last?: number): Promise<readonly LogStep[]> => {
     const steps: LogStep[] = [];
     const end = last === undefined ? undefined : logIndex(last);
-    for await (const step of repository.log.steps(logIndex(first), end)) steps.push(step);
+    for await (const step of repository.log.coveringPieces(logIndex(first), end)) steps.push(step);
     return steps;
   };
   const put = (first: number, last: number): Promise<void> =>
@@ -219,7 +219,7 @@ describe('the log', () => {
         const entries: number[] = [];
         let isWhole = true;
         try {
-          for await (const step of repository.log.steps(logIndex(first), logIndex(last))) {
+          for await (const step of repository.log.coveringPieces(logIndex(first), logIndex(last))) {
             expect(step.first).toBeLessThanOrEqual(step.from);
             for (let index = step.from; index <= step.last; index++) entries.push(index);
           }
@@ -240,8 +240,8 @@ describe('the log', () => {
 });
 
 test('a target lists its clusters', async () => {
-  await repository.introduce({ name: 'shop', version: '0.1.0' });
+  await repository.writeAbout({ name: 'shop', version: '0.1.0' });
   target.objects.set('lost+found', Buffer.alloc(0));
   expect(await clustersIn(target)).toEqual([CLUSTER]);
-  expect(await repository.about()).toMatchObject({ name: 'shop' });
+  expect(await repository.readAbout()).toMatchObject({ name: 'shop' });
 });

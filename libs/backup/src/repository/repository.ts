@@ -47,12 +47,12 @@ export class Repository {
   }
 
   /** Writes `about.json`. */
-  async introduce(about: About): Promise<void> {
+  async writeAbout(about: About): Promise<void> {
     await this.folder.writeJson(ABOUT, about, this.folder.key);
   }
 
   /** Throws `BackupError`. The code is NOT_FOUND if the target has no `about.json` for this cluster. */
-  about(): Promise<About> {
+  readAbout(): Promise<About> {
     return this.folder.readJson(ABOUT, aboutSchema);
   }
 }

@@ -30,7 +30,7 @@ export class StoredFiles {
   }
 
   /** Marks files as damaged, so that they are replaced when a backup needs them. */
-  distrust(files: Iterable<string>): void {
+  setDamagedFiles(files: Iterable<string>): void {
     this.#damagedFiles = new Set(files);
   }
 
@@ -102,7 +102,7 @@ export class StoredFiles {
   }
 
   /** Returns the files that are missing from the target's listing. */
-  async missing(files: Iterable<string>): Promise<readonly string[]> {
+  async findMissing(files: Iterable<string>): Promise<readonly string[]> {
     const remaining = new Set(files);
     for await (const name of this.#folder.list('files/'))
       remaining.delete(sha256OfName(name) ?? '');

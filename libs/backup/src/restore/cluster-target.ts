@@ -88,8 +88,8 @@ export class ClusterTarget implements RestoreTarget {
     this.#definitions = new Definitions(client, ORIGIN.principal);
   }
 
-  async expectPrimary(): Promise<void> {
-    const role = await this.#retrier.until(async () =>
+  async requirePrimary(): Promise<void> {
+    const role = await this.#retrier.run(async () =>
       this.#isBelowLevel(MIRRORS_LEVEL)
         ? 'primary'
         : (await ask(this.#client, { kind: 'mirror' })).role,
@@ -108,7 +108,7 @@ export class ClusterTarget implements RestoreTarget {
       ...STORE_ORIGIN,
       action: { kind: 'restore' },
     } as const;
-    await this.#retrier.until(async () => {
+    await this.#retrier.run(async () => {
       if (!this.#isBelowLevel(MIRRORS_LEVEL)) await write(this.#client, request, 'mirrored');
     });
   }
@@ -121,7 +121,7 @@ export class ClusterTarget implements RestoreTarget {
     const current = await this.revision();
     if (current === 0) return true;
     if (current > INTERNAL_REVISIONS_MAX) return false;
-    const changes = await this.#retrier.until(() => retainedChanges(this.#client));
+    const changes = await this.#retrier.run(() => retainedChanges(this.#client));
     const isInternal = ({ namespace }: Change): boolean => namespace === ETCD_PORT_NAMESPACE;
     // Count the keys too, because older changes may have been dropped.
     return changes?.every(isInternal) === true && (await this.count({})) === 0;
@@ -146,9 +146,9 @@ export class ClusterTarget implements RestoreTarget {
       let resumeAt: Uint8Array | undefined;
       do {
         const query = { ...countQuery(name, prefix, { resumeAt }), ...REMOVAL_PAGE };
-        const page: RangeResult = await this.#retrier.until(() => ask(this.#client, query));
+        const page: RangeResult = await this.#retrier.run(() => ask(this.#client, query));
         const keys = page.entries.map(({ key }) => key);
-        const removed = await this.#retrier.until(() => removeUnleased(this.#client, name, keys));
+        const removed = await this.#retrier.run(() => removeUnleased(this.#client, name, keys));
         kept += keys.length - removed;
         onRemoved(removed);
         ({ resumeAt } = page);
@@ -163,7 +163,7 @@ export class ClusterTarget implements RestoreTarget {
    */
   skipAhead(to: Revision, idBase: number): Promise<boolean> {
     const request = { kind: 'skip-ahead', ...STORE_ORIGIN, revision: to, idBase } as const;
-    return this.#retrier.until(async () => {
+    return this.#retrier.run(async () => {
       if (this.#isBelowLevel(ID_BASE_LEVEL)) return false;
       await write(this.#client, request, 'retained');
       return true;
@@ -172,13 +172,13 @@ export class ClusterTarget implements RestoreTarget {
 
   advanceRevision(to: Revision): Promise<boolean> {
     // Read first, because an attempt that timed out may have succeeded.
-    return this.#retrier.until(
+    return this.#retrier.run(
       async () => (await this.revision()) >= to || advance(this.#client, to),
     );
   }
 
   settings(): Promise<Settings> {
-    return this.#retrier.until(async () => ({
+    return this.#retrier.run(async () => ({
       access: await ask(this.#client, { kind: 'access' }),
       retention: await ask(this.#client, { kind: 'retention' }),
     }));
@@ -186,7 +186,7 @@ export class ClusterTarget implements RestoreTarget {
 
   setAccess(document: Uint8Array, replaces: number): Promise<boolean> {
     const request = { kind: 'set-access', ...STORE_ORIGIN, replaces, document } as const;
-    return this.#retrier.until(async () => {
+    return this.#retrier.run(async () => {
       if (await writeIf(this.#client, request, 'access-set')) return true;
       // Why: an attempt that timed out may have succeeded.
       const current = await ask(this.#client, { kind: 'access' });
@@ -196,11 +196,11 @@ export class ClusterTarget implements RestoreTarget {
 
   async setRetention(rule: RetentionRule): Promise<void> {
     const request = { kind: 'set-retention', ...STORE_ORIGIN, ...rule } as const;
-    await this.#retrier.until(() => write(this.#client, request, 'retained'));
+    await this.#retrier.run(() => write(this.#client, request, 'retained'));
   }
 
   definitions(kind: string): Promise<readonly FoundDefinition[]> {
-    return this.#retrier.until(async () => {
+    return this.#retrier.run(async () => {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!isFailure(found)) return found;
       if (this.#isBelowLevel(this.#client.definitionKinds.of(kind).level(undefined))) return [];
@@ -226,7 +226,7 @@ export class ClusterTarget implements RestoreTarget {
     let resumeAt: Uint8Array | undefined;
     do {
       const query = { ...countQuery(namespace, prefix, { resumeAt }), ...ENTRIES_PAGE, give };
-      const page: RangeResult = await this.#retrier.until(() => ask(this.#client, query));
+      const page: RangeResult = await this.#retrier.run(() => ask(this.#client, query));
       for (const { key, record } of page.entries) if (record !== undefined) yield { key, record };
       ({ resumeAt } = page);
     } while (resumeAt !== undefined);
@@ -237,7 +237,7 @@ export class ClusterTarget implements RestoreTarget {
    * the same id is kept, and counts as success.
    */
   addDefinition({ id, body }: FoundDefinition): Promise<string | undefined> {
-    return this.#retrier.until(async () => {
+    return this.#retrier.run(async () => {
       const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
       if (!isFailure(done) || done.code === 'CONDITION_FAILED') return undefined;
       const isFinal = done.code === 'QUOTA_EXCEEDED' || done.code === 'INVALID_ARGUMENT';
@@ -254,11 +254,11 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   put(key: LiveKey): Promise<boolean> {
-    return this.#retrier.until(() => this.#put(key));
+    return this.#retrier.run(() => this.#put(key));
   }
 
   read(key: LiveKey): Promise<KeptValue | undefined> {
-    return this.#retrier.until(() => latestReader(this.#client)(key));
+    return this.#retrier.run(() => latestReader(this.#client)(key));
   }
 
   async #pauseKind(kind: string, pause: RestorePause): Promise<void> {
@@ -277,7 +277,7 @@ export class ClusterTarget implements RestoreTarget {
    * is retried.
    */
   #pause(id: DefinitionId, pause: RestorePause): Promise<number> {
-    return this.#retrier.until(async () => {
+    return this.#retrier.run(async () => {
       const found = await this.#definitions.get(id, TIMEOUT_MS);
       if (found === undefined) return 0;
       if (isFailure(found)) throw unavailable(found);
@@ -361,7 +361,7 @@ export class ClusterTarget implements RestoreTarget {
     let page: Partial<RangeResult> = {};
     do {
       const query = countQuery(namespace, prefix, page);
-      page = await this.#retrier.until(() => ask(this.#client, query));
+      page = await this.#retrier.run(() => ask(this.#client, query));
       keys += page.count ?? 0;
     } while (page.resumeAt !== undefined);
     return { keys, revision: page.at?.revision ?? revision(0) };
@@ -372,7 +372,7 @@ export class ClusterTarget implements RestoreTarget {
     let page: Partial<NamespacesResult> = {};
     do {
       const query = { kind: 'namespaces', at: page.at, resumeAt: page.resumeAt } as const;
-      page = await this.#retrier.until(() => ask(this.#client, query));
+      page = await this.#retrier.run(() => ask(this.#client, query));
       counts.push(...(page.namespaces ?? []));
     } while (page.resumeAt !== undefined);
     return counts;

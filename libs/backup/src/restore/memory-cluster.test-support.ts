@@ -104,7 +104,7 @@ export class MemoryCluster implements RestoreTarget {
     return Promise.reject(new Error(`the history has no ${id.kind}`));
   }
 
-  async expectPrimary(): Promise<void> {}
+  async requirePrimary(): Promise<void> {}
 
   async detachMirrors(): Promise<void> {}
 
@@ -154,7 +154,7 @@ export async function archive(
   keys: readonly BackupKey[] = [],
 ): Promise<readonly BackupRecord[]> {
   const repository = new Repository(target, id, keys);
-  await repository.introduce({ name, version: 'test' });
+  await repository.writeAbout({ name, version: 'test' });
   const records: BackupRecord[] = [];
   for (const { manifest, files, revision, index, logTime } of backups) {
     const sum = createHash('sha256').update(manifest).digest('hex');

@@ -86,7 +86,7 @@ async function fromFiles(
     const machine = new StateMachine(store, APPLY_FEATURES);
     expect(store.applied).toEqual(restored.position);
     expect(machine.appliedIndex).toBe(restored.position.index);
-    expect([machine.leases, machine.liveSessions(1)]).toEqual([0, []]);
+    expect([machine.leases, machine.liveSessionIds(1)]).toEqual([0, []]);
     const first = { modRevision: restored.newRevision, createRevision: restored.newRevision };
     const ask: ScratchStore['ask'] = (query) => {
       const answer = machine.query(query, () => false);

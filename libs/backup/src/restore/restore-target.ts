@@ -25,7 +25,7 @@ export class KeyRefusedError extends BackupError {}
  */
 export interface RestoreTarget {
   /** Rejects if the cluster is a mirror, or was demoted. */
-  expectPrimary(): Promise<void>;
+  requirePrimary(): Promise<void>;
   revision(): Promise<Revision>;
   /** Whether no user has ever written a key. */
   isNew(): Promise<boolean>;
@@ -33,7 +33,7 @@ export interface RestoreTarget {
   count(range: KeySelection): Promise<number>;
   /**
    * Removes the keys in the range, except those attached to live leases. Returns the number of keys
-   * kept. `onRemoved` receives the number removed by each batch.
+   * kept. `onFilesRemoved` receives the number removed by each batch.
    */
   remove(range: KeySelection, onRemoved: (keys: number) => void): Promise<number>;
   /**

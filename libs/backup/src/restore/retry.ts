@@ -5,7 +5,7 @@ import { BackupError } from '../backup-error.ts';
 export interface RetrierOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly timers: Timers;
-  /** Aborts the retries: `until` rejects with its reason. */
+  /** Aborts the retries: `run` rejects with its reason. */
   readonly signal: AbortSignal;
 }
 
@@ -20,7 +20,7 @@ export class Retrier {
   }
 
   /** Rejects with the last `BackupError` after ten minutes, or at once if it is not retryable. */
-  async until<Result>(work: () => Promise<Result>): Promise<Result> {
+  async run<Result>(work: () => Promise<Result>): Promise<Result> {
     const { clock, timers, signal } = this.#options;
     const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX;
     const backoff = new Backoff(RETRY);

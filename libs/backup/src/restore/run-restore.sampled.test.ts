@@ -413,7 +413,7 @@ longTest()('of several clusters one is named', async () => {
   const both = new MemoryTarget();
   for (const [path, bytes] of target.objects) both.objects.set(path, bytes);
   // A cluster without a backup does not count.
-  await new Repository(both, OTHER.id, []).introduce({ name: 'shop', version: 'test' });
+  await new Repository(both, OTHER.id, []).writeAbout({ name: 'shop', version: 'test' });
   await restore({ revision: records[0]!.revision }, undefined, both);
   const small = await TestHistory.begin(5);
   await small.write(10);

@@ -46,7 +46,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const isUntouched = progress.note.isChanging !== true && isEmptied !== true;
   const range = rangeOf(request);
   progress.begin('choosing');
-  if (isEmptied !== true) await options.cluster.expectPrimary();
+  if (isEmptied !== true) await options.cluster.requirePrimary();
   if (isUntouched) await expectEmpty(options, range);
   const isRollback = state.source === undefined && looksLikeRollback(request);
   const source = await sourceOf(options, isRollback);

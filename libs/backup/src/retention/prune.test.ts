@@ -39,10 +39,10 @@ async function fill(days: number, other?: BackupTarget): Promise<void> {
  */
 async function checkWhole(end: number): Promise<readonly BackupRecord[]> {
   const { backups } = await repository.backups.list();
-  for (const each of backups) expect(await repository.files.missing(filesOf(each))).toEqual([]);
+  for (const each of backups) expect(await repository.files.findMissing(filesOf(each))).toEqual([]);
   const first = logIndex((backups.at(-1)?.position.index ?? 0) + 1);
   let last = 0;
-  for await (const step of repository.log.steps(first, logIndex(end))) last = step.last;
+  for await (const step of repository.log.coveringPieces(first, logIndex(end))) last = step.last;
   expect(last).toBe(end);
   return backups;
 }
@@ -98,10 +98,10 @@ test('files of a backup that is being written stay, until it has been abandoned 
   await repository.backups.begin(record.id, contents.map(sha256Of), now);
   await repository.files.put(sha256Of('manifest 9'), partsOf(Buffer.from('manifest 9')));
   await prune(repository, rule, nowMs);
-  expect(await repository.files.missing(contents.map(sha256Of))).toEqual([]);
+  expect(await repository.files.findMissing(contents.map(sha256Of))).toEqual([]);
 
   await prune(repository, rule, () => now + 49 * 3_600_000);
-  expect(await repository.files.missing(contents.map(sha256Of))).toHaveLength(2);
+  expect(await repository.files.findMissing(contents.map(sha256Of))).toHaveLength(2);
 });
 
 test('while a record cannot be read, nothing is removed that it may need', async () => {

@@ -25,11 +25,11 @@ export async function* entriesSince(
   { log }: Repository,
   { position, keyId }: Pick<BackupRecord, 'position' | 'keyId'>,
 ): AsyncGenerator<LogEntry, void, undefined> {
-  const end = await log.end();
+  const end = await log.lastArchivedIndex();
   let next = logIndex(position.index + 1);
   for (let tries = 1; next <= end; tries++) {
     try {
-      for await (const piece of log.steps(next, end)) {
+      for await (const piece of log.coveringPieces(next, end)) {
         const parts = log.read(piece, keyId !== undefined);
         for await (const entry of decodeEntries(parts, pieceName(piece))) {
           if (entry.index < next) continue;

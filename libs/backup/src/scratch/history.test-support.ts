@@ -471,5 +471,5 @@ export async function* read(
 }
 
 export function take(scratch: ScratchStore, backup: TestBackup): Promise<void> {
-  return scratch.take(backup.manifest, (sha256, from) => read(backup, sha256, from));
+  return scratch.installSnapshot(backup.manifest, (sha256, from) => read(backup, sha256, from));
 }

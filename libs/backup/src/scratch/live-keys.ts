@@ -70,7 +70,7 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
     this.#revision = revision;
     this.#selection = selection;
     const { machine } = scratch;
-    const sessions = machine.liveSessions(Infinity).length;
+    const sessions = machine.liveSessionIds(Infinity).length;
     this.leftOut = { keys: 0, leases: machine.leases, sessions };
   }
 

@@ -37,5 +37,5 @@ export async function installBackup(
   { manifest }: Pick<BackupRecord, 'manifest'>,
   read: ReadFile,
 ): Promise<void> {
-  await scratch.take(await wholeOf(files.get(manifest)), read);
+  await scratch.installSnapshot(await wholeOf(files.get(manifest)), read);
 }

@@ -7,8 +7,8 @@ const MIB = 1024 ** 2;
 function replayHeavyEntry(sourceMib: number, ownMib: number): void {
   const workLimit = { bytes: workLimitFor(sourceMib * MIB), isAutomatic: true };
   const guard = replayMemoryGuard({ workLimit }, ownMib * MIB);
-  guard.begin(logIndex(7));
-  guard.onHeavy(guard.threshold);
+  guard.beforeApply(logIndex(7));
+  guard.onHeavyWork(guard.threshold);
 }
 
 test('a heavy entry ends a replay only if its source had more memory', () => {

@@ -53,14 +53,14 @@ export function replayMemoryGuard(
   let index = 0;
   return {
     threshold: ownLimit < WORK_LIMIT_MAX ? FATAL_LIMIT_FACTOR * ownLimit : Infinity,
-    begin(next) {
+    beforeApply(next) {
       index = next;
       // True would request an estimate of the entry's work before it is applied.
       return false;
     },
     // Called when an entry's work exceeds `threshold`. The entry still passes if the cluster that
     // wrote it had a work limit no higher than this process's.
-    onHeavy() {
+    onHeavyWork() {
       if ((machine.workLimit?.bytes ?? Infinity) <= ownLimit) return;
       throw new BackupError(
         'SCRATCH_FAILED',
@@ -68,7 +68,7 @@ export function replayMemoryGuard(
         'Restore with as much memory as the members had when they wrote it, or from a backup that was made after it.',
       );
     },
-    failed: () => undefined,
-    durable: () => undefined,
+    onApplyFailed: () => undefined,
+    onDurable: () => undefined,
   };
 }

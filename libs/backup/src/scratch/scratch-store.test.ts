@@ -51,7 +51,7 @@ test('an interrupted snapshot resumes with the missing parts', async () => {
   for (let isDone = false; !isDone;) {
     const scratch = await openScratch(folder);
     let left = 3 + random.below(10);
-    const attempt = scratch.take(backup.manifest, async function* (sha256, from) {
+    const attempt = scratch.installSnapshot(backup.manifest, async function* (sha256, from) {
       for await (const part of read(backup, sha256, from)) {
         if (left-- === 0) throw new Error('interrupted');
         bytes += part.length;
@@ -79,11 +79,11 @@ test('a store that has the snapshot reads no file again, and a different snapsho
   for (const each of [backup, later, backup]) {
     const scratch = await openScratch(folder);
     await take(scratch, each);
-    await scratch.take(each.manifest, unread);
+    await scratch.installSnapshot(each.manifest, unread);
     await expectBackup(scratch, each);
     await scratch.close();
     const again = await openScratch(folder);
-    await again.take(each.manifest, unread);
+    await again.installSnapshot(each.manifest, unread);
     await expectBackup(again, each);
     await again.close();
   }
@@ -122,8 +122,10 @@ test('the files come from a repository as they are', async () => {
       yield part.subarray(1_000);
     }
   };
-  await expect(scratch.take(backup.manifest, interrupted)).rejects.toThrow('interrupted');
-  await scratch.take(backup.manifest, (sha256, from) => files.getSegment(sha256, from));
+  await expect(scratch.installSnapshot(backup.manifest, interrupted)).rejects.toThrow(
+    'interrupted',
+  );
+  await scratch.installSnapshot(backup.manifest, (sha256, from) => files.getSegment(sha256, from));
   await expectBackup(scratch, backup);
   await scratch.close();
 });

@@ -135,12 +135,12 @@ export class ScratchStore {
     }
   }
 
-  /** The snapshot that the store was built from. Available only after `take`. */
+  /** The snapshot that the store was built from. Available only after `installSnapshot`. */
   get origin(): Origin {
     return this.#installed.origin;
   }
 
-  /** The state after the last entry that was applied. Available only after `take`. */
+  /** The state after the last entry that was applied. Available only after `installSnapshot`. */
   get machine(): StateMachine {
     return this.#installed.machine;
   }
@@ -154,7 +154,7 @@ export class ScratchStore {
    * Replaces the store's content with the snapshot that `manifest` describes. If that snapshot is
    * already installed, keeps it and the entries applied since.
    */
-  async take(manifest: Uint8Array, read: ReadFile): Promise<void> {
+  async installSnapshot(manifest: Uint8Array, read: ReadFile): Promise<void> {
     const id = createHash('sha256').update(manifest).digest('hex');
     await this.#guarded(async () => {
       let origin = await readOrigin(this.#disk);

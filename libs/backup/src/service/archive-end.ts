@@ -22,7 +22,7 @@ export async function resumePoint(
   newest: Base,
   older: readonly Base[],
 ): Promise<LogPosition> {
-  const reached = await repository.log.end();
+  const reached = await repository.log.lastArchivedIndex();
   // Start from the newest backup that the archived log has reached.
   const base = [newest, ...older].find(({ position }) => position.index <= reached);
   try {
@@ -82,7 +82,7 @@ async function lastContiguousPiece(
 ): Promise<LogStep | undefined> {
   let last: LogStep | undefined;
   try {
-    for await (const step of log.steps(logIndex(position.index + 1))) last = step;
+    for await (const step of log.coveringPieces(logIndex(position.index + 1))) last = step;
   } catch (error) {
     // Stop at a gap. The archiver resumes here and fills it.
     if (!(error instanceof BackupError && error.code === 'OUT_OF_RANGE')) throw error;

@@ -38,7 +38,7 @@ export class ArchiveLag {
   }
 
   /** Records the leader's latest mark. */
-  hear(mark: Mark, nowMs: number): void {
+  recordMark(mark: Mark, nowMs: number): void {
     if (mark === this.#mark) return;
     [this.#mark, this.#lastMarkAtMs] = [mark, nowMs];
     const { commitIndex: committed } = mark;
@@ -54,21 +54,21 @@ export class ArchiveLag {
    * Records the last archived entry. `last` decreases if the archive has lost its end, or another
    * history has begun.
    */
-  archived(last: LogIndex, nowMs: number): void {
+  recordArchived(last: LogIndex, nowMs: number): void {
     this.#archived = last;
     while (this.#seenCommits[0] !== undefined && this.#seenCommits[0].committed <= last)
       this.#seenCommits.shift();
-    if (this.#seenCommits.length === 0 && this.entries > 0) {
+    if (this.#seenCommits.length === 0 && this.lagEntries > 0) {
       this.#seenCommits.push({ committed: this.#committed, atMs: nowMs });
     }
   }
 
-  get entries(): number {
+  get lagEntries(): number {
     return Math.max(0, this.#committed - this.#archived);
   }
 
-  ms(nowMs: number): number {
-    const oldestAgeMs = this.entries === 0 ? 0 : nowMs - (this.#seenCommits[0]?.atMs ?? nowMs);
+  lagMs(nowMs: number): number {
+    const oldestAgeMs = this.lagEntries === 0 ? 0 : nowMs - (this.#seenCommits[0]?.atMs ?? nowMs);
     const silentMs = nowMs - this.#lastMarkAtMs;
     const isSilent = silentMs > SILENCE_MS_MAX + (this.#mark?.restMs ?? 0);
     return isSilent ? Math.max(oldestAgeMs, silentMs) : oldestAgeMs;

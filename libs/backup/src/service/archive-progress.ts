@@ -36,13 +36,16 @@ export class ArchiveProgress {
 
   get lag(): BackupState['lag'] {
     this.#recordLatestMark();
-    return { entries: this.#lag.entries, ms: this.#lag.ms(this.#options.clock.monotonicMs()) };
+    return {
+      entries: this.#lag.lagEntries,
+      ms: this.#lag.lagMs(this.#options.clock.monotonicMs()),
+    };
   }
 
   /** Forgets the position, because another history has begun. */
   reset(): void {
     this.end = undefined;
-    this.#lag.archived(logIndex(0), this.#options.clock.monotonicMs());
+    this.#lag.recordArchived(logIndex(0), this.#options.clock.monotonicMs());
   }
 
   /**
@@ -50,36 +53,36 @@ export class ArchiveProgress {
    * has advanced or caught up. A call without progress clears nothing: the position was merely read
    * from the target, which may still refuse writes.
    */
-  archived(last: LogIndex): boolean {
-    this.#lag.archived(last, this.#options.clock.monotonicMs());
-    const hasAdvanced = last > (this.end ?? last) || this.#lag.entries === 0;
+  recordArchived(last: LogIndex): boolean {
+    this.#lag.recordArchived(last, this.#options.clock.monotonicMs());
+    const hasAdvanced = last > (this.end ?? last) || this.#lag.lagEntries === 0;
     this.end = last;
     this.endMax = Math.max(this.endMax, last);
     if (!hasAdvanced) return false;
-    this.#options.runner.errors.succeeded('archive');
+    this.#options.runner.errors.recordSuccess('archive');
     if (this.error === undefined) this.#resume();
     return true;
   }
 
-  failed(error: Error): void {
+  recordFailure(error: Error): void {
     const { runner } = this.#options;
     this.#wasInterrupted = true;
     const isTargetError = error instanceof BackupError;
     if (isTargetError) runner.errors.failed('archive', error);
     // Transient errors are not counted: nothing is lost yet, and if they persist, the lag grows.
-    if (!isTargetError || !error.retryable) runner.count(error);
+    if (!isTargetError || !error.retryable) runner.countFailure(error);
   }
 
   tick(): void {
     this.#recordLatestMark();
     if (this.error !== undefined) this.#wasInterrupted = true;
-    else if (this.#lag.entries === 0) this.#resume();
+    else if (this.#lag.lagEntries === 0) this.#resume();
   }
 
   #recordLatestMark(): void {
     const { marked, clock } = this.#options;
     const mark = marked();
-    if (mark !== undefined) this.#lag.hear(mark, clock.monotonicMs());
+    if (mark !== undefined) this.#lag.recordMark(mark, clock.monotonicMs());
   }
 
   #resume(): void {

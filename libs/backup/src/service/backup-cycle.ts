@@ -40,7 +40,7 @@ interface CycleOptions extends CycleSettings {
   /** Restores a backup as a trial. Throws `BackupError`. */
   readonly tryRestore: (id: string) => Promise<unknown>;
   /** Updates `health`. Throws `BackupError`. */
-  readonly check: () => Promise<void>;
+  readonly updateHealth: () => Promise<void>;
 }
 
 /** The newest backup, if a target failure interrupted its verification. */
@@ -126,7 +126,7 @@ export class BackupCycle {
   async #make(): Promise<BackupRecord> {
     const { maker, histories, health, clock, onNotice } = this.#options;
     const beganMs = clock.monotonicMs();
-    const { repository } = await histories.checked();
+    const { repository } = await histories.verifiedCurrent();
     await health?.load(repository);
     const { record, sentBytes } = await maker.make(repository);
     this.wasAway = false;
@@ -156,9 +156,9 @@ export class BackupCycle {
 
   async #prune(): Promise<void> {
     const { retention, retentionClock, histories, health, clock, onNotice } = this.#options;
-    await this.#options.check();
+    await this.#options.updateHealth();
     if (health?.state.isRestorable === false) return;
-    const { id, repository } = await histories.checked();
+    const { id, repository } = await histories.verifiedCurrent();
     // Histories forked from this one share its log up to this index, so that part must be kept.
     const sharedTo = sharedEnd(await histories.readForks(), id);
     const { nowMs = clock.wallMs(), jumps = [] } = (await retentionClock?.read()) ?? {};

@@ -108,9 +108,9 @@ export class BackupService {
       new DestinationMonitor(options.copy.target, monitoring, () => this.#copier?.state.health);
     const guarded = { ...options, guard: this.#primaryMonitor.guard };
     this.#histories = new Histories(guarded, {
-      chosen: (history, isEmpty) => this.#onHistoryChosen(history, isEmpty),
-      lost: (error) => {
-        this.#runner.count(error);
+      onChosen: (history, isEmpty) => this.#onHistoryChosen(history, isEmpty),
+      onLost: (error) => {
+        this.#runner.countFailure(error);
         this.#runner.errors.failed('archive', error);
         options.onNotice({ kind: 'history-lost', error });
         this.#archive.restart();
@@ -132,10 +132,10 @@ export class BackupService {
         if (history === this.#history) this.#onArchived(last);
       },
       onFailure: (error, againInMs) => {
-        this.#progress.failed(error);
+        this.#progress.recordFailure(error);
         const isTargetError = error instanceof BackupError;
         // Record the outage here, because no health check runs until the backups have been listed.
-        if (isTargetError && this.#cycle.last === undefined) this.#health?.fail(error);
+        if (isTargetError && this.#cycle.last === undefined) this.#health?.recordOutage(error);
         // `wasAway` requests a fresh backup once the target is back: see `#onArchived`.
         if (isTargetError && error.code === 'TARGET_INVALID') this.#cycle.wasAway = true;
         options.onNotice({ kind: 'archive-failed', error, againInMs });
@@ -148,7 +148,7 @@ export class BackupService {
       histories: this.#histories,
       health: this.#health,
       tryRestore: (id) => this.verify(id),
-      check: () => this.#checkHealth(),
+      updateHealth: () => this.#checkHealth(),
     });
     this.#repairer =
       this.#health &&
@@ -156,7 +156,7 @@ export class BackupService {
         health: this.#health,
         timers: options.timers,
         check: () => this.#checkHealth(),
-        refill: () => this.#archive.restart(),
+        rearchiveFromGap: () => this.#archive.restart(),
         backUp: () => this.make().then(() => this.#cycle.followUp),
       });
     this.#copier =
@@ -182,7 +182,7 @@ export class BackupService {
         error: () => this.#runner.errors.of('archive'),
         retryNow: () => this.#archive.retryNow(),
       },
-      prove: () => this.#verifyAndRepairPrimary(),
+      runTrialRestore: () => this.#verifyAndRepairPrimary(),
     });
   }
 
@@ -248,11 +248,11 @@ export class BackupService {
       this.#copyMonitor?.survey.refresh('request'),
     ]);
     const surveyed = withTimeout(surveys.catch(crash), SURVEY_TIMEOUT_MS, this.#options.timers);
-    return this.#list.soon().finally(() => surveyed);
+    return this.#list.listWithTimeout().finally(() => surveyed);
   }
 
   /** Id of the history that has the cluster's own backups. */
-  async ownHistory(): Promise<string> {
+  async ownHistoryId(): Promise<string> {
     // Errors are ignored: the archive reports them, and a restore does not need write access.
     await this.#histories.current().catch(ignoreBackupError);
     return (await this.#histories.lastUsed()).folder.clusterId;
@@ -260,7 +260,7 @@ export class BackupService {
 
   /** Whether another service has run for the cluster since this one last did. */
   async wasTakenOver(): Promise<boolean> {
-    await this.ownHistory();
+    await this.ownHistoryId();
     return this.#histories.wasTakenOver === true;
   }
 
@@ -275,21 +275,21 @@ export class BackupService {
    */
   verify(id: string): Promise<Comparison> {
     return this.#runner.run('verification', async () => {
-      const { repository } = await this.#histories.checked();
+      const { repository } = await this.#histories.verifiedCurrent();
       const backup = await repository.backups.read(id);
       const isNewest = [this.#cycle.last, this.#list.last?.backups[0]].some(
         (each) => each?.id === id,
       );
       const compared = await verifyBackup(backup, repository, this.#options).catch(
         async (error: unknown) => {
-          if (error instanceof BackupError && isNewest) this.#verifier.tried(error);
+          if (error instanceof BackupError && isNewest) this.#verifier.recordTrialResult(error);
           if (error instanceof BackupError && error.code !== 'TARGET_UNREACHABLE') {
             await this.#checkHealth({ trial: { backup, error } });
           }
           throw error;
         },
       );
-      if (isNewest) this.#verifier.tried();
+      if (isNewest) this.#verifier.recordTrialResult();
       await this.#checkHealth({ trial: { backup } });
       this.#options.onNotice({ kind: 'verified', backup, compared });
       return compared;
@@ -307,27 +307,27 @@ export class BackupService {
   }
 
   async #verifyAndRepairPrimary(): Promise<void> {
-    await this.#jobs.ended;
+    await this.#jobs.allFinished;
     // Errors are ignored here, because the repairer's check hits the same error and stores it.
     const [newest] = (await this.#backups().catch(ignoreBackupError)) ?? [];
     if (newest !== undefined) await this.verify(newest.id).catch(ignoreBackupError);
     await this.#repairer?.run();
-    await this.#primaryMonitor.survey.repeat();
+    await this.#primaryMonitor.survey.rescan();
   }
 
   /** Throws `BackupError`. Starts a repair if it finds a fault. */
   async #checkHealth(options: CheckOptions = {}): Promise<void> {
     const health = this.#health;
     if (health === undefined) return;
-    const { repository } = await this.#histories.checked().catch((error: unknown) => {
-      if (error instanceof BackupError) health.fail(error);
+    const { repository } = await this.#histories.verifiedCurrent().catch((error: unknown) => {
+      if (error instanceof BackupError) health.recordOutage(error);
       throw error;
     });
     await health.check(repository, { ...options, archived: this.#progress.endMax });
     if (health.state.fault === undefined) return;
     this.#repairer?.run().catch(this.#options.onFatal);
     // Refresh the cached list, from which `#newestIntact` picks an undamaged backup.
-    await this.#list.whole();
+    await this.#list.list();
   }
 
   #recheck(): Promise<void> {
@@ -368,20 +368,20 @@ export class BackupService {
     // `endMax` is the highest log index that has been archived so far.
     this.#progress.endMax = 0;
     if (!isNewHistory) return;
-    this.#verifier.forgetGoal();
+    this.#verifier.resetRequiredIndex();
     this.#cycle.reset();
     this.#progress.reset();
   }
 
   #onArchived(last: LogIndex): void {
-    if (!this.#progress.archived(last)) return;
+    if (!this.#progress.recordArchived(last)) return;
     // `wasAway` means that the target was invalid for a while, so a fresh backup is due. A
     // rejection is ignored, because the job has already reported the error.
     if (this.#cycle.wasAway && this.#jobs.isIdle) this.make().catch(() => undefined);
   }
 
   #onArchiveResumed(): void {
-    this.#health?.expire();
+    this.#health?.makeCheckDue();
     this.#verifier.retrySoon();
     this.#options.onNotice({ kind: 'archive-resumed', target: this.#options.target.name });
   }
@@ -399,7 +399,7 @@ export class BackupService {
   }
 
   async #backups(): Promise<readonly BackupRecord[]> {
-    const { backups } = await this.#list.whole();
+    const { backups } = await this.#list.list();
     this.#cycle.last ??= backups[0];
     return backups;
   }

@@ -30,13 +30,13 @@ export class CachedList {
   }
 
   /** Lists the backups without a timeout. Throws `BackupError`. */
-  async whole(): Promise<BackupList> {
+  async list(): Promise<BackupList> {
     return (this.#last = await this.#read());
   }
 
   /** Lists the backups within `LIST_TIMEOUT_MS`. Throws `BackupError`. */
-  async soon(): Promise<BackupList> {
-    const listing = this.#overdueListing ?? this.whole();
+  async listWithTimeout(): Promise<BackupList> {
+    const listing = this.#overdueListing ?? this.list();
     const list = await withTimeout(listing, LIST_TIMEOUT_MS, this.#timers);
     if (list !== undefined) return list;
     if (this.#overdueListing === undefined) {

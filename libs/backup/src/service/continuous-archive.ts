@@ -60,7 +60,7 @@ export class ContinuousArchive {
   /** Resolves after `stop`, when everything that was read is in the target. Rejects only on a bug. */
   async run(): Promise<void> {
     if (this.#isStopped) return;
-    this.#slowStartTimer = this.#options.timers.after(SLOW_START_MS, () => this.#hold.keep());
+    this.#slowStartTimer = this.#options.timers.after(SLOW_START_MS, () => this.#hold.ensureHeld());
     while (!this.#isStopped) {
       try {
         await this.#runRound();
@@ -70,7 +70,7 @@ export class ContinuousArchive {
           error instanceof LogGapError ||
           error instanceof LogChainError;
         if (!isExpected) throw error;
-        this.#hold.keep();
+        this.#hold.ensureHeld();
         const againInMs = backoffMs(JOB_RETRY, this.#failures++);
         this.#options.onFailure(error, againInMs);
         await this.#pause(againInMs);
@@ -101,7 +101,7 @@ export class ContinuousArchive {
 
   async #runRound(): Promise<void> {
     const { histories, timers } = this.#options;
-    const history = await histories.checked();
+    const history = await histories.verifiedCurrent();
     const { repository } = history;
     const [newest = await this.#makeBaseBackup(), ...older] = await this.#options.backups();
     if ((await histories.current()) !== history) return;
@@ -162,14 +162,14 @@ export class ContinuousArchive {
   }
 
   #recordArchived(last: LogIndex, history: History): void {
-    this.#hold.from(logIndex(last + 1));
+    this.#hold.holdFrom(logIndex(last + 1));
     this.#options.onArchived(last, history);
   }
 
   /** Holds the log first, because the backup takes a while and the entries after it are needed. */
   #makeBaseBackup(): Promise<BackupRecord> {
     const mark = this.#options.marked();
-    if (mark !== undefined) this.#hold.from(logIndex(mark.commitIndex + 1));
+    if (mark !== undefined) this.#hold.holdFrom(logIndex(mark.commitIndex + 1));
     return this.#options.makeBackup();
   }
 

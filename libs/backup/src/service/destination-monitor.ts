@@ -57,7 +57,7 @@ export class DestinationMonitor {
     const { stall } = this.target;
     if (stall && !this.#wasStalled) this.#onNotice({ kind: 'stalled', error: stall });
     this.#wasStalled = stall !== undefined;
-    this.guard?.remember(newest?.id).catch(crash);
+    this.guard?.recordNewestBackup(newest?.id).catch(crash);
     if (newest !== undefined) this.survey.refresh('background').catch(crash);
   }
 }

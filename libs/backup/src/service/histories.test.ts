@@ -116,7 +116,7 @@ class Store {
         make: async (repository) => {
           const time = new Date((backupMs += DAY_MS)).toISOString();
           const record = { ...recordOf(time, this.end.index, [time]), position: this.end };
-          await repository.introduce({ name: 'shop', version: 'test' });
+          await repository.writeAbout({ name: 'shop', version: 'test' });
           await store(repository, record, [time]);
           return { record, sentBytes: 1 };
         },
@@ -208,7 +208,7 @@ test.each([
     const { history } = old.state;
     await old.stop();
     expect((await old.write().start().archived()).state).toMatchObject({ history, failed: 0 });
-    expect(await old.service!.ownHistory()).toBe(history);
+    expect(await old.service!.ownHistoryId()).toBe(history);
   },
 );
 
@@ -243,7 +243,7 @@ test.each([
   expect(next.state).toMatchObject({ history: next.clusterId, failed: 0 });
   for (const [path, bytes] of before) expect(target.objects.get(path)).toBe(bytes);
 
-  const clusterId = await service!.ownHistory();
+  const clusterId = await service!.ownHistoryId();
   const options = { target, keys: [], clusterId, isNew: true, prefersOwn: false, from: undefined };
   expect(await sourceCluster(options)).toMatchObject({ id: CLUSTER });
 });
@@ -256,7 +256,7 @@ test('a note of version 0.3 still names the history that a copy has begun', asyn
   await copy.stop();
   dropClusterIdFromNote(copy);
   copy.write(2).firstIndex = copy.end.index;
-  expect(await copy.start().service!.ownHistory()).toBe(history);
+  expect(await copy.start().service!.ownHistoryId()).toBe(history);
 });
 
 test('a restore asks which history to use, and names the writer of each', async () => {

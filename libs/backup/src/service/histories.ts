@@ -34,14 +34,14 @@ export interface HistoriesOptions extends OwnLogOptions {
   /** Host and data directory of this service. */
   readonly location: string;
   readonly clock: Pick<Clock, 'wallMs'>;
-  readonly guard: Pick<DestinationGuard, 'admit'> | undefined;
+  readonly guard: Pick<DestinationGuard, 'verifyDestination'> | undefined;
 }
 
 export interface HistoryListener {
   /** `isEmpty` is true if the history has no backup yet. */
-  chosen(history: History, isEmpty: boolean): void;
+  onChosen(history: History, isEmpty: boolean): void;
   /** The history in use is gone or was claimed by another service, or it could not be continued. */
-  lost(error: BackupError): void;
+  onLost(error: BackupError): void;
 }
 
 export interface History {
@@ -115,7 +115,7 @@ export class Histories {
   }
 
   /** Like `current`, but chooses again if the claim is not in the target any more. */
-  async checked(): Promise<History> {
+  async verifiedCurrent(): Promise<History> {
     const history = await this.current();
     try {
       await history.claim.check();
@@ -142,7 +142,7 @@ export class Histories {
     const wasTaken = this.#lostClaimError?.code === 'SECOND_WRITER';
     if (wasTaken && (await this.#options.confirmedCommit()) === undefined)
       throw this.#lostClaimError;
-    await this.#options.guard?.admit();
+    await this.#options.guard?.verifyDestination();
     const saved = await this.#readSavedClaim();
     const candidates: Candidate[] = [];
     for (const id of [clusterId, ...(await this.readForks()).map((fork) => fork.id)]) {
@@ -164,7 +164,7 @@ export class Histories {
       history,
       undefined,
     ];
-    this.#listener.chosen(history, best?.end === undefined);
+    this.#listener.onChosen(history, best?.end === undefined);
     return history;
   }
 
@@ -240,7 +240,7 @@ export class Histories {
   }
 
   #report(error: BackupError): BackupError {
-    this.#listener.lost(error);
+    this.#listener.onLost(error);
     return error;
   }
 

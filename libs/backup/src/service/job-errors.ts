@@ -21,7 +21,7 @@ export class JobErrors {
     this.#errors.set(work, error);
   }
 
-  begins(work: Work): void {
+  recordStart(work: Work): void {
     this.#errors.delete(work);
   }
 
@@ -30,7 +30,7 @@ export class JobErrors {
    * TARGET_UNREACHABLE errors of other jobs are cleared too. The log archive is the exception: only
    * its own success clears its error.
    */
-  succeeded(work: Work): void {
+  recordSuccess(work: Work): void {
     this.#errors.delete(work);
     for (const [other, { code }] of this.#errors) {
       if (code === 'TARGET_UNREACHABLE' && other !== 'archive') this.#errors.delete(other);

@@ -40,10 +40,10 @@ export class JobRunner {
     const { jobs, onNotice, onFatal } = this.#options;
     try {
       const result = await jobs.run(kind, () => {
-        this.errors.begins(kind);
+        this.errors.recordStart(kind);
         return work();
       });
-      this.errors.succeeded(kind);
+      this.errors.recordSuccess(kind);
       if (kind === 'backup') this.#consecutiveFailures = 0;
       return result;
     } catch (error) {
@@ -52,7 +52,7 @@ export class JobRunner {
         throw error;
       }
       this.errors.failed(kind, error);
-      this.count(error);
+      this.countFailure(error);
       const againInMs = kind === 'backup' ? this.#delayBackup() : undefined;
       onNotice({ kind: 'failed', job: kind, error, againInMs });
       throw error;
@@ -60,7 +60,7 @@ export class JobRunner {
   }
 
   /** Counts an error once, even if both a job and the archive fail with it. */
-  count(error: Error): void {
+  countFailure(error: Error): void {
     if (!this.#counted.has(error)) this.failed += 1;
     this.#counted.add(error);
   }

@@ -25,7 +25,7 @@ export class Jobs {
   }
 
   /** Resolves when all currently running and queued jobs have finished. */
-  get ended(): Promise<unknown> {
+  get allFinished(): Promise<unknown> {
     return this.#queueTail;
   }
 

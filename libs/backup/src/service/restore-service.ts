@@ -188,7 +188,7 @@ export class RestoreService {
         throw supersededError();
       await progress.save();
       progress.begin('choosing');
-      await retrier.until(async () => {
+      await retrier.run(async () => {
         if (!(await logClock.sync()))
           throw unavailable(failure('NO_LEADER', 'no leader is responding'));
       });

@@ -32,7 +32,7 @@ export interface VerifierOptions {
   };
   readonly confirmedCommit: () => Promise<number | undefined>;
   /** Restores the newest backup, reads the log after it, and repairs both. */
-  readonly prove: () => Promise<void>;
+  readonly runTrialRestore: () => Promise<void>;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -88,7 +88,7 @@ export class Verifier {
    * running schedules a retry. A damaged object (`isFault`) does not, because the destination's
    * health record tracks it.
    */
-  tried(error?: BackupError): void {
+  recordTrialResult(error?: BackupError): void {
     if (error === undefined || isFault(error)) {
       this.#blockingError = undefined;
       this.#failures = 0;
@@ -105,7 +105,7 @@ export class Verifier {
   }
 
   /** Called when the service switches to another line of backups, whose log may end before `#requiredIndex`. */
-  forgetGoal(): void {
+  resetRequiredIndex(): void {
     this.#requiredIndex = 0;
   }
 
@@ -141,13 +141,13 @@ export class Verifier {
   }
 
   async #verify(): Promise<void> {
-    const { target, copy, copier, prove } = this.#options;
+    const { target, copy, copier, runTrialRestore } = this.#options;
     // Recording the previous error again postpones the next retry. Otherwise a run that fails
     // before its trial restore would be repeated immediately.
-    this.tried(this.#blockingError);
+    this.recordTrialResult(this.#blockingError);
     const requiredIndex = await this.#commitIndex();
     await this.#untilArchived(requiredIndex ?? 0);
-    await this.#unlessStalled([target], prove);
+    await this.#unlessStalled([target], runTrialRestore);
     if (copy && copier) {
       await this.#unlessStalled([target, copy.target], async () => {
         await copier.verify();
@@ -156,10 +156,10 @@ export class Verifier {
         const { health, error } = copier.state;
         if (health && !error && lastVerifiedIndex(health) < (requiredIndex ?? 0))
           await copier.verify();
-        await copy.survey.repeat();
+        await copy.survey.rescan();
       });
     }
-    if (requiredIndex === undefined) this.tried(noLeader());
+    if (requiredIndex === undefined) this.recordTrialResult(noLeader());
     else this.#requiredIndex = requiredIndex;
   }
 

@@ -179,7 +179,7 @@ export class FolderTarget implements BackupTarget {
         throw new BackupError('TARGET_INVALID', `${this.name} is not a folder`, remedy);
       });
     } catch (error) {
-      if (systemCodeOf(error) === 'ENOENT') this.#mount?.missed();
+      if (systemCodeOf(error) === 'ENOENT') this.#mount?.recordMissing();
       throw error instanceof BackupError ? error : folderError(error, `cannot use ${this.name}`);
     }
   }

@@ -25,7 +25,7 @@ export class Leftovers {
   }
 
   /** Takes the ids of the uploads that look abandoned now, and returns those to remove. */
-  confirm(ids: readonly string[]): readonly string[] {
+  confirmAbandoned(ids: readonly string[]): readonly string[] {
     const before = this.#suspects;
     this.#suspects = new Set(ids);
     return ids.filter((id) => before.has(id));

@@ -37,7 +37,7 @@ export class MountGuard {
    * was deleted. A directory that appears here later was created on purpose, and does not count as
    * a replacement.
    */
-  missed(): void {
+  recordMissing(): void {
     this.#inUse = undefined;
   }
 

@@ -40,7 +40,9 @@ export class AbandonedUploads {
     const old = Uploads.filter(({ Initiated }) => Initiated && Initiated.getTime() <= cutoffMs);
     // Abort only uploads that also looked abandoned in the previous scan, because a jump of the
     // wall clock can make a running upload look a day old.
-    const abandoned = this.#leftovers.confirm(old.flatMap(({ UploadId }) => UploadId ?? []));
+    const abandoned = this.#leftovers.confirmAbandoned(
+      old.flatMap(({ UploadId }) => UploadId ?? []),
+    );
     for (const { Key, UploadId = '' } of old) {
       if (!abandoned.includes(UploadId)) continue;
       await client.send(new sdk.AbortMultipartUploadCommand({ Bucket, Key, UploadId }));

@@ -48,7 +48,7 @@ export class UnfinishedFiles {
       if (nowMs - mtimeMs > ABANDONED_AFTER_MS) old.push(path);
     }
     // Remove only the files that also looked abandoned in the previous scan.
-    for (const path of this.#leftovers.confirm(old)) await unlink(path);
+    for (const path of this.#leftovers.confirmAbandoned(old)) await unlink(path);
   }
 }
 

@@ -59,7 +59,7 @@ export class AppendQueue {
   }
 
   /** Entries that are not durable, in order. */
-  *waiting(): Generator<QueuedEntry> {
+  *pendingEntries(): Generator<QueuedEntry> {
     for (const append of this.#appends) {
       const { entries } = append;
       for (let i = append.durable; i < entries.length; i++) {
@@ -87,7 +87,7 @@ export class AppendQueue {
     for (const append of this.#appends.splice(0, finished)) append.resolve();
   }
 
-  fail(error: unknown): void {
+  rejectAll(error: unknown): void {
     const appends = this.#appends;
     this.#appends = [];
     this.#bytes = 0;
@@ -100,7 +100,7 @@ export class AppendQueue {
    */
   overlay(): readonly Entry[] {
     let tail: Entry[] = [];
-    for (const { entry } of this.waiting()) {
+    for (const { entry } of this.pendingEntries()) {
       const first = tail[0]?.index ?? 0;
       if (entry.index <= first) tail = [];
       else if (tail.length > 0) tail.length = entry.index - first;

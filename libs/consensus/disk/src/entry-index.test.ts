@@ -54,7 +54,7 @@ test('an entry at or below the last index truncates the log there and records a 
   index.add(replacement[0] as (typeof entries)[0], second, 4296, 100);
   index.add(replacement[1] as (typeof entries)[0], second, 4396, 100);
   expect(index.last.index).toBe(6);
-  expect(index.cuts).toBe(1);
+  expect(index.cutCount).toBe(1);
   expect(index.spans).toEqual([
     { term: 1, firstIndex: 1 },
     { term: 2, firstIndex: 5 },
@@ -79,7 +79,7 @@ test('a gap and a term that goes back are bugs', () => {
 test('after a cut nothing at or below the base is found, and all above it is', () => {
   const { previous } = second;
   index.cut(previous, second);
-  expect(index.cuts).toBe(1);
+  expect(index.cutCount).toBe(1);
   expect(index.base).toEqual(previous);
   expect(() => index.locate(logIndex(8))).toThrow('the entry to locate must be in the log');
   expect(index.locate(logIndex(10)).place).toEqual({ index: 9, segment: second, offset: 4096 });

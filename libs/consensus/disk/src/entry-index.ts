@@ -75,7 +75,7 @@ export class EntryIndex {
    * Counts how often entries were removed, at either end of the log. A read restarts if this
    * changes while it runs.
    */
-  get cuts(): number {
+  get cutCount(): number {
     return this.#cuts;
   }
 

@@ -26,8 +26,8 @@ export async function readEntries(
   maxBytes: number,
 ): Promise<EntryCollector> {
   const collected = new EntryCollector(from, maxBytes);
-  const { cuts } = index;
-  while (!collected.full && collected.next <= to && index.cuts === cuts) {
+  const { cutCount } = index;
+  while (!collected.full && collected.next <= to && index.cutCount === cutCount) {
     await readRun(disk, index.locate(collected.next), to, collected);
   }
   return collected;

@@ -356,7 +356,7 @@ describe('a log that was cut', () => {
   async function cut(): Promise<{ readonly log: Written; readonly firstIndex: number }> {
     const { disk, entries } = await written();
     const log = await open(disk);
-    const place = log.cutPlace(logIndex(entries.length), 0) ?? 0;
+    const place = log.findCutIndex(logIndex(entries.length), 0) ?? 0;
     await log.cut(makeBase(entries[place - 1] as Entry));
     await log.close();
     const names = (await disk.list('log')).filter((name) => name.endsWith('.log'));

@@ -67,7 +67,7 @@ class History {
   }
 
   async cut(log: SegmentedLog): Promise<void> {
-    const place = log.cutPlace(logIndex(this.length), 0);
+    const place = log.findCutIndex(logIndex(this.length), 0);
     if (place === undefined) throw new Error('nothing to cut off');
     this.bases = [...this.bases, place];
     await log.cut(makeBase(this.#tail[place - this.#base.index - 1] as Entry));

@@ -73,7 +73,7 @@ async function write(log: SegmentedLog): Promise<Entry[]> {
 async function reseal(log: SegmentedLog): Promise<number> {
   const index = await log.encrypt();
   if (typeof index !== 'number') throw new Error(`no place for a cut: ${index}`);
-  expect(log.cutPlace(index, 0)).toBe(index);
+  expect(log.findCutIndex(index, 0)).toBe(index);
   await log.cut(makeBase((await log.read(index, 0))[0] as Entry));
   expect(await log.encrypt()).toBe('none');
   return index;

@@ -88,7 +88,7 @@ export async function recoverSegments(
     for (const [number, name] of names.entries()) {
       await recovery.readSegment(name, names[number + 1]);
     }
-    recovery.expectMarkReached();
+    recovery.checkDurableSequenceReached();
   } catch (error) {
     await damage.accept(error);
     await recovery.cutOffDamage(names);
@@ -154,7 +154,7 @@ class LogRecovery {
     }
   }
 
-  expectMarkReached(): void {
+  checkDurableSequenceReached(): void {
     if (this.#nextSequence <= this.#durableSequence) {
       throw this.#corrupt(this.#directory, this.#endsTooEarlyMessage());
     }

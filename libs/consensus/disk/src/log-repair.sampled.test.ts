@@ -47,7 +47,7 @@ async function written(isCut = false): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   const log = await open(disk, agree);
   for (const entry of entries) await log.append([entry], logIndex(entry.index - 1));
-  if (isCut) await log.cut(makeBase(entries[(log.cutPlace(logIndex(9), 0) ?? 0) - 1] as Entry));
+  if (isCut) await log.cut(makeBase(entries[(log.findCutIndex(logIndex(9), 0) ?? 0) - 1] as Entry));
   await log.close();
   return disk;
 }

@@ -114,7 +114,7 @@ export class SegmentFiles {
    * least `keptBytes`. Undefined if there is none. `activeBytes` is the used part of the newest
    * segment.
    */
-  cutPlace(limit: LogIndex, keptBytes: number, activeBytes: number): LogIndex | undefined {
+  findCutIndex(limit: LogIndex, keptBytes: number, activeBytes: number): LogIndex | undefined {
     const first = firstToKeep(this.#segments, activeBytes, limit, keptBytes);
     return first === undefined || first.previous.index <= this.baseIndex
       ? undefined

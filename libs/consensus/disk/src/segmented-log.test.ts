@@ -260,7 +260,7 @@ describe('a full disk', () => {
     disk.setSpace(0);
     const appends = entries.slice(7).map((entry) => log.append([entry], none));
     while (log.spaceError === undefined) await turn();
-    const place = log.cutPlace(logIndex(7), 0) ?? 0;
+    const place = log.findCutIndex(logIndex(7), 0) ?? 0;
     await log.cut(makeBase(entries[place - 1] as Entry));
     await Promise.all(appends);
     expectSame(await log.read(logIndex(place + 1), ALL), entries.slice(place));
@@ -339,7 +339,7 @@ describe('a full disk', () => {
           const entries = entriesOf([900, 3000], last);
           last = entries.at(-1);
           await log.append(entries, none);
-          const place = log.cutPlace(last?.index ?? none, SEGMENT_BYTES);
+          const place = log.findCutIndex(last?.index ?? none, SEGMENT_BYTES);
           const position = place === undefined ? undefined : await log.position(place);
           if (place === undefined || position === undefined) continue;
           await log.cut(makeBase({ index: place, ...position }));

@@ -152,7 +152,7 @@ export class SegmentedLog implements LogStore {
         this.#active = { segment, file, offset: this.#tailOffset };
         if (this.#mark.sequence < this.#nextSequence - 1) this.#saveMark();
       }
-      await this.#spare.adopt();
+      await this.#spare.adoptExisting();
       await this.#markSave;
       await this.requestSpace();
       if (this.#isEncrypting) await this.encrypt();
@@ -232,7 +232,7 @@ export class SegmentedLog implements LogStore {
   async requestSpace(): Promise<void> {
     if (this.#closing !== undefined || this.#failure !== undefined) return;
     this.#retry.retryNow();
-    await this.#retry.doneOrRefused(this.#prepareSpare());
+    await this.#retry.waitUntilDoneOrPaused(this.#prepareSpare());
   }
 
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void> {
@@ -251,14 +251,14 @@ export class SegmentedLog implements LogStore {
       if (from <= this.#index.base.index) return [];
       // A cut during the read may delete its files, so the read starts over if the number of cuts
       // changes. Queued appends take precedence over the stored entries that they replace.
-      const { cuts } = this.#index;
+      const { cutCount } = this.#index;
       const waiting = this.#queue.overlay();
       const lastStoredIndex = (waiting[0]?.index ?? this.#index.last.index + 1) - 1;
       const collected =
         from <= lastStoredIndex
           ? await this.#readStored(from, lastStoredIndex, maxBytes)
           : new EntryCollector(from, maxBytes);
-      if (collected === undefined || this.#index.cuts !== cuts) continue;
+      if (collected === undefined || this.#index.cutCount !== cutCount) continue;
       for (const entry of waiting) {
         if (entry.index !== collected.next || collected.full) continue;
         collected.add({ ...entry, body: entry.body.slice() });
@@ -281,8 +281,8 @@ export class SegmentedLog implements LogStore {
    * Returns the highest index, at most `limit`, at which a cut deletes a segment and leaves at
    * least `keptBytes`. Returns undefined if there is none.
    */
-  cutPlace(limit: LogIndex, keptBytes: number): LogIndex | undefined {
-    return this.#files.cutPlace(limit, keptBytes, this.#active?.offset ?? 0);
+  findCutIndex(limit: LogIndex, keptBytes: number): LogIndex | undefined {
+    return this.#files.findCutIndex(limit, keptBytes, this.#active?.offset ?? 0);
   }
 
   cut(base: LogBase): Promise<void> {
@@ -372,11 +372,11 @@ export class SegmentedLog implements LogStore {
     last: number,
     maxBytes: number,
   ): Promise<EntryCollector | undefined> {
-    const { cuts } = this.#index;
+    const { cutCount } = this.#index;
     try {
       return await readEntries(this.#options.disk, this.#index, from, last as LogIndex, maxBytes);
     } catch (error) {
-      if (error instanceof DiskError && this.#index.cuts !== cuts) return undefined;
+      if (error instanceof DiskError && this.#index.cutCount !== cutCount) return undefined;
       throw error;
     }
   }
@@ -464,7 +464,7 @@ export class SegmentedLog implements LogStore {
     const rest = active.segment.bytes - active.offset;
     const synced = this.#nextSequence - 1;
     let sequence = this.#nextSequence;
-    for (const { entry, acknowledged } of this.#queue.waiting()) {
+    for (const { entry, acknowledged } of this.#queue.pendingEntries()) {
       if (!this.#group.fits(entry, active.segment, rest)) break;
       const marks = { sequence, synced, acknowledged: Math.min(acknowledged, entry.index - 1) };
       this.#group.add(entry, marks, active.segment);
@@ -531,7 +531,7 @@ export class SegmentedLog implements LogStore {
       this.#failure ??= isDisk ? notDurable(this.#options.directory, error) : error;
       this.#retry.stop();
     }
-    this.#queue.fail(this.#failure ?? error);
+    this.#queue.rejectAll(this.#failure ?? error);
   }
 }
 

@@ -68,7 +68,7 @@ export class SpaceRetry {
   }
 
   /** Resolves when `work` is done or when any operation begins to wait, whichever comes first. */
-  async doneOrRefused(work: Promise<void>): Promise<void> {
+  async waitUntilDoneOrPaused(work: Promise<void>): Promise<void> {
     let onPause = (): void => undefined;
     const paused = new Promise<void>((resolve) => {
       onPause = resolve;

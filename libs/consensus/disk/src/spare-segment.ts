@@ -44,7 +44,7 @@ export class SpareSegment {
   }
 
   /** Uses the file of an earlier run, if there is one. Called once, before anything else. */
-  async adopt(): Promise<void> {
+  async adoptExisting(): Promise<void> {
     const { disk, directory, segmentBytes } = this.#options;
     const names = await disk.list(directory);
     if (names.includes(UNFINISHED)) await disk.unlink(joinPath(directory, UNFINISHED));

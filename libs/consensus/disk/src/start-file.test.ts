@@ -21,17 +21,20 @@ async function start(): ReturnType<typeof openStarts> {
 
 test('a start that took part in the cluster is known to the next start, and other starts reuse their mark', async () => {
   const first = await start();
-  expect(first.own).toEqual({ mark: { at: 1, token: 'of 1' }, after: undefined });
-  await first.tookPart();
+  expect(first.ownStart).toEqual({ mark: { at: 1, token: 'of 1' }, after: undefined });
+  await first.recordParticipation();
   for (let i = 0; i < 2; i++) {
-    const { own } = await start();
-    expect(own).toEqual({ mark: { at: 2, token: 'of 2' }, after: first.own.mark });
+    const { ownStart } = await start();
+    expect(ownStart).toEqual({ mark: { at: 2, token: 'of 2' }, after: first.ownStart.mark });
   }
   const third = await start();
-  await third.renew({ at: 1, token: 'older than this one' });
-  expect(third.own.mark.at).toBe(2);
-  await third.renew({ at: 9, token: 'unknown here' });
-  expect((await start()).own).toEqual({ mark: { at: 10, token: 'of 4' }, after: first.own.mark });
+  await third.advanceMarkPast({ at: 1, token: 'older than this one' });
+  expect(third.ownStart.mark.at).toBe(2);
+  await third.advanceMarkPast({ at: 9, token: 'unknown here' });
+  expect((await start()).ownStart).toEqual({
+    mark: { at: 10, token: 'of 4' },
+    after: first.ownStart.mark,
+  });
 });
 
 test('a full disk does not prevent a start without the file', async () => {
@@ -39,9 +42,9 @@ test('a full disk does not prevent a start without the file', async () => {
   full.setSpace(0);
   const options = { directory: '', label: 'c/g0/n1', incarnation: 7, newToken: () => 'x' };
   const starts = await openStarts({ disk: full, ...options });
-  await starts.remember(n2, { at: 1, token: 'y' });
-  await starts.tookPart();
-  expect([starts.own.mark.at, starts.of(n2)?.at]).toEqual([7, 1]);
+  await starts.recordMark(n2, { at: 1, token: 'y' });
+  await starts.recordParticipation();
+  expect([starts.ownStart.mark.at, starts.of(n2)?.at]).toEqual([7, 1]);
   await starts.close();
 });
 
@@ -52,33 +55,33 @@ test('a write to a full disk is not fatal, and the next write is durable', async
   faulty.setHook(({ kind }) => {
     if (kind === 'write') throw new DiskError('DISK_FULL', 'no space left');
   });
-  await starts.remember(n1, { at: 1, token: 'of n1' });
+  await starts.recordMark(n1, { at: 1, token: 'of n1' });
   faulty.setHook(undefined);
-  await starts.remember(n2, { at: 1, token: 'of n2' });
+  await starts.recordMark(n2, { at: 1, token: 'of n2' });
   const again = await start();
   expect([again.of(n1)?.token, again.of(n2)?.token]).toEqual(['of n1', 'of n2']);
 });
 
 test('the start marks of peers and the doubt flag survive a restart, and taking part clears the flag', async () => {
   const first = await start();
-  await first.remember(n1, { at: 4, token: 'four' });
-  await first.remember(n2, { at: 1, token: 'one' });
-  await first.remember(n1, { at: 5, token: 'five' });
-  await first.doubt();
+  await first.recordMark(n1, { at: 4, token: 'four' });
+  await first.recordMark(n2, { at: 1, token: 'one' });
+  await first.recordMark(n1, { at: 5, token: 'five' });
+  await first.markDoubted();
   const second = await start();
   expect([second.of(n1), second.of(n2)]).toEqual([
     { at: 5, token: 'five' },
     { at: 1, token: 'one' },
   ]);
   expect(second.isDoubted).toBe(true);
-  await second.tookPart();
+  await second.recordParticipation();
   expect((await start()).isDoubted).toBe(false);
 });
 
 test('the file holds the maximum number of members with the longest names', async () => {
   const starts = await start();
   for (let i = 0; i < 70; i++) {
-    await starts.remember(nodeId(`${'n'.repeat(30)}${i}`), {
+    await starts.recordMark(nodeId(`${'n'.repeat(30)}${i}`), {
       at: 2 ** 53 - 1,
       token: 'f'.repeat(16),
     });

@@ -38,7 +38,7 @@ export interface StartFileOptions {
   readonly newToken: () => string;
 }
 
-type StartMark = StartStore['own']['mark'];
+type StartMark = StartStore['ownStart']['mark'];
 
 const START_FILE = 'starts';
 const SLOT_BYTES = 8192;
@@ -121,7 +121,7 @@ class StartFile implements StartStore {
     this.#generation = generation;
   }
 
-  get own(): StartStore['own'] {
+  get ownStart(): StartStore['ownStart'] {
     const { mark, after } = this.#stored;
     return { mark, after };
   }
@@ -134,7 +134,7 @@ class StartFile implements StartStore {
     return this.#stored.others.get(node);
   }
 
-  remember(node: NodeId, mark: StartMark): Promise<void> {
+  recordMark(node: NodeId, mark: StartMark): Promise<void> {
     const others = new Map(this.#stored.others);
     others.delete(node);
     // Keep the most recently updated nodes, leaving room for this one.
@@ -143,12 +143,12 @@ class StartFile implements StartStore {
   }
 
   /** Gives this disk a mark later than `after`. Called before a rolled-back disk is repaired. */
-  renew(after: StartMark): Promise<void> {
+  advanceMarkPast(after: StartMark): Promise<void> {
     if (after.at < this.#stored.mark.at) return Promise.resolve();
     return this.save({ mark: { at: after.at + 1, token: this.#newToken() } });
   }
 
-  tookPart(): Promise<void> {
+  recordParticipation(): Promise<void> {
     return this.save({ tookPart: true, isDoubted: false });
   }
 
@@ -156,13 +156,13 @@ class StartFile implements StartStore {
    * Gives a running member a new mark, so that a copy of its disk made during this run is detected
    * too.
    */
-  next(): Promise<void> {
+  advanceMark(): Promise<void> {
     const { mark } = this.#stored;
     const next = { at: mark.at + 1, token: this.#newToken() };
     return this.save({ mark: next, after: mark, tookPart: true });
   }
 
-  doubt(): Promise<void> {
+  markDoubted(): Promise<void> {
     return this.save({ isDoubted: true });
   }
 

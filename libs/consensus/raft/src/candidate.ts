@@ -32,11 +32,11 @@ export class Candidate {
   /** Asks whether the others would vote for this replica in the term after its own. */
   startPreVote(): VoteResult {
     requestPreVotes(this.#state, otherVotersOf(this.#state));
-    return this.count(this.#state.config.id, true);
+    return this.recordVote(this.#state.config.id, true);
   }
 
   /** Called when the candidate's own vote is durable. The first call requests the votes of the others. */
-  ask(): VoteResult {
+  requestVotes(): VoteResult {
     if (this.#hasRequestedVotes) return 'pending';
     this.#hasRequestedVotes = true;
     const { log, outbox } = this.#state;
@@ -45,10 +45,10 @@ export class Candidate {
       const head = { ...addressTo(this.#state, to), forced: this.#forced };
       outbox.send({ kind: 'vote-request', ...head, lastIndex, lastTerm });
     }
-    return this.count(this.#state.config.id, true);
+    return this.recordVote(this.#state.config.id, true);
   }
 
-  count(voter: NodeId, granted: boolean): VoteResult {
+  recordVote(voter: NodeId, granted: boolean): VoteResult {
     const { quorum } = this.#state.membership;
     if (quorum.has(voter) && !this.#votes.has(voter)) this.#votes.set(voter, granted);
     return quorum.voteResult(this.#votes);

@@ -133,7 +133,7 @@ class Simulation {
 
   #tick(replica: SimulatedReplica): void {
     if (replica === this.#slow && this.#random.below(5) > 0) return;
-    for (const { id } of this.#replicas) replica.node?.storageDurable(id, this.#stored);
+    for (const { id } of this.#replicas) replica.node?.reportStorageDurable(id, this.#stored);
     replica.node?.tick(0);
   }
 

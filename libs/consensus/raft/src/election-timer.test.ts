@@ -30,23 +30,23 @@ describe('an election timer', () => {
 
   test('restarts on a message from a leader', () => {
     const timer = after(new ElectionTimer(10, longest), 18);
-    timer.heardLeader();
+    timer.onLeaderMessage();
     expect(ticksUntilExpired(timer)).toBe(19);
   });
 
   test('protects a leader for one minimum timeout after the start', () => {
     const timer = after(new ElectionTimer(10, longest), 9);
-    expect(timer.protectsLeader).toBe(true);
-    expect(after(timer, 1).protectsLeader).toBe(false);
+    expect(timer.hasRecentLeader).toBe(true);
+    expect(after(timer, 1).hasRecentLeader).toBe(false);
   });
 
   test('protects a leader for one minimum timeout after hearing it, and a reset changes nothing', () => {
     const timer = after(new ElectionTimer(10, longest), 15);
-    timer.heardLeader();
+    timer.onLeaderMessage();
     after(timer, 9).reset();
-    expect(timer.protectsLeader).toBe(true);
-    expect(after(timer, 1).protectsLeader).toBe(false);
+    expect(timer.hasRecentLeader).toBe(true);
+    expect(after(timer, 1).hasRecentLeader).toBe(false);
     timer.reset();
-    expect(timer.protectsLeader).toBe(false);
+    expect(timer.hasRecentLeader).toBe(false);
   });
 });

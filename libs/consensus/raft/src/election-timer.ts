@@ -38,13 +38,13 @@ export class ElectionTimer {
   }
 
   /** Restarts with a timeout above the normal range, so that other replicas campaign first. */
-  holdBack(): void {
+  deferCampaign(): void {
     this.#elapsed = 0;
     this.#timeout = 2 * this.#ticksMin + this.#randomTimeout();
   }
 
   /** Called when a message arrives from the leader of this term. */
-  heardLeader(): void {
+  onLeaderMessage(): void {
     this.#elapsed = 0;
     this.#sinceLeader = 0;
   }
@@ -54,7 +54,7 @@ export class ElectionTimer {
   }
 
   /** True for one minimum election timeout after a message from a leader, and after startup. */
-  get protectsLeader(): boolean {
+  get hasRecentLeader(): boolean {
     return this.#sinceLeader < this.#ticksMin;
   }
 

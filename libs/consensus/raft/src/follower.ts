@@ -29,7 +29,7 @@ export class Follower {
     return this.#leader;
   }
 
-  get owedAcceptance(): LogIndex {
+  get pendingAcceptance(): LogIndex {
     return this.#pendingAcceptance;
   }
 
@@ -37,13 +37,13 @@ export class Follower {
     return [this.#leader, this.#pendingAcceptance];
   }
 
-  heard(leader: NodeId): void {
+  recordLeaderContact(leader: NodeId): void {
     assert(
       this.#leader === undefined || this.#leader === leader,
       'a term must have at most one leader',
     );
     this.#leader = leader;
-    this.#state.timer.heardLeader();
+    this.#state.timer.onLeaderMessage();
   }
 
   /** Returns false when the request is corrupt. Then nothing has changed and no response is sent. */
@@ -91,7 +91,7 @@ export class Follower {
   }
 
   /** Sends the pending acceptance. Called when the term or more of the log has become durable. */
-  sendOwed(): void {
+  sendPendingAcceptance(): void {
     const { hardState, log } = this.#state;
     if (this.#pendingAcceptance === 0 || this.#leader === undefined) return;
     if (!hardState.isTermDurable) return;

@@ -13,7 +13,7 @@ describe('term and vote', () => {
     const restored = cell();
     expect(restored.isVoteDurable).toBe(true);
     expect(restored.hasChange).toBe(false);
-    expect(restored.take()).toBeUndefined();
+    expect(restored.takeChange()).toBeUndefined();
   });
 
   test('a term never goes down or is entered twice', () => {
@@ -24,7 +24,7 @@ describe('term and vote', () => {
   test('a vote is cast once per term; repeating it changes nothing (§3.4)', () => {
     const state = cell();
     state.castVote(a);
-    expect(state.take()).toEqual({ term: 3, vote: a });
+    expect(state.takeChange()).toEqual({ term: 3, vote: a });
     state.castVote(a);
     expect(state.hasChange).toBe(false);
     expect(() => state.castVote(b)).toThrow(InvariantError);
@@ -36,38 +36,38 @@ describe('term and vote', () => {
     state.enterTerm(term(4));
     expect(state.vote).toBeUndefined();
     state.castVote(b);
-    expect(state.take()).toEqual({ term: 4, vote: b });
+    expect(state.takeChange()).toEqual({ term: 4, vote: b });
   });
 
   test('a durable term does not make a later vote durable', () => {
     const state = cell();
     state.enterTerm(term(4));
-    const first = state.take();
+    const first = state.takeChange();
     state.castVote(a);
-    if (first !== undefined) state.persisted(first);
+    if (first !== undefined) state.markDurable(first);
     expect(state.isTermDurable).toBe(true);
     expect(state.isVoteDurable).toBe(false);
-    const second = state.take();
-    if (second !== undefined) state.persisted(second);
+    const second = state.takeChange();
+    if (second !== undefined) state.markDurable(second);
     expect(state.isVoteDurable).toBe(true);
   });
 
   test('reports of superseded states do not count for the current one, in any order', () => {
     const state = cell();
     state.castVote(a);
-    const older = state.take();
+    const older = state.takeChange();
     state.enterTerm(term(5));
-    const newer = state.take();
-    if (newer !== undefined) state.persisted(newer);
+    const newer = state.takeChange();
+    if (newer !== undefined) state.markDurable(newer);
     expect(state.isVoteDurable).toBe(true);
-    if (older !== undefined) state.persisted(older);
+    if (older !== undefined) state.markDurable(older);
     expect(state.isVoteDurable).toBe(true);
   });
 
   test('a report of what was never handed out is a bug of the driver', () => {
     const state = cell();
     state.castVote(a);
-    expect(() => state.persisted({ term: term(3), vote: a })).toThrow(InvariantError);
-    expect(() => state.persisted({ term: term(9), vote: undefined })).toThrow(InvariantError);
+    expect(() => state.markDurable({ term: term(3), vote: a })).toThrow(InvariantError);
+    expect(() => state.markDurable({ term: term(9), vote: undefined })).toThrow(InvariantError);
   });
 });

@@ -55,7 +55,7 @@ export class HardStateCell {
   }
 
   /** The state to make durable, handed out once. */
-  take(): HardState | undefined {
+  takeChange(): HardState | undefined {
     if (!this.hasChange) return undefined;
     this.#taken = this.#current;
     return this.#current;
@@ -65,7 +65,7 @@ export class HardStateCell {
    * Records that `state` is durable. Reports may come out of order, or for a state that was
    * superseded meanwhile.
    */
-  persisted(state: HardState): void {
+  markDurable(state: HardState): void {
     assert(
       !isNewer(state, this.#taken),
       'a hard state must be handed out before it is reported as durable',

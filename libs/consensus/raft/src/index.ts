@@ -15,7 +15,7 @@
  *    While a leader `isQuiescent`, its next tick may be delayed, if its followers know for how long and delay
  *    their own ticks for longer.
  * 3. After any call, while `hasReady()`, take `ready()` and carry out all of it, in this order:
- *    a. Save `hardState`. When it is durable, call `hardStatePersisted`.
+ *    a. Save `hardState`. When it is durable, call `reportHardStatePersisted`.
  *    b. After that save, replace the whole log by `install`. When it is durable, call `persisted` with its
  *       index and term. The storage of this node needs a snapshot of another storage.
  *    c. After both, write `append`. If its first index is not above the log's last, cut the log there first.

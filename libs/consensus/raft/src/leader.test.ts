@@ -218,7 +218,7 @@ describe('entries that are no longer in memory', () => {
     ]);
     node.tick();
     expect(appends(node.heartbeatAnswer(2))).toEqual([]);
-    node.node.loaded(n2, positionAt(log, 1), log.slice(1));
+    node.node.provideLoadedEntries(n2, positionAt(log, 1), log.slice(1));
     expect(appends(node.settle()).map(indexes)).toEqual([[2, 3, 4]]);
     expect(appends(node.accept(2, 4)).map(indexes)).toEqual([[5]]);
   });
@@ -227,26 +227,26 @@ describe('entries that are no longer in memory', () => {
     const node = leader({ log, term: 1, appendBytesMax: 2 * ENTRY_OVERHEAD_BYTES });
     node.isDiskHeld = true;
     node.reject(2, 4, 1, 1);
-    node.node.loaded(n2, positionAt(log, 1), log.slice(1));
+    node.node.provideLoadedEntries(n2, positionAt(log, 1), log.slice(1));
     expect(appends(node.settle()).map(indexes)).toEqual([[2, 3]]);
   });
 
   test('are ignored when no follower waits for them', () => {
     const node = waiting();
-    node.node.loaded(n3, positionAt(log, 1), log.slice(1));
-    node.node.loaded(n2, positionAt(log, 2), log.slice(2));
-    node.node.loaded(nodeId('stranger'), positionAt(log, 1), log.slice(1));
+    node.node.provideLoadedEntries(n3, positionAt(log, 1), log.slice(1));
+    node.node.provideLoadedEntries(n2, positionAt(log, 2), log.slice(2));
+    node.node.provideLoadedEntries(nodeId('stranger'), positionAt(log, 1), log.slice(1));
     expect(node.settle()).toEqual([]);
-    node.node.loaded(n2, positionAt(log, 1), log.slice(1));
+    node.node.provideLoadedEntries(n2, positionAt(log, 1), log.slice(1));
     node.settle();
-    node.node.loaded(n2, positionAt(log, 1), log.slice(1));
+    node.node.provideLoadedEntries(n2, positionAt(log, 1), log.slice(1));
     expect(node.settle()).toEqual([]);
   });
 
   test('are asked for again when they are of a log that was overwritten since', () => {
     const node = waiting();
     const other = logOf(1, 3, 3, 3);
-    node.node.loaded(n2, positionAt(other, 1), other.slice(1));
+    node.node.provideLoadedEntries(n2, positionAt(other, 1), other.slice(1));
     expect(appends(node.settle())).toEqual([]);
     expect(node.readies.flatMap((ready) => [...ready.loads])).toHaveLength(2);
   });
@@ -254,7 +254,7 @@ describe('entries that are no longer in memory', () => {
   test('are ignored by a replica that no longer leads', () => {
     const node = waiting();
     node.step(node.append(3, 9, LOG_START));
-    node.node.loaded(n2, positionAt(log, 1), log.slice(1));
+    node.node.provideLoadedEntries(n2, positionAt(log, 1), log.slice(1));
     expect(appends(node.settle())).toEqual([]);
   });
 });

@@ -65,7 +65,7 @@ export class Leader {
     this.#preference = new Preference(state, this.#tracker);
     this.#tickedAtMs = tickedAtMs;
     membership.beginLeading(log.last.index);
-    this.#tracker.follow(membership.configuration, logIndex(log.last.index + 1), 0);
+    this.#tracker.applyConfiguration(membership.configuration, logIndex(log.last.index + 1), 0);
     log.appendNew(this.#term, EntryKind.opening, config.openingBody(this.#term));
   }
 
@@ -109,7 +109,7 @@ export class Leader {
     if (this.#transfer !== undefined) return this.#transfer.to === to ? 'started' : 'transferring';
     if (to === config.id || !membership.configuration.voters.includes(to)) return 'not-a-voter';
     this.#transfer = new Transfer(to, this.#tick + config.electionTicks);
-    this.#preference.restart();
+    this.#preference.resetKeepUpCounts();
     this.#maybeHandOver();
     return 'started';
   }
@@ -169,7 +169,7 @@ export class Leader {
     const { index } = log.last;
     if (log.commitIndex !== index || log.durableIndex !== index) return false;
     if (this.#transfer !== undefined || !this.#reads.isEmpty) return false;
-    if (this.#steering.isInProgress || this.#preference.isWaiting) return false;
+    if (this.#steering.isInProgress || this.#preference.hasPendingCandidate) return false;
     for (const { node, matchIndex, confirmedRound } of this.#tracker.followers) {
       const isSettled = matchIndex === index && confirmedRound === this.#round;
       if (!isSettled && this.#tracker.isActive(node, this.#tick)) return false;
@@ -207,9 +207,12 @@ export class Leader {
     if (result.kind === 'rejected') {
       // The hint is the follower's last entry that may match. This leader's entries with a higher
       // term than the hint's cannot match, so skip them all at once.
-      const agreed = log.lastAtMost(result.hintIndex, result.hintTerm);
+      const agreed = log.lastIndexWithTermAtMost(result.hintIndex, result.hintTerm);
       progress.rejected(result.rejectedIndex, agreed);
-    } else if (result.matchIndex <= log.last.index && progress.acknowledged(result.matchIndex)) {
+    } else if (
+      result.matchIndex <= log.last.index &&
+      progress.recordAcknowledgement(result.matchIndex)
+    ) {
       this.maybeCommit();
       this.#maybeHandOver();
     }
@@ -221,7 +224,7 @@ export class Leader {
     if (progress === undefined) return false;
     // A round that this leader has not sent confirms nothing.
     const sent = round <= this.#round ? round : 0;
-    progress.answeredHeartbeat(sent, this.#state.log.last.index, this.#tick);
+    progress.recordHeartbeatResponse(sent, this.#state.log.last.index, this.#tick);
     this.#confirmRounds();
     return true;
   }
@@ -235,7 +238,7 @@ export class Leader {
   }
 
   onCut(): void {
-    this.#replication.onCut();
+    this.#replication.onLogCompacted();
   }
 
   /** Whether there is an append to send, a load to request or a read round to start. */
@@ -244,12 +247,12 @@ export class Leader {
   }
 
   /** Puts the pending appends, loads and read rounds into the outbox. */
-  work(): void {
+  fillOutbox(): void {
     if (this.#canStartReads) {
       this.#reads.start(this.#round + 1, this.#state.log.commitIndex);
       this.#sendHeartbeats();
     }
-    this.#replication.work();
+    this.#replication.replicate();
   }
 
   status(): MemberStatus[] {
@@ -269,18 +272,18 @@ export class Leader {
     return [this.#tick, this.#round, this.#transfer, followers];
   }
 
-  check(): void {
+  checkInvariants(): void {
     const { last } = this.#state.log;
     assert(last.term === this.#term, 'the log of a leader must end in its own term');
-    for (const progress of this.#tracker.followers) progress.check(last.index);
+    for (const progress of this.#tracker.followers) progress.checkInvariants(last.index);
   }
 
   #maybeTransfer(): void {
     const preferred = this.#preference.tick(this.#tick);
-    // `relief` names a successor if this leader is reluctant. That outranks `preferred`, a voter of
+    // `chooseHandoverTarget` names a successor if this leader is reluctant. That outranks `preferred`, a voter of
     // higher priority.
     const handoverTarget = this.#steering.hasCommitted
-      ? this.#preference.relief(this.#tick)
+      ? this.#preference.chooseHandoverTarget(this.#tick)
       : undefined;
     const to = handoverTarget ?? preferred;
     if (to !== undefined) this.transferTo(to);
@@ -302,7 +305,7 @@ export class Leader {
   #sendHeartbeats(): void {
     const { config, log, outbox } = this.#state;
     this.#round++;
-    this.#lease.sent(this.#round, this.#tickedAtMs);
+    this.#lease.recordSent(this.#round, this.#tickedAtMs);
     for (const progress of this.#tracker.followers) {
       outbox.send({
         kind: 'heartbeat-request',
@@ -320,7 +323,7 @@ export class Leader {
     const { membership, outbox } = this.#state;
     const confirmed = membership.quorum.reached((voter) => this.#confirmedRound(voter));
     this.#lease.confirm(confirmed);
-    outbox.grant(this.#reads.confirm(confirmed));
+    outbox.grantReads(this.#reads.confirm(confirmed));
   }
 
   #confirmedRound(voter: NodeId): number {
@@ -334,7 +337,7 @@ export class Leader {
 
   #recordContact(follower: NodeId): Progress | undefined {
     const progress = this.#tracker.of(follower);
-    progress?.heard(this.#tick);
+    progress?.recordContact(this.#tick);
     return progress;
   }
 

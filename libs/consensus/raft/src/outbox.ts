@@ -19,11 +19,11 @@ export class Outbox {
     this.#messages.push(message);
   }
 
-  grant(reads: readonly ReadGrant[]): void {
+  grantReads(reads: readonly ReadGrant[]): void {
     for (const read of reads) this.#reads.push(read);
   }
 
-  abandon(contexts: readonly number[]): void {
+  abandonReads(contexts: readonly number[]): void {
     for (const context of contexts) this.#abandonedReads.push(context);
   }
 

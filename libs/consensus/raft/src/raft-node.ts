@@ -78,12 +78,12 @@ export class RaftNode {
 
   /** Appends an entry if this replica leads. The core owns `body` from here on. */
   propose(body: Uint8Array): Proposed {
-    return this.#roles.leading?.propose(body) ?? this.#notLeader;
+    return this.#roles.leaderRole?.propose(body) ?? this.#notLeader;
   }
 
   /** Proposes the next configuration. The core leaves joint ones and promotes learners by itself. */
   changeMembers(changes: readonly Change[]): ChangeProposed {
-    return this.#roles.leading?.changeMembers(changes) ?? this.#notLeader;
+    return this.#roles.leaderRole?.changeMembers(changes) ?? this.#notLeader;
   }
 
   /**
@@ -91,7 +91,7 @@ export class RaftNode {
    * contact, or until an election timeout has passed, after which this replica keeps leading.
    */
   transferLeadership(to: NodeId): TransferStarted {
-    return this.#roles.leading?.transferTo(to) ?? 'not-leader';
+    return this.#roles.leaderRole?.transferTo(to) ?? 'not-leader';
   }
 
   /**
@@ -108,8 +108,8 @@ export class RaftNode {
    * votes for it. Returns false, without effect, if this replica is not the leader, is transferring
    * leadership, or may not campaign.
    */
-  standAgain(): boolean {
-    return this.#roles.standAgain();
+  campaignForNextTerm(): boolean {
+    return this.#roles.forceReelection();
   }
 
   /**
@@ -117,7 +117,7 @@ export class RaftNode {
    * `Ready.reads` or `Ready.abandonedReads`. It is opaque to the core.
    */
   requestRead(context: number): 'pending' | 'not-leader' | 'overloaded' {
-    const leader = this.#roles.leading;
+    const leader = this.#roles.leaderRole;
     if (leader === undefined) return 'not-leader';
     return leader.addRead(context) ? 'pending' : 'overloaded';
   }
@@ -129,7 +129,7 @@ export class RaftNode {
    * `Ready`, which may announce a new commit index or transfer leadership.
    */
   get lease(): HeldLease | undefined {
-    return this.#roles.leading?.lease;
+    return this.#roles.leaderRole?.lease;
   }
 
   /**
@@ -142,21 +142,21 @@ export class RaftNode {
   }
 
   /** Reports that the storage of member `node` holds everything up to `index` durably. */
-  storageDurable(node: NodeId, index: LogIndex): void {
-    this.#state.membership.storageDurable(node, index);
+  reportStorageDurable(node: NodeId, index: LogIndex): void {
+    this.#state.membership.recordStorageDurable(node, index);
   }
 
   /**
    * Reports that the `Ready.append` or `Ready.install` that ended at `index` of `term`, and every
    * earlier one, is durable. Reports of entries that were overwritten meanwhile are ignored.
    */
-  persisted(index: LogIndex, term: Term): void {
-    if (this.#state.log.persisted(index, term)) this.#roles.onLogDurable();
+  reportLogPersisted(index: LogIndex, term: Term): void {
+    if (this.#state.log.markPersisted(index, term)) this.#roles.onLogDurable();
   }
 
   /** Reports that a `Ready.hardState` is durable. */
-  hardStatePersisted(state: HardState): void {
-    this.#state.hardState.persisted(state);
+  reportHardStatePersisted(state: HardState): void {
+    this.#state.hardState.markDurable(state);
     this.#roles.onHardStateDurable();
   }
 
@@ -165,7 +165,7 @@ export class RaftNode {
    * up to `index`.
    */
   hasSent(to: NodeId, index: LogIndex): boolean {
-    return this.#roles.leading?.hasSent(to, index) ?? false;
+    return this.#roles.leaderRole?.hasSent(to, index) ?? false;
   }
 
   /**
@@ -175,15 +175,15 @@ export class RaftNode {
    */
   learnCommitted(leaderTerm: Term, index: LogIndex, term: Term): boolean {
     const { hardState, log } = this.#state;
-    if (this.#roles.leading !== undefined || leaderTerm !== hardState.term) return false;
+    if (this.#roles.leaderRole !== undefined || leaderTerm !== hardState.term) return false;
     if (log.termAt(index) !== term) return false;
     log.commitTo(index);
     return true;
   }
 
   /** Answers a `LoadRequest`: `entries` follow `previous`, which is at `from` − 1. */
-  loaded(to: NodeId, previous: LogPosition, entries: readonly Entry[]): void {
-    this.#roles.leading?.onLoaded(to, previous, entries);
+  provideLoadedEntries(to: NodeId, previous: LogPosition, entries: readonly Entry[]): void {
+    this.#roles.leaderRole?.onLoaded(to, previous, entries);
   }
 
   /**
@@ -194,7 +194,7 @@ export class RaftNode {
    */
   cutLog(position: LogPosition, note: Uint8Array): LogBase {
     const base = this.#state.log.cut(position, note);
-    this.#roles.leading?.onCut();
+    this.#roles.leaderRole?.onCut();
     return base;
   }
 
@@ -207,7 +207,7 @@ export class RaftNode {
       log.hasInstall ||
       log.hasAppend ||
       log.hasCommitted ||
-      this.#roles.leading?.hasWork === true ||
+      this.#roles.leaderRole?.hasWork === true ||
       this.#hasNewConfiguration ||
       this.#hasNewSoftState
     );
@@ -218,13 +218,13 @@ export class RaftNode {
    * if the followers know for how long and delay theirs for longer.
    */
   get isQuiescent(): boolean {
-    return this.#roles.leading?.isQuiescent ?? false;
+    return this.#roles.leaderRole?.isQuiescent ?? false;
   }
 
   /** Returns all pending work for the driver. Each item is handed out once. */
   ready(): Ready {
     const { outbox, hardState, log, membership } = this.#state;
-    this.#roles.leading?.work();
+    this.#roles.leaderRole?.fillOutbox();
     this.#check();
     const softState = this.#hasNewSoftState ? this.#softState() : undefined;
     if (softState !== undefined) this.#softStateTaken = softState;
@@ -232,7 +232,7 @@ export class RaftNode {
     this.#configurationTaken = membership.configuration;
     const { messages, reads, abandonedReads, loads } = outbox.take();
     const ready: Ready = {
-      hardState: hardState.take(),
+      hardState: hardState.takeChange(),
       install: log.takeInstall(),
       append: log.takeAppend(),
       messages,
@@ -261,9 +261,9 @@ export class RaftNode {
       configuration: membership.latest,
       cutPoint: membership.cutPoint(log),
       changePoint: membership.changePoint(log),
-      transferringTo: this.#roles.leading?.transferringTo,
+      transferringTo: this.#roles.leaderRole?.transferringTo,
       dropped: this.#roles.dropped,
-      progress: this.#roles.leading?.status() ?? [],
+      progress: this.#roles.leaderRole?.status() ?? [],
     };
   }
 
@@ -336,6 +336,6 @@ export class RaftNode {
       'the term of the last entry must not exceed the current term',
     );
     log.check();
-    this.#roles.leading?.check();
+    this.#roles.leaderRole?.checkInvariants();
   }
 }

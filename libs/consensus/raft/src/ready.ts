@@ -42,7 +42,7 @@ export interface LoadRequest {
 }
 
 export interface Ready {
-  /** 1. Make durable before `install` and `append` begin; then call `hardStatePersisted`. */
+  /** 1. Make durable before `install` and `append` begin; then call `reportHardStatePersisted`. */
   readonly hardState: HardState | undefined;
   /**
    * 2. This replica is behind the base of its leader's log. Make this base durable in place of the whole log,

@@ -53,7 +53,7 @@ export class Roles {
     return this.#role;
   }
 
-  get leading(): Leader | undefined {
+  get leaderRole(): Leader | undefined {
     return this.#role.kind === 'leader' ? this.#role : undefined;
   }
 
@@ -69,7 +69,7 @@ export class Roles {
 
   /** Returns the internal state, for diagnosis and for model checkers. */
   inspect(): readonly unknown[] {
-    return [this.#role.kind, this.#voter.owed, this.#role.inspect()];
+    return [this.#role.kind, this.#voter.pendingCandidate, this.#role.inspect()];
   }
 
   tick(nowMs: number): void {
@@ -116,7 +116,7 @@ export class Roles {
   stepDown(): void {
     if (this.#role.kind !== 'leader') return;
     this.#becomeFollower(this.#term, undefined);
-    this.#state.timer.holdBack();
+    this.#state.timer.deferCampaign();
   }
 
   /** A reluctant node leads only if no other replica can, for example because its disk is full. */
@@ -131,7 +131,7 @@ export class Roles {
    * Starts a forced election, as if transferring leadership to itself, so that voters do not ignore
    * the vote requests.
    */
-  standAgain(): boolean {
+  forceReelection(): boolean {
     const leads = this.#role.kind === 'leader' && this.#role.transferringTo === undefined;
     if (!leads || !this.#mayLead) return false;
     this.#becomeCandidate(true);
@@ -141,7 +141,7 @@ export class Roles {
   /** Called when more of the log has become durable. */
   onLogDurable(): void {
     if (this.#role.kind === 'leader') this.#role.maybeCommit();
-    if (this.#role.kind === 'follower') this.#role.sendOwed();
+    if (this.#role.kind === 'follower') this.#role.sendPendingAcceptance();
     this.#stepDownIfDismissed();
   }
 
@@ -151,12 +151,12 @@ export class Roles {
    */
   onHardStateDurable(): void {
     const { hardState, log } = this.#state;
-    if (this.#role.kind === 'follower' && this.#role.owedAcceptance <= log.durableIndex) {
-      this.#role.sendOwed();
+    if (this.#role.kind === 'follower' && this.#role.pendingAcceptance <= log.durableIndex) {
+      this.#role.sendPendingAcceptance();
     }
     if (!hardState.isVoteDurable) return;
-    this.#voter.sendOwed();
-    if (this.#role.kind === 'candidate') this.#applyVoteResult(this.#role.ask());
+    this.#voter.sendPendingGrant();
+    if (this.#role.kind === 'candidate') this.#applyVoteResult(this.#role.requestVotes());
   }
 
   get #term(): Term {
@@ -272,7 +272,7 @@ export class Roles {
   }
 
   #setRole(role: Follower | Candidate | Leader): void {
-    if (this.#role.kind === 'leader') this.#state.outbox.abandon(this.#role.abandonReads());
+    if (this.#role.kind === 'leader') this.#state.outbox.abandonReads(this.#role.abandonReads());
     this.#role = role;
   }
 
@@ -302,7 +302,7 @@ export class Roles {
     const { from, term, lastIndex, lastTerm } = request;
     const { timer, tornTail } = this.#state;
     // A pre-vote request names the term after the sender's current one.
-    tornTail.report(from, term - 1, { index: lastIndex, term: lastTerm });
+    tornTail.recordLogEnd(from, term - 1, { index: lastIndex, term: lastTerm });
     if (request.term >= this.#term && this.#ignoresVoteRequests) return;
     this.#voter.answerPreVote(request, this.leader);
     if (timer.isExpired && this.#role.kind !== 'leader' && !this.#mayLead)
@@ -313,7 +313,7 @@ export class Roles {
     const isGrant = response.granted && response.term === this.#term + 1;
     const isRefusal = !response.granted && this.#isForThisTerm(response);
     if (this.#role.kind !== 'pre-candidate' || !(isGrant || isRefusal)) return;
-    this.#applyVoteResult(this.#role.count(response.from, isGrant));
+    this.#applyVoteResult(this.#role.recordVote(response.from, isGrant));
   }
 
   #onVoteRequest(request: VoteRequest): void {
@@ -325,7 +325,7 @@ export class Roles {
 
   #onVoteResponse(response: VoteResponse): void {
     if (!this.#isForThisTerm(response) || this.#role.kind !== 'candidate') return;
-    this.#applyVoteResult(this.#role.count(response.from, response.granted));
+    this.#applyVoteResult(this.#role.recordVote(response.from, response.granted));
   }
 
   /** Only the leader of this term may ask for an election, and only of a replica that may lead. */
@@ -337,7 +337,7 @@ export class Roles {
 
   /** Whether this replica leads or may still have a leader, which candidates must not disturb. */
   get #ignoresVoteRequests(): boolean {
-    return this.#role.kind === 'leader' || this.#state.timer.protectsLeader;
+    return this.#role.kind === 'leader' || this.#state.timer.hasRecentLeader;
   }
 
   // Following.
@@ -366,7 +366,7 @@ export class Roles {
     assert(this.#role.kind !== 'leader', 'a term must not have two leaders');
     if (this.#role.kind !== 'follower') this.#becomeFollower(term, from);
     assert(this.#role.kind === 'follower', 'the replica must be a follower by now');
-    this.#role.heard(from);
+    this.#role.recordLeaderContact(from);
     return this.#role;
   }
 

@@ -31,7 +31,7 @@ export class TornTail {
   }
 
   /** Records that `node` has durably entered `term`, and its log ends at `end`. */
-  report(node: NodeId, term: number, end: LogEnd): void {
+  recordLogEnd(node: NodeId, term: number, end: LogEnd): void {
     if (this.#end !== undefined && term > this.#end.term) this.#reported.set(node, end);
   }
 

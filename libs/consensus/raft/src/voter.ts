@@ -44,14 +44,14 @@ export class Voter {
   }
 
   /** Sends the pending grant. Called when the vote of this term has become durable. */
-  sendOwed(): void {
-    const { owed } = this;
+  sendPendingGrant(): void {
+    const { pendingCandidate } = this;
     this.#pendingGrant = undefined;
-    if (owed !== undefined) this.answer(owed, true);
+    if (pendingCandidate !== undefined) this.answer(pendingCandidate, true);
   }
 
   /** The candidate whose grant of this term waits for the disk. */
-  get owed(): NodeId | undefined {
+  get pendingCandidate(): NodeId | undefined {
     const grant = this.#pendingGrant;
     return grant?.term === this.#state.hardState.term ? grant.to : undefined;
   }

@@ -206,15 +206,15 @@ export class SimulatedReplica {
     if (write === undefined) return false;
     if (write.kind === 'hard-state') {
       this.hardState = write.state;
-      this.node?.hardStatePersisted(write.state);
+      this.node?.reportHardStatePersisted(write.state);
     } else if (write.kind === 'install') {
       this.disk.install(write.base);
       const { index, term: of } = write.base.position;
-      this.node?.persisted(index, of);
+      this.node?.reportLogPersisted(index, of);
     } else {
       this.disk.place(write.entries);
       const last = write.entries[write.entries.length - 1] as Entry;
-      this.node?.persisted(last.index, last.term);
+      this.node?.reportLogPersisted(last.index, last.term);
     }
     return true;
   }
@@ -234,7 +234,7 @@ export class SimulatedReplica {
       if (entries.length > 0 && bytes > load.maxBytes) break;
       entries.push(entry);
     }
-    this.node?.loaded(load.to, previous, entries);
+    this.node?.provideLoadedEntries(load.to, previous, entries);
     return true;
   }
 }

@@ -112,7 +112,7 @@ export class Script {
         return this.#replica(first).start();
       case 'storage':
         for (const id of this.#which(first)) {
-          this.#node(id).storageDurable(nodeId(second), logIndex(Number(third)));
+          this.#node(id).reportStorageDurable(nodeId(second), logIndex(Number(third)));
         }
         return;
       default:
@@ -153,7 +153,7 @@ export class Script {
         return true;
       }
       case 'stand':
-        this.#node(id).standAgain();
+        this.#node(id).campaignForNextTerm();
         return true;
       default:
         return false;

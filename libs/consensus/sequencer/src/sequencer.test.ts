@@ -82,7 +82,7 @@ describe('the cut point of marks', () => {
     tell({ durable: logIndex(0), healthy: true });
     await nextCutPoint();
     const request = { kind: 'priority', node, priority: 1 } as const;
-    expect(await sequencer.answerAboutMembers({ request, waitMs: 1_000 })).toMatchObject({
+    expect(await sequencer.handleMemberRequest({ request, waitMs: 1_000 })).toMatchObject({
       kind: 'members',
       members: [{ node, role: 'voter', priority: 1, healthy: true }],
     });

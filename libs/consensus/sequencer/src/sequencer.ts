@@ -153,10 +153,10 @@ export class Sequencer {
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
     this.#reads = new ReadRequests(this.#raft);
     this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
-      // The barrier holds read-index requests so that they share a round. `asked` flushes the live
+      // The barrier holds read-index requests so that they share a round. `onReadIndexRequest` flushes the live
       // lane, so that storages get the entries that the reads wait for. Call it now, not when a
       // request arrives, because more entries may be committed while the request is held.
-      for (const { gateway } of requests) this.#liveLane?.asked(gateway);
+      for (const { gateway } of requests) this.#liveLane?.onReadIndexRequest(gateway);
       this.#requestReads(requests.map(({ answer }) => answer));
     });
     const { leaseBoard } = options;
@@ -196,7 +196,7 @@ export class Sequencer {
     this.#feed = new StorageFeed({
       raft: this.#raft,
       log: this.#committedLog,
-      deliver: (entry, routes) => this.#wire.live('near', entry, routes),
+      deliver: (entry, routes) => this.#wire.publishLive('near', entry, routes),
       onError: (error) => this.#handleReadError(error),
     });
     this.#cutter = this.#newCutter();
@@ -235,7 +235,7 @@ export class Sequencer {
   }
 
   /** While this node leads: the processes of members that do not answer. */
-  get silent(): readonly SilentPart[] {
+  get silentProcesses(): readonly SilentPart[] {
     return this.#silenceMonitor.silent;
   }
 
@@ -255,7 +255,7 @@ export class Sequencer {
   }
 
   /** Raft messages that the core dropped, by reason. */
-  get dropped(): DroppedMessages {
+  get droppedMessages(): DroppedMessages {
     return this.#raft.status().dropped;
   }
 
@@ -281,7 +281,7 @@ export class Sequencer {
     this.#wire.stop();
     this.#proposer.stop();
     this.#memberRequests.stop();
-    await this.#writer.idle();
+    await this.#writer.whenIdle();
     this.#proposer.abandon();
     await this.#options.log.close();
     await this.#options.hardStates.close();
@@ -317,7 +317,7 @@ export class Sequencer {
   }
 
   /** Lists or changes the members. Only the leader answers; other nodes reply with the leader's name. */
-  answerAboutMembers(question: MemberQuestion): Promise<MemberReply> {
+  handleMemberRequest(question: MemberQuestion): Promise<MemberReply> {
     if (this.#clusterId === undefined || this.#stopped) {
       return Promise.resolve({ kind: 'not-leader', leader: undefined });
     }
@@ -377,9 +377,9 @@ export class Sequencer {
     for (const { node, matchIndex } of this.#raft.status().progress) {
       // `recentlyActive` is not used, because one late heartbeat would make a stuck log count as
       // healthy again.
-      const silentMs = nowMs - (this.#clusterMonitor.heardAtMs(node) ?? -Infinity);
+      const silentMs = nowMs - (this.#clusterMonitor.lastMessageAtMs(node) ?? -Infinity);
       if (silentMs <= GRACE_MS) yield { node, part: 'consensus', index: matchIndex };
-      const applied = this.#storages.appliedBy(node, nowMs);
+      const applied = this.#storages.appliedIndexOf(node, nowMs);
       if (applied !== undefined) yield { node, part: 'storage', index: applied };
     }
   }
@@ -395,9 +395,9 @@ export class Sequencer {
       members: () => this.#members.all,
       notify: (follower, notice) => {
         this.#outgoing.flushTo(follower, notice.lastIndex);
-        this.#wire.notify(follower, notice);
+        this.#wire.sendCommitNotice(follower, notice);
       },
-      broadcast: (entry, routes) => this.#wire.live('far', entry, routes),
+      broadcast: (entry, routes) => this.#wire.publishLive('far', entry, routes),
     });
   }
 
@@ -424,10 +424,10 @@ export class Sequencer {
     return new SilenceMonitor({
       node,
       members: this.#members,
-      heardAtMs: (part, other) =>
+      lastMessageAtMs: (part, other) =>
         part === 'storage'
-          ? this.#storages.heardAtMs(other)
-          : this.#clusterMonitor.heardAtMs(other),
+          ? this.#storages.lastBeaconAtMs(other)
+          : this.#clusterMonitor.lastMessageAtMs(other),
       onNotice: (notice) => onNotice?.(notice),
     });
   }
@@ -438,9 +438,10 @@ export class Sequencer {
       clock,
       clusterClock,
       raft: this.#raft,
-      wallsAheadMs: () => this.#storages.wallsAheadMs(node, clock.wallMs(), clock.monotonicMs()),
+      wallsAheadMs: () =>
+        this.#storages.wallClockOffsetsMs(node, clock.wallMs(), clock.monotonicMs()),
       hasClocksSince: (sinceMs) => this.#storages.hasClocksSince(node, sinceMs),
-      confirm: (timeoutMs) => this.#confirm(timeoutMs),
+      confirmLeadership: (timeoutMs) => this.#confirm(timeoutMs),
       advance: () => this.#advance(),
       onNotice: (notice) => {
         if (notice.kind !== 'clock-skew') this.counters.clockJumps += 1;
@@ -464,7 +465,7 @@ export class Sequencer {
       config: this.#config,
       counters: this.counters,
       commitTimer: this.#commitTimer,
-      soft: () => this.#softState,
+      softState: () => this.#softState,
       commitIndex: () => this.#commitIndex,
       advance: () => this.#advance(),
     });
@@ -481,7 +482,7 @@ export class Sequencer {
       config: this.#config,
       confirm: (timeoutMs) => this.#confirm(timeoutMs),
       canStore: (member) => this.#canStore(member),
-      hello: (other) => this.#wire.hello(other),
+      requestHello: (other) => this.#wire.requestHello(other),
       advance: () => {
         this.#ticker.wake();
         this.#advance();
@@ -503,7 +504,7 @@ export class Sequencer {
 
   async #restoreHeader(): Promise<void> {
     const { base, last: end } = this.#options.log.recovered;
-    if (base !== undefined) this.#headers.based(decodeBaseNote(base.note));
+    if (base !== undefined) this.#headers.recordBase(decodeBaseNote(base.note));
     if (end.index === (base?.position ?? LOG_START).index) return;
     const [last] = await this.#options.log.read(end.index, 1);
     if (last !== undefined) this.#headers.appended(last);
@@ -518,17 +519,17 @@ export class Sequencer {
     this.#ticks += 1;
     this.#fullDisk.tick();
     this.#clusterMonitor.tick(this.#options.clock.monotonicMs());
-    this.#ticker.judge(this.#isIdle);
+    this.#ticker.decideRest(this.#isIdle);
     if (this.#softState.leader === undefined) this.#probeLanes();
     // A follower whose data lane is down does not tick: it could still win an election, and would
     // then lead without committing anything.
     if (this.#softState.role === Role.leader || !this.#leaderMonitor.isCutOff) {
       const nowMs = this.#options.clock.monotonicMs();
-      this.#leases?.ticks(nowMs);
+      this.#leases?.recordTick(nowMs);
       this.#raft.tick(nowMs);
     }
     if (this.#softState.role === Role.leader) {
-      this.#fullDisk.report();
+      this.#fullDisk.reportHandover();
       this.#leaderMonitor.tick();
       this.#clockMonitor.tick();
       this.#silenceMonitor.tick(this.#options.clock.monotonicMs());
@@ -542,7 +543,7 @@ export class Sequencer {
     if (this.#softState.role !== Role.leader || this.#ticks % this.#config.heartbeatTicks !== 0)
       return;
     if (this.#markPace.isDue(this.#commitIndex) || this.isResting) this.#publishMark();
-    this.#ticker.rest();
+    this.#ticker.beginRest();
   }
 
   /**
@@ -561,7 +562,7 @@ export class Sequencer {
     return (
       this.#raft.isQuiescent &&
       !this.#leaderMonitor.isCutOff &&
-      !this.#memberRequests.awaitStorages &&
+      !this.#memberRequests.isAwaitingStorages &&
       this.#proposer.isIdleFor(REST_MS)
     );
   }
@@ -586,7 +587,7 @@ export class Sequencer {
   }
 
   #onDurable(): void {
-    this.#commitTimer.durable(this.#raft.durableIndex);
+    this.#commitTimer.recordDurable(this.#raft.durableIndex);
     this.#advance();
   }
 
@@ -602,7 +603,7 @@ export class Sequencer {
     this.#writer.write(ready);
     for (const message of ready.messages) this.#outgoing.send(message);
     this.#members.follow(ready.configuration, ready.commitIndex ?? this.#commitIndex);
-    this.#clusterMonitor.followMembers();
+    this.#clusterMonitor.reportMemberChanges();
     if (ready.commitIndex !== undefined) this.#commit(ready.commitIndex, ready.committed);
     for (const { context, index } of ready.reads) {
       this.#reads.answer(context, { kind: 'granted', index });
@@ -615,7 +616,7 @@ export class Sequencer {
 
   /** This replica was behind the base of its leader's log. The base replaces its own log. */
   #onBaseInstalled({ position, note }: LogBase): void {
-    this.#headers.based(decodeBaseNote(note));
+    this.#headers.recordBase(decodeBaseNote(note));
     this.counters.basesInstalled += 1;
     this.#options.onNotice?.({ kind: 'base-installed', index: position.index });
   }
@@ -627,12 +628,12 @@ export class Sequencer {
     this.#commitIndex = commitIndex;
     this.counters.entriesCommitted += entries.length;
     for (const entry of entries) {
-      this.#headers.committed(entry);
-      const routes = this.#proposer.committed(entry.index);
+      this.#headers.onCommitted(entry);
+      const routes = this.#proposer.onCommitted(entry.index);
       // Only the leader publishes the entry, because only it knows the routes (where each batch's
       // outcomes go). A follower waits for the leader's commit notice, which carries the routes.
       if (!isLeader) continue;
-      this.#wire.live(this.#liveLane === undefined ? 'far' : 'near', entry, routes);
+      this.#wire.publishLive(this.#liveLane === undefined ? 'far' : 'near', entry, routes);
       this.#liveLane?.publish(entry, routes);
     }
     if (first) this.#publishMark();
@@ -647,16 +648,16 @@ export class Sequencer {
     this.#outgoing.reset();
     this.#liveLane?.reset();
     this.#softState = soft;
-    this.#clusterMonitor.follow(soft, this.#options.clock.monotonicMs());
+    this.#clusterMonitor.onSoftStateChange(soft, this.#options.clock.monotonicMs());
     if ((soft.role === Role.leader) !== wasLeader) {
       this.#silenceMonitor.reset();
       this.#progress.reset();
     }
     if (soft.role === Role.leader && !wasLeader) {
       this.counters.electionsWon += 1;
-      this.#proposer.lead();
+      this.#proposer.onBecameLeader();
       this.#leaderMonitor.reset();
-      this.#clockMonitor.lead();
+      this.#clockMonitor.onBecomeLeader();
       this.#markPace.reset();
       this.#succession.reset();
       this.#options.onNotice?.({ kind: 'leads', term: soft.term });
@@ -672,7 +673,7 @@ export class Sequencer {
       const place = await log.position(previousIndex);
       if (place === undefined || this.#stopped) return;
       const { term, chain } = place;
-      this.#raft.loaded(to, { index: previousIndex, term, chain }, entries);
+      this.#raft.provideLoadedEntries(to, { index: previousIndex, term, chain }, entries);
       this.#advance();
     } catch (error) {
       if (this.#handleReadError(error) === 'final') return;
@@ -704,10 +705,10 @@ export class Sequencer {
     if (this.#softState.role !== Role.leader || this.#commitIndex === 0) return;
     const chain = this.#raft.chainAt(this.#commitIndex);
     if (chain === undefined) return;
-    this.#markPace.published(this.#commitIndex);
+    this.#markPace.recordPublished(this.#commitIndex);
     const { cutPoint, changePoint } = this.#raft.status();
     const { archiveFrom } = this.#cutter;
-    this.#cutter.marked(cutPoint, archiveFrom);
+    this.#cutter.recordMark(cutPoint, archiveFrom);
     const flushForMemberChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
     // Flush first, or storages would pull the entries that the mark announces.
     this.#liveLane?.flush();
@@ -728,8 +729,8 @@ export class Sequencer {
    * memtables are otherwise sealed only every few minutes.
    */
   #waitsForStorages(changePoint: LogIndex): boolean {
-    if (this.#memberRequests.awaitStorages) return true;
-    return this.#storages.isBehind(this.#members.inForce.joining, changePoint);
+    if (this.#memberRequests.isAwaitingStorages) return true;
+    return this.#storages.isAnyBehind(this.#members.inForce.joining, changePoint);
   }
 
   // --- the archive --------------------------------------------------------------------------------
@@ -741,15 +742,15 @@ export class Sequencer {
         return state();
       },
       read: (from, maxBytes) => this.#readForArchive(from, maxBytes),
-      beginningOf: (bytes) => {
-        const before = this.#options.log.cutPlace(this.#commitIndex, bytes);
+      startIndexOfLastBytes: (bytes) => {
+        const before = this.#options.log.findCutIndex(this.#commitIndex, bytes);
         return logIndex((before ?? this.#raft.status().baseIndex) + 1);
       },
       beginEpoch: () => this.#beginEpoch(),
-      onNews: (callback) => {
+      onNextCommit: (callback) => {
         this.#onCommit = callback;
       },
-      archived: (from) => this.#cutter.archived(from),
+      retainFrom: (from) => this.#cutter.recordArchivePosition(from),
     };
   }
 
@@ -784,35 +785,35 @@ export class Sequencer {
     return {
       propose: (propose, reply) => {
         if (this.#liveLane !== undefined) this.#outgoing.expedite(propose.route.home);
-        this.#proposer.take(propose, reply);
+        this.#proposer.enqueue(propose, reply);
       },
       readIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
       pull: (pull, { role, name }, reply) => {
         // A pull from index 0 asks for no entries: with it, a storage reports that it has readers.
-        if (role === SenderRole.storage && pull.from === 0) this.#liveLane?.hasReaders(name);
+        if (role === SenderRole.storage && pull.from === 0) this.#liveLane?.onReadersReported(name);
         // With a pull of 0 bytes, a backup service reports its position.
         if (role === SenderRole.backup && pull.maxBytes === 0) {
-          this.#cutter.backedUp(name, pull.from, clock.monotonicMs());
+          this.#cutter.recordBackupPosition(name, pull.from, clock.monotonicMs());
         }
         this.#servePull(pull, reply).catch(crash);
       },
       beacon: (node, beacon) => {
-        this.#storages.hear(node, beacon, clock.monotonicMs());
+        this.#storages.recordBeacon(node, beacon, clock.monotonicMs());
         // The data of a storage that does not serve is damaged or being replaced, so it does not count.
-        this.#raft.storageDurable(node, beacon.healthy ? beacon.durable : logIndex(0));
+        this.#raft.reportStorageDurable(node, beacon.healthy ? beacon.durable : logIndex(0));
         if (this.#softState.role === Role.leader) this.#proposer.onBeacon();
       },
       // The mark may be this node's own, or that of a deposed leader. A cut point stays valid for ever, because voters
       // change only if a majority of their storages holds every earlier cut point.
-      mark: ({ cutPoint, archiveFrom }) => this.#cutter.marked(cutPoint, archiveFrom),
+      mark: ({ cutPoint, archiveFrom }) => this.#cutter.recordMark(cutPoint, archiveFrom),
       raft: (message, { wallMs, restMs, disk, feedsStorage }) => {
         // Record the clock first: this vote may make the node leader, which stamps its opening
         // entry at once.
         this.#storages.recordWallClock(message.from, wallMs, clock.monotonicMs());
-        this.#clusterMonitor.heard(message.from, clock.monotonicMs());
+        this.#clusterMonitor.recordMessage(message.from, clock.monotonicMs());
         if (disk !== undefined) this.#disks.set(message.from, disk);
-        if (feedsStorage !== undefined) this.#liveLane?.heard(message.from, feedsStorage);
-        if (message.term === this.#softState.term) this.#outgoing.heard(message);
+        if (feedsStorage !== undefined) this.#liveLane?.setFeedsStorage(message.from, feedsStorage);
+        if (message.term === this.#softState.term) this.#outgoing.onMessage(message);
         if (!this.#step(message)) return;
         this.#advance();
         // Only members count: a removed node may not know this leader, and would wake all others
@@ -823,11 +824,11 @@ export class Sequencer {
         this.#ticker.restWithLeader(restMs);
         this.#cutter.tick(clock.monotonicMs(), this.#commitIndex);
       },
-      committed: (notice, leaderTerm) => {
-        this.#feed.take(notice, leaderTerm);
+      onCommitNotice: (notice, leaderTerm) => {
+        this.#feed.onCommitNotice(notice, leaderTerm);
         this.#advance();
       },
-      foreign: (name) => this.reportForeign(name),
+      onForeignCluster: (name) => this.reportForeign(name),
     };
   }
 

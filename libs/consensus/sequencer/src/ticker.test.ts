@@ -22,8 +22,8 @@ beforeEach(() => {
     tickMs,
     onTick: () => {
       ticks.push(time.nowMs);
-      ticker.judge(isCalm);
-      ticker.rest();
+      ticker.decideRest(isCalm);
+      ticker.beginRest();
     },
   });
   ticker.start();

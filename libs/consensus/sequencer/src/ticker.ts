@@ -65,13 +65,13 @@ export class Ticker {
    * Decides at the beginning of a tick whether to rest. `isIdle` is true if this replica is an idle
    * leader.
    */
-  judge(isIdle: boolean): void {
+  decideRest(isIdle: boolean): void {
     this.#idleTicks = isIdle ? this.#idleTicks + 1 : 0;
     this.#restMs = this.#idleTicks > IDLE_TICKS ? REST_MS : 0;
   }
 
   /** Called when the heartbeats that announce the rest have been sent. */
-  rest(): void {
+  beginRest(): void {
     if (this.#restMs > 0) this.#restFor(this.#restMs);
   }
 

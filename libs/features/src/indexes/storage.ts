@@ -13,7 +13,7 @@ function observeIndexes(metrics: MetricRegistry, replica: Replica, labels: Label
     read: (of: IndexSummary) => number | boolean,
   ): void =>
     metrics.observe('gauge', `kvstore_storage_index_${name}`, help, () =>
-      replica.table(IndexTable).all.map((index) => ({
+      replica.table(IndexTable).summaries.map((index) => ({
         value: Number(read(index)),
         labels: { ...labels, kv_namespace: index.namespace, index: index.name },
       })),

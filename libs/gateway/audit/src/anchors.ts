@@ -48,7 +48,7 @@ export class Anchors {
   }
 
   /** Saves the heads, unless the store already has them. */
-  async store(heads: readonly Anchor[]): Promise<void> {
+  async save(heads: readonly Anchor[]): Promise<void> {
     const all = await this.#store.list();
     const own = all.find(({ gateway }) => gateway === this.#gateway);
     const stored = own?.anchors ?? [];

@@ -47,7 +47,7 @@ test('a webhook that does not answer delays nothing, and its dropped records are
     { type: 'file', path },
   ]);
   for (let n = 0; n < 2_000; n++) audit.record(put(`key-${n}`));
-  expect(await audit.recordNow(put('waited-for'))).toBe(true);
+  expect(await audit.recordAndWait(put('waited-for'))).toBe(true);
   const isPut = (line: string): boolean => line.includes('"Put"');
   expect(linesIn(path).filter(isPut).length).toBe(2_001);
   const dropped = metric('dropped_total', 'webhook');
@@ -70,7 +70,7 @@ test('a webhook gets its headers, and the same lines again after an error or a r
   });
   const headers = { Authorization: 'Bearer ${TOKEN}' };
   const { audit, metric } = startAuditLog([{ type: 'webhook', url, headers }]);
-  expect(await audit.recordNow(put('a'))).toBe(true);
+  expect(await audit.recordAndWait(put('a'))).toBe(true);
   expect([bodies.length, new Set(bodies).size, metric('records_total', 'webhook')]).toEqual([
     3, 1, 2,
   ]);
@@ -92,7 +92,7 @@ test.each<[string, (response: ServerResponse) => unknown]>([
   });
   const { audit } = startAuditLog([{ type: 'webhook', url }]);
   for (let n = 0; n < 3_000; n++) audit.record(put(`key-${n}`));
-  expect(await audit.recordNow(put('waited-for')).finally(() => audit.close())).toBe(true);
+  expect(await audit.recordAndWait(put('waited-for')).finally(() => audit.close())).toBe(true);
   expect(await verify([received])).toMatchObject({ records: 3_003, faults: [], notes: [] });
 });
 
@@ -125,7 +125,7 @@ test('an awaited record times out if no destination accepts it', async () => {
   const { audit, metric } = startAuditLog([{ type: 'webhook', url: `${url}?t0ken` }], {
     waitMs: 20,
   });
-  expect(await audit.recordNow(put('a'))).toBe(false);
+  expect(await audit.recordAndWait(put('a'))).toBe(false);
   await eventually('it is known to fail', () => metric('failing', 'webhook') === 1);
   expect(audit.failing).toMatch(
     /^audit records do not reach http:[/\d.:]+: the receiver responded with 503$/,
@@ -178,7 +178,7 @@ test('files are rotated by size, private, and recreated when one is deleted', as
   const { audit } = startAuditLog([{ type: 'file', path, max_size: '64KB', max_files: 2 }]);
   for (let round = 0; round < 4; round++) {
     for (let n = 0; n < 70; n++) audit.record(put('k'.repeat(1_000)));
-    await audit.recordNow(put(`round-${round}`));
+    await audit.recordAndWait(put(`round-${round}`));
   }
   const names = readdirSync(folder).filter((name) => name.startsWith('audit'));
   expect(names).toEqual(['audit.log', 'audit.log.1', 'audit.log.2']);

@@ -31,7 +31,7 @@ const ANCHOR_RETRY_MS = 2_000;
 /** The part of the audit log that every thread of a gateway has. */
 export type AuditRecorder = Pick<
   AuditLog,
-  'events' | 'plainPlaces' | 'failing' | 'start' | 'record' | 'recordNow' | 'close'
+  'events' | 'plainPlaces' | 'failing' | 'start' | 'record' | 'recordAndWait' | 'close'
 >;
 
 export class AuditLog {
@@ -97,12 +97,12 @@ export class AuditLog {
   }
 
   /** Resolves with whether any destination has accepted the entry in time. */
-  recordNow(entry: AuditEntry): Promise<boolean> {
-    return this.addNow(encodeEntry(entry));
+  recordAndWait(entry: AuditEntry): Promise<boolean> {
+    return this.addAndWait(encodeEntry(entry));
   }
 
-  /** Like `recordNow`, for an entry that is already encoded. */
-  addNow(encoded: string): Promise<boolean> {
+  /** Like `recordAndWait`, for an entry that is already encoded. */
+  addAndWait(encoded: string): Promise<boolean> {
     const queued = this.#deliveries.filter((delivery) => delivery.add(encoded, true));
     return this.#withTimeout((signal) => Promise.any(queued.map((each) => each.flush(signal))));
   }
@@ -149,7 +149,7 @@ export class AuditLog {
     const { log } = this.#options;
     const heads = await Promise.allSettled(this.#deliveries.map((each) => each.anchor()));
     try {
-      await this.#anchors.store(heads.flatMap((head) => ('value' in head && head.value) || []));
+      await this.#anchors.save(heads.flatMap((head) => ('value' in head && head.value) || []));
       if (this.#anchorFailure !== undefined) log.event('info', 'the audit log is anchored');
       this.#anchorFailure = undefined;
     } catch (error) {
@@ -167,7 +167,7 @@ function observe(metrics: MetricRegistry, delivery: Delivery): void {
   metrics.observedCounter(
     'kvstore_audit_records_total',
     'Audit records that a destination has accepted.',
-    () => delivery.written,
+    () => delivery.writtenCount,
     labels,
   );
   metrics.observedCounter(

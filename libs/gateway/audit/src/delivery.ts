@@ -70,7 +70,7 @@ export class Delivery {
   }
 
   /** Records that the destination has accepted. */
-  get written(): number {
+  get writtenCount(): number {
     return this.#head.seq;
   }
 
@@ -151,7 +151,7 @@ export class Delivery {
     this.#timer = undefined;
     this.#isSending = true;
     const queued = this.#queue.length;
-    const outcome = await this.#batches.attempt((countMax, signal) =>
+    const outcome = await this.#batches.sendBatch((countMax, signal) =>
       this.#makeBatch(countMax, signal),
     );
     this.#isSending = false;

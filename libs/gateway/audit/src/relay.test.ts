@@ -12,7 +12,7 @@ test('entries arrive in order, and a flood is counted without displacing an impo
     plainPlaces: [],
     add,
     countDropped: (count) => (dropped += count),
-    addNow: async (line) => {
+    addAndWait: async (line) => {
       add(line);
       return false;
     },
@@ -24,7 +24,7 @@ test('entries arrive in order, and a flood is counted without displacing an impo
   const flood = Array.from({ length: 700 }, (_, i) => `line\n${i}`);
   for (const operation of flood) relay.record(entry(operation));
   relay.record(entry('important'), true);
-  expect(await relay.recordNow(entry('not accepted'))).toBe(false);
+  expect(await relay.recordAndWait(entry('not accepted'))).toBe(false);
   relay.record(entry('last'));
   await relay.close();
   expect(dropped).toBeGreaterThan(0);

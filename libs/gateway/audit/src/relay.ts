@@ -34,11 +34,11 @@ const RESERVE_BYTES = 256 * 1024;
 /** Receives the entries of the worker threads. Must be called on the main thread. */
 export function serveAuditRelays(
   thread: GatewayThread,
-  log: Settings & Pick<AuditLog, 'add' | 'countDropped' | 'addNow'>,
+  log: Settings & Pick<AuditLog, 'add' | 'countDropped' | 'addAndWait'>,
 ): void {
   const { events, plainPlaces } = log;
   thread.channel<undefined, Settings>(SETTINGS, () => ({ events, plainPlaces }));
-  thread.channel<string, boolean>(AWAITED, (entry) => log.addNow(entry));
+  thread.channel<string, boolean>(AWAITED, (entry) => log.addAndWait(entry));
   thread.channel<Batch>(BATCH, ({ lines, isImportant, dropped }) => {
     if (lines !== '') for (const line of lines.split('\n')) log.add(line, isImportant);
     if (dropped > 0) log.countDropped(dropped);
@@ -85,7 +85,7 @@ export class AuditRelay implements AuditRecorder {
     else this.#pending.push(encoded);
   }
 
-  recordNow(entry: AuditEntry): Promise<boolean> {
+  recordAndWait(entry: AuditEntry): Promise<boolean> {
     this.#flush().catch(crash);
     return this.#awaited.ask(0, encodeEntry(entry));
   }

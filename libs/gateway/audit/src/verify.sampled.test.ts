@@ -20,7 +20,7 @@ beforeAll(async () => {
     const { audit } = startAuditLog([{ type: 'file', path }], { store, destinations });
     for (let batch = 0; batch < 4; batch++) {
       audit.record(put(`ключ/${batch}`));
-      await audit.recordNow(put('a\n"b"'));
+      await audit.recordAndWait(put('a\n"b"'));
     }
     await audit.close();
   }
@@ -90,7 +90,7 @@ test.each<[string, (path: string) => void, boolean]>([
   async (how, change, isLoss) => {
     const path = join(folder.path, `${how}.log`);
     const { audit } = startAuditLog([{ type: 'file', path }]);
-    await audit.recordNow(put('a'));
+    await audit.recordAndWait(put('a'));
     const copy = linesIn(path);
     change(path);
     await audit.close();

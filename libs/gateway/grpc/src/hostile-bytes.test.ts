@@ -104,7 +104,7 @@ hostileBytes('messages', {
     const seen: number[] = [];
     let refused: string | undefined;
     const sink = {
-      holds: false,
+      mustBufferMessage: false,
       message: (message: Buffer) => void seen.push(message.length),
       refused: ({ message }: { readonly message: string }) => (refused = message),
     };

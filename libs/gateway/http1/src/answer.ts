@@ -33,7 +33,7 @@ export class ResponseHeadEndings {
   }
 
   /** `last` is true for the last response on the connection. */
-  at(nowMs: number, last: boolean): string {
+  endingAt(nowMs: number, last: boolean): string {
     const second = Math.floor(nowMs / 1_000);
     if (second !== this.#second) {
       this.#second = second;

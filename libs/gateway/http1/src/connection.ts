@@ -33,7 +33,7 @@ export interface ConnectionOwner {
   readonly servesBody: (target: string, head: RequestHead, body: Buffer) => boolean;
   readonly handler: (request: Http1Request) => void;
   /** Returns the last lines of a response head. `last` is true for the connection's final response. */
-  ends(last: boolean): string;
+  headEnding(last: boolean): string;
   /** `flush` has to be called at the end of the turn. */
   scheduleFlush(connection: Http1Connection): void;
   /** Passes the socket to the other server. Unread bytes have been unshifted onto it. */
@@ -275,16 +275,16 @@ export class Http1Connection implements AnswerSink {
   #write({ head, payload }: Http1Request): void {
     const last = this.#draining && this.#state === 'open' && this.#hasNoRequests;
     if (last) this.#state = 'ending';
-    const text = this.#output + head + this.#owner.ends(last);
+    const text = this.#output + head + this.#owner.headEnding(last);
     if (typeof payload === 'string') this.#output = text + payload;
     else if (payload.length <= JOINED_BYTES_MAX) this.#output = text + latin1(payload);
     else this.#writeSeparately(text, payload);
     this.#scheduleFlush();
   }
 
-  async #writeParts(request: Http1Request, { parts, done, failed }: AnswerParts): Promise<void> {
+  async #writeParts(request: Http1Request, { parts, onDone, onError }: AnswerParts): Promise<void> {
     if (this.#state !== 'gone') {
-      this.socket.write(this.#output + request.head + this.#owner.ends(false), 'latin1');
+      this.socket.write(this.#output + request.head + this.#owner.headEnding(false), 'latin1');
       this.#output = '';
     }
     try {
@@ -297,10 +297,10 @@ export class Http1Connection implements AnswerSink {
       }
     } catch (error) {
       this.destroy();
-      failed(error);
+      onError(error);
       return;
     }
-    done();
+    onDone();
     if (!this.#isGone) this.#partsWritten(request);
   }
 

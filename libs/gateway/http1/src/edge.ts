@@ -61,7 +61,7 @@ export class Http1Edge implements ConnectionOwner {
   }
 
   /** The number of connections that have not been handed over. */
-  get connections(): number {
+  get connectionCount(): number {
     return this.#connections.size;
   }
 
@@ -93,8 +93,8 @@ export class Http1Edge implements ConnectionOwner {
    * Returns the final lines of a response head. `last` is true if the connection closes after this
    * response.
    */
-  ends(last: boolean): string {
-    return this.#headEndings.at(Date.now(), last);
+  headEnding(last: boolean): string {
+    return this.#headEndings.endingAt(Date.now(), last);
   }
 
   scheduleFlush(connection: Http1Connection): void {

@@ -65,7 +65,7 @@ export class FieldNames {
   }
 
   /** Returns the end offset of the token that begins at `start`, at most `end`. */
-  endOf(bytes: Buffer, start: number, end: number): number {
+  tokenEnd(bytes: Buffer, start: number, end: number): number {
     let at = start;
     while (at < end && TOKEN[bytes[at] as number] !== 0) at++;
     return at;

@@ -160,7 +160,7 @@ export class HeadParser implements RequestHead {
     const bytes = this.#bytes;
     const end = this.#end;
     const nameStart = this.#at;
-    const nameEnd = this.#names.endOf(bytes, nameStart, end);
+    const nameEnd = this.#names.tokenEnd(bytes, nameStart, end);
     if (nameEnd === end) return 'partial';
     if (bytes[nameEnd] !== COLON || nameEnd === nameStart) return 'unusual';
     let start = nameEnd + 1;

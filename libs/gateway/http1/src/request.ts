@@ -13,8 +13,8 @@ export interface AnswerSink {
 
 export interface AnswerParts {
   readonly parts: AsyncIterable<Uint8Array>;
-  readonly done: () => void;
-  readonly failed: (error: unknown) => void;
+  readonly onDone: () => void;
+  readonly onError: (error: unknown) => void;
 }
 
 export class Http1Request {
@@ -93,7 +93,7 @@ export class Http1Request {
    * connection is cut, so that a truncated body never looks complete. Resolves when everything is
    * written, or rethrows the error of `parts`. A HEAD request gets only the length.
    */
-  respondParts(
+  respondInParts(
     status: number,
     fields: string,
     length: number,
@@ -106,7 +106,7 @@ export class Http1Request {
       return Promise.resolve();
     }
     return new Promise((resolve, reject) => {
-      this.parts = { parts, done: resolve, failed: reject };
+      this.parts = { parts, onDone: resolve, onError: reject };
       this.#sink.answered(this);
     });
   }

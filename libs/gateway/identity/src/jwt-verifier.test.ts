@@ -63,7 +63,7 @@ const open = (more: Partial<JwtOptions> = {}, parts: Partial<JwtParts> = {}) =>
       clock: () => NOW_S * 1_000,
       ...more,
     },
-    { log, shutdown, follow: reloadOnChange, lookMs: 5, ...parts },
+    { log, shutdown, followKeyFile: reloadOnChange, lookMs: 5, ...parts },
   );
 
 const signed = (

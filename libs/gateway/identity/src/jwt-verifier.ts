@@ -53,7 +53,7 @@ export interface JwtParts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
   /** Reloads the key file whenever it changes. */
-  readonly follow: FollowKeyFile;
+  readonly followKeyFile: FollowKeyFile;
   /** How often the key file is checked for changes. */
   readonly lookMs?: number;
   /**
@@ -102,7 +102,7 @@ export class JwtVerifier {
 
   /** Never rejects. */
   async verify(token: string): Promise<VerifiedIdentity | Failure> {
-    if (this.#keys === undefined) await this.#provider?.renew();
+    if (this.#keys === undefined) await this.#provider?.refreshIfDue();
     if (this.#keys === undefined) {
       const detail = 'tokens cannot be checked: the identity provider has not sent its keys yet';
       return failure('UNAVAILABLE', detail, { retryAfterMs: KEYS_TIMEOUT_MS });
@@ -133,10 +133,10 @@ export class JwtVerifier {
 
   async #followFile(): Promise<void> {
     const { keys: path } = this.#options;
-    const { follow, log, shutdown, lookMs } = this.#parts;
+    const { followKeyFile, log, shutdown, lookMs } = this.#parts;
     const first = await readKeySet(path);
     this.#setKeys(first);
-    follow({
+    followKeyFile({
       paths: [path],
       first,
       read: () => readKeySet(path),
@@ -172,7 +172,7 @@ export class JwtVerifier {
       const mayBeRotated =
         error instanceof JWKSNoMatchingKey || error instanceof JWSSignatureVerificationFailed;
       if (!mayBeRotated) throw error;
-      await this.#provider?.renew();
+      await this.#provider?.refreshIfDue();
       if (this.#keys === keys) throw error;
       return await this.#verifyWithKeys(jose, token);
     }

@@ -33,7 +33,7 @@ function provider(first: KeySet | undefined) {
   /** Triggers a renewal, as a token with an unknown key does. */
   const renewAt = async (second: number): Promise<void> => {
     time.goTo(second * SECOND);
-    await keys.renew();
+    await keys.refreshIfDue();
   };
   return { state, requests, taken, logged, renewAt, shutdown, time };
 }

@@ -52,11 +52,11 @@ export class ProviderKeys {
       this.#isClosed = true;
       this.#timer?.cancel();
     });
-    this.renew().catch(crash);
+    this.refreshIfDue().catch(crash);
   }
 
   /** Resolves when the provider has answered or failed, and at once if it was asked a short while ago. Never rejects. */
-  renew(): Promise<void> {
+  refreshIfDue(): Promise<void> {
     const isDue = this.#options.time.monotonicMs() - this.#lastFetchMs >= FETCH_INTERVAL_MS_MIN;
     if (this.#fetching === undefined && isDue) this.#startFetch();
     return this.#fetching ?? Promise.resolve();

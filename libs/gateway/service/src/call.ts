@@ -133,7 +133,7 @@ export class Calls {
     // Reserve memory for the reply of a read, unless its handler does so itself.
     if (isDeclaredRead(name) && traits.reservesMemory !== true) handler = withCountedReply(handler);
     const audit = this.#parts.audit?.operation(protocol, name, traits.audit);
-    const monitor = this.#parts.monitor.operation(protocol, label, traits);
+    const monitor = this.#parts.monitor.monitorFor(protocol, label, traits);
     return this.#endpointOf({ name, handler, codec, monitor, audit, traits });
   }
 
@@ -142,7 +142,7 @@ export class Calls {
     { name, handler, isLongRunning, subjectOf }: ForeignOperation<Input, Output>,
     codec: Codec<C, Input, Output, Answer>,
   ): Endpoint<C, Answer> {
-    const monitor = this.#parts.monitor.operation(protocol, name.toLowerCase(), { isLongRunning });
+    const monitor = this.#parts.monitor.monitorFor(protocol, name.toLowerCase(), { isLongRunning });
     const audit = this.#parts.audit?.operation(protocol, name, {
       isAdministrative: false,
       subjectOf,
@@ -194,7 +194,7 @@ export class Calls {
   async authenticateWatcher(credentials: Credentials): Promise<Caller | Failure> {
     const caller = await this.authenticate(credentials);
     if (isFailure(caller) || caller.verify === undefined) return caller;
-    const outage = await this.#parts.stores.access.confirm(Limits.timeoutMsDefault);
+    const outage = await this.#parts.stores.access.refresh(Limits.timeoutMsDefault);
     return outage ?? this.authenticate(credentials);
   }
 
@@ -202,9 +202,9 @@ export class Calls {
    * Charges the user's rate limit for a request that was refused before it became a call. Returns a
    * failure if that limit is exceeded.
    */
-  async countRefused(credentials: Credentials): Promise<Failure | undefined> {
+  async chargeRefusedRequest(credentials: Credentials): Promise<Failure | undefined> {
     const caller = await this.authenticate(credentials);
-    const store = isFailure(caller) ? undefined : this.#parts.stores.enter(caller);
+    const store = isFailure(caller) ? undefined : this.#parts.stores.admitRequest(caller);
     return isFailure(store) ? store : undefined;
   }
 
@@ -230,8 +230,8 @@ export class Calls {
     const { tracer } = this.#parts.monitor;
     if (tracer === undefined) return work(undefined);
     const trace = tracer.begin(call);
-    if (trace !== undefined) call.setTraceResponse(trace.response);
-    return tracer.within(trace, () => work(trace));
+    if (trace !== undefined) call.setTraceResponse(trace.responseHeader);
+    return tracer.runWithTrace(trace, () => work(trace));
   }
 
   async #run<C extends Call, Input extends object, Output extends object, Answer>(
@@ -248,19 +248,19 @@ export class Calls {
       const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
       const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = pending instanceof Promise ? await pending : pending;
-      audited?.authenticated(caller);
-      const store = isFailure(caller) ? caller : this.#parts.stores.enter(caller);
+      audited?.setAuthentication(caller);
+      const store = isFailure(caller) ? caller : this.#parts.stores.admitRequest(caller);
       if (isFailure(store)) return codec.fail(call, (why = store));
       const decoded = codec.decode(call, store.caller.principal);
       const input = decoded instanceof Promise ? await decoded : decoded;
       const context = this.#contextOf(call, store, memory);
-      audited?.decoded(input, store.client);
+      audited?.setInput(input, store.client);
       const refusal =
         checkTimeout(context.timeoutMs) ??
         (audited?.isChange === true ? await audited.recordBeforeRun() : undefined);
       const output = refusal ?? (await handler(input, context));
       if (isFailure(output)) return codec.fail(call, (why = output));
-      audited?.answered(output);
+      audited?.setOutput(output);
       const answer = codec.encode(call, output, input, context);
       return answer instanceof Promise ? await answer : answer;
     } catch (error) {
@@ -304,6 +304,6 @@ function isDeclaredRead(name: HandlerName): boolean {
 
 function releaseWhenSent(memory: AnswerMemory, call: Call): void {
   if (call.holdUntilSent === undefined) return memory.close();
-  memory.settle();
+  memory.finishGrowing();
   call.holdUntilSent(memory);
 }

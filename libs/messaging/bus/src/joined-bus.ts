@@ -27,13 +27,13 @@ export class JoinedBus implements Bus {
   }
 
   publish(subject: string, payload: Payload): boolean {
-    if (!this.#local.hears(subject)) return this.#remote.publish(subject, payload);
+    if (!this.#local.hasSubscriber(subject)) return this.#remote.publish(subject, payload);
     const isSent = this.#local.publish(subject, payload);
     return this.#isShared(subject) ? this.#remote.publish(subject, payload) || isSent : isSent;
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
-    const bus = this.#local.hears(subject) ? this.#local : this.#remote;
+    const bus = this.#local.hasSubscriber(subject) ? this.#local : this.#remote;
     return bus.request(subject, payload, timeoutMs);
   }
 

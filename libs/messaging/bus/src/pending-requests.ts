@@ -51,11 +51,11 @@ export class PendingRequests<Answer = Uint8Array> {
     });
   }
 
-  answered(id: number, answer: Answer): void {
+  resolve(id: number, answer: Answer): void {
     this.#take(id)?.resolve(answer);
   }
 
-  failed(id: number, code: BusErrorCode, why: string): void {
+  reject(id: number, code: BusErrorCode, why: string): void {
     const caller = this.#take(id);
     caller?.reject(new BusError(code, `${caller.subject}: ${why}`));
   }
@@ -63,8 +63,8 @@ export class PendingRequests<Answer = Uint8Array> {
   /**
    * Ends all requests as TIMEOUT: they may have been handled, but no answer can arrive any more.
    */
-  giveUp(why: string): void {
-    for (const id of Array.from(this.#pending.keys())) this.failed(id, 'TIMEOUT', why);
+  rejectAll(why: string): void {
+    for (const id of Array.from(this.#pending.keys())) this.reject(id, 'TIMEOUT', why);
   }
 
   #take(id: number): Caller<Answer> | undefined {
@@ -89,7 +89,7 @@ export class PendingRequests<Answer = Uint8Array> {
     const nowMs = performance.now();
     let nextMs = Number.POSITIVE_INFINITY;
     for (const [id, { deadlineMs, timeoutMs }] of this.#pending) {
-      if (deadlineMs <= nowMs) this.failed(id, 'TIMEOUT', `no answer in ${timeoutMs} ms`);
+      if (deadlineMs <= nowMs) this.reject(id, 'TIMEOUT', `no answer in ${timeoutMs} ms`);
       else nextMs = Math.min(nextMs, deadlineMs);
     }
     if (this.#pending.size > 0) this.#checkAt(nextMs, nowMs);

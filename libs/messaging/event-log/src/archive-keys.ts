@@ -54,7 +54,7 @@ export class ArchiveKeys {
   }
 
   /** One data key of each encrypted stream. */
-  get inUse(): readonly WrappedKey[] {
+  get keysInUse(): readonly WrappedKey[] {
     if (this.#options.source.state === undefined) return [];
     return this.#known.flatMap(({ key }) => key ?? []);
   }
@@ -99,7 +99,7 @@ export class ArchiveKeys {
   }
 
   async #inspect(epoch: number): Promise<Stream | Unavailable | undefined> {
-    const metadata = await this.#streams.look(epoch);
+    const metadata = await this.#streams.readMetadata(epoch);
     if (metadata.kind === 'unavailable') return metadata;
     if (metadata.kind === 'missing' || metadata.messages === 0) return undefined;
     const { created, bytes } = metadata;

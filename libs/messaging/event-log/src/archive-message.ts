@@ -90,7 +90,7 @@ export async function readMessage(
       return { kind: 'unavailable', error: StreamErrorKind.key, detail: error.message };
     }
     if (!(error instanceof DecodeError)) throw error;
-    frames.refuse(FrameRefusal.malformed);
+    frames.recordRefusal(FrameRefusal.malformed);
   }
   return { kind: 'opened', entries, masterKey: body?.key.masterKey };
 }
@@ -110,7 +110,7 @@ function ifConsecutive(
 ): readonly LogEntry[] | undefined {
   const first = entries[0];
   if (first !== undefined && areConsecutive(entries, first.index)) return entries;
-  frames.refuse(FrameRefusal.malformed);
+  frames.recordRefusal(FrameRefusal.malformed);
   return undefined;
 }
 

@@ -229,8 +229,8 @@ export class Archiver {
    * stream.
    */
   #beginEpochFromTail(tenure: Tenure, epoch: number): number {
-    this.#budget.begun(this.#nowMs());
-    const startIndex = this.#options.source.beginningOf(this.#config.streamBytesMax);
+    this.#budget.recordNewEpoch(this.#nowMs());
+    const startIndex = this.#options.source.startIndexOfLastBytes(this.#config.streamBytesMax);
     return this.#beginEpochAt(tenure, epoch, startIndex);
   }
 
@@ -309,7 +309,7 @@ export class Archiver {
     const isTakeover = tenure.stream?.epoch !== epoch && end.sequence > 0;
     tenure.suspectedAtMs = undefined;
     tenure.stream = { ...end, epoch, inspectAtMs: this.#nowMs() + this.#config.inspectPeriodMs };
-    this.#options.source.archived(end.next);
+    this.#options.source.retainFrom(end.next);
     if (isTakeover) {
       const stream = this.#streams.nameOf(epoch);
       this.#emit({ kind: 'stream-continued', epoch, stream, next: end.next });
@@ -365,7 +365,7 @@ export class Archiver {
     const next = logIndex(last.index + 1);
     const bytes = stream.bytes + frame.length + MESSAGE_OVERHEAD_BYTES;
     tenure.stream = { ...stream, sequence: sequence + 1, next, bytes, masterKey };
-    source.archived(next);
+    source.retainFrom(next);
     // Continue only if there was a backlog before the append. Otherwise linger, so that under load
     // new entries fill a whole message.
     return last.index < state.commitIndex ? this.#throttleMs(frame.length, beganAtMs) : lingerMs;
@@ -441,7 +441,7 @@ export class Archiver {
     const { source } = this.#options;
     const { idlePauseMs, inspectPeriodMs } = this.#config;
     if (source.state?.commitIndex === seenCommitIndex) {
-      await this.#pause(inspectPeriodMs, (resume) => source.onNews(resume));
+      await this.#pause(inspectPeriodMs, (resume) => source.onNextCommit(resume));
     }
     await this.#pause(idlePauseMs);
   }

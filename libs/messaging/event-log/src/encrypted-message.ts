@@ -61,6 +61,6 @@ export async function decryptBody(
   if (keyring === undefined) throw missingKey(key);
   const { secret } = await keyring.open(key);
   const plain = new FileCipher(secret, salt, PURPOSE).open(NONCE, encrypted);
-  if (plain === undefined) frames.refuse(FrameRefusal.malformed);
+  if (plain === undefined) frames.recordRefusal(FrameRefusal.malformed);
   return plain;
 }

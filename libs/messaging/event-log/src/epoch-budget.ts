@@ -23,7 +23,7 @@ export class EpochBudget {
     return this.#begunAtMs + this.#pauseMs;
   }
 
-  begun(nowMs: number): void {
+  recordNewEpoch(nowMs: number): void {
     const quietMs = nowMs - this.#begunAtMs;
     const wasQuiet = quietMs > this.#pauseMsMax + this.#pauseMs;
     if (wasQuiet) this.#backoff.reset();

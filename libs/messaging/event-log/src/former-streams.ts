@@ -65,7 +65,7 @@ export class FormerStreams {
   }
 
   async #isWithinSizeLimit(epoch: number): Promise<boolean> {
-    const facts = await this.#options.streams.look(epoch);
+    const facts = await this.#options.streams.readMetadata(epoch);
     return facts.kind !== 'stream' || facts.bytes <= this.#options.streamBytesMax;
   }
 }

@@ -66,7 +66,7 @@ export async function inspect(
   state: ArchiveState,
   known: StreamEnd | undefined,
 ): Promise<Verdict> {
-  const metadata = await streams.look(state.epoch);
+  const metadata = await streams.readMetadata(state.epoch);
   if (metadata.kind === 'unavailable') return metadata;
   if (metadata.kind === 'missing') return lost(Loss.missing);
   const loss = lossOf(metadata, known);

@@ -144,7 +144,7 @@ export class TestLeader implements ArchiveSource {
     return found;
   }
 
-  beginningOf(bytes: number): LogIndex {
+  startIndexOfLastBytes(bytes: number): LogIndex {
     let rest = bytes;
     const first = this.#log.entries.findLastIndex(({ body }) => (rest -= body.length) < 0);
     return logIndex(first + 2);
@@ -159,11 +159,11 @@ export class TestLeader implements ArchiveSource {
   }
 
   /** The callback may also fire when nothing has changed, so the caller must check. */
-  onNews(callback: () => void): void {
+  onNextCommit(callback: () => void): void {
     setTimeout(callback, 5);
   }
 
-  archived(): void {
+  retainFrom(): void {
     // Nothing to do, because this log is never cut.
   }
 

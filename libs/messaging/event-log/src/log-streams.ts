@@ -143,7 +143,7 @@ export class LogStreams {
     });
   }
 
-  async look(epoch: number): Promise<LookupResult> {
+  async readMetadata(epoch: number): Promise<LookupResult> {
     return this.#call<LookupResult>(
       async ({ manager }) =>
         toMetadata(await manager.streams.info(this.nameOf(epoch)), this.#subjects.log(epoch)),

@@ -161,7 +161,7 @@ export class StreamArchive implements EntryArchive {
     knownEnd: number | undefined,
   ): Promise<Message | undefined> {
     if (performance.now() > deadlineMs) return undefined;
-    const facts = await this.#streams.look(epoch);
+    const facts = await this.#streams.readMetadata(epoch);
     if (facts.kind === 'unavailable') this.#countError(facts);
     if (facts.kind !== 'stream' || facts.lastSequence === knownEnd) return undefined;
     this.counters.searches += 1;

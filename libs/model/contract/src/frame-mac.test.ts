@@ -14,10 +14,10 @@ test.each([16, 32, 64, 65, 200])(
     for (let length = 0; length + MAC_BYTES <= data.length; length++) {
       const frame = data.slice(0, length + MAC_BYTES);
       const expected = createHmac('sha256', key).update(frame.subarray(0, length)).digest();
-      const isForged = mac.verifies(frame);
+      const isForged = mac.hasValidMac(frame);
       mac.sign(frame);
       const isSame = expected.subarray(0, MAC_BYTES).equals(frame.subarray(length));
-      if (isForged || !isSame || !mac.verifies(frame)) wrong.push(length);
+      if (isForged || !isSame || !mac.hasValidMac(frame)) wrong.push(length);
     }
     expect(wrong).toEqual([]);
   },

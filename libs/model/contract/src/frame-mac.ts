@@ -47,7 +47,7 @@ export class FrameMac {
     frame.set(this.#compute(frame, length), length);
   }
 
-  verifies(frame: Uint8Array): boolean {
+  hasValidMac(frame: Uint8Array): boolean {
     return endsWithTag(frame, this.#compute(frame, frame.length - MAC_BYTES));
   }
 

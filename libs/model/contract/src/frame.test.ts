@@ -77,7 +77,7 @@ describe('frames', () => {
     );
     expect(opened.map((frame) => frame?.sender.name)).toEqual(['node-1', 'node-1', undefined]);
     expect([...receiver.refused]).toEqual([[FrameRefusal.mac, 1]]);
-    expect([...receiver.underSecondSecret]).toEqual([['consensus/node-1', 1]]);
+    expect([...receiver.secondSecretCounts]).toEqual([['consensus/node-1', 1]]);
     const sealed = mark(codec('consensus', { secret: [newer, older] }));
     expect(codec('gateway', { secret: older }).open(sealed, FrameKind.mark)).toBeUndefined();
     expect(codec('gateway', { secret: newer }).open(sealed, FrameKind.mark)).toBeDefined();
@@ -88,7 +88,7 @@ describe('frames', () => {
     const archived = codec('consensus', { secret: older }).seal(FrameKind.archive, term(1), secret);
     const receiver = codec('storage', { secret: [secret, older] });
     expect(receiver.open(archived, FrameKind.archive)).toBeDefined();
-    expect(receiver.underSecondSecret.size).toBe(0);
+    expect(receiver.secondSecretCounts.size).toBe(0);
     const later = codec('storage');
     expect(later.open(archived, FrameKind.archive)).toBeUndefined();
     expect([...later.refused]).toEqual([[FrameRefusal.archiveMac, 1]]);

@@ -246,7 +246,7 @@ export class FrameCodec {
   }
 
   /** Frames accepted so far under the second secret, by their sender (`storage/node-1`), without the archived log. */
-  get underSecondSecret(): ReadonlyMap<string, number> {
+  get secondSecretCounts(): ReadonlyMap<string, number> {
     return this.#secondSecretCounts;
   }
 
@@ -316,7 +316,7 @@ export class FrameCodec {
   }
 
   /** Counts a frame that its receiver refuses for what is in its body. */
-  refuse(reason: FrameRefusal): void {
+  recordRefusal(reason: FrameRefusal): void {
     this.#recordRefusal(reason);
   }
 
@@ -334,16 +334,16 @@ export class FrameCodec {
       const incarnation = reader.u64();
       const atTerm = term(reader.u64());
       const { localTag } = this.#identity;
-      // `skip` consumes the names only if the next bytes equal them.
-      const known = this.#senders.find(({ bytes: names }) => reader.skip(names));
+      // `skipIfNext` consumes the names only if the next bytes equal them.
+      const known = this.#senders.find(({ bytes: names }) => reader.skipIfNext(names));
       const from = known ?? this.#readNames(reader);
       if (from === undefined) return FrameRefusal.cluster;
       const body = reader.bytes32();
       if (reader.remaining !== MAC_BYTES) return FrameRefusal.malformed;
       const isLocal = localTag !== undefined && endsWithTag(bytes, localTag);
-      const isLocalOrFirstSecret = isLocal || this.#mac.verifies(bytes);
+      const isLocalOrFirstSecret = isLocal || this.#mac.hasValidMac(bytes);
       const isArchived = kind === FrameKind.archive || kind === FrameKind.encryptedArchive;
-      if (!isLocalOrFirstSecret && this.#secondMac?.verifies(bytes) !== true) {
+      if (!isLocalOrFirstSecret && this.#secondMac?.hasValidMac(bytes) !== true) {
         return isArchived ? FrameRefusal.archiveMac : FrameRefusal.mac;
       }
       const { role, name } = from;
@@ -367,7 +367,11 @@ export class FrameCodec {
     if (reader.name8() !== cluster || reader.name8() !== group) return undefined;
     const from = reader.name8();
     const role = EVERY_ROLE.find((each) => from.startsWith(`${each}/`));
-    return { bytes: reader.since(start).slice(), role, name: from.slice(from.indexOf('/') + 1) };
+    return {
+      bytes: reader.bytesSince(start).slice(),
+      role,
+      name: from.slice(from.indexOf('/') + 1),
+    };
   }
 }
 

@@ -34,7 +34,12 @@ describe('a lease board', () => {
   });
 
   function give(more: Partial<GrantedLease> = {}): void {
-    written.give({ sentAt: written.now(), durationMs: 178.2, commitIndex: logIndex(7), ...more });
+    written.publish({
+      sentAt: written.now(),
+      durationMs: 178.2,
+      commitIndex: logIndex(7),
+      ...more,
+    });
   }
 
   test('has no lease before one is given, nor after it is withdrawn', () => {

@@ -57,7 +57,7 @@ export class LeaseBoard {
     return { monotonicMs: this.#clock.monotonicMs(), wallMs: this.#clock.wallMs() };
   }
 
-  give({ sentAt, durationMs, commitIndex }: GrantedLease): void {
+  publish({ sentAt, durationMs, commitIndex }: GrantedLease): void {
     this.#write(() => {
       this.#set(COMMIT_INDEX, commitIndex);
       this.#set(MONOTONIC_US, sentAt.monotonicMs * 1000);

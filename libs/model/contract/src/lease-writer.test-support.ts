@@ -19,7 +19,7 @@ const over: readonly GrantedLease[] = [
 ];
 for (;;) {
   for (const lease of over) {
-    board.give(current);
-    board.give(lease);
+    board.publish(current);
+    board.publish(lease);
   }
 }

@@ -95,7 +95,7 @@ export class Subjects {
    * Returns a function that maps a consensus subject for this operation to its node, and any other
    * subject to undefined.
    */
-  nodeOf(operation: ConsensusOperation): (subject: string) => string | undefined {
+  nodeExtractorFor(operation: ConsensusOperation): (subject: string) => string | undefined {
     const [before, after] = [`${this.#prefix}.consensus.`, `.${operation}`];
     return (subject) =>
       subject.startsWith(before) && subject.endsWith(after)

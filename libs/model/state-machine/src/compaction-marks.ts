@@ -28,7 +28,7 @@ export class CompactionMarks {
    * The first revision whose changes can be watched. Retention has dropped the changes up to and
    * including the revision `watermark`.
    */
-  oldest(namespace: string): Revision {
+  oldestWatchableRevision(namespace: string): Revision {
     return Math.max(this.#markOf(namespace) ?? 0, this.#state.watermark + 1) as Revision;
   }
 
@@ -36,13 +36,13 @@ export class CompactionMarks {
   refusalOfRead(namespace: string, at: number): Rejected | undefined {
     if (at > this.#state.revision) return this.#futureRevisionRejection(at);
     // The current revision is always readable.
-    return at < Math.min(this.#state.revision, this.oldest(namespace))
+    return at < Math.min(this.#state.revision, this.oldestWatchableRevision(namespace))
       ? this.#compactedRejection(namespace)
       : undefined;
   }
 
   /** Moves the mark to `at`, or returns the reason why it cannot move. */
-  mark(namespace: string, at: Revision): Rejected | undefined {
+  advanceMark(namespace: string, at: Revision): Rejected | undefined {
     const { revision, watermark } = this.#state;
     if (at > revision) return this.#futureRevisionRejection(at);
     const isMarked = at <= (this.#markOf(namespace) ?? -1);
@@ -65,7 +65,7 @@ export class CompactionMarks {
   }
 
   #compactedRejection(namespace: string): Rejected {
-    const oldest = this.oldest(namespace);
+    const oldest = this.oldestWatchableRevision(namespace);
     const detail = `the namespace ${namespace} is compacted up to revision ${oldest}`;
     // The rejection carries the oldest revision in its `modRevision` field.
     const actual = { modRevision: oldest, version: 0 };

@@ -66,7 +66,7 @@ export class EndedChunks {
   }
 
   /** Removes up to `max` chunks, and returns how many were removed. */
-  remove(max: number): number {
+  removeDue(max: number): number {
     let removed = 0;
     while (removed < max && this.isDue) removed += this.#removeSome(max - removed);
     return removed;

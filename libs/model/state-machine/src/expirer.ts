@@ -42,9 +42,9 @@ export class Expirer {
     const itemsMax = itemsMaxOf(state.featureLevel, hasCommands);
     let itemsLeft = this.#expireLeases(itemsMax, hasCommands);
     if (itemsLeft <= 0) return true;
-    for (const item of expiry.due(state.logTime, itemsLeft)) {
+    for (const item of expiry.dueItems(state.logTime, itemsLeft)) {
       itemsLeft -= this.#expire(item, itemsLeft);
-      if (itemsLeft === 0 || keyspace.work.isStepOver) return true;
+      if (itemsLeft === 0 || keyspace.work.isStepBudgetSpent) return true;
     }
     return keyspace.uploads.removeEnded(itemsLeft) === itemsLeft;
   }
@@ -65,7 +65,7 @@ export class Expirer {
       // a lease waits for an entry without commands.
       if (hasCommands && lease !== 'extended' && (lease.work ?? 0) > STEP_WORK) return 0;
       itemsLeft -= lease === 'extended' ? 1 : 1 + endLease(keyspace, lease, 'expire');
-      if (keyspace.work.isStepOver) return 0;
+      if (keyspace.work.isStepBudgetSpent) return 0;
     }
     return itemsLeft;
   }

@@ -11,18 +11,18 @@ test('entries come out earliest first, up to the limit, when they are due', () =
   index.insert(30, ExpiryKind.key, id(1));
   index.insert(10, ExpiryKind.session, id(2));
   index.insert(20, ExpiryKind.idempotency, id(3));
-  expect(index.due(9, 10)).toEqual([]);
-  expect(index.due(20, 10)).toEqual([
+  expect(index.dueItems(9, 10)).toEqual([]);
+  expect(index.dueItems(20, 10)).toEqual([
     { dueAt: 10, kind: ExpiryKind.session, id: id(2) },
     { dueAt: 20, kind: ExpiryKind.idempotency, id: id(3) },
   ]);
-  expect(index.due(99, 1)).toHaveLength(1);
+  expect(index.dueItems(99, 1)).toHaveLength(1);
 });
 
 test('entries that expire together come out by kind and id', () => {
   const index = new ExpiryIndex(new MemoryStore());
   for (const n of [3, 1, 2]) index.insert(10, ExpiryKind.key, id(n));
-  expect(index.due(10, 10).map((item) => item.id[0])).toEqual([1, 2, 3]);
+  expect(index.dueItems(10, 10).map((item) => item.id[0])).toEqual([1, 2, 3]);
 });
 
 test('nothing is looked up while nothing can be due', () => {
@@ -33,7 +33,7 @@ test('nothing is looked up while nothing can be due', () => {
   store.scan = () => {
     throw new Error('a scan although nothing is due');
   };
-  expect(index.due(49, 10)).toEqual([]);
+  expect(index.dueItems(49, 10)).toEqual([]);
   expect(index.earliest).toBe(50);
 });
 
@@ -50,7 +50,7 @@ test('a scan starts after the removed entries, even if everything expires at the
   };
   for (const n of [1, 2, 3]) {
     starts.length = 0;
-    expect(index.due(10, 1)).toMatchObject([{ id: id(n) }]);
+    expect(index.dueItems(10, 1)).toMatchObject([{ id: id(n) }]);
     const before = expiryKey(10, ExpiryKind.key, id(n - 1));
     for (const start of starts) expect(compareBytes(start, before)).toBeGreaterThanOrEqual(0);
     index.remove(10, ExpiryKind.key, id(n));
@@ -85,7 +85,7 @@ test('the cached earliest time is always that of a new index over the same store
         else present.delete(dueAt);
         if (ask) {
           expect(index.earliest).toBe(new ExpiryIndex(store).earliest);
-          expect(index.due(6, 99)).toEqual(new ExpiryIndex(store).due(6, 99));
+          expect(index.dueItems(6, 99)).toEqual(new ExpiryIndex(store).dueItems(6, 99));
         }
       }
       const first = present.size === 0 ? undefined : Math.min(...present);

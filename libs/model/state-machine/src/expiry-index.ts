@@ -68,7 +68,7 @@ export class ExpiryIndex {
   /**
    * Up to `limit` entries that are due at or before `now`, earliest first. The caller owns them.
    */
-  due(now: number, limit: number): readonly ExpiryItem[] {
+  dueItems(now: number, limit: number): readonly ExpiryItem[] {
     if (this.#earliest > now) return [];
     this.#findFirst();
     if (this.#earliest > now) return [];

@@ -141,25 +141,25 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * Looks a key up for one command. If the key is expired but not removed yet, it is removed
    * here with its own revision. So no command sees an expired key.
    */
-  touch(namespace: string, key: Uint8Array): LoadedKey {
+  loadForWrite(namespace: string, key: Uint8Array): LoadedKey {
     const keyState = this.peek(namespace, key);
     const { live } = keyState;
     if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return keyState;
     const { spent } = this.work;
     this.#remove(keyState, live, 'expire');
-    if (this.#changesInRevision === undefined) this.work.expiredOnLookup(this.work.spent - spent);
-    return this.withRecord(namespace, key, undefined);
+    if (this.#changesInRevision === undefined) this.work.recordExpiryWork(this.work.spent - spent);
+    return this.loadFromRecord(namespace, key, undefined);
   }
 
   /** Looks a key up and changes nothing, so an expired key is found as live. */
   peek(namespace: string, key: Uint8Array): LoadedKey {
-    const keyState = this.withRecord(namespace, key, this.#newestRecord(namespace, key));
+    const keyState = this.loadFromRecord(namespace, key, this.#newestRecord(namespace, key));
     this.work.spend(PAIR_WORK + readWork(keyState.recordBytes));
     return keyState;
   }
 
   /** Like `peek`, for a key whose newest record the caller has read. */
-  withRecord(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): LoadedKey {
+  loadFromRecord(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): LoadedKey {
     const live = newest && readVersion(newest);
     const record = live && newest;
     const recordBytes = record?.length ?? 0;
@@ -170,11 +170,11 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /**
    * A copy of the live version as it is stored, if it has at most `bytesMax` bytes. Must be called
-   * right after `touch`, before any write.
+   * right after `loadForWrite`, before any write.
    */
-  copyOf({ live, stored }: LoadedKey, bytesMax: number): Uint8Array | undefined {
+  copyRecord({ live, stored }: LoadedKey, bytesMax: number): Uint8Array | undefined {
     if (live === undefined || stored === undefined || stored.length > bytesMax) return undefined;
-    const copy = this.#slab.take(stored.length);
+    const copy = this.#slab.allocate(stored.length);
     copy.set(stored);
     return copy;
   }
@@ -203,7 +203,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /**
    * All changes that `write` makes share one revision. Every key that it writes must have been
-   * looked up with `touch` before.
+   * looked up with `loadForWrite` before.
    */
   atOnce<Result>(write: () => Result): Result {
     this.#changesInRevision = 0;
@@ -213,7 +213,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /** Allocates a revision for a feature's internal step, by writing a reserved key that readers never see. */
-  takeRevision(): Revision {
+  allocateRevision(): Revision {
     const revision = this.#nextRevision();
     const record = encodeBareRecord(revision, this.#state.logTime, new Uint8Array(0));
     this.#write(this.#versionKeyOf(STEP_KEY, revision), revision, record);
@@ -246,7 +246,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   valueUpTo(keyState: LoadedKey, length: number): Uint8Array | undefined {
     const chunks = keyState.live?.chunks;
     if (chunks === undefined) return this.recordOf(keyState)?.value;
-    const value = this.uploads.begins(chunks, length);
+    const value = this.uploads.readLeadingBytes(chunks, length);
     this.work.spend(readWork(value.length));
     return value;
   }
@@ -288,13 +288,13 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     );
     const versionKey = this.#versionKeyOf(keyState, revision);
     const identity = this.#write(versionKey, revision, record);
-    if (live?.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
+    if (live?.chunks !== undefined) this.uploads.markReplaced(live.chunks, revision);
     const valueLength = chunks === undefined ? content.value.length : chunks.bytes;
     if (live === undefined)
       this.#updateUsage(keyState, versionKey, 1, keyState.key.length + valueLength);
     else this.#updateUsage(keyState, versionKey, 0, valueLength - live.valueLength);
     this.#moveExpiry(identity, live?.expiresAt, expiresAt);
-    this.leases.move(identity, live?.lease, lease, this.#leasedWork(lease, keyState, content));
+    this.leases.moveKey(identity, live?.lease, lease, this.#leasedWork(lease, keyState, content));
     if (keyState.derived !== undefined) this.features.updateDerived(keyState, revision, content);
     this.features.keyWritten(keyState.namespace, keyState.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt, expiresAt };
@@ -390,7 +390,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       withExpiry(record, successor),
     );
     this.#moveExpiry(identity, live.expiresAt, expiresAt);
-    this.leases.move(
+    this.leases.moveKey(
       identity,
       live.lease,
       lease,
@@ -473,8 +473,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       'the counts of live keys and bytes must not be negative',
     );
     this.#moveExpiry(identity, live.expiresAt, undefined);
-    this.leases.move(identity, live.lease, undefined);
-    if (live.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
+    this.leases.moveKey(identity, live.lease, undefined);
+    if (live.chunks !== undefined) this.uploads.markReplaced(live.chunks, revision);
     if (keyState.derived !== undefined) this.features.updateDerived(keyState, revision, undefined);
   }
 

@@ -63,7 +63,7 @@ export interface Lease {
   /** All keys of the lease are in this namespace. */
   readonly namespace: string;
   readonly ttlMs: number;
-  /** The expiry time, unless an opening entry has extended it (`endOf`). */
+  /** The expiry time, unless an opening entry has extended it (`expiryOf`). */
   readonly expiresAt: LogTimeMs;
   /** The lease's due time in the expiry index. */
   readonly indexedAt: LogTimeMs;
@@ -143,7 +143,7 @@ export class LeaseTable {
   }
 
   /** The leases of all namespaces in order, from this id on. The store must not be written meanwhile. */
-  *from(id: number): Iterable<Lease> {
+  *leasesFrom(id: number): Iterable<Lease> {
     if (id > this.#last) return;
     const bounds = { from: leaseKey(id), to: leaseKey(this.#last + 1) };
     for (const { key, value } of this.#store.scan(bounds))
@@ -212,7 +212,7 @@ export class LeaseTable {
   }
 
   /** When the lease expires if it is not extended. */
-  endOf({ ttlMs, expiresAt, wideId, importedAt }: Lease): LogTimeMs {
+  expiryOf({ ttlMs, expiresAt, wideId, importedAt }: Lease): LogTimeMs {
     if (importedAt !== undefined && this.#state.openedAt <= importedAt) return expiresAt;
     const extension = wideId === undefined ? Math.min(ttlMs, OPENING_EXTENSION_MS_MAX) : ttlMs;
     const opened = after(this.#state.openedAt, extension);
@@ -241,7 +241,7 @@ export class LeaseTable {
    * Moves a key from lease `from` to lease `to`, and records its `work` there if given. `identity`
    * is the key's encoded namespace and name. An undefined id means no lease.
    */
-  move(
+  moveKey(
     identity: Uint8Array,
     from: number | undefined,
     to: number | undefined,
@@ -321,11 +321,11 @@ export class LeaseTable {
    */
   firstDue(): Lease | 'extended' | undefined {
     const { logTime } = this.#state;
-    const [item] = this.#expiry.due(logTime, 1);
+    const [item] = this.#expiry.dueItems(logTime, 1);
     if (item === undefined) return undefined;
     const lease = this.find(readU64(item.id, 0));
     assert(lease?.indexedAt === item.dueAt, 'the expiry index disagrees with the lease');
-    const end = this.endOf(lease);
+    const end = this.expiryOf(lease);
     if (end === item.dueAt) return lease;
     this.#expiry.remove(lease.indexedAt, ExpiryKind.lease, item.id);
     this.#expiry.insert(end, ExpiryKind.lease, item.id);

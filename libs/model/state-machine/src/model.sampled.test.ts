@@ -305,7 +305,7 @@ function expectSameState(machine: StateMachine, model: Model): void {
   expect(machine.retained.oldest).toBe(model.oldest);
   const nextEnd = model.nextEnd;
   // Chunks whose history ends wake the machine, too.
-  if (nextEnd === undefined && machine.staged.chunks > 0) return;
+  if (nextEnd === undefined && machine.stagedTotals.chunks > 0) return;
   if (nextEnd === undefined) expect(machine.nextDue).toBeUndefined();
   else expect(machine.nextDue).toBeLessThanOrEqual(nextEnd);
 }

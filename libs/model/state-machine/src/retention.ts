@@ -109,7 +109,7 @@ export class Retention {
   }
 
   /** Called when log time has advanced from `before`. Applies the rule once in each period. */
-  timePassed(before: LogTimeMs): void {
+  onTimeAdvanced(before: LogTimeMs): void {
     const { logTime, featureLevel } = this.#state;
     if (periodOf(logTime) === periodOf(before)) return;
     if (featureLevel >= HISTORY_LEVEL) this.#applyRule();
@@ -120,7 +120,7 @@ export class Retention {
    * `writtenAt`. Returns undefined if that never happens, or only after another write. The time is
    * rounded up, because the rule is applied only once in each period.
    */
-  reaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
+  timeWatermarkReaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
     const { ageMs } = this.#rule;
     const { logTime, revision: current } = this.#state;
     const revisionToAgeOut = (revision + this.#extraRevisions) as Revision;
@@ -131,7 +131,7 @@ export class Retention {
   }
 
   /** Called when the feature level was raised from `before`. */
-  levelRaised(before: number): void {
+  onLevelRaised(before: number): void {
     const { revision, watermark, logTime, featureLevel } = this.#state;
     if (before >= HISTORY_LEVEL || featureLevel < HISTORY_LEVEL || revision === watermark) return;
     const first = this.timeOf((watermark + 1) as Revision);

@@ -42,7 +42,7 @@ const OPENING_EXTENSION_MS_MAX = 5_000;
 const HEADER_BYTES = 32;
 
 /**
- * Only `SessionTable` may modify a session. The object that `live` returns is valid for the
+ * Only `SessionTable` may modify a session. The object that `findLive` returns is valid for the
  * duration of one batch.
  */
 export interface Session {
@@ -96,7 +96,7 @@ export class SessionTable {
   }
 
   /** Undefined if the session is unknown or expired, even if it is not removed yet. */
-  live(id: number): Session | undefined {
+  findLive(id: number): Session | undefined {
     const session = this.#find(id);
     return session !== undefined && this.#expiryOf(session) > this.#state.logTime
       ? session
@@ -134,7 +134,12 @@ export class SessionTable {
   }
 
   /** Records an applied batch and stores its encoded outcomes. For `pauses`, see invariant 4. */
-  applied(session: Session, batch: BatchNumbers, outcomes: Uint8Array, pauses: boolean): void {
+  recordApplied(
+    session: Session,
+    batch: BatchNumbers,
+    outcomes: Uint8Array,
+    pauses: boolean,
+  ): void {
     this.#store.put(sessionBatchKey(session.id, batch.batchNo), outcomes);
     this.#forgetBelow(session, doneBelowAfter(session, batch));
     session.highest = Math.max(session.highest, batch.batchNo);
@@ -190,7 +195,7 @@ export class SessionTable {
   outcome(id: number, batchNo: number): Uint8Array | 'unknown-session' | 'not-applied' {
     const stored = this.#store.get(sessionBatchKey(id, batchNo));
     if (stored !== undefined) return stored.slice();
-    const session = this.live(id);
+    const session = this.findLive(id);
     if (session === undefined) return 'unknown-session';
     return batchNo < session.doneBelow ? STALE : 'not-applied';
   }

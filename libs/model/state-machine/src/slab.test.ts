@@ -10,7 +10,7 @@ test('pieces have the length asked for, are zero, and never overlap', () => {
     fc.property(lengths, (wanted) => {
       const slab = new Slab();
       const pieces = wanted.map((length, i) => {
-        const piece = slab.take(length);
+        const piece = slab.allocate(length);
         expect(piece.length).toBe(length);
         expect(piece.every((byte) => byte === 0)).toBe(true);
         return piece.fill(i + 1);
@@ -23,7 +23,7 @@ test('pieces have the length asked for, are zero, and never overlap', () => {
 
 test('a large piece has a buffer of its own, small ones share theirs', () => {
   const slab = new Slab();
-  const [first, second, large] = [slab.take(10), slab.take(10), slab.take(8193)];
+  const [first, second, large] = [slab.allocate(10), slab.allocate(10), slab.allocate(8193)];
   expect(second.buffer).toBe(first.buffer);
   expect(large.buffer.byteLength).toBe(8193);
 });

@@ -12,7 +12,7 @@ export class Slab {
   #used = 0;
 
   /** `length` zero bytes, owned by the caller. */
-  take(length: number): Uint8Array {
+  allocate(length: number): Uint8Array {
     if (length > PIECE_BYTES_MAX) return new Uint8Array(length);
     if (this.#used + length > this.#bytes.length) {
       this.#bytes = new Uint8Array(SLAB_BYTES);

@@ -179,7 +179,7 @@ export class StateMachine {
   }
 
   /** Ids of sessions that are live, at most `limit`. */
-  liveSessions(limit: number): readonly number[] {
+  liveSessionIds(limit: number): readonly number[] {
     return this.#sessions.liveIds(limit);
   }
 
@@ -198,7 +198,7 @@ export class StateMachine {
   }
 
   /** Totals for values that are stored in chunks. */
-  get staged(): StagedTotals {
+  get stagedTotals(): StagedTotals {
     return this.#keyspace.uploads.totals;
   }
 
@@ -219,7 +219,7 @@ export class StateMachine {
   }
 
   /** The work of the last entry. */
-  get lastWork(): number {
+  get lastEntryWork(): number {
     return this.#keyspace.work.spent;
   }
 
@@ -240,7 +240,7 @@ export class StateMachine {
     const { uploads, retention } = this.#keyspace;
     const { first, isDue } = uploads.ended;
     if (isDue) return this.#state.logTime;
-    return first && retention.reaches(first.revision, first.at);
+    return first && retention.timeWatermarkReaches(first.revision, first.at);
   }
 
   /**
@@ -301,7 +301,7 @@ export class StateMachine {
     work.beginEntry(observer);
     const hasCommands = entry.batches.length > 0;
     this.#isBehind = this.#expirer.expireDue(hasCommands);
-    this.#keyspace.retention.timePassed(before);
+    this.#keyspace.retention.onTimeAdvanced(before);
     features.beginEntry(hasCommands);
     work.beginStep();
     const encoded: Uint8Array[] = [];
@@ -352,15 +352,15 @@ export class StateMachine {
   #applyBatch(batch: Batch, position: number): Uint8Array {
     if (batch.session === 0) return this.#applyCommands(batch, position);
     if (!isCount(batch.batchNo) || !isCount(batch.doneBelow)) return STALE;
-    const session = this.#sessions.live(batch.session);
+    const session = this.#sessions.findLive(batch.session);
     if (session === undefined) return SESSION_EXPIRED;
     const refusal = this.#sessions.refusal(session, batch);
     if (refusal !== undefined) return refusal;
     this.#isPaused = this.#sessions.isPaused(session, batch);
     this.#hasDeferred = false;
     const outcomes = this.#applyCommands(batch, position);
-    const pauses = this.#hasDeferred || this.#keyspace.work.isStepOver;
-    this.#sessions.applied(session, batch, outcomes, pauses);
+    const pauses = this.#hasDeferred || this.#keyspace.work.isStepBudgetSpent;
+    this.#sessions.recordApplied(session, batch, outcomes, pauses);
     return outcomes;
   }
 
@@ -411,7 +411,7 @@ export class StateMachine {
    * expire because of other clients' load.
    */
   #mustWait({ kind }: WriteCommand): boolean {
-    return (this.#isPaused || this.#keyspace.work.isStepOver) && kind !== 'lease-keep-alive';
+    return (this.#isPaused || this.#keyspace.work.isStepBudgetSpent) && kind !== 'lease-keep-alive';
   }
 
   #defer(): void {
@@ -502,7 +502,7 @@ export class StateMachine {
     }
     const { featureLevel: before } = this.#state;
     this.#state.featureLevel = Math.max(before, level);
-    this.#keyspace.retention.levelRaised(before);
+    this.#keyspace.retention.onLevelRaised(before);
     return { kind: 'level-raised', level: this.#state.featureLevel };
   }
 

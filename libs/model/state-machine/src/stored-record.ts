@@ -175,7 +175,7 @@ export function asCreatedAt(
   resetAt: LogTimeMs | undefined,
   slab: Slab,
 ): Uint8Array {
-  const bytes = slab.take(record.length);
+  const bytes = slab.allocate(record.length);
   bytes.set(record);
   writeU64(bytes, 1, created);
   writeU64(bytes, 9, created);

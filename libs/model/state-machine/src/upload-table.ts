@@ -162,7 +162,7 @@ export class UploadTable {
   }
 
   /** Completes the upload. From now on its chunks belong to the record that the caller writes. */
-  take(upload: Upload): Chunks {
+  complete(upload: Upload): Chunks {
     this.#unstage(upload);
     const { id, chunks, bytes } = upload;
     return { upload: id, count: chunks, bytes };
@@ -182,7 +182,7 @@ export class UploadTable {
   }
 
   /** Records the revision in which the newest version with these chunks was replaced or removed. */
-  replaced(chunks: Chunks, revision: Revision): void {
+  markReplaced(chunks: Chunks, revision: Revision): void {
     this.ended.add(revision, chunks.upload, chunks.count);
   }
 
@@ -190,7 +190,7 @@ export class UploadTable {
    * Concatenates the leading chunks of a value until there are at least `length` bytes, or the
    * value ends.
    */
-  begins({ upload, count }: Chunks, length: number): Uint8Array {
+  readLeadingBytes({ upload, count }: Chunks, length: number): Uint8Array {
     const parts: Uint8Array[] = [];
     let bytes = 0;
     for (let n = 0; n < count && (n === 0 || bytes < length); n++) {
@@ -220,7 +220,7 @@ export class UploadTable {
 
   /** Removes chunks that no read can reach. Returns their number, at most `workMax`. */
   removeEnded(workMax: number): number {
-    const removed = this.ended.remove(workMax);
+    const removed = this.ended.removeDue(workMax);
     if (removed > 0) this.#addToTotals({ chunks: -removed });
     return removed;
   }

@@ -110,7 +110,8 @@ export class UploadedValues {
       return rejected(RejectCode.invalidArgument, revision, `the upload has ${has}`);
     }
     // Copy the bytes, because a view of the store is valid only until the next write.
-    if (isJoined(uploaded)) return { ...content, value: uploads.begins(chunks, Infinity).slice() };
+    if (isJoined(uploaded))
+      return { ...content, value: uploads.readLeadingBytes(chunks, Infinity).slice() };
     this.#kept.add(upload.id);
     return { ...content, chunks, checksum };
   }
@@ -119,7 +120,7 @@ export class UploadedValues {
   end(): void {
     const { uploads } = this.#keyspace;
     for (const upload of this.#staged.values()) {
-      if (this.#kept.has(upload.id)) uploads.take(upload);
+      if (this.#kept.has(upload.id)) uploads.complete(upload);
       else uploads.discard(upload);
     }
   }

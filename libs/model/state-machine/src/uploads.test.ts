@@ -25,7 +25,7 @@ const refused = (code: keyof typeof RejectCode): object => ({
 });
 
 let machine: TestMachine;
-const staged = (): object => machine.machine.staged;
+const staged = (): object => machine.machine.stagedTotals;
 /** Applies clock entries while something is left to do. */
 const settle = (): void => {
   while (machine.machine.isBehind) machine.entry([]);

@@ -47,7 +47,7 @@ test('a thread that closes delivers its last message, and leaves no request pend
 });
 
 test('threads share only the memory that the main thread has allocated', () => {
-  new Uint8Array(main.shared('count', 1))[0] = 7;
-  expect(new Uint8Array(first.shared('count', 1))[0]).toBe(7);
-  expect(() => first.shared('other', 1)).toThrow('has not allocated other');
+  new Uint8Array(main.sharedMemory('count', 1))[0] = 7;
+  expect(new Uint8Array(first.sharedMemory('count', 1))[0]).toBe(7);
+  expect(() => first.sharedMemory('other', 1)).toThrow('has not allocated other');
 });

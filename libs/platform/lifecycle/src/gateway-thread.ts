@@ -99,7 +99,7 @@ export class GatewayThread {
   }
 
   /** Zeroed memory that all threads share. The main thread must ask for it before the others start. */
-  shared(name: string, bytes: number): SharedArrayBuffer {
+  sharedMemory(name: string, bytes: number): SharedArrayBuffer {
     if (this.index === 0 && !this.#memory.has(name)) {
       this.#memory.set(name, new SharedArrayBuffer(bytes));
     }

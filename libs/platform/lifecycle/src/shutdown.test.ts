@@ -50,12 +50,12 @@ test('a signal that npm forwards again is ignored, and a later signal exits at o
   let finish = (): void => undefined;
   shutdown.add('slow', () => new Promise((resolve) => (finish = resolve)));
   now.mockReturnValue(1_000);
-  shutdown.signal('SIGINT');
+  shutdown.handleSignal('SIGINT');
   now.mockReturnValue(1_002);
-  shutdown.signal('SIGINT');
+  shutdown.handleSignal('SIGINT');
   expect(codes).toEqual([]);
   now.mockReturnValue(1_501);
-  shutdown.signal('SIGINT');
+  shutdown.handleSignal('SIGINT');
   expect(codes).toEqual([1]);
   now.mockRestore();
   finish();
@@ -69,7 +69,7 @@ test.each([
   const shutdown = new Shutdown({ log: silent, exit: (code) => events.push(`exit ${code}`) });
   shutdown.add('http', async () => void events.push('http'));
   const restarted = shutdown.restart('test', () => events.push('re-exec'));
-  if (isSignalled) shutdown.signal('SIGTERM');
+  if (isSignalled) shutdown.handleSignal('SIGTERM');
   await restarted;
   expect(events).toEqual(['http', ...after]);
 });

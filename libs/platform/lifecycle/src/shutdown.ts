@@ -50,8 +50,8 @@ export class Shutdown {
   }
 
   /** Listens to SIGTERM, SIGINT and SIGHUP from now on. */
-  onSignals(): void {
-    for (const signal of stopSignals()) process.on(signal, () => this.signal(signal));
+  listenForSignals(): void {
+    for (const signal of stopSignals()) process.on(signal, () => this.handleSignal(signal));
     onReopenSignal(() =>
       this.#log.event('info', 'got SIGHUP, which reopens audit files but does not reload options'),
     );
@@ -61,7 +61,7 @@ export class Shutdown {
    * The first signal starts a graceful shutdown, and a later one exits immediately. A repeat within
    * `DUPLICATE_SIGNAL_MS` is ignored, because npm forwards the Ctrl-C that the terminal has already sent.
    */
-  signal(signal: string): void {
+  handleSignal(signal: string): void {
     const nowMs = performance.now();
     if (this.#signalledAtMs === undefined) {
       this.#signalledAtMs = nowMs;

@@ -75,7 +75,7 @@ export class ByteReader {
   }
 
   /** Reads these bytes if they come next. Returns whether they did. */
-  skip(expected: Uint8Array): boolean {
+  skipIfNext(expected: Uint8Array): boolean {
     if (expected.length > this.#end - this.#offset) return false;
     // Compare backwards, because names such as `node-1` differ at their end.
     for (let i = expected.length - 1; i >= 0; i--) {
@@ -98,7 +98,7 @@ export class ByteReader {
   }
 
   /** A view of everything that was read since `offset`. */
-  since(offset: number): Uint8Array {
+  bytesSince(offset: number): Uint8Array {
     return this.#bytes.subarray(offset, this.#offset);
   }
 

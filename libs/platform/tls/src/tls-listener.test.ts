@@ -31,7 +31,7 @@ async function listen(clientAuth: ClientAuth, protocol: Protocol) {
       socket.end('welcome');
     },
     onRefused: ({ cause }) => verdicts.push(`refused: ${cause}`),
-    farewell: () => Buffer.from('refused'),
+    buildRefusalResponse: () => Buffer.from('refused'),
   });
   const server = createServer((socket) => listener.accept(socket)).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -72,7 +72,7 @@ describe.each([
     const server = await listen(clientAuth, protocol);
     const client = server.client(alice(own));
     expect(await server.verdictOn(client)).toBe('CN=alice');
-    server.listener.replace(trusting(foreign));
+    server.listener.replaceIdentity(trusting(foreign));
     expect(await server.verdictOn(client)).toBe('refused: certificate');
   });
 

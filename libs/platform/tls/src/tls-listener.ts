@@ -40,7 +40,7 @@ export interface TlsListenerOptions {
   /** Called when a connection is refused. The listener closes the connection. */
   readonly onRefused: (refusal: Refusal) => void;
   /** Builds the response for an HTTP/1.1 client whose certificate is missing or refused. */
-  readonly farewell?: (refusal: Refusal) => Uint8Array;
+  readonly buildRefusalResponse?: (refusal: Refusal) => Uint8Array;
 }
 
 const HANDSHAKE_MS_MAX = 10_000;
@@ -84,7 +84,7 @@ export class TlsListener {
   }
 
   /** The new identity applies to new connections. Open connections are unaffected. */
-  replace(identity: Identity): void {
+  replaceIdentity(identity: Identity): void {
     this.#server.setSecureContext(contextOf(this.#options, identity));
   }
 
@@ -108,7 +108,8 @@ export class TlsListener {
 
   /** Closes a refused connection, ignoring anything that the peer sends. */
   #closeRefused(socket: TLSSocket, refusal: Refusal): void {
-    const response = protocolOf(socket) === 'http/1.1' && this.#options.farewell?.(refusal);
+    const response =
+      protocolOf(socket) === 'http/1.1' && this.#options.buildRefusalResponse?.(refusal);
     if (!response) {
       socket.destroy();
       return;

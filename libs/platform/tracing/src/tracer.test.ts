@@ -19,13 +19,13 @@ test('a sampled caller is followed whatever the rate, and its trace state is pro
   const trace = new Tracer(0, (span) => spans.push(span)).begin(
     request(`00-${TRACE}-${PARENT}-01`, 'shop=1'),
   )!;
-  trace.add(SPAN);
+  trace.addSpan(SPAN);
   trace.end(SPAN);
   expect(spans).toMatchObject([
     { kind: 'internal', traceId: TRACE, parentId: trace.spanId },
     { kind: 'server', traceId: TRACE, parentId: PARENT, spanId: trace.spanId, state: 'shop=1' },
   ]);
-  expect(trace.response).toBe(`00-${TRACE}-${trace.spanId}-01`);
+  expect(trace.responseHeader).toBe(`00-${TRACE}-${trace.spanId}-01`);
   expect(spans[0]!.endMs - spans[0]!.startMs).toBeCloseTo(2, 2);
 });
 
@@ -86,10 +86,10 @@ test('callers cannot have more than a thousand traces a second', () => {
 test('a trace is current only within its own request, and only until that ends', async () => {
   const tracer = new Tracer(1, jest.fn());
   const trace = tracer.begin(request())!;
-  await tracer.within(trace, async () => {
+  await tracer.runWithTrace(trace, async () => {
     await Promise.resolve();
     expect(tracer.current).toBe(trace);
-    expect(tracer.within(undefined, () => tracer.current)).toBeUndefined();
+    expect(tracer.runWithTrace(undefined, () => tracer.current)).toBeUndefined();
     trace.end(SPAN);
     expect(tracer.current).toBeUndefined();
   });

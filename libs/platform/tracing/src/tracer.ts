@@ -60,7 +60,7 @@ export class Trace {
   }
 
   /** The value of `traceresponse`. */
-  get response(): string {
+  get responseHeader(): string {
     return `00-${this.traceId}-${this.spanId}-01`;
   }
 
@@ -68,7 +68,7 @@ export class Trace {
    * Adds a child span to the request, or to the span `parentId`, and returns its id. May be called
    * after the request has ended.
    */
-  add(span: SpanInput, parentId = this.spanId): string {
+  addSpan(span: SpanInput, parentId = this.spanId): string {
     const spanId = randomId(8);
     this.#finish(span, { kind: 'internal', spanId, parentId });
     return spanId;
@@ -132,7 +132,7 @@ export class Tracer {
    * request may start while the previous one on its connection is being answered, and would inherit
    * its trace.
    */
-  within<Result>(trace: Trace | undefined, work: () => Result): Result {
+  runWithTrace<Result>(trace: Trace | undefined, work: () => Result): Result {
     return trace === this.#context.getStore() ? work() : this.#context.run(trace, work);
   }
 

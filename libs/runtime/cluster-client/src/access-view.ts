@@ -8,14 +8,14 @@ export interface AccessView {
   /** Revision of the newest rules that this process knows, or 0 if it knows none. */
   readonly revision: number;
   /** Waits until this process knows the store's rules of this revision. Never rejects. */
-  reach(revision: number): Promise<void>;
+  waitForRevision(revision: number): Promise<void>;
 }
 
 /** The view for the cluster's own services, which may do everything and so need not load the rules. */
 export class TrustedAccess implements AccessView {
   revision = 0;
 
-  reach(revision: number): Promise<void> {
+  waitForRevision(revision: number): Promise<void> {
     this.revision = Math.max(this.revision, revision);
     return Promise.resolve();
   }

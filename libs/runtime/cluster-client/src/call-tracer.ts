@@ -28,7 +28,7 @@ export interface WriteTiming extends Readonly<WriteRoute> {
  */
 export interface CallTracer {
   /** The returned callback is called once, a moment after the write was answered. */
-  ofWrite(): ((timing: WriteTiming) => void) | undefined;
+  traceWrite(): ((timing: WriteTiming) => void) | undefined;
   /** The returned callback is called when the read is answered. */
-  ofRead(consistency: string): (() => void) | undefined;
+  traceRead(consistency: string): (() => void) | undefined;
 }

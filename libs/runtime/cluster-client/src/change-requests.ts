@@ -76,7 +76,7 @@ export class ChangeRequests {
       // `opened.access` is the revision of the storage's access rules. Catch up with it even if
       // there are no changes, so that watches that lost their permission are closed.
       if (opened !== undefined && opened.access > access.revision) {
-        await access.reach(opened.access);
+        await access.waitForRevision(opened.access);
       }
       return opened && nextOf(decodeQueryReply(opened.body));
     } catch (error) {

@@ -24,19 +24,19 @@ export class CircuitBreaker {
   }
 
   /** False while the breaker is open. Then any other storage is preferred. */
-  get allows(): boolean {
+  get allowsRequests(): boolean {
     return this.#clock.monotonicMs() >= this.#openUntilMs;
   }
 
-  succeeded(): void {
+  recordSuccess(): void {
     this.#failures = 0;
     this.#backoff.reset();
     this.#openUntilMs = 0;
   }
 
-  failed(): void {
+  recordFailure(): void {
     this.#failures += 1;
-    if (this.#failures < FAILURES_MAX || !this.allows) return;
+    if (this.#failures < FAILURES_MAX || !this.allowsRequests) return;
     this.trips += 1;
     this.#openUntilMs = this.#clock.monotonicMs() + this.#backoff.nextMs();
   }

@@ -90,11 +90,11 @@ export class ClusterChoice {
    * Whether data of this cluster may be served. A gateway without local data admits any cluster
    * before the first mark.
    */
-  admits(tag: number): boolean {
+  acceptsCluster(tag: number): boolean {
     return tag === (this.#options.diskTag?.() ?? this.tag ?? tag);
   }
 
-  hear({ clusterTag: tag, members }: Pick<Mark, 'clusterTag' | 'members'>): Choice {
+  receiveMark({ clusterTag: tag, members }: Pick<Mark, 'clusterTag' | 'members'>): Choice {
     const seen = { tag, members, heardAtMs: this.#clock.monotonicMs() };
     const diskTag = this.#options.diskTag?.();
     if (diskTag === undefined) return this.#chooseWithoutLocalData(seen);

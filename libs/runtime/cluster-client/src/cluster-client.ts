@@ -133,7 +133,7 @@ const RAISE_TIMEOUT_MS = 2_000;
 const DEFAULT_BACKUP_NAME = 'backup-1';
 
 export class ClusterClient implements KvClient, FeedSource {
-  onDecided?: NonNullable<KvClient['onDecided']>;
+  onWriteDecided?: NonNullable<KvClient['onWriteDecided']>;
   /** Called with each new session, before its first batch is sent. */
   onSession?: (session: number) => void;
   /** Called whenever `featureLevel` has risen. */
@@ -186,7 +186,7 @@ export class ClusterClient implements KvClient, FeedSource {
         this.#writer.onNewCluster();
         options.onNewCluster?.();
       },
-      onStoragesChanged: () => this.#workLimit?.changed(),
+      onStoragesChanged: () => this.#workLimit?.recheck(),
       onNewTerm: () => {
         this.#writer.onNewTerm();
         this.#reader.onNewTerm();
@@ -199,7 +199,7 @@ export class ClusterClient implements KvClient, FeedSource {
         const request = { clock: { name: gateway, wallMs } };
         return leader && this.#requestStatus(SenderRole.consensus, leader, request, timeoutMs);
       },
-      lastStamp: (timeoutMs) => lastStamp(this, timeoutMs),
+      readLastTimestamp: (timeoutMs) => lastStamp(this, timeoutMs),
       clock,
       timers,
       onFatal,
@@ -208,11 +208,11 @@ export class ClusterClient implements KvClient, FeedSource {
     this.#features = new Features({
       knows: FEATURE_LEVEL,
       isAlone: options.isAlone ?? false,
-      own: () => this.#claim,
-      ask: (timeoutMs) => this.#nodeStatuses(timeoutMs),
-      raise: (level, sessions) => this.#proposeLevel(level, sessions),
-      onRisen: () => {
-        this.#workLimit?.changed();
+      ownClaim: () => this.#claim,
+      requestStatuses: (timeoutMs) => this.#nodeStatuses(timeoutMs),
+      raiseLevel: (level, sessions) => this.#proposeLevel(level, sessions),
+      onLevelRaised: () => {
+        this.#workLimit?.recheck();
         this.onLevel?.(this.#features.level);
       },
       clock,
@@ -221,7 +221,7 @@ export class ClusterClient implements KvClient, FeedSource {
     });
     if (options.tracksWorkLimit === true) {
       const ask = (timeoutMs: number) => this.#nodeStatuses(timeoutMs);
-      this.#workLimit = new WorkLimitTracker({ client: this, ask, timers, onFatal });
+      this.#workLimit = new WorkLimitTracker({ client: this, fetchStatuses: ask, timers, onFatal });
     }
     this.#access = options.access ?? new TrustedAccess();
     const shared = {
@@ -245,15 +245,15 @@ export class ClusterClient implements KvClient, FeedSource {
       sessionTtlMs: SESSION_TTL_MS,
       knows: FEATURE_LEVEL,
       featureLevel: () => this.#features.level,
-      onLevel: (level) => this.#features.learned(level),
+      onLevel: (level) => this.#features.recordLevel(level),
       onSession: () => {
         this.onSession?.(this.#writer.session as number);
-        this.#features.sessionBegan();
+        this.#features.onSessionStarted();
         this.logClock.refresh();
       },
     });
     this.#timings = new WriteTimings({
-      ask: (...question) => this.#requestStatus(...question),
+      requestStatus: (...question) => this.#requestStatus(...question),
       clock,
       timers,
       onFatal,
@@ -331,7 +331,7 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   get watchers(): number {
-    return this.#hub.watchers;
+    return this.#hub.watcherCount;
   }
 
   /** Feature level of the cluster's state, as far as this gateway knows. */
@@ -341,7 +341,7 @@ export class ClusterClient implements KvClient, FeedSource {
 
   /** Records a feature level that another client of this process has observed. */
   learnLevel(level: number): void {
-    this.#features.learned(level);
+    this.#features.recordLevel(level);
   }
 
   /**
@@ -349,12 +349,12 @@ export class ClusterClient implements KvClient, FeedSource {
    * that needs it.
    */
   raiseLevel(timeoutMs: number): Promise<Failure | undefined> {
-    return this.#features.reach(FEATURE_LEVEL, timeoutMs);
+    return this.#features.waitForLevel(FEATURE_LEVEL, timeoutMs);
   }
 
   /** The names of the processes that keep the cluster below this build's feature level. */
   get upgradePending(): readonly string[] {
-    return this.#features.heldBy;
+    return this.#features.blockingProcesses;
   }
 
   get logTimeMs(): number {
@@ -392,13 +392,13 @@ export class ClusterClient implements KvClient, FeedSource {
     }
     if (this.#routing.home === undefined) return 'no healthy storage is known';
     if (this.#writer.session !== undefined) return undefined;
-    return this.#writer.refusal ?? 'the session is not registered yet';
+    return this.#writer.sessionRefusal ?? 'the session is not registered yet';
   }
 
   write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult> {
-    const report = this.tracer?.ofWrite();
+    const report = this.tracer?.traceWrite();
     if (report === undefined) return this.#write(request, timeoutMs, allowedBy);
-    return this.#timings.follow(
+    return this.#timings.trace(
       (route) => this.#write(request, timeoutMs, allowedBy, route),
       report,
     );
@@ -437,10 +437,10 @@ export class ClusterClient implements KvClient, FeedSource {
         );
       }
       if (result.kind !== 'rejected' || result.code !== RejectCode.accessChanged) {
-        this.onDecided?.(request, sentMs, clock.monotonicMs());
+        this.onWriteDecided?.(request, sentMs, clock.monotonicMs());
         return { kind: 'decided', outcome: result };
       }
-      await this.#access.reach(result.actualVersion);
+      await this.#access.waitForRevision(result.actualVersion);
       leftMs = deadlineMs - clock.monotonicMs();
       if (allowedBy !== undefined || leftMs <= 0) return { kind: 'decided', outcome: result };
     }
@@ -482,9 +482,9 @@ export class ClusterClient implements KvClient, FeedSource {
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[]> {
     const nodes = await this.#nodeStatuses(timeoutMs);
-    if (this.#options.isAlone !== true) this.#features.see(nodes);
+    if (this.#options.isAlone !== true) this.#features.updateView(nodes);
     const leader = nodes.find(({ node }) => node === this.#routing.leader);
-    if (leader?.consensus === undefined) this.#routing.callForLeader();
+    if (leader?.consensus === undefined) this.#routing.wakeFollowers();
     return nodes;
   }
 
@@ -532,7 +532,7 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   #traced<Answer>({ consistency }: QueryOptions, read: Promise<Answer>): Promise<Answer> {
-    const end = this.tracer?.ofRead(consistency.kind);
+    const end = this.tracer?.traceRead(consistency.kind);
     return end === undefined ? read : read.finally(end);
   }
 
@@ -555,7 +555,7 @@ export class ClusterClient implements KvClient, FeedSource {
     const { clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     return this.#features
-      .reach(level, timeoutMs)
+      .waitForLevel(level, timeoutMs)
       .then<Answer | Failure>((why) => why ?? send(Math.max(deadlineMs - clock.monotonicMs(), 0)));
   }
 
@@ -587,7 +587,7 @@ export class ClusterClient implements KvClient, FeedSource {
       this.#requestStatus<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
       this.#requestStatus<StorageStatus>(SenderRole.storage, node, request, timeoutMs),
     ]);
-    this.#writer.recognize(storage?.sessions ?? []);
+    this.#writer.addOwnSessions(storage?.sessions ?? []);
     if (consensus?.host !== undefined) this.#hosts.set(node, consensus.host);
     return { node, host: this.#hosts.get(node), consensus, storage };
   }

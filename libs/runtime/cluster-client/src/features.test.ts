@@ -84,9 +84,9 @@ function begin(more: { readonly knows?: number; readonly isAlone?: boolean } = {
   return new Features({
     knows,
     isAlone,
-    own: () => ({ ...OWN, knows }),
-    ask: () => cluster.ask(),
-    raise: (level, sessions) => cluster.raise(level, sessions),
+    ownClaim: () => ({ ...OWN, knows }),
+    requestStatuses: () => cluster.ask(),
+    raiseLevel: (level, sessions) => cluster.raise(level, sessions),
     clock: time,
     timers: time,
     onFatal: (error) => {
@@ -106,36 +106,36 @@ async function pass(ms: number): Promise<void> {
 }
 
 test('a cluster of new processes reaches the level with its first session, and is not checked again', async () => {
-  features.sessionBegan();
+  features.onSessionStarted();
   await pass(0);
   expect(features.level).toBe(2);
   expect(cluster.raises).toEqual([[2, [OWN.session]]]);
   await pass(60_000);
   expect({ asked: cluster.asked, fired: time.fired }).toEqual({ asked: 1, fired: 0 });
-  expect(await features.reach(2, 1_000)).toBeUndefined();
+  expect(await features.waitForLevel(2, 1_000)).toBeUndefined();
 });
 
 test.each(['consensus', 'storage'] as const)(
   'one old %s holds the cluster back, and a request that needs the level fails at once with its name',
   async (part) => {
     cluster.members['node-3']![part] = 1;
-    features.sessionBegan();
-    const why = features.reach(2, 60_000);
+    features.onSessionStarted();
+    const why = features.waitForLevel(2, 60_000);
     await pass(0);
     expect(await why).toMatchObject({
       code: 'UNAVAILABLE',
       detail: expect.stringMatching(new RegExp(`: ${part} node-3$`)),
     });
-    expect(features.heldBy).toEqual([`${part} node-3`]);
+    expect(features.blockingProcesses).toEqual([`${part} node-3`]);
     await pass(60_000);
     expect(cluster.raises).toEqual([]);
     expect(cluster.asked).toBeLessThan(30);
 
     cluster.members['node-3']![part] = 2;
-    const reached = features.reach(2, 60_000);
+    const reached = features.waitForLevel(2, 60_000);
     await pass(0);
     expect(await reached).toBeUndefined();
-    expect(features.heldBy).toEqual([]);
+    expect(features.blockingProcesses).toEqual([]);
   },
 );
 
@@ -144,15 +144,19 @@ test('the processes that still need an upgrade are listed in node order', async 
     delete cluster.members[node];
     cluster.members[node] = { consensus: 2, storage: 1 };
   }
-  features.sessionBegan();
+  features.onSessionStarted();
   await pass(0);
-  expect(features.heldBy).toEqual(['storage node-2', 'storage node-3', 'storage node-10']);
+  expect(features.blockingProcesses).toEqual([
+    'storage node-2',
+    'storage node-3',
+    'storage node-10',
+  ]);
 });
 
 test('a silent member counts as old: a request waits while the member may be starting, and then fails', async () => {
   cluster.members['node-2']!.storage = 'silent';
-  features.sessionBegan();
-  const early = features.reach(2, 60_000);
+  features.onSessionStarted();
+  const early = features.waitForLevel(2, 60_000);
   await pass(1_000);
   cluster.members['node-2']!.storage = 2;
   await pass(1_000);
@@ -161,9 +165,9 @@ test('a silent member counts as old: a request waits while the member may be sta
   cluster = new StandInCluster();
   cluster.members['node-2']!.storage = 'silent';
   features = begin();
-  features.sessionBegan();
+  features.onSessionStarted();
   await pass(10_000);
-  const late = features.reach(2, 60_000);
+  const late = features.waitForLevel(2, 60_000);
   await pass(0);
   expect(await late).toMatchObject({
     detail: expect.stringMatching(/storage node-2 \(no answer\)/),
@@ -181,17 +185,17 @@ test.each([
 ])('a missing process among %s ones gets the remedy that fits', async (_, knows, detail) => {
   cluster.members['node-2']!.storage = 'silent';
   cluster.members['node-3']!.storage = knows;
-  const why = features.reach(2, 1_000);
+  const why = features.waitForLevel(2, 1_000);
   await pass(1_000);
   expect((await why)?.detail).toMatch(detail);
 });
 
 test('a live session that no gateway has claimed holds the level back until it ends', async () => {
   cluster.sessions.set(2_048, 'gateway-2').set(3_072, undefined);
-  features.sessionBegan();
+  features.onSessionStarted();
   await pass(10_000);
   expect(cluster.raises).toEqual([]);
-  expect(features.heldBy).toEqual([
+  expect(features.blockingProcesses).toEqual([
     'gateway gateway-2',
     'a gateway that has ended, or whose name is not known yet',
   ]);
@@ -200,11 +204,11 @@ test('a live session that no gateway has claimed holds the level back until it e
   cluster.claims.push({ name: 'gateway-2', session: 4_096, knows: 2, formerSessions: [] });
   await pass(5_000);
   const former = ['former sessions of restarted gateways (they end within a minute)'];
-  expect(features.heldBy).toEqual(former);
+  expect(features.blockingProcesses).toEqual(former);
   // A gateway of a release with feature levels leaves its claim behind.
   cluster.claims.push({ name: 'gateway-2', session: 2_048, knows: 1, formerSessions: [] });
   await pass(5_000);
-  expect(features.heldBy).toEqual(former);
+  expect(features.blockingProcesses).toEqual(former);
   cluster.sessions.delete(2_048);
   await pass(5_000);
   expect(features.level).toBe(2);
@@ -214,7 +218,7 @@ test('a live session that no gateway has claimed holds the level back until it e
 test('sessions that a repeated registration has left do not hold the level back', async () => {
   cluster.sessions.set(3_072, undefined).set(2_048, 'gateway-2');
   cluster.claims.push({ name: 'gateway-2', session: 2_048, knows: 2, formerSessions: [3_072] });
-  features.sessionBegan();
+  features.onSessionStarted();
   await pass(0);
   expect(features.level).toBe(2);
 });
@@ -223,7 +227,7 @@ test('a session that begins between the check and the command is not overlooked'
   cluster.onRaise = () => {
     if (cluster.raises.length === 1) cluster.sessions.set(2_048, 'gateway-2');
   };
-  features.sessionBegan();
+  features.onSessionStarted();
   await pass(1_000);
   expect({ level: features.level, raises: cluster.raises.length }).toEqual({ level: 1, raises: 1 });
   cluster.claims.push({ name: 'gateway-2', session: 2_048, knows: 2, formerSessions: [] });
@@ -233,7 +237,7 @@ test('a session that begins between the check and the command is not overlooked'
 
 test('when the outcome of the command is lost with its leader, the next check finds the level', async () => {
   cluster.isOutcomeLost = true;
-  features.sessionBegan();
+  features.onSessionStarted();
   await pass(0);
   expect(features.level).toBe(1);
   await pass(100);
@@ -242,10 +246,10 @@ test('when the outcome of the command is lost with its leader, the next check fi
 
 test('a standalone process queries no others, and raises the level when it is needed', async () => {
   features = begin({ isAlone: true });
-  features.sessionBegan();
+  features.onSessionStarted();
   await pass(60_000);
   expect({ level: features.level, fired: time.fired }).toEqual({ level: 1, fired: 0 });
-  const reached = features.reach(2, 1_000);
+  const reached = features.waitForLevel(2, 1_000);
   await pass(0);
   expect(await reached).toBeUndefined();
   expect(features.level).toBe(2);
@@ -258,8 +262,8 @@ test('a standalone process queries no others, and raises the level when it is ne
 test('a standalone process raises the level at once if the earlier release can no longer open its data', async () => {
   features = begin({ isAlone: true, knows: 4 });
   // The process learns the current level when it registers.
-  features.learned(2);
-  features.sessionBegan();
+  features.recordLevel(2);
+  features.onSessionStarted();
   await pass(0);
   expect({ level: features.level, raises: cluster.raises }).toEqual({
     level: 4,
@@ -269,19 +273,19 @@ test('a standalone process raises the level at once if the earlier release can n
 
 test('the level rises to the highest that all processes support, even before the upgrade is complete', async () => {
   features = begin({ knows: 3 });
-  features.sessionBegan();
+  features.onSessionStarted();
   await pass(0);
   expect(features.level).toBe(2);
-  const why = features.reach(3, 60_000);
+  const why = features.waitForLevel(3, 60_000);
   await pass(1_000);
   expect(await why).toMatchObject({ code: 'UNAVAILABLE' });
-  expect(await features.reach(2, 0)).toBeUndefined();
+  expect(await features.waitForLevel(2, 0)).toBeUndefined();
 });
 
 test('a waiting request is answered by its deadline, and all are answered when the gateway stops', async () => {
   cluster.ask = () => new Promise(() => undefined);
-  const late = features.reach(2, 100);
-  const stopped = features.reach(2, 60_000);
+  const late = features.waitForLevel(2, 100);
+  const stopped = features.waitForLevel(2, 60_000);
   await pass(100);
   expect(await late).toMatchObject({
     code: 'UNAVAILABLE',
@@ -293,8 +297,8 @@ test('a waiting request is answered by its deadline, and all are answered when t
 
 test('requests that wait are bounded', async () => {
   cluster.ask = () => new Promise(() => undefined);
-  const waiting = Array.from({ length: 1_024 }, () => features.reach(2, 1_000));
-  expect(await features.reach(2, 1_000)).toMatchObject({ code: 'OVERLOADED' });
+  const waiting = Array.from({ length: 1_024 }, () => features.waitForLevel(2, 1_000));
+  expect(await features.waitForLevel(2, 1_000)).toMatchObject({ code: 'OVERLOADED' });
   features.stop();
   await Promise.all(waiting);
 });

@@ -5,7 +5,7 @@
  * Invariants
  *   1. `level` is never above the state's, and never falls.
  *   2. Nothing above `level` is sent to processes that may not support it: callers wait for
- *      `reach`.
+ *      `waitForLevel`.
  *   3. Once the level is this build's own, no requests are sent and no timer runs.
  */
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
@@ -33,16 +33,16 @@ export interface FeaturesOptions {
    */
   readonly isAlone: boolean;
   /** Returns this gateway's name, sessions and level, or undefined while it has no session. */
-  readonly own: () => GatewayClaim | undefined;
-  /** Asks each member for its status, and sends it `own`. */
-  readonly ask: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
+  readonly ownClaim: () => GatewayClaim | undefined;
+  /** Asks each member for its status, and sends it `ownClaim`. */
+  readonly requestStatuses: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
   /**
    * Raises the level if no session outside `sessions` is live. Resolves to whether the state has
    * that level now.
    */
-  readonly raise: (level: number, sessions: readonly number[] | 'any') => Promise<boolean>;
+  readonly raiseLevel: (level: number, sessions: readonly number[] | 'any') => Promise<boolean>;
   /** Called whenever `level` has risen. */
-  readonly onRisen?: () => void;
+  readonly onLevelRaised?: () => void;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly onFatal: (error: unknown) => void;
@@ -92,22 +92,22 @@ export class Features {
   }
 
   /** Names of the processes that keep the cluster below this build's level, as last seen. */
-  get heldBy(): readonly string[] {
+  get blockingProcesses(): readonly string[] {
     if (this.#isAtBuildLevel || this.#view === undefined) return [];
     return namesOf(participantsBelow(this.#view, this.#options.knows));
   }
 
   /** Records that the state has at least this level. */
-  learned(level: number): void {
+  recordLevel(level: number): void {
     if (level <= this.#level) return;
     this.#level = level;
-    this.#options.onRisen?.();
+    this.#options.onLevelRaised?.();
     if (this.#isAtBuildLevel) this.#timer?.cancel();
     for (const waiter of this.#waiters) if (waiter.level <= level) this.#settle(waiter, undefined);
   }
 
   /** Called when this gateway has a new session, which the other members do not know yet. */
-  sessionBegan(): void {
+  onSessionStarted(): void {
     this.#backoff.reset();
     if (this.#shouldRaise) this.#pollNow();
   }
@@ -120,7 +120,7 @@ export class Features {
   }
 
   /** Resolves when the cluster has this level, or with the reason why it does not. */
-  reach(level: number, timeoutMs: number): Promise<Failure | undefined> {
+  waitForLevel(level: number, timeoutMs: number): Promise<Failure | undefined> {
     if (level <= this.#level) return Promise.resolve(undefined);
     const { clock, timers } = this.#options;
     const isFresh = clock.monotonicMs() - this.#seenAtMs < FRESH_MS;
@@ -168,26 +168,26 @@ export class Features {
   }
 
   async #poll(): Promise<void> {
-    const { isAlone, ask, own, knows, raise } = this.#options;
+    const { isAlone, requestStatuses, ownClaim, knows, raiseLevel } = this.#options;
     if (isAlone) {
-      if (own() !== undefined && (await raise(knows, 'any'))) this.learned(knows);
+      if (ownClaim() !== undefined && (await raiseLevel(knows, 'any'))) this.recordLevel(knows);
       return;
     }
-    const view = this.see(await ask(POLL_TIMEOUT_MS));
+    const view = this.updateView(await requestStatuses(POLL_TIMEOUT_MS));
     const common = Math.min(knows, commonLevel(view));
-    if (common <= this.#level || own() === undefined) return;
+    if (common <= this.#level || ownClaim() === undefined) return;
     const capable = view.claims.filter((claim) => claim.knows >= common);
     const sessions = capable.flatMap(({ session, formerSessions }) => [session, ...formerSessions]);
-    if (await raise(common, sessions)) this.learned(common);
+    if (await raiseLevel(common, sessions)) this.recordLevel(common);
   }
 
   /** Updates the view from the members' status replies, even those requested for another purpose. */
-  see(nodes: readonly NodeStatus[]): FeatureView {
-    const view = featureView(nodes, this.#options.own());
+  updateView(nodes: readonly NodeStatus[]): FeatureView {
+    const view = featureView(nodes, this.#options.ownClaim());
     const nowMs = this.#options.clock.monotonicMs();
     this.#view = view;
     this.#seenAtMs = nowMs;
-    this.learned(view.level ?? LEVEL_MIN);
+    this.recordLevel(view.level ?? LEVEL_MIN);
     const isBlocked = participantsBelow(view, this.#options.knows).length > 0;
     this.#blockedSinceMs = isBlocked ? (this.#blockedSinceMs ?? nowMs) : undefined;
     return view;

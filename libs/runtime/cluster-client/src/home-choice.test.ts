@@ -13,7 +13,7 @@ function shares(members: readonly NodeId[], good: readonly NodeId[]): readonly n
   const homes = Array.from({ length: 12 }, (_, number) => {
     const choice = new HomeChoice(number, clock);
     choice.choose(members, good.slice(0, 1));
-    for (const node of good) choice.heard(node, members, good);
+    for (const node of good) choice.recordBeacon(node, members, good);
     nowMs += 2_000;
     return choice.choose(members, good);
   });
@@ -33,10 +33,10 @@ test('the gateways of a storage that is down spread evenly over the others', () 
 test('a gateway does not return to a storage that has been silent since it failed', () => {
   const choice = new HomeChoice(n2, clock);
   choice.choose(ALL, [n1, n3]);
-  choice.heard(n1, ALL, ALL);
+  choice.recordBeacon(n1, ALL, ALL);
   nowMs += 5_000;
   expect(choice.choose(ALL, ALL)).toBe(n3);
-  choice.heard(n2, ALL, ALL);
+  choice.recordBeacon(n2, ALL, ALL);
   expect(choice.choose(ALL, ALL)).toBe(n2);
 });
 
@@ -45,14 +45,14 @@ test('a storage that fails after each return is waited for twice as long, up to 
   const waits = Array.from({ length: 7 }, () => {
     expect(choice.choose(ALL, [n1, n3])).toBe(n3);
     const sinceMs = nowMs;
-    choice.heard(n2, ALL, ALL);
+    choice.recordBeacon(n2, ALL, ALL);
     while (choice.choose(ALL, ALL) !== n2) nowMs += 1_000;
     return (nowMs - sinceMs) / 1_000;
   });
   expect(waits).toEqual([2, 4, 8, 16, 32, 60, 60]);
   nowMs += 60_000;
   choice.choose(ALL, [n1, n3]);
-  choice.heard(n2, ALL, ALL);
+  choice.recordBeacon(n2, ALL, ALL);
   nowMs += 2_000;
   expect(choice.choose(ALL, ALL)).toBe(n2);
 });

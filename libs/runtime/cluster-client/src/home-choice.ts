@@ -44,7 +44,7 @@ export class HomeChoice {
    * Records a beacon from `storage`. Does not change the home, but lets the waiting period run
    * while there are no requests.
    */
-  heard(storage: NodeId, members: readonly NodeId[], good: readonly NodeId[]): void {
+  recordBeacon(storage: NodeId, members: readonly NodeId[], good: readonly NodeId[]): void {
     this.#updateBest(members, good);
     if (storage === this.#best) this.#hasBeaconFromBest = true;
   }

@@ -137,7 +137,7 @@ export interface KvClient {
   /** The kinds of definition that the store's features declare. */
   readonly definitionKinds: DefinitionKinds;
   /** Called after each write that was decided, with its times by the client's monotonic clock. */
-  onDecided?: (request: WriteRequest, sentMs: number, answeredMs: number) => void;
+  onWriteDecided?: (request: WriteRequest, sentMs: number, answeredMs: number) => void;
   /** Set by a gateway that traces requests. */
   tracer?: CallTracer;
   /**

@@ -11,7 +11,7 @@ class Scene {
   answer: Awaited<ReturnType<LogClockOptions['askLeader']>>;
   readonly clock = new LogClock({
     askLeader: async () => this.answer,
-    lastStamp: async () => NOW,
+    readLastTimestamp: async () => NOW,
     clock: { monotonicMs: () => this.monotonicMs, wallMs: () => this.wallMs },
     timers: realTimers,
     onFatal: crash,

@@ -21,7 +21,7 @@ export interface LogClockOptions {
    * Returns the timestamp of the last entry. Used with a leader on 0.3.0 or earlier, which does not
    * report its time.
    */
-  readonly lastStamp: (timeoutMs: number) => Promise<number | undefined>;
+  readonly readLastTimestamp: (timeoutMs: number) => Promise<number | undefined>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly onFatal: (error: unknown) => void;
@@ -106,7 +106,7 @@ export class LogClock implements Clock {
    * only slightly ahead of the last entry's timestamp, and otherwise the timestamp.
    */
   async #estimate(): Promise<ClusterTime | undefined> {
-    const stamp = await this.#options.lastStamp(ANSWER_TIMEOUT_MS);
+    const stamp = await this.#options.readLastTimestamp(ANSWER_TIMEOUT_MS);
     if (stamp === undefined) return undefined;
     const wallMs = this.#options.clock.wallMs();
     return {

@@ -47,7 +47,7 @@ beforeEach(() => {
     get leader() {
       return leader;
     },
-    hint: (refusedBy: NodeId, told: NodeId | undefined) => {
+    recordLeaderHint: (refusedBy: NodeId, told: NodeId | undefined) => {
       hints.push([refusedBy, told]);
       leader = told;
     },

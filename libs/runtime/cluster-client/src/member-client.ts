@@ -74,7 +74,7 @@ export class MemberClient {
         // Ignore a refusal that names no leader. `routing` is shared, so an empty hint would clear
         // the known leader for all other requests.
         if (answer.kind === 'not-leader' && answer.leader !== undefined) {
-          routing.hint(leader, answer.leader);
+          routing.recordLeaderHint(leader, answer.leader);
         }
         if (isFailure(answer)) {
           // These failures are retried, because they may be transient.

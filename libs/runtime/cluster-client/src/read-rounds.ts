@@ -146,7 +146,7 @@ export class ReadRounds {
     const { clock, routing } = this.#options;
     if (this.#round !== undefined && this.#round.overdueAtMs <= clock.monotonicMs()) {
       this.#abandon(this.#round.reads);
-      routing.callForLeader();
+      routing.wakeFollowers();
     }
     this.#linearizable = this.#linearizable.filter(needsIndex);
     const retries = this.#retries;
@@ -191,7 +191,7 @@ export class ReadRounds {
     // A round also needs a storage. Without one, its reads would come back at once, and start the
     // next round.
     if (leader === undefined || home === undefined) {
-      this.#options.routing.callForLeader();
+      this.#options.routing.wakeFollowers();
       return;
     }
     const overdueAtMs = this.#options.clock.monotonicMs() + ROUND_OVERDUE_MS;
@@ -243,12 +243,12 @@ export class ReadRounds {
       );
       if (answer === undefined) return undefined;
       const reply = decodeReadIndexReply(answer.body);
-      if (reply.kind === 'not-leader') routing.hint(leader, reply.leader);
+      if (reply.kind === 'not-leader') routing.recordLeaderHint(leader, reply.leader);
       return reply.kind === 'granted' ? reply.index : undefined;
     } catch (error) {
       if (error instanceof BusError) {
-        // On a timeout, `sweep` has already called `callForLeader`.
-        if (error.code !== 'TIMEOUT') routing.callForLeader();
+        // On a timeout, `sweep` has already called `wakeFollowers`.
+        if (error.code !== 'TIMEOUT') routing.wakeFollowers();
       } else if (!(error instanceof DecodeError)) throw error;
       return undefined;
     }

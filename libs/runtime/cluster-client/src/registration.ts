@@ -97,9 +97,9 @@ export class Registration {
   request(): void {
     const { bus, frames, subjects, routing, gateway, clock, random } = this.#options;
     const { leader, home } = routing;
-    // Why: an idle cluster rarely announces its leader and storages, and `callForLeader` wakes it.
+    // Why: an idle cluster rarely announces its leader and storages, and `wakeFollowers` wakes it.
     if (leader === undefined || home === undefined) {
-      routing.callForLeader();
+      routing.wakeFollowers();
       return;
     }
     // Retries reuse the batch number, so that the outcome of any attempt completes the
@@ -136,7 +136,7 @@ export class Registration {
   }
 
   /** Claims the sessions of this gateway's registrations whose outcomes were lost. */
-  recognize(sessions: readonly LiveSession[]): void {
+  claimOwnSessions(sessions: readonly LiveSession[]): void {
     for (const { id, registration } of sessions) {
       if (registration !== undefined && this.#batchNos.includes(registration))
         this.#claimSession(id);

@@ -114,9 +114,9 @@ describe('routing', () => {
 
   test('only a gateway that is cut off falls back to the unhealthy storage of its own node', async () => {
     await scene.beacons({ [n1]: 5, [n2]: 5 }, false);
-    expect(scene.routing.lastResort).toBeUndefined();
+    expect(scene.routing.fallbackStorage).toBeUndefined();
     await scene.bus.close();
-    expect([scene.routing.home, scene.routing.lastResort]).toEqual([undefined, n2]);
+    expect([scene.routing.home, scene.routing.fallbackStorage]).toEqual([undefined, n2]);
   });
 
   test('follows marks to a newer term and never back', async () => {
@@ -155,7 +155,7 @@ describe('routing', () => {
     }
     for (const afterMs of [0, 99, 1]) {
       scene.time.ms += afterMs;
-      scene.routing.callForLeader();
+      scene.routing.wakeFollowers();
     }
     await delivered();
     expect(called).toEqual([n1, n2, n3, n1, n2, n3]);
@@ -163,9 +163,9 @@ describe('routing', () => {
 
   test('a refusal redirects only if it comes from the presumed leader', async () => {
     await scene.mark(n1, 4);
-    scene.routing.hint(n2, n3);
+    scene.routing.recordLeaderHint(n2, n3);
     expect(scene.routing.leader).toBe(n1);
-    scene.routing.hint(n1, n3);
+    scene.routing.recordLeaderHint(n1, n3);
     expect(scene.routing.leader).toBe(n3);
   });
 

@@ -132,7 +132,7 @@ export class Routing {
    * Called when a request waits for a leader that does not answer or is not known. The followers of an idle cluster may not
    * have noticed yet. This wakes them, so that they elect another leader soon (ADR 18).
    */
-  callForLeader(): void {
+  wakeFollowers(): void {
     const { lanes, frames, subjects, clock } = this.#options;
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#lastLeaderCallAtMs < LEADER_CALL_INTERVAL_MS) return;
@@ -154,7 +154,7 @@ export class Routing {
   }
 
   /** Takes the leader named in a replica's refusal, and uses it until the next mark. */
-  hint(refusedBy: NodeId, leader: NodeId | undefined): void {
+  recordLeaderHint(refusedBy: NodeId, leader: NodeId | undefined): void {
     if (this.#leader === refusedBy) this.#leader = leader;
   }
 
@@ -180,7 +180,7 @@ export class Routing {
    * report it as unreachable, but this process can still reach it. No check for a fence is needed,
    * because a fenced storage refuses reads by itself.
    */
-  get lastResort(): NodeId | undefined {
+  get fallbackStorage(): NodeId | undefined {
     const { home, lanes } = this.#options;
     if (typeof home === 'number' || lanes.data.status === 'connected') return undefined;
     const beacon = this.#storages.get(home)?.beacon;
@@ -191,7 +191,7 @@ export class Routing {
     const candidates = this.#healthy();
     const best = candidates.reduce((most, { beacon }) => Math.max(most, beacon.applied), 0);
     const isGood = ({ breaker, beacon }: KnownStorage): boolean =>
-      breaker.allows && best - beacon.applied <= LAG_ENTRIES_MAX;
+      breaker.allowsRequests && best - beacon.applied <= LAG_ENTRIES_MAX;
     const good = candidates.filter(isGood).map(({ node }) => node);
     const others = candidates.filter((each) => !isGood(each)).map(({ node }) => node);
     return { good, others };
@@ -203,7 +203,7 @@ export class Routing {
   }
 
   answered(storage: NodeId): void {
-    this.#storages.get(storage)?.breaker.succeeded();
+    this.#storages.get(storage)?.breaker.recordSuccess();
   }
 
   /**
@@ -211,7 +211,7 @@ export class Routing {
    * outcome that it should have.
    */
   failed(storage: NodeId): void {
-    this.#storages.get(storage)?.breaker.failed();
+    this.#storages.get(storage)?.breaker.recordFailure();
     this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -252,8 +252,8 @@ export class Routing {
    * switch to another cluster, the term and the leader are reset.
    */
   #follows(mark: Mark): boolean {
-    const choice = this.#cluster.hear(mark);
-    if (choice === 'foreign') this.#options.frames.refuse(FrameRefusal.foreign);
+    const choice = this.#cluster.receiveMark(mark);
+    if (choice === 'foreign') this.#options.frames.recordRefusal(FrameRefusal.foreign);
     if (choice !== 'changed') return choice === 'followed';
     this.#term = term(0);
     this.#leader = undefined;
@@ -268,7 +268,7 @@ export class Routing {
     const name = received?.frame.sender.name;
     if (received === undefined || name === undefined || !isNodeId(name)) return;
     if (!this.#isOurs(received.body)) {
-      frames.refuse(FrameRefusal.foreign);
+      frames.recordRefusal(FrameRefusal.foreign);
       return;
     }
     const heardAtMs = clock.monotonicMs();
@@ -284,12 +284,12 @@ export class Routing {
       known.incarnation = incarnation;
       known.heardAtMs = heardAtMs;
     }
-    this.#home.heard(name, this.#members, this.#byState().good);
+    this.#home.recordBeacon(name, this.#members, this.#byState().good);
     if (hasStarted) this.#options.onStoragesChanged?.();
   }
 
   #isOurs({ clusterTag }: Beacon): boolean {
-    return this.#cluster.admits(clusterTag);
+    return this.#cluster.acceptsCluster(clusterTag);
   }
 
   /** Drops former members, so that the map stays bounded. */

@@ -29,14 +29,14 @@ describe('a session', () => {
     const session = new Session(1);
     const first = session.begin();
     let begun = 1;
-    while (!session.full) {
+    while (!session.isFull) {
       session.begin();
       begun += 1;
     }
     expect(begun).toBe(4095);
     expect(() => session.begin()).toThrow(InvariantError);
     session.end(first);
-    expect(session.full).toBe(false);
+    expect(session.isFull).toBe(false);
   });
 
   test('ending a batch twice is a bug', () => {

@@ -27,13 +27,13 @@ export class Session {
     return this.#doneBelow;
   }
 
-  get full(): boolean {
+  get isFull(): boolean {
     // Subtract one, because the state machine also counts the batch that it is about to apply.
     return this.#next - this.#doneBelow >= Limits.sessionBatchesMax - 1;
   }
 
   begin(): number {
-    assert(!this.full, "a batch must not begin while the session's window is full");
+    assert(!this.isFull, "a batch must not begin while the session's window is full");
     const batchNo = this.#next++;
     this.#outstanding.add(batchNo);
     return batchNo;

@@ -230,7 +230,7 @@ export class StorageReads {
     const storages = routing.storages();
     // Check `tried` of every read, because a batch may mix retries from several attempts.
     const untried = storages.find((each) => !reads.some(({ tried }) => tried.includes(each)));
-    const storage = untried ?? storages[0] ?? routing.lastResort;
+    const storage = untried ?? storages[0] ?? routing.fallbackStorage;
     if (storage === undefined) {
       this.#source.retryLater(reads, minIndex);
       return;
@@ -292,7 +292,7 @@ export class StorageReads {
       // `answer.access` is the revision of the storage's access rules. Hold the reply until this
       // gateway has them.
       const hasNewerRules = answer.access > access.revision && exchange.isAboutRules !== true;
-      if (hasNewerRules) await access.reach(answer.access);
+      if (hasNewerRules) await access.waitForRevision(answer.access);
       return answer.body;
     } catch (error) {
       if (error instanceof BusError || error instanceof DecodeError) return undefined;

@@ -22,7 +22,7 @@ async function tracked(before: WorkLimit, memories: readonly number[]) {
   };
   const client = { featureLevel: FEATURE_LEVEL, write };
   const ask = async () => memories.map(statusOf);
-  new WorkLimitTracker({ client, ask, timers, onFatal: crash }).changed();
+  new WorkLimitTracker({ client, fetchStatuses: ask, timers, onFatal: crash }).recheck();
   await new Promise(setImmediate);
   timers.goTo(1_000);
   await new Promise(setImmediate);

@@ -62,7 +62,7 @@ export function automaticLimit({ safeBytes: bytes }: WorkLimitView): WriteReques
 
 export interface WorkLimitTrackerOptions {
   readonly client: Pick<KvClient, 'write' | 'featureLevel'>;
-  readonly ask: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
+  readonly fetchStatuses: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
   readonly timers: Timers;
   readonly onFatal: (error: unknown) => void;
 }
@@ -81,7 +81,7 @@ export class WorkLimitTracker {
   }
 
   /** Call when the member with the least memory may have changed. */
-  changed(): void {
+  recheck(): void {
     this.#backoff.reset();
     if (this.#isChecking) this.#isStale = true;
     else this.#check();
@@ -110,7 +110,7 @@ export class WorkLimitTracker {
    * the limit is checked again: another gateway may have changed it concurrently.
    */
   async #adjust(): Promise<boolean> {
-    const view = workLimitView(await this.#options.ask(REQUEST_TIMEOUT_MS));
+    const view = workLimitView(await this.#options.fetchStatuses(REQUEST_TIMEOUT_MS));
     if (view?.limit === undefined) return false;
     const { limit, safeBytes, silent } = view;
     if (!limit.isAutomatic) return true;

@@ -15,7 +15,7 @@ import type { WriteRoute, WriteTiming } from './call-tracer.ts';
 
 export interface WriteTimingsOptions {
   /** Resolves to undefined if the process did not answer in time. */
-  readonly ask: <Status>(
+  readonly requestStatus: <Status>(
     role: SenderRole,
     node: NodeId,
     request: StatusRequest,
@@ -52,7 +52,7 @@ export class WriteTimings {
   }
 
   /** Runs a write, and reports its timings later. */
-  async follow<Result>(
+  async trace<Result>(
     write: (route: WriteRoute) => Promise<Result>,
     report: (timing: WriteTiming) => void,
   ): Promise<Result> {
@@ -113,7 +113,7 @@ export class WriteTimings {
       const request = { timesOf: [...asked] };
       return [
         node,
-        await this.#options.ask<Status>(role, node, request, REQUEST_TIMEOUT_MS),
+        await this.#options.requestStatus<Status>(role, node, request, REQUEST_TIMEOUT_MS),
       ] as const;
     });
     return new Map(await Promise.all(answers));

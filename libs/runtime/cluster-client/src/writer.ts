@@ -161,12 +161,12 @@ export class Writer {
   }
 
   /** Adds to `formerSessions` the sessions that this process has registered without getting their outcome. */
-  recognize(sessions: readonly LiveSession[]): void {
-    this.#registration.recognize(sessions);
+  addOwnSessions(sessions: readonly LiveSession[]): void {
+    this.#registration.claimOwnSessions(sessions);
   }
 
   /** Why the cluster refuses this gateway a session. */
-  get refusal(): string | undefined {
+  get sessionRefusal(): string | undefined {
     return this.#registration.refusal;
   }
 
@@ -243,13 +243,13 @@ export class Writer {
     if (this.#mayHaveExpired) this.#onSessionLost();
     if (this.#session === undefined) return;
     if (this.#options.routing.leader === undefined) {
-      this.#options.routing.callForLeader();
+      this.#options.routing.wakeFollowers();
       return;
     }
     if (this.#outstanding.size === 0) this.#queue = this.#deferrals.resume(this.#queue);
     if (!this.#refusedBatches.isEmpty) return;
     let taken = 0;
-    while (taken < this.#queue.length && !this.#session.full) {
+    while (taken < this.#queue.length && !this.#session.isFull) {
       if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
       const count = nextBatchSize(this.#queue, taken, this.#options.batchLimits);
       const requests = this.#queue.slice(taken, taken + count);
@@ -296,7 +296,7 @@ export class Writer {
     const { routing, clock } = this.#options;
     const { leader, home } = routing;
     const now = clock.monotonicMs();
-    if (leader === undefined || batch.attempts > 0) routing.callForLeader();
+    if (leader === undefined || batch.attempts > 0) routing.wakeFollowers();
     if (leader === undefined || home === undefined) {
       batch.nextActionMs = now + LEADER_WAIT_MS;
       return;
@@ -365,7 +365,7 @@ export class Writer {
         return;
       case 'not-leader':
         batch.copies -= 1;
-        this.#options.routing.hint(leader, reply.leader);
+        this.#options.routing.recordLeaderHint(leader, reply.leader);
         batch.nextActionMs = now + LEADER_WAIT_MS;
         return;
       case 'refused':
@@ -428,7 +428,7 @@ export class Writer {
           decided.outcomes.length === batch.waiting.length,
           'the number of outcomes must equal the number of writes in the batch',
         );
-        this.#requeue(this.#deferrals.take(batch, decided.outcomes));
+        this.#requeue(this.#deferrals.extractDeferred(batch, decided.outcomes));
         this.#finish(batch, (place) => decided.outcomes[place] as Outcome);
         return;
       case 'session-expired':
@@ -560,7 +560,7 @@ export class Writer {
 
   #keepAlive(session: Session): void {
     const { leader, home } = this.#options.routing;
-    if (session.full || leader === undefined || home === undefined) return;
+    if (session.isFull || leader === undefined || home === undefined) return;
     // Postpone the keep-alive while writes wait to be resent: as a later batch, it would let other
     // writes overtake them.
     const isWaiting = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;

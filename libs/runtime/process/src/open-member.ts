@@ -92,7 +92,7 @@ function openProbe(path: string, check: DirectoryCheck, shutdown: Shutdown): Dis
     await Promise.all([check.close(), scratch.close()]);
   });
   return new DiskProbe({
-    locate: () => check.run(),
+    checkDirectory: () => check.run(),
     write: () => scratch.write(),
     isStopping: () => shutdown.hasBegun,
   });

@@ -132,7 +132,7 @@ export function runService<Values>(
     // process that is short of memory needs it now.
     if (memory.isShort) tuneHeaps(memory);
     const shutdown = new Shutdown({ log });
-    shutdown.onSignals();
+    shutdown.listenForSignals();
     const isGatewayOnly = parts.includes('gateway') && !isNode;
     const keyring = isGatewayOnly ? undefined : await openKeyring(config, log);
     const threads =

@@ -56,7 +56,7 @@ export class CursorEntry implements PlacedEntry {
   }
 
   /** Whether the key begins with `other[0, length)`. */
-  begins(other: Uint8Array, length: number): boolean {
+  keyStartsWith(other: Uint8Array, length: number): boolean {
     if (this.keyLength < length) return false;
     const { key } = this;
     // Compare backwards, because adjacent keys tend to share a prefix.
@@ -69,23 +69,23 @@ export class CursorEntry implements PlacedEntry {
   }
 
   /** Returns the entry's value (as a view), value reference or tombstone. */
-  placed(): Placed {
+  valueOrReference(): Placed {
     const { bytes, valueAt, valueLength } = this;
     if (valueLength < 0) return TOMBSTONE;
     if (this.isSeparated) return readReference(bytes, valueAt, valueLength);
     return bytes.subarray(valueAt, valueAt + valueLength);
   }
 
-  /** Like `placed`, but loads a separated value first. */
-  stored(): Stored {
+  /** Like `valueOrReference`, but loads a separated value first. */
+  loadedValue(): Stored {
     this.load();
-    return this.placed() as Stored;
+    return this.valueOrReference() as Stored;
   }
 
   /** Reads a separated value from its file. Throws `SegmentError` if the file is damaged. */
   load(): void {
     if (!this.isSeparated) return;
-    const reference = this.placed();
+    const reference = this.valueOrReference();
     assert(
       reference instanceof SeparatedValue && this.referrer !== undefined,
       'a separated value must have a reference and a referring segment',

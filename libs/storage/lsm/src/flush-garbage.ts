@@ -29,15 +29,15 @@ export class FlushGarbage {
     this.#onGarbage = onGarbage;
   }
 
-  flushed(memtableBytes: number, logBytes: number): void {
+  recordFlush(memtableBytes: number, logBytes: number): void {
     this.#bytes += memtableBytes;
     if (this.#bytes < GARBAGE_BYTES_MIN) return;
-    if (memtableBytes > MEMTABLE_PER_LOG_BYTES_MAX * logBytes) return this.reportNow();
+    if (memtableBytes > MEMTABLE_PER_LOG_BYTES_MAX * logBytes) return this.requestCollection();
     this.#timer?.cancel();
-    this.#timer = this.#timers.after(QUIET_MS, () => this.reportNow());
+    this.#timer = this.#timers.after(QUIET_MS, () => this.requestCollection());
   }
 
-  reportNow(): void {
+  requestCollection(): void {
     this.#timer?.cancel();
     this.#bytes = 0;
     this.#onGarbage();

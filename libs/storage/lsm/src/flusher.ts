@@ -45,7 +45,7 @@ export interface FlusherOptions {
    * Called when `sealed` is durable, with its segment and perhaps a value file. An empty memtable
    * has none.
    */
-  onLive(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void;
+  onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void;
   /** Called once, when flushing has stopped permanently. */
   onEnd(error: Error): void;
   onFatal(error: Error): void;
@@ -93,7 +93,7 @@ export class Flusher {
   hurry(): void {
     if (this.#queue.length === 0) return;
     this.#isUrgent = true;
-    this.#options.segments.hurry();
+    this.#options.segments.skipPauses();
   }
 
   /** Tries once more to flush what is queued, then ends. Resolves when nothing runs any more. */
@@ -147,17 +147,17 @@ export class Flusher {
     this.#queue.shift();
     this.#error = undefined;
     this.#backoff.reset();
-    this.#options.onLive(sealed, segments, edit);
+    this.#options.onFlushed(sealed, segments, edit);
   }
 
   async #write(sealed: SealedMemtable): Promise<readonly SegmentReader[]> {
     const { segments, caches, label, config, history } = this.#options;
     const { memtable, position, owner } = sealed;
-    const { valueBytesMax, olderBytes } = memtable;
+    const { valueBytesMax, supersededBytes } = memtable;
     // A value file takes large values, and the values of superseded versions, whose total size is
-    // `olderBytes`. Only segment format 2 supports value files.
+    // `supersededBytes`. Only segment format 2 supports value files.
     const wantsValueFile =
-      valueBytesMax >= config.valueThreshold || justifiesValueFile(config, olderBytes);
+      valueBytesMax >= config.valueThreshold || justifiesValueFile(config, supersededBytes);
     const ids = (this.#ids ??= {
       segment: this.#options.nextId(),
       values: owner.format === 2 && wantsValueFile ? this.#options.nextId() : undefined,
@@ -171,10 +171,11 @@ export class Flusher {
       position,
       blockBytes: config.blockBytes,
       history,
-      values: ids.values === undefined ? undefined : valueOptions(config, ids.values, olderBytes),
+      values:
+        ids.values === undefined ? undefined : valueOptions(config, ids.values, supersededBytes),
       mayEncrypt: owner.mayEncrypt,
     };
-    if (this.#isUrgent) segments.hurry();
+    if (this.#isUrgent) segments.skipPauses();
     return openReaders(segments, await segments.write(memtable.share(), options), caches);
   }
 

@@ -22,7 +22,7 @@ export class LargeValueBurst {
     this.#onEnd = onEnd;
   }
 
-  wrote(valueBytes: number): void {
+  recordWrite(valueBytes: number): void {
     if (valueBytes < LARGE_VALUE_BYTES) return;
     this.#bytes += valueBytes;
     if (this.#bytes < BURST_BYTES_MIN) return;

@@ -197,9 +197,9 @@ describe('back-pressure', () => {
     const engine = await bench.open({ memtableBytes: 1, numMemtables: 2 });
     bench.holdFlushes();
     writeEntry(engine, 'a');
-    expect(engine.stalled).toBe(false);
+    expect(engine.isStalled).toBe(false);
     writeEntry(engine, 'b');
-    expect(engine.stalled).toBe(true);
+    expect(engine.isStalled).toBe(true);
     writeEntry(engine, 'c');
     writeEntry(engine, 'd');
     expect(engine.statistics.sealedMemtables).toBe(2);
@@ -242,7 +242,7 @@ describe('flushing', () => {
     const engine = await bench.open({ memtableBytes: 1, numMemtables: 1 });
     bench.holdFlushes();
     writeEntry(engine, 'a');
-    expect(engine.stalled).toBe(true);
+    expect(engine.isStalled).toBe(true);
     expect(bench.segments.hurries).toBeGreaterThan(0);
     bench.releaseFlushes();
     await engine.close();
@@ -476,7 +476,7 @@ test('a memtable that one entry has made several times too large stalls writes u
   const engine = await bench.open({ memtableBytes: 1024 ** 2, numMemtables: 2 });
   bench.holdFlushes();
   writeEntry(engine, 'heavy', 3 * 1024 ** 2);
-  expect([engine.statistics.sealedMemtables, engine.stalled]).toEqual([1, true]);
+  expect([engine.statistics.sealedMemtables, engine.isStalled]).toEqual([1, true]);
   bench.releaseFlushes();
   await engine.whenWritable();
   await engine.close();

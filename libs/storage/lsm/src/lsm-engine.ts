@@ -61,7 +61,7 @@ export interface LsmOptions {
 const ORDINARY_ENTRY_BYTES = 1024 ** 2;
 
 interface Waiter {
-  ready(): boolean;
+  isReady(): boolean;
   resolve(): void;
   reject(error: Error): void;
 }
@@ -108,12 +108,12 @@ export class LsmEngine {
       config: options.config,
       history: options.keys.history,
       nextId: () => live.nextId(),
-      onLive: (sealed, segments, edit) => this.#onFlushed(sealed, segments, edit),
+      onFlushed: (sealed, segments, edit) => this.#onFlushed(sealed, segments, edit),
       onEnd: (error) => this.#end(error),
       onFatal: (error) => options.onFatal(error),
     });
     this.#applyOwnerState(this.#ownerState());
-    live.onRemoved = () => this.#settleWaiters();
+    live.onFilesRemoved = () => this.#settleWaiters();
     live.onCompacted = () => this.#onCompacted();
     live.onIdle = () => this.#resizeCache();
     live.start();
@@ -181,7 +181,7 @@ export class LsmEngine {
 
   /** The live files, plus replaced unencrypted files that are not deleted yet. */
   get files(): readonly SegmentMetadata[] {
-    return [...this.live.segments, ...this.#live.retired.filter(isPlain)];
+    return [...this.live.segments, ...this.#live.retiredFiles.filter(isPlain)];
   }
 
   /** The files of `live` stay as they are until `release` is called. */
@@ -195,7 +195,7 @@ export class LsmEngine {
    * True while the flush queue is full, or level 0 is far beyond its limit. The writer must wait
    * then.
    */
-  get stalled(): boolean {
+  get isStalled(): boolean {
     let sealed = 0;
     for (const memtable of this.#version.sealed) sealed += this.#weightOf(memtable);
     return sealed >= this.#options.config.numMemtables || this.#live.writeLimit === 'stopped';
@@ -223,8 +223,8 @@ export class LsmEngine {
     });
     // Skip tombstones, which have a negative value length.
     while (!cursor.done && cursor.entry.valueLength < 0) cursor.next();
-    if (cursor.done || !cursor.entry.begins(from, prefixLength)) return undefined;
-    return { key: cursor.entry.copyKey(), value: cursor.entry.stored() as Uint8Array };
+    if (cursor.done || !cursor.entry.keyStartsWith(from, prefixLength)) return undefined;
+    return { key: cursor.entry.copyKey(), value: cursor.entry.loadedValue() as Uint8Array };
   }
 
   /**
@@ -266,7 +266,7 @@ export class LsmEngine {
     this.#withinEntry = true;
     this.#writes += 1;
     this.#version.active.put(key, value);
-    this.#burst.wrote(value.length);
+    this.#burst.recordWrite(value.length);
   }
 
   delete(key: Uint8Array): void {
@@ -292,9 +292,9 @@ export class LsmEngine {
     this.#resizeCache();
   }
 
-  /** Resolves when `stalled` is false. Rejects if flushing has stopped permanently. */
+  /** Resolves when `isStalled` is false. Rejects if flushing has stopped permanently. */
   async whenWritable(): Promise<void> {
-    await this.#wait(() => !this.stalled);
+    await this.#wait(() => !this.isStalled);
   }
 
   /**
@@ -309,7 +309,7 @@ export class LsmEngine {
   }
 
   /**
-   * Encrypts all plaintext files, and rewraps all data keys in the manifest with `rewrap`. The
+   * Encrypts all plaintext files, and rewraps all data keys in the manifest with `queueRewrappedKeys`. The
    * segment store must have encryption enabled. Waits like `flush`, and also until snapshots
    * release their plaintext files. Resolves to false if the owner's state does not allow encryption
    * yet.
@@ -317,10 +317,10 @@ export class LsmEngine {
   async reseal(rewrap: Rewrap): Promise<boolean> {
     await this.flush();
     if (!this.#live.mayEncrypt) return false;
-    this.#live.compactor.rewritePlain();
+    this.#live.compactor.startRewritingPlaintext();
     await this.#wait(() => !this.files.some(isPlain));
     const keys = await RewrappedKeys.of(this.live.segments, rewrap);
-    this.#live.compactor.rewrap(keys);
+    this.#live.compactor.queueRewrappedKeys(keys);
     await this.#wait(() => keys.applyTo(this.live.segments).length === 0);
     if (this.#closing !== undefined) throw new Error('the engine is closing');
     await this.#options.manifest.vacuum();
@@ -380,14 +380,14 @@ export class LsmEngine {
     // A rejection can be ignored: either the engine was closed, or `onFatal` has received the
     // error.
     this.#wait(() => this.durable.index >= target).then(
-      () => this.#garbage.reportNow(),
+      () => this.#garbage.requestCollection(),
       () => undefined,
     );
   }
 
   #sealWhenPossible(): void {
     this.#sealWanted = true;
-    if (this.#withinEntry || this.stalled || this.#endReason !== undefined) return;
+    if (this.#withinEntry || this.isStalled || this.#endReason !== undefined) return;
     if (this.#closing !== undefined) return;
     if (this.#hasUnsealed()) this.#seal();
     this.#sealWanted = false;
@@ -403,7 +403,7 @@ export class LsmEngine {
     this.#lastSealed = this.#applied;
     this.#version = this.#version.seal(this.#freshMemtable());
     this.#flusher.enqueue({ memtable, position: this.#applied, logBytes, owner });
-    if (this.stalled) this.#flusher.hurry();
+    if (this.isStalled) this.#flusher.hurry();
     this.#resizeCache();
   }
 
@@ -432,10 +432,10 @@ export class LsmEngine {
   #onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
     assert(sealed.position.index > this.durable.index, 'a flush must advance the durable index');
     this.#applyOwnerState(sealed.owner);
-    this.#live.flushed(segments, edit);
-    this.#version = this.#version.goLive(sealed.memtable, this.#live.levels);
+    this.#live.recordFlush(segments, edit);
+    this.#version = this.#version.withFlushed(sealed.memtable, this.#live.levels);
     if (this.#endReason === undefined)
-      this.#garbage.flushed(sealed.memtable.bytes, sealed.logBytes);
+      this.#garbage.recordFlush(sealed.memtable.bytes, sealed.logBytes);
     if (this.#sealWanted) this.#sealWhenPossible();
     this.#resizeCache();
     this.#settleWaiters();
@@ -471,7 +471,7 @@ export class LsmEngine {
 
   #wait(ready: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#waiters.push({ ready, resolve, reject });
+      this.#waiters.push({ isReady: ready, resolve, reject });
       this.#settleWaiters();
     });
   }
@@ -480,7 +480,7 @@ export class LsmEngine {
     const waiting = this.#waiters;
     this.#waiters = [];
     for (const waiter of waiting) {
-      if (waiter.ready()) waiter.resolve();
+      if (waiter.isReady()) waiter.resolve();
       else if (this.#endReason !== undefined) waiter.reject(this.#endReason);
       else this.#waiters.push(waiter);
     }

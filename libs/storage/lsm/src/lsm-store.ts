@@ -81,8 +81,8 @@ export class LsmStore {
       },
     );
     const store = new LsmStore(options, open, engine);
-    const { fenced } = options.files;
-    store.#damage = damage ?? (fenced === undefined ? undefined : new Error(fenced));
+    const { fenceReason } = options.files;
+    store.#damage = damage ?? (fenceReason === undefined ? undefined : new Error(fenceReason));
     fatal.current = (error) => store.#onEngineFailure(engine, error);
     return store;
   }
@@ -121,7 +121,7 @@ export class LsmStore {
   }
 
   get stalled(): boolean {
-    return this.#replacing !== undefined || this.#engine.stalled;
+    return this.#replacing !== undefined || this.#engine.isStalled;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -292,7 +292,7 @@ export class LsmStore {
     return this.#replace(async () => {
       const { manifest } = this.#openFiles;
       try {
-        if (this.#damage !== undefined) await this.#options.files.keepAside();
+        if (this.#damage !== undefined) await this.#options.files.copyAside();
         const adopted = await this.#options.files.incoming.adopt(state.segments);
         await manifest.replace({ ...state, segments: adopted });
       } finally {
@@ -367,7 +367,7 @@ export class LsmStore {
     const [engine, { segments }] = [this.#engine, this.#openFiles];
     return new Scrubber({
       timers: this.#options.timers,
-      live: () => engine.live.segments,
+      liveSegments: () => engine.live.segments,
       verify: (some) => segments.verify(some),
       onDamage: (error) => this.#onEngineFailure(engine, error),
     });

@@ -52,10 +52,10 @@ test('memtables, flushes, merges and the cache stay within the pool, and reads s
     const cached: number[] = [];
     for (let step = 0; step < 3_000; step++) {
       const key = dice.below(KEYS);
-      if (dice.oneIn(step % 1_000 < 500 ? 400 : 10) || (engine.stalled && dice.oneIn(20))) {
+      if (dice.oneIn(step % 1_000 < 500 ? 400 : 10) || (engine.isStalled && dice.oneIn(20))) {
         waiting.shift()?.go();
         await turn();
-      } else if (!engine.stalled && dice.oneIn(2)) {
+      } else if (!engine.isStalled && dice.oneIn(2)) {
         model.set(key, step % 256);
         put(engine, key, step % 256);
       }

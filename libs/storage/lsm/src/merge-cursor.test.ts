@@ -40,7 +40,7 @@ describe('MergeCursor', () => {
             !merged.done;
             merged.next()
           ) {
-            const stored = merged.entry.stored();
+            const stored = merged.entry.loadedValue();
             found.push([
               hex(merged.entry.copyKey()),
               stored === TOMBSTONE ? stored : Uint8Array.from(stored),

@@ -82,8 +82,8 @@ export class MergeCursor implements Cursor {
     if (heapIndex >= this.#heap.length) return false;
     const { key, keyLength } = this.entry;
     const { entry } = this.#heap[heapIndex] as Run;
-    if (sharing > 0) return entry.begins(key, sharing);
-    return entry.keyLength === keyLength && entry.begins(key, keyLength);
+    if (sharing > 0) return entry.keyStartsWith(key, sharing);
+    return entry.keyLength === keyLength && entry.keyStartsWith(key, keyLength);
   }
 
   /** `heapIndex` must refer to the heap's root or one of its children. */

@@ -8,11 +8,11 @@
 import type { KeyValue } from './scan.ts';
 import type { ByteBoundedCache } from './segment/byte-bounded-cache.ts';
 
-type Cache = Pick<ByteBoundedCache<unknown>, 'transiently'>;
+type Cache = Pick<ByteBoundedCache<unknown>, 'withTransientEntries'>;
 
 /**
  * Yields `pairs`, caching their blocks only briefly. `pair.value` may be a getter that reads a
- * value file, so it is accessed inside `transiently` too.
+ * value file, so it is accessed inside `withTransientEntries` too.
  */
 export function* inOnePass(pairs: Generator<KeyValue, unknown>, cache: Cache): Generator<KeyValue> {
   const read = (): KeyValue | undefined => {
@@ -20,7 +20,11 @@ export function* inOnePass(pairs: Generator<KeyValue, unknown>, cache: Cache): G
     return done === true ? undefined : { key: pair.key, value: pair.value };
   };
   try {
-    for (let pair = cache.transiently(read); pair !== undefined; pair = cache.transiently(read)) {
+    for (
+      let pair = cache.withTransientEntries(read);
+      pair !== undefined;
+      pair = cache.withTransientEntries(read)
+    ) {
       yield pair;
     }
   } finally {

@@ -79,7 +79,7 @@ export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<
   try {
     for (let entry = cursor.next(0); entry !== undefined;) {
       const key = entry.copyKey();
-      const value = entry.placed() as Uint8Array | SeparatedValue;
+      const value = entry.valueOrReference() as Uint8Array | SeparatedValue;
       if (value instanceof SeparatedValue) yield new SeparatedPair(key, value, entry.referrer);
       else yield { key, value };
       entry = cursor.next(bounds.unwantedAfter?.(key) ?? 0);

@@ -67,7 +67,7 @@ test('a segment that was removed during the pause is not read', async () => {
   const ofOthers = new ManualTimers();
   const scrubber = new Scrubber({
     timers: ofOthers,
-    live: () => lists[0] ?? [],
+    liveSegments: () => lists[0] ?? [],
     verify: async (segments) => void read.push(...segments.map(({ id }) => id)),
     onDamage: (error) => void told.push(error),
   });

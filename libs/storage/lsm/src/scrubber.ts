@@ -14,7 +14,7 @@ const PASS_MS_MIN = 3_600_000;
 export interface ScrubberOptions {
   readonly timers: Timers;
   /** The live segments, in the same order each time. */
-  readonly live: () => readonly SegmentMetadata[];
+  readonly liveSegments: () => readonly SegmentMetadata[];
   /** Rejects if the file is damaged. A segment that is removed concurrently does not count as damaged. */
   readonly verify: (segments: readonly SegmentMetadata[]) => Promise<void>;
   readonly onDamage: (error: Error) => void;
@@ -40,14 +40,14 @@ export class Scrubber {
 
   /** Schedules the next check, after a file of size `bytes` was read. */
   #scheduleNext(bytes: number): void {
-    const { timers, live } = this.#options;
-    const pauseMs = Math.max(bytes / BYTES_PER_MS, PASS_MS_MIN / (live().length + 1));
+    const { timers, liveSegments } = this.#options;
+    const pauseMs = Math.max(bytes / BYTES_PER_MS, PASS_MS_MIN / (liveSegments().length + 1));
     this.#timer = timers.after(Math.ceil(pauseMs), () => void this.#scrub().catch(crash));
   }
 
   async #scrub(): Promise<void> {
     // Choose the segment only after the pause, during which compactions may have deleted files.
-    const segment = this.#options.live().find(({ id }) => !this.#checkedIds.has(id));
+    const segment = this.#options.liveSegments().find(({ id }) => !this.#checkedIds.has(id));
     if (segment === undefined) this.#checkedIds.clear();
     else {
       this.#checkedIds.add(segment.id);

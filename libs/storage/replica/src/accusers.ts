@@ -16,7 +16,7 @@ export class Accusers {
    * own data is wrong: two nodes have sent such an entry, or the only node has. `nodeCount` is the
    * number of consensus nodes.
    */
-  accuse(node: NodeId, chain: Chain, nodeCount: number): boolean {
+  recordMismatch(node: NodeId, chain: Chain, nodeCount: number): boolean {
     if (chain !== this.#chain) this.#nodes.clear();
     this.#chain = chain;
     this.#nodes.add(node);

@@ -27,29 +27,29 @@ export class AnswerQueue {
   }
 
   /** Whether an answer may run now: the queue is empty, and this turn has time left. */
-  get isFree(): boolean {
-    return this.#waiting.length === 0 && !this.#time.isUp;
+  get canRunNow(): boolean {
+    return this.#waiting.length === 0 && !this.#time.isUsedUp;
   }
 
-  /** Runs an answer immediately. Allowed only while `isFree`. */
-  now(answer: Answer): void {
-    this.#time.spend(answer);
+  /** Runs an answer immediately. Allowed only while `canRunNow`. */
+  runNow(answer: Answer): void {
+    this.#time.runTimed(answer);
   }
 
   /** Queues an answer for the end of this turn or a later turn. Returns false if the queue is full. */
-  later(answer: Answer): boolean {
+  enqueue(answer: Answer): boolean {
     if (this.#waiting.length >= WAITING_MAX) return false;
     this.#waiting.push(answer);
     // Schedules the next time slice, which runs the queue.
-    this.#time.renew();
+    this.#time.scheduleRenewal();
     return true;
   }
 
   #runQueued(): void {
-    while (!this.#time.isUp) {
+    while (!this.#time.isUsedUp) {
       const next = this.#waiting.shift();
       if (next === undefined) return;
-      this.#time.spend(next);
+      this.#time.runTimed(next);
     }
   }
 }

@@ -27,7 +27,7 @@ export class AnswerTime {
   }
 
   /** Returns whether the answer has used up its time slice. Call it after each read but the last. */
-  isUp(): boolean {
+  isUsedUp(): boolean {
     this.#readsUntilCheck -= 1;
     if (this.#readsUntilCheck > 0) return false;
     const nowMs = this.#clock.monotonicMs();

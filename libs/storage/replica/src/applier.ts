@@ -67,15 +67,15 @@ export class Applier {
           `${before.index}: rebuild this replica from another one`,
       );
     }
-    // The monitor watches for entries that might crash the process. `begin` returns true if it
+    // The monitor watches for entries that might crash the process. `beforeApply` returns true if it
     // wants the entry's estimated work before the entry is applied.
-    const wantsEstimate = this.#monitor?.begin(entry.index) === true;
+    const wantsEstimate = this.#monitor?.beforeApply(entry.index) === true;
     try {
       const decoded = content ?? contentOf(entry);
-      if (wantsEstimate) this.#monitor?.onHeavy(this.#stateMachine.estimateWork(decoded));
+      if (wantsEstimate) this.#monitor?.onHeavyWork(this.#stateMachine.estimateWork(decoded));
       return this.#applyContent(entry, decoded);
     } catch (error) {
-      this.#monitor?.failed(error);
+      this.#monitor?.onApplyFailed(error);
       throw error;
     }
   }

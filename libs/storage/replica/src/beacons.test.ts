@@ -24,7 +24,7 @@ class Scene {
     subjects,
     clock: this.time,
     timers: this.time,
-    standing: () => ({
+    readState: () => ({
       clusterTag: 1,
       applied: logIndex(this.applied),
       durable: logIndex(0),
@@ -32,7 +32,7 @@ class Scene {
       healthy: true,
     }),
     nextDue: () => undefined,
-    failed: (error) => {
+    onError: (error) => {
       throw error;
     },
   });
@@ -81,8 +81,8 @@ describe('beacons', () => {
       [1_900, 1],
     ]);
     await scene.pass(500);
-    scene.beacons.asked();
-    scene.beacons.asked();
+    scene.beacons.onSnapshotSearch();
+    scene.beacons.onSnapshotSearch();
     expect(await scene.pass(100)).toEqual([[2_400, 1]]);
   });
 
@@ -104,7 +104,7 @@ describe('beacons', () => {
       [2_500, 1],
     ]);
     scene.applied = 2;
-    scene.beacons.changed();
+    scene.beacons.onStateChanged();
     expect(await scene.pass(500)).toEqual([[3_000, 2]]);
     scene.beacons.stop();
     expect(await scene.pass(10_000)).toEqual([]);
@@ -115,7 +115,7 @@ describe('beacons', () => {
     await scene.pass(1_000, 1_000);
     for (const applied of [2, 3]) {
       scene.applied = applied;
-      scene.beacons.behind();
+      scene.beacons.onExpiryBehind();
       expect(await scene.pass(5)).toEqual(applied === 2 ? [[1_000, 2]] : []);
     }
     expect(await scene.pass(20)).toEqual([[1_020, 3]]);

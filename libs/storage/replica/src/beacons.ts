@@ -21,10 +21,10 @@ export interface BeaconsOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   /** The state to publish. Undefined before this storage knows its cluster. */
-  readonly standing: () => Omit<Beacon, 'nextDue' | 'wallMs'> | undefined;
+  readonly readState: () => Omit<Beacon, 'nextDue' | 'wallMs'> | undefined;
   /** Returns the log time at which the next item expires. Reads the store, and throws if that fails. */
   readonly nextDue: () => LogTimeMs | undefined;
-  readonly failed: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 /** The minimum interval between two beacons with changes. */
@@ -76,12 +76,12 @@ export class Beacons {
   }
 
   /** Called when another storage looks for a snapshot and may not know the state of this one. */
-  asked(): void {
+  onSnapshotSearch(): void {
     this.#publishIfDue(CHANGED_INTERVAL_MS);
   }
 
   /** Called when the state may have changed between marks. */
-  changed(): void {
+  onStateChanged(): void {
     this.#publishIfDue(UNCHANGED_INTERVAL_MS);
   }
 
@@ -89,21 +89,21 @@ export class Beacons {
    * Called when expired items remain after an entry was applied. The beacon prompts the leader to
    * append another entry.
    */
-  behind(): void {
+  onExpiryBehind(): void {
     this.#isExpiryBehind = true;
     this.#publishIfDue(UNCHANGED_INTERVAL_MS);
   }
 
   publish(): void {
-    const { bus, frames, subjects, clock, standing, nextDue, failed } = this.#options;
-    const state = standing();
+    const { bus, frames, subjects, clock, readState, nextDue, onError } = this.#options;
+    const state = readState();
     if (state === undefined) return;
     let beacon: Beacon;
     try {
       beacon = { ...state, nextDue: nextDue(), wallMs: clock.wallMs() };
     } catch (error) {
       // If this error fences the storage, the fencing sends a beacon of its own.
-      failed(error);
+      onError(error);
       return;
     }
     this.#sentAtMs = clock.monotonicMs();
@@ -121,7 +121,7 @@ export class Beacons {
   }
 
   #summary(): string {
-    const state = this.#options.standing();
+    const state = this.#options.readState();
     if (state === undefined) return '';
     const { applied, durable, healthy, needs } = state;
     return `${applied} ${durable} ${healthy} ${needs}`;

@@ -37,11 +37,11 @@ function start(options: Partial<CatchUpOptions> = {}): CatchUp {
     archive: { read: async (_, from) => log.slice(from - 1) },
     timers: time,
     applied: () => applied,
-    paused: () => false,
-    offer: async (entries: readonly LogEntry[]) => {
+    isPaused: () => false,
+    applyEntries: async (entries: readonly LogEntry[]) => {
       applied = entries.at(-1)?.index ?? applied;
     },
-    overtaken: async (firstIndex) => void overtakenAt.push(firstIndex),
+    onOvertaken: async (firstIndex) => void overtakenAt.push(firstIndex),
     onFatal: (error) => {
       throw error;
     },

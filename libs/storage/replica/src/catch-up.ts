@@ -18,14 +18,14 @@ export interface CatchUpOptions {
   readonly timers: Timers;
   readonly applied: () => LogIndex;
   /** Nothing is pulled while this is true. */
-  readonly paused: () => boolean;
+  readonly isPaused: () => boolean;
   /** Applies entries of `node`, or of the archive if undefined, in order. Resolves when there is room for more. */
-  readonly offer: (entries: readonly LogEntry[], node: NodeId | undefined) => Promise<void>;
+  readonly applyEntries: (entries: readonly LogEntry[], node: NodeId | undefined) => Promise<void>;
   /**
    * Called when the log was compacted and begins at `firstIndex`, above the needed entry. Resolves
    * after one attempt to get a snapshot.
    */
-  readonly overtaken: (firstIndex: LogIndex) => Promise<void>;
+  readonly onOvertaken: (firstIndex: LogIndex) => Promise<void>;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -111,7 +111,7 @@ export class CatchUp {
     this.#appliedWhenArmed = undefined;
     const applied = this.#options.applied();
     if (this.#stopped || applied >= this.#target) return;
-    if (applied !== appliedWhenArmed || this.#options.paused()) {
+    if (applied !== appliedWhenArmed || this.#options.isPaused()) {
       this.#arm(applied !== appliedWhenArmed ? PULL_DELAY_MS : PAUSE_MS);
       return;
     }
@@ -130,7 +130,7 @@ export class CatchUp {
   async #pullAll(): Promise<void> {
     let failedSources = 0;
     let lowestFirstIndex: LogIndex | undefined;
-    while (!this.#stopped && !this.#options.paused() && this.#options.applied() < this.#target) {
+    while (!this.#stopped && !this.#options.isPaused() && this.#options.applied() < this.#target) {
       const before = this.#options.applied();
       const firstIndex = await this.#pullOnce(logIndex(before + 1));
       if (this.#options.applied() !== before) {
@@ -161,7 +161,7 @@ export class CatchUp {
     this.#compactedRounds = lowestFirstIndex === undefined ? 0 : this.#compactedRounds + 1;
     if (lowestFirstIndex === undefined || this.#compactedRounds < ROUNDS_BEFORE_SNAPSHOT) return;
     this.#compactedRounds = 0;
-    await this.#options.overtaken(lowestFirstIndex);
+    await this.#options.onOvertaken(lowestFirstIndex);
   }
 
   /** The number of sources: the consensus nodes, then the archive. */
@@ -172,16 +172,16 @@ export class CatchUp {
 
   /** Pulls from the current source. Returns the first index in the source's log, if the source reports it. */
   async #pullOnce(from: LogIndex): Promise<LogIndex | undefined> {
-    const { pulls, archive, offer } = this.#options;
+    const { pulls, archive, applyEntries } = this.#options;
     const node = pulls.nodes[this.#sourceIndex];
     if (node !== undefined) {
       const reply = await pulls.pull(node, from, Limits.entryBytesMax);
-      if (reply !== undefined) await offer(reply.entries, node);
+      if (reply !== undefined) await applyEntries(reply.entries, node);
       return reply?.firstIndex;
     }
     if (archive !== undefined && this.#epoch !== undefined) {
       this.archiveReads += 1;
-      await offer(await archive.read(this.#epoch, from, Limits.entryBytesMax), undefined);
+      await applyEntries(await archive.read(this.#epoch, from, Limits.entryBytesMax), undefined);
     }
     return undefined;
   }

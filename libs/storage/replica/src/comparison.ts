@@ -48,7 +48,7 @@ export interface ComparisonOptions extends SliceSumsOptions {
   readonly subjects: Subjects;
   readonly clusterTag: () => number | undefined;
   /** Number of members, this one included. */
-  readonly members: () => number;
+  readonly memberCount: () => number;
   /** The other members whose storages have sent a beacon recently. */
   readonly peers: () => readonly NodeId[];
   /** The pause between two passes over the whole state. */
@@ -56,7 +56,7 @@ export interface ComparisonOptions extends SliceSumsOptions {
   /** Whether this storage serves nothing because no majority has the same data. */
   readonly hasNoMajority: () => boolean;
   /** Called when this storage's data must no longer be served. */
-  readonly onWrong: (why: Error) => void;
+  readonly onUntrustedData: (why: Error) => void;
   readonly onNotice: ((notice: ReplicaNotice) => void) | undefined;
 }
 
@@ -142,12 +142,12 @@ export class Comparison {
    * Called for each mark (the leader's commit announcement). Only the storage on the leader's node
    * runs passes, so that job moves with the leadership.
    */
-  heardLeader(isOnLeaderNode: boolean): void {
+  onLeaderMark(isOnLeaderNode: boolean): void {
     this.#isOnLeaderNode = isOnLeaderNode;
     if (this.#isRunningPasses || !this.#shouldCompare) return;
     this.#isRunningPasses = true;
     this.#runPasses()
-      .catch((error: unknown) => this.#options.served.failed(error))
+      .catch((error: unknown) => this.#options.served.onFailure(error))
       .finally(() => (this.#isRunningPasses = false));
   }
 
@@ -156,8 +156,8 @@ export class Comparison {
     const { payload } = message;
     const request = frames.receive(payload, FrameKind.compareRequest, decodeCompareRequest)?.body;
     if (request === undefined) return;
-    if (request.clusterTag !== clusterTag()) frames.refuse(FrameRefusal.foreign);
-    else this.#serve(message, request).catch((error: unknown) => served.failed(error));
+    if (request.clusterTag !== clusterTag()) frames.recordRefusal(FrameRefusal.foreign);
+    else this.#serve(message, request).catch((error: unknown) => served.onFailure(error));
   }
 
   async #serve(message: BusMessage, request: CompareRequest): Promise<void> {
@@ -180,10 +180,10 @@ export class Comparison {
   // --- passes -----------------------------------------------------------------------------------
 
   get #shouldCompare(): boolean {
-    const { members, served, restMs } = this.#options;
-    if (!this.#isOnLeaderNode || this.#stopped || members() < 2 || restMs === Infinity)
+    const { memberCount, served, restMs } = this.#options;
+    if (!this.#isOnLeaderNode || this.#stopped || memberCount() < 2 || restMs === Infinity)
       return false;
-    return served.serves() && served.stateMachine().featureLevel >= COMPARING_LEVEL;
+    return served.isServing() && served.stateMachine().featureLevel >= COMPARING_LEVEL;
   }
 
   async #runPasses(): Promise<void> {
@@ -253,12 +253,14 @@ export class Comparison {
     this.#isRechecking = true;
     try {
       const standing = await this.#confirmedStanding(from, atRevision);
-      const { onWrong } = this.#options;
+      const { onUntrustedData } = this.#options;
       if (standing === 'minority') {
-        onWrong(new DifferingError('the data here is not that of a majority of the storages'));
+        onUntrustedData(
+          new DifferingError('the data here is not that of a majority of the storages'),
+        );
       } else if (standing === 'no-majority') {
         this.#noMajoritySinceMs = this.#options.clock.monotonicMs();
-        onWrong(new NoMajorityError('no majority of the storages has the same data'));
+        onUntrustedData(new NoMajorityError('no majority of the storages has the same data'));
         await this.#remind(from, atRevision);
       }
     } finally {
@@ -296,14 +298,14 @@ export class Comparison {
     const { waiters, served } = this.#options;
     const awaited = { index: logIndex(0), revision: revision(seen + 1) };
     return new Promise((resolve) => {
-      if (this.#stopped || served.reached().revision > seen) resolve();
+      if (this.#stopped || served.appliedPosition().revision > seen) resolve();
       else if (!waiters.add(awaited, NEW_REVISION_WAIT_MS, () => resolve())) resolve();
     });
   }
 
   /** Undefined if this storage cannot compute its own sum. */
   async #compare(from: Uint8Array): Promise<SliceResult | undefined> {
-    const { peers, members, clock } = this.#options;
+    const { peers, memberCount, clock } = this.#options;
     const request = await this.#requestFor(from);
     if (request === undefined) return undefined;
     const startMs = clock.monotonicMs();
@@ -317,7 +319,7 @@ export class Comparison {
     const others = answers.filter((answer) => answer !== undefined);
     return {
       revision: request.revision,
-      standing: standingOf(own, others, members()),
+      standing: standingOf(own, others, memberCount()),
       differs: others.some((other) => other !== own),
       next: sum.next,
     };
@@ -325,11 +327,11 @@ export class Comparison {
 
   async #requestFor(from: Uint8Array): Promise<SumRequest | undefined> {
     const { served, clusterTag } = this.#options;
-    const { index: before } = served.reached();
+    const { index: before } = served.appliedPosition();
     await this.#pause(SLICE_PAUSE_MS);
     const tag = clusterTag();
-    if (tag === undefined || !served.serves()) return undefined;
-    const { index } = served.reached();
+    if (tag === undefined || !served.isServing()) return undefined;
+    const { index } = served.appliedPosition();
     const { revision: now, oldest } = served.stateMachine().retained;
     const skippedRevisions = Math.ceil((now - oldest) / SKIPPED_HISTORY_DIVISOR);
     const needsExactIndex = hasNoRevision(from);

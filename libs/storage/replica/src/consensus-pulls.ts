@@ -75,7 +75,7 @@ export class ConsensusPulls {
       const received = frames.receive(answer, FrameKind.pullReply, decodePullReply);
       if (received?.frame.sender.name !== node) return undefined;
       if (received.body.clusterTag === this.#options.clusterTag()) return received.body;
-      frames.refuse(FrameRefusal.foreign);
+      frames.recordRefusal(FrameRefusal.foreign);
       return undefined;
     } catch (error) {
       if (error instanceof BusError) return undefined;

@@ -15,7 +15,7 @@ const live = (index: number, bytes = 10) => ({
 describe('entries ahead of a gap', () => {
   test('come out in order once the gap is closed; what was applied meanwhile is forgotten', () => {
     const buffer = new EntryBuffer();
-    for (const index of [7, 5, 6, 3]) buffer.hold(live(index));
+    for (const index of [7, 5, 6, 3]) buffer.add(live(index));
     expect(buffer.takeAfter(logIndex(2))?.entry.index).toBe(3);
     expect(buffer.takeAfter(logIndex(3))).toBeUndefined();
     expect(buffer.takeAfter(logIndex(5))?.entry.index).toBe(6);
@@ -25,20 +25,20 @@ describe('entries ahead of a gap', () => {
 
   test('are bounded in bytes and number', () => {
     const buffer = new EntryBuffer();
-    buffer.hold(live(2, 16 * 1024 * 1024));
-    buffer.hold(live(3, 1));
+    buffer.add(live(2, 16 * 1024 * 1024));
+    buffer.add(live(3, 1));
     expect(buffer.takeAfter(logIndex(2))).toBeUndefined();
     const small = new EntryBuffer(10);
-    for (const index of [2, 3]) small.hold(live(index));
+    for (const index of [2, 3]) small.add(live(index));
     expect(small.takeAfter(logIndex(1))?.entry.index).toBe(2);
     expect(small.takeAfter(logIndex(2))).toBeUndefined();
     const many = new EntryBuffer();
-    for (let index = 2; index < 3000; index++) many.hold(live(index, 1));
+    for (let index = 2; index < 3000; index++) many.add(live(index, 1));
     expect(many.takeAfter(logIndex(1024))?.entry.index).toBe(1025);
     expect(many.takeAfter(logIndex(1025))).toBeUndefined();
     buffer.clear();
     expect(buffer.takeAfter(logIndex(1))).toBeUndefined();
-    buffer.hold(live(2, 16 * 1024 * 1024));
+    buffer.add(live(2, 16 * 1024 * 1024));
     expect(buffer.takeAfter(logIndex(1))?.entry.index).toBe(2);
   });
 });

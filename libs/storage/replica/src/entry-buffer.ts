@@ -26,7 +26,7 @@ export class EntryBuffer {
     this.#bytesMax = bytesMax;
   }
 
-  hold(pending: PendingEntry): void {
+  add(pending: PendingEntry): void {
     const { index, body } = pending.entry;
     if (this.#entries.has(index)) return;
     if (this.#entries.size >= ENTRIES_MAX || this.#bytes + body.length > this.#bytesMax) return;

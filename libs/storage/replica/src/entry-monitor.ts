@@ -7,12 +7,12 @@ import type { LogIndex } from '@kvstore/std';
 
 export interface EntryMonitor extends WorkObserver {
   /**
-   * Called before an entry is applied. If this returns true, the inherited `onHeavy` is called next
+   * Called before an entry is applied. If this returns true, the inherited `onHeavyWork` is called next
    * with an estimate of the entry's work, still before it is applied.
    */
-  begin(index: LogIndex): boolean;
+  beforeApply(index: LogIndex): boolean;
   /** Called when applying the entry has thrown. */
-  failed(error: unknown): void;
+  onApplyFailed(error: unknown): void;
   /** Called when the entries up to `index` are durable, and will not be applied again. */
-  durable(index: LogIndex): void;
+  onDurable(index: LogIndex): void;
 }

@@ -75,9 +75,9 @@ export class EntryPace {
 
   /** Whether the next entry may be applied now. If not, `onRenewed` will be called. */
   hasTimeFor(entry: LogEntry, machine: StateMachine): boolean {
-    if (this.#turn.isUp) return false;
+    if (this.#turn.isUsedUp) return false;
     if (this.#entriesToReadAhead === 0 && entry.body.length < MANY_KEYS_BYTES) return true;
-    return this.#turn.spend((startMs) => this.#readAhead(entry, machine, startMs));
+    return this.#turn.runTimed((startMs) => this.#readAhead(entry, machine, startMs));
   }
 
   /** The `apply` callback receives the entry's content if it was already decoded here. */
@@ -85,7 +85,7 @@ export class EntryPace {
     const content = this.#decoded?.entry === entry ? this.#decoded.content : undefined;
     this.#reading = undefined;
     this.#decoded = undefined;
-    return this.#turn.spend((startMs) => {
+    return this.#turn.runTimed((startMs) => {
       const { fileReads } = this.#store;
       const applied = apply(content);
       const tookMs = this.#clock.monotonicMs() - startMs;

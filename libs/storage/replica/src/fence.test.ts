@@ -8,11 +8,11 @@ const STEPS: Readonly<Record<string, (fence: Fence) => unknown>> = {
   'fence, empty': (fence) => fence.fence(why, false),
   attend: (fence) => fence.state.kind === 'found' && fence.attend(),
   'let pull': (fence) => !fence.keeps && fence.startPulling(),
-  'caught up': (fence) => fence.caughtUp(),
+  'caught up': (fence) => fence.onCaughtUp(),
   'begin replacing': (fence) => fence.beginReplacing(),
   'end replacing': (fence) => fence.endReplacing(),
-  'replaced by a snapshot': (fence) => fence.replaced('snapshot'),
-  'replaced by nothing': (fence) => fence.replaced('nothing'),
+  'replaced by a snapshot': (fence) => fence.onReplaced('snapshot'),
+  'replaced by nothing': (fence) => fence.onReplaced('nothing'),
 };
 
 const may = ({ takes, pulls, serves }: Fence): string =>
@@ -47,7 +47,7 @@ test('a snapshot makes a fenced replica sound', () => {
   expect(fence.attend()).toBe(why);
   fence.beginReplacing();
   fence.endReplacing();
-  expect(fence.replaced('snapshot')).toBe(true);
+  expect(fence.onReplaced('snapshot')).toBe(true);
   expect(may(fence)).toBe('takes pulls serves');
 });
 
@@ -55,13 +55,13 @@ test('without a snapshot the replica is emptied, pulls, and is sound when it has
   const fence = new Fence();
   fence.fence(why, true);
   fence.attend();
-  expect(fence.caughtUp()).toBe(false);
-  expect(fence.replaced('nothing')).toBe(false);
+  expect(fence.onCaughtUp()).toBe(false);
+  expect(fence.onReplaced('nothing')).toBe(false);
   expect(may(fence)).toBe('takes');
   fence.startPulling();
   expect(may(fence)).toBe('takes pulls');
-  expect(fence.why).toBe(why);
-  expect(fence.caughtUp()).toBe(true);
+  expect(fence.reason).toBe(why);
+  expect(fence.onCaughtUp()).toBe(true);
   expect(may(fence)).toBe('takes pulls serves');
 });
 
@@ -79,7 +79,7 @@ test('a replica that pulls becomes sound also by a snapshot that arrives first',
   fence.fence(why, false);
   fence.attend();
   fence.startPulling();
-  expect(fence.replaced('snapshot')).toBe(true);
+  expect(fence.onReplaced('snapshot')).toBe(true);
 });
 
 test('damage found during a replacement is attributed to the old data, and is still handled', () => {
@@ -89,7 +89,7 @@ test('damage found during a replacement is attributed to the old data, and is st
   fence.beginReplacing();
   fence.fence(more, true);
   fence.endReplacing();
-  expect(fence.replaced('snapshot')).toBe(false);
+  expect(fence.onReplaced('snapshot')).toBe(false);
   expect(fence.state).toEqual({ kind: 'found', why: more, keeps: false });
   expect(may(fence)).toBe('takes');
   expect(fence.attend()).toBe(more);

@@ -54,7 +54,7 @@ export class Fence {
   }
 
   /** The damage that prevents serving until the data is rebuilt. */
-  get why(): Error | undefined {
+  get reason(): Error | undefined {
     return this.#state.kind === 'sound' ? undefined : this.#state.why;
   }
 
@@ -95,7 +95,7 @@ export class Fence {
   }
 
   /** Called when all committed entries are applied. Returns whether that makes the data sound. */
-  caughtUp(): boolean {
+  onCaughtUp(): boolean {
     if (this.#state.kind !== 'pulling') return false;
     this.#state = SOUND;
     return true;
@@ -114,7 +114,7 @@ export class Fence {
    * Called when the store's data was replaced by a snapshot, or by `nothing`, which means that the
    * store was emptied. Returns true if this lifts the fence.
    */
-  replaced(by: 'snapshot' | 'nothing'): boolean {
+  onReplaced(by: 'snapshot' | 'nothing'): boolean {
     const state = this.#state;
     if (state.kind === 'sound') return false;
     if (by === 'snapshot' && state.kind !== 'found') {

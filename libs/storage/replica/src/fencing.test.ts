@@ -185,11 +185,11 @@ test('the data stays while no other storage has what was cut off the log', async
   replica.failed(damage);
   await eventually('it asks again and again', () => {
     beaconOf(n2, 900);
-    return replica.received.waits > 4;
+    return replica.receivedSnapshots.waits > 4;
   });
   expect(setAsides).toBe(0);
   expect(store.applied.index).toBe(3);
-  expect(replica.received.outcomes.get('lost')).toBe(0);
+  expect(replica.receivedSnapshots.outcomes.get('lost')).toBe(0);
   expect(replica.fenced).toBe(damage.message);
 });
 
@@ -198,7 +198,7 @@ test('local data is kept while no consensus says where the log begins', async ()
   await write(3);
   replica.start();
   replica.failed(damage);
-  await eventually('it asks again and again', () => replica.received.waits > 3);
+  await eventually('it asks again and again', () => replica.receivedSnapshots.waits > 3);
   expect(setAsides).toBe(0);
   expect(store.applied.index).toBe(3);
 });
@@ -215,7 +215,7 @@ test('a fence outlasts the process: nothing is flushed at its end, nothing serve
 
   create([n1, n2], store.reopen());
   replica.start();
-  await eventually('it has asked', () => replica.received.waits > 0);
+  await eventually('it has asked', () => replica.receivedSnapshots.waits > 0);
   expect(replica.fenced).toBe(damage.message);
   expect(healthy).not.toContain(true);
   expect(store.applied.index).toBe(3);
@@ -228,7 +228,7 @@ test('damage found before the replica starts fences it once, at startup', async 
   expect(replica.counters.fences).toBe(0);
   replica.start();
   await eventually('it is fenced', isFenced);
-  await eventually('it has asked', () => replica.received.waits > 0);
+  await eventually('it has asked', () => replica.receivedSnapshots.waits > 0);
   expect(replica.counters.fences).toBe(1);
   expect(healthy).not.toContain(true);
 });
@@ -238,7 +238,7 @@ test('a store that was set aside when it was opened is not set aside again', asy
   const found = new Error('no manifest');
   store.damage = found;
   replica.start();
-  await eventually('it has asked', () => replica.received.waits > 0);
+  await eventually('it has asked', () => replica.receivedSnapshots.waits > 0);
   expect(store.damage).toBe(found);
   expect(setAsides).toBe(0);
   expect(replica.fenced).toBe('no manifest');

@@ -38,11 +38,11 @@ class Harness {
     clock: this.time,
     timers: this.time,
     served: {
-      serves: () => this.serves,
-      reached: () => ({ index: logIndex(5), revision: revision(5) }),
+      isServing: () => this.serves,
+      appliedPosition: () => ({ index: logIndex(5), revision: revision(5) }),
       need: () => undefined,
-      confine: (error: unknown) => error instanceof RangeError,
-      failed: (error) => this.failures.push(error),
+      tryConfineError: (error: unknown) => error instanceof RangeError,
+      onFailure: (error) => this.failures.push(error),
       stateMachine: () =>
         ({
           revision: revision(5),

@@ -72,7 +72,7 @@ export class QueryServer {
   }
 
   #enqueue(ready: ReadyQuery): void {
-    const isQueued = this.#queue.later((startMs) => this.#answer(ready, startMs));
+    const isQueued = this.#queue.enqueue((startMs) => this.#answer(ready, startMs));
     if (!isQueued) this.#refuse(ready.message, ReadStatus.overloaded);
   }
 
@@ -89,11 +89,11 @@ export class QueryServer {
       const page = beginQueryReply(this.#page.clear(), ReadStatus.served, machine.revision);
       body = machine.query(request.query, isTimeUp, page);
     } catch (error) {
-      // `confine` returns true if the error concerns only this query, and not the whole replica.
-      if (served.confine(error)) return this.#refuse(message, ReadStatus.failed);
+      // `tryConfineError` returns true if the error concerns only this query, and not the whole replica.
+      if (served.tryConfineError(error)) return this.#refuse(message, ReadStatus.failed);
       // The store cannot be read. 'behind' makes the gateway ask another storage at once.
       this.#refuse(message, ReadStatus.behind);
-      served.failed(error);
+      served.onFailure(error);
       return;
     }
     this.answered += 1;

@@ -97,11 +97,11 @@ class Harness {
     clock: this.time,
     timers: this.time,
     served: {
-      serves: () => true,
-      reached: () => ({ index: this.machine.appliedIndex, revision: this.reachedRevision }),
+      isServing: () => true,
+      appliedPosition: () => ({ index: this.machine.appliedIndex, revision: this.reachedRevision }),
       need: () => undefined,
-      confine: (error: unknown) => error instanceof RangeError,
-      failed: (error) => this.failures.push(error),
+      tryConfineError: (error: unknown) => error instanceof RangeError,
+      onFailure: (error) => this.failures.push(error),
       stateMachine: () => this.machine,
     },
   });

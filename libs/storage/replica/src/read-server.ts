@@ -56,7 +56,7 @@ export class ReadServer {
   }
 
   /** Keys read and queries answered. */
-  get answered(): number {
+  get answeredCount(): number {
     return this.#reads + this.#queries.answered;
   }
 
@@ -72,7 +72,8 @@ export class ReadServer {
     this.#readers.read(awaited);
     whenReached(this.#served, this.#waiters, awaited, batch.waitMs, (status) => {
       if (status !== ReadStatus.served) this.#refuseRead(message, status);
-      else if (this.#queue.isFree) this.#queue.now((ms) => this.#answerRead(message, batch, ms));
+      else if (this.#queue.canRunNow)
+        this.#queue.runNow((ms) => this.#answerRead(message, batch, ms));
       else this.#answerLater(message, batch, awaited);
     });
   }
@@ -80,7 +81,7 @@ export class ReadServer {
   #answerLater(message: BusMessage, batch: ReadBatch, awaited: Awaited): void {
     // After this time, the gateway asks another storage.
     const deadlineMs = this.#clock.monotonicMs() + batch.waitMs;
-    const takes = this.#queue.later((startMs) => {
+    const takes = this.#queue.enqueue((startMs) => {
       const canStillAnswer = startMs < deadlineMs && isReached(this.#served, awaited);
       if (canStillAnswer) this.#answerRead(message, batch, startMs);
       else this.#refuseRead(message, ReadStatus.behind);
@@ -98,12 +99,12 @@ export class ReadServer {
         bytes += answer.bytes.length + 8;
         if (answers.length > 0 && bytes > Limits.entryBytesMax) break;
         answers.push(answer);
-        if (answers.length === batch.reads.length || time.isUp()) break;
+        if (answers.length === batch.reads.length || time.isUsedUp()) break;
       }
     } catch (error) {
       // The store cannot be read. 'behind' makes the gateway ask another storage at once.
       this.#refuseRead(message, ReadStatus.behind);
-      this.#served.failed(error);
+      this.#served.onFailure(error);
       return;
     }
     this.#reads += answers.length;
@@ -111,14 +112,15 @@ export class ReadServer {
   }
 
   /**
-   * Performs one read. An error that concerns only this read (`confine` returns true) becomes a
+   * Performs one read. An error that concerns only this read (`tryConfineError` returns true) becomes a
    * `failed` answer. Other errors are rethrown.
    */
   #readOrFail(read: ReadOperation): ReadAnswer {
     try {
       return this.#read(read);
     } catch (error) {
-      if (this.#served.confine(error)) return { kind: AnswerKind.failed, bytes: EMPTY_BYTES };
+      if (this.#served.tryConfineError(error))
+        return { kind: AnswerKind.failed, bytes: EMPTY_BYTES };
       throw error;
     }
   }
@@ -169,8 +171,8 @@ export class ReadServer {
     };
     whenReached(this.#served, this.#waiters, awaited, OUTCOME_WAIT_MS, (status) => {
       if (status !== ReadStatus.served) this.#sendOutcomes(message, query, []);
-      else if (this.#queue.isFree) this.#queue.now(answer);
-      else if (!this.#queue.later(answer)) this.#sendOutcomes(message, query, []);
+      else if (this.#queue.canRunNow) this.#queue.runNow(answer);
+      else if (!this.#queue.enqueue(answer)) this.#sendOutcomes(message, query, []);
     });
   }
 
@@ -180,11 +182,11 @@ export class ReadServer {
     try {
       for (const batchNo of query.batches) {
         found.push(this.#storedOutcome(query.session, batchNo));
-        if (found.length === query.batches.length || time.isUp()) break;
+        if (found.length === query.batches.length || time.isUsedUp()) break;
       }
     } catch (error) {
       this.#sendOutcomes(message, query, []);
-      this.#served.failed(error);
+      this.#served.onFailure(error);
       return;
     }
     this.#sendOutcomes(message, query, found);

@@ -11,7 +11,7 @@ function readersUnder(leader: NodeId) {
   const time = new VirtualTime();
   const reported: NodeId[] = [];
   const readers = new Readers(time, (to) => reported.push(to));
-  readers.heardLeader(leader);
+  readers.recordLeader(leader);
   return { time, reported, readers };
 }
 
@@ -20,13 +20,13 @@ test('a watch is reported at once, then once a second, and to a new leader while
   expect(reported).toEqual([]);
   readers.read(WATCH);
   readers.read(WATCH);
-  readers.heardLeader(n1);
+  readers.recordLeader(n1);
   expect(reported).toEqual([n1]);
   time.goTo(time.nowMs + 1_000);
   readers.read(WATCH);
-  readers.heardLeader(n2);
+  readers.recordLeader(n2);
   time.goTo(time.nowMs + 2_000);
-  readers.heardLeader(n1);
+  readers.recordLeader(n1);
   expect(reported).toEqual([n1, n1, n2]);
 });
 

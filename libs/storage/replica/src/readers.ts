@@ -46,7 +46,7 @@ export class Readers {
   }
 
   /** Called for each mark (the leader's commit announcement). */
-  heardLeader(leader: NodeId): void {
+  recordLeader(leader: NodeId): void {
     if (leader === this.#leader) return;
     this.#leader = leader;
     if (this.#clock.monotonicMs() - this.#reportedAtMs < 2 * REPORT_MS) this.#report(leader);

@@ -18,11 +18,11 @@ async function transfersFromFirst(outcome: ReceiveOutcome, bytes: number): Promi
     healthy: true,
     wallMs: 0,
   };
-  for (const node of [FIRST, SECOND]) peers.hear(node, beacon, 0);
+  for (const node of [FIRST, SECOND]) peers.recordBeacon(node, beacon, 0);
   let transfers = 0;
   const receiver = {
     bytes: 0,
-    giveUp: () => undefined,
+    cancel: () => undefined,
     receive(source: NodeId): Promise<ReceiveOutcome> {
       if (source === SECOND) return Promise.resolve('installed');
       transfers += 1;

@@ -11,7 +11,7 @@ import type { StoragePeers } from './storage-peers.ts';
 
 export interface RebuildOptions {
   readonly peers: StoragePeers;
-  readonly receiver: Pick<SnapshotReceiver, 'receive' | 'giveUp' | 'bytes'>;
+  readonly receiver: Pick<SnapshotReceiver, 'receive' | 'cancel' | 'bytes'>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly clusterTag: () => number | undefined;
@@ -54,18 +54,18 @@ export class Rebuild {
   }
 
   /** Resolves when no attempt runs. */
-  async idle(): Promise<void> {
+  async whenIdle(): Promise<void> {
     await this.#lastAttempt;
   }
 
   stop(): void {
     this.#stopped = true;
-    this.#options.receiver.giveUp();
+    this.#options.receiver.cancel();
   }
 
   /** Cancels the running attempt at its next step. */
   giveUp(): void {
-    this.#options.receiver.giveUp();
+    this.#options.receiver.cancel();
   }
 
   /**
@@ -74,7 +74,7 @@ export class Rebuild {
    * false. Rejects when the process must stop.
    */
   attempt(minIndex: LogIndex): Promise<boolean> {
-    this.#options.receiver.giveUp();
+    this.#options.receiver.cancel();
     this.#pendingAttempts += 1;
     const attempt = this.#lastAttempt
       .then(() => this.#attempt(minIndex))
@@ -89,7 +89,7 @@ export class Rebuild {
     const { peers, clock, clusterTag, applied } = this.#options;
     // A snapshot must end above what is applied here.
     const minIndex = logIndex(Math.max(from, applied() + 1));
-    const sources = this.#recentFailuresLast(peers.sources(minIndex, clock.monotonicMs()));
+    const sources = this.#recentFailuresLast(peers.snapshotSources(minIndex, clock.monotonicMs()));
     if (sources.length === 0) this.waits += 1;
     for (const source of sources) {
       const tag = clusterTag();
@@ -117,7 +117,7 @@ export class Rebuild {
       const canResume =
         INTERRUPTIONS.has(outcome) &&
         receiver.bytes > bytesBefore &&
-        peers.sources(minIndex, clock.monotonicMs()).includes(source);
+        peers.snapshotSources(minIndex, clock.monotonicMs()).includes(source);
       if (!canResume || transfers === TRANSFERS_MAX) return outcome;
     }
   }

@@ -37,16 +37,16 @@ export interface RecoveryOptions {
    * Ends waiting reads and the transfer of snapshots from this storage: their requesters have to
    * ask another storage.
    */
-  readonly withdraw: () => void;
+  readonly abortReadsAndTransfers: () => void;
   /** Called when the store was replaced, or was reset to its durable state after a failed replacement. */
-  readonly renew: () => void;
+  readonly onStoreReplaced: () => void;
   /** Called when the content of the beacon (this storage's status message) has changed. */
-  readonly changed: () => void;
+  readonly onBeaconChange: () => void;
   /** Called when missing entries may be pulled and applied again. */
-  readonly resume: () => void;
+  readonly resumePulling: () => void;
   readonly onNotice: ((notice: ReplicaNotice) => void) | undefined;
   /** Called with a failure that may require a fence. */
-  readonly failed: (error: unknown) => void;
+  readonly onFailure: (error: unknown) => void;
   /** Called with a failure after which the process must stop. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -78,9 +78,9 @@ export class Recovery {
     const applied = (): LogIndex => (this.fence.keeps ? logIndex(0) : store.applied.index);
     this.#receiver = new SnapshotReceiver({
       ...options,
-      applied,
-      needs: (from) => this.#setNeededIndex(from),
-      replace: (install) => this.#replace('snapshot', install),
+      appliedIndex: applied,
+      reportNeededIndex: (from) => this.#setNeededIndex(from),
+      replaceStore: (install) => this.#replace('snapshot', install),
       onMissingKey: (source, { masterKey, message: reason, remedy }) => {
         if (this.#missingKeys.has(masterKey)) return;
         this.#missingKeys.add(masterKey);
@@ -101,7 +101,7 @@ export class Recovery {
   }
 
   /** Snapshots that this storage asked others for. */
-  get received(): Pick<Rebuild, 'outcomes' | 'waits'> & { readonly bytes: number } {
+  get snapshotStats(): Pick<Rebuild, 'outcomes' | 'waits'> & { readonly bytes: number } {
     const { outcomes, waits } = this.#rebuild;
     return { outcomes, waits, bytes: this.#receiver.bytes };
   }
@@ -114,13 +114,13 @@ export class Recovery {
     return this.#neededIndex;
   }
 
-  heard(node: NodeId, beacon: Beacon): void {
-    this.#peers.hear(node, beacon, this.#options.clock.monotonicMs());
+  recordBeacon(node: NodeId, beacon: Beacon): void {
+    this.#peers.recordBeacon(node, beacon, this.#options.clock.monotonicMs());
   }
 
   /** Other storages that have sent a beacon recently. */
   get peers(): readonly NodeId[] {
-    return this.#peers.heard(this.#options.clock.monotonicMs());
+    return this.#peers.activePeers(this.#options.clock.monotonicMs());
   }
 
   stop(): void {
@@ -132,7 +132,7 @@ export class Recovery {
    * Called when the log begins at `firstIndex`, above the needed entry. Resolves after one attempt
    * to get a snapshot.
    */
-  async overtaken(firstIndex: LogIndex): Promise<void> {
+  async onOvertaken(firstIndex: LogIndex): Promise<void> {
     await this.#rebuild.attempt(logIndex(firstIndex - 1));
   }
 
@@ -141,12 +141,12 @@ export class Recovery {
    * holds data.
    */
   fenceOff(why: Error, keeps: boolean): void {
-    const { onNotice, onFatal, withdraw, changed } = this.#options;
+    const { onNotice, onFatal, abortReadsAndTransfers, onBeaconChange } = this.#options;
     this.fence.fence(why, keeps);
     const canRebuild = !(why instanceof NoMajorityError);
     onNotice?.({ kind: canRebuild ? 'fenced' : 'no-majority', reason: why.message });
-    withdraw();
-    changed();
+    abortReadsAndTransfers();
+    onBeaconChange();
     this.#rebuild.giveUp();
     // If no majority of the storages agrees on the data, only persist the fence. The others' data
     // is no more trustworthy, and they may still offer snapshots because they have not noticed yet.
@@ -157,12 +157,12 @@ export class Recovery {
   /** Called when the replica has applied all entries that it knows to be committed. */
   caughtUp(): void {
     if (!this.fence.pulls || this.#rebuild.isRunning) return;
-    if (this.fence.caughtUp()) this.#onRebuilt();
+    if (this.fence.onCaughtUp()) this.#onRebuilt();
     this.#neededIndex = undefined;
     if (!this.#mayHaveLeftovers) return;
     this.#mayHaveLeftovers = false;
-    const { store, failed } = this.#options;
-    store.dropIncoming().catch(failed);
+    const { store, onFailure } = this.#options;
+    store.dropIncoming().catch(onFailure);
   }
 
   /**
@@ -170,20 +170,20 @@ export class Recovery {
    * known and not handled yet.
    */
   async #run(): Promise<void> {
-    const { store, resume } = this.#options;
+    const { store, resumePulling } = this.#options;
     this.#isRunning = true;
     try {
       while (this.fence.state.kind === 'found' && !this.#stopped) {
         const why = this.fence.attend();
         await store.fence(why);
         await this.#pauseBetweenRecoveries();
-        await this.#rebuild.idle();
+        await this.#rebuild.whenIdle();
         await this.#replaceAll(why);
       }
     } finally {
       this.#isRunning = false;
     }
-    resume();
+    resumePulling();
   }
 
   /**
@@ -192,7 +192,7 @@ export class Recovery {
    * possible sources.
    */
   async #replaceAll(why: Error): Promise<void> {
-    const { store, firstIndex, failed } = this.#options;
+    const { store, firstIndex, onFailure } = this.#options;
     for (let tries = 0; this.#isAskingForSnapshot; tries++) {
       const first = await firstIndex();
       // Check again: the replica may have been fenced meanwhile, or an earlier attempt may have
@@ -206,7 +206,7 @@ export class Recovery {
         this.fence.startPulling();
         return;
       }
-      await this.#rebuild.attempt(this.#snapshotIndexMin(first)).catch(failed);
+      await this.#rebuild.attempt(this.#snapshotIndexMin(first)).catch(onFailure);
     }
   }
 
@@ -237,31 +237,32 @@ export class Recovery {
    * store.
    */
   async #replace(by: 'snapshot' | 'nothing', step: () => Promise<void>): Promise<void> {
-    const { withdraw, renew, changed, resume } = this.#options;
+    const { abortReadsAndTransfers, onStoreReplaced, onBeaconChange, resumePulling } =
+      this.#options;
     this.fence.beginReplacing();
-    withdraw();
-    changed();
+    abortReadsAndTransfers();
+    onBeaconChange();
     try {
       await step();
     } finally {
-      renew();
+      onStoreReplaced();
       this.fence.endReplacing();
     }
-    if (this.fence.replaced(by)) this.#onRebuilt();
-    changed();
-    resume();
+    if (this.fence.onReplaced(by)) this.#onRebuilt();
+    onBeaconChange();
+    resumePulling();
   }
 
   #onRebuilt(): void {
-    const { store, changed, failed, onNotice } = this.#options;
-    store.unfence().catch(failed);
+    const { store, onBeaconChange, onFailure, onNotice } = this.#options;
+    store.unfence().catch(onFailure);
     onNotice?.({ kind: 'rebuilt', index: store.applied.index });
-    changed();
+    onBeaconChange();
   }
 
   #setNeededIndex(from: LogIndex | undefined): void {
     this.#neededIndex = from;
     if (from !== undefined) this.#mayHaveLeftovers = true;
-    this.#options.changed();
+    this.#options.onBeaconChange();
   }
 }

@@ -170,8 +170,8 @@ export class Replica {
     });
     this.#beacons = this.#createBeacons();
     store.onDurable = () => {
-      options.entryMonitor?.durable(store.durable.index);
-      this.#beacons.changed();
+      options.entryMonitor?.onDurable(store.durable.index);
+      this.#beacons.onStateChanged();
     };
     this.#snapshotSender = new SnapshotSender({
       store,
@@ -179,7 +179,7 @@ export class Replica {
       incarnation,
       clock,
       timers,
-      serves: (clusterTag) => this.#isServing && clusterTag === this.#clusterTag,
+      servesCluster: (clusterTag) => this.#isServing && clusterTag === this.#clusterTag,
       onFailure: (error) => this.#readFailed(error),
     });
     this.#recovery = this.#createRecovery();
@@ -204,29 +204,29 @@ export class Replica {
   }
 
   get readsServed(): number {
-    return this.#reads.answered;
+    return this.#reads.answeredCount;
   }
 
   /** Why this replica serves nothing until it is rebuilt; undefined when it is not fenced. */
   get fenced(): string | undefined {
-    return this.#fence.why?.message;
+    return this.#fence.reason?.message;
   }
 
   /** Snapshots that others read from this storage. */
-  get sent(): SnapshotSender['counters'] {
+  get sentSnapshots(): SnapshotSender['counters'] {
     return this.#snapshotSender.counters;
   }
 
   /** Snapshots that this storage asked others for. */
-  get received(): Recovery['received'] {
-    return this.#recovery.received;
+  get receivedSnapshots(): Recovery['snapshotStats'] {
+    return this.#recovery.snapshotStats;
   }
 
   /**
    * Results of comparing this storage's data with the other storages. Only the storage on the
    * leader's node updates the counters.
    */
-  get compared(): ComparisonCounters & { readonly peers: number } {
+  get comparisonResults(): ComparisonCounters & { readonly peers: number } {
     return { ...this.#comparison.counters, peers: this.#comparedPeers.length };
   }
 
@@ -262,7 +262,7 @@ export class Replica {
     const { store } = this.#options;
     // Persist the fence again: the first attempt may not have finished, and the fence must survive
     // a restart.
-    if (this.#fence.why !== undefined) await store.fence(this.#fence.why);
+    if (this.#fence.reason !== undefined) await store.fence(this.#fence.reason);
     await store.close();
   }
 
@@ -332,8 +332,8 @@ export class Replica {
   }
 
   /** Totals for values that are stored in chunks. */
-  get staged(): StagedTotals {
-    return this.#stateMachine.staged;
+  get stagedTotals(): StagedTotals {
+    return this.#stateMachine.stagedTotals;
   }
 
   /**
@@ -344,7 +344,7 @@ export class Replica {
     const status = this.status();
     if (!this.#isServing || this.#stateMachine.featureLevel >= FEATURE_LEVEL) return status;
     try {
-      const sessions = this.#stateMachine.liveSessions(SESSIONS_MAX);
+      const sessions = this.#stateMachine.liveSessionIds(SESSIONS_MAX);
       return { ...status, sessions: this.#sessionNames.of(sessions) };
     } catch (error) {
       this.#readFailed(error);
@@ -360,9 +360,9 @@ export class Replica {
       archive: this.#options.archive,
       timers: this.#options.timers,
       applied: () => this.#options.store.applied.index,
-      paused: () => !(this.#takes && this.#fence.pulls),
-      offer: (entries, node) => this.#offerPulled(entries, node),
-      overtaken: (firstIndex) => this.#recovery.overtaken(firstIndex),
+      isPaused: () => !(this.#takes && this.#fence.pulls),
+      applyEntries: (entries, node) => this.#offerPulled(entries, node),
+      onOvertaken: (firstIndex) => this.#recovery.onOvertaken(firstIndex),
       onFatal: (error) => this.failed(error),
     });
   }
@@ -382,7 +382,7 @@ export class Replica {
       this.#apply(live);
       this.#applyBuffered();
     } else {
-      this.#buffer.hold(live);
+      this.#buffer.add(live);
       this.#applyBuffered();
       this.#catchUp.need(live.entry.index);
     }
@@ -410,8 +410,8 @@ export class Replica {
     this.#checkCaughtUp();
     this.#beacons.answerMark(mark.restMs);
     const { name: leader } = received.frame.sender;
-    this.#comparison.heardLeader(leader === this.#options.node);
-    if (isNodeId(leader)) this.#readers.heardLeader(leader);
+    this.#comparison.onLeaderMark(leader === this.#options.node);
+    if (isNodeId(leader)) this.#readers.recordLeader(leader);
   }
 
   /**
@@ -420,7 +420,7 @@ export class Replica {
    */
   #hasOwnTag(clusterTag: number): boolean {
     if (clusterTag === this.#clusterTag) return true;
-    if (this.#clusterTag !== undefined) this.#frames.refuse(FrameRefusal.foreign);
+    if (this.#clusterTag !== undefined) this.#frames.recordRefusal(FrameRefusal.foreign);
     return false;
   }
 
@@ -429,11 +429,11 @@ export class Replica {
     const node = received?.frame.sender.name;
     if (received === undefined || node === undefined || !isNodeId(node)) return;
     if (!this.#hasOwnTag(received.body.clusterTag)) return;
-    this.#recovery.heard(node, received.body);
+    this.#recovery.recordBeacon(node, received.body);
     // Another storage that is unhealthy is looking for a snapshot source, so answer it with a
     // beacon. This storage also receives its own beacons, and ignores them.
     const isOther = node !== this.#options.node;
-    if (isOther && !received.body.healthy && this.#isServing) this.#beacons.asked();
+    if (isOther && !received.body.healthy && this.#isServing) this.#beacons.onSnapshotSearch();
   }
 
   /** Whether the store may be read and written: only while this storage follows its own cluster. */
@@ -483,7 +483,7 @@ export class Replica {
       this.#lastMarkAtMs = nowMs;
       return true;
     }
-    this.#frames.refuse(FrameRefusal.foreign);
+    this.#frames.recordRefusal(FrameRefusal.foreign);
     // The mark is from another cluster. If that cluster lists this node as a member, its gateways
     // will send reads here, and must not get this data. So stop serving, unless this storage's own
     // cluster has sent a mark recently.
@@ -534,7 +534,7 @@ export class Replica {
       const next = this.#buffer.takeAfter(store.applied.index);
       if (next === undefined) return;
       if (!this.#pace.hasTimeFor(next.entry, this.#stateMachine)) {
-        this.#buffer.hold(next);
+        this.#buffer.add(next);
         return;
       }
       this.#apply(next);
@@ -569,7 +569,7 @@ export class Replica {
     this.#count(entry, applied, startMs);
     // The entry monitor treats any process exit as a crash caused by a heavy entry, until that
     // entry is durable. So flush right after one.
-    if (this.#stateMachine.lastWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
+    if (this.#stateMachine.lastEntryWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
       this.#options.store.flush().catch((error: unknown) => this.failed(error));
     }
     if (featureLevel < FEATURE_LEVEL) this.#reportFeatureLevel(featureLevel, routes, applied);
@@ -577,7 +577,7 @@ export class Replica {
     this.#waiters.reached(this.#reached());
     // More has expired than this entry could remove. A beacon prompts the leader to append another
     // entry.
-    if (this.#stateMachine.isBehind) this.#beacons.behind();
+    if (this.#stateMachine.isBehind) this.#beacons.onExpiryBehind();
     this.#checkCaughtUp();
     return applied;
   }
@@ -586,7 +586,7 @@ export class Replica {
     const { clock } = this.#options;
     this.times.put({ index, applyMs: clock.monotonicMs() - startMs });
     this.counters.entriesApplied += 1;
-    this.counters.work += this.#stateMachine.lastWork;
+    this.counters.work += this.#stateMachine.lastEntryWork;
     this.counters.batchesApplied += batches.length;
     if (clock.wallMs() - decodeEntryHeader(body).stamp > RECENT_MS) return;
     for (const { commands } of batches) this.counters.recentCommands += commands.length;
@@ -594,7 +594,7 @@ export class Replica {
 
   /** Reports a higher feature level. Not called any more once the state has the level of this build. */
   #reportFeatureLevel(before: number, routes: readonly OutcomeRoute[], applied: Applied): void {
-    this.#sessionNames.note(routes, applied);
+    this.#sessionNames.recordEntry(routes, applied);
     const { featureLevel: level, revision } = this.#stateMachine;
     if (level === before) return;
     this.#options.onNotice?.({ kind: 'level-raised', level, isEmpty: revision === 0 });
@@ -612,7 +612,7 @@ export class Replica {
     // The local data is at fault once two consensus nodes, or the only one, have sent a mismatching
     // entry.
     const isOurs =
-      node !== undefined && this.#mismatches.accuse(node, chain, this.#pulls.nodes.length);
+      node !== undefined && this.#mismatches.recordMismatch(node, chain, this.#pulls.nodes.length);
     if (isOurs) this.failed(why);
     else this.#catchUp.need(index);
   }
@@ -646,23 +646,23 @@ export class Replica {
       clusterTag: () => this.#clusterTag,
       marked: () => this.#mark,
       firstIndex: () => this.#catchUp.firstIndex(),
-      withdraw: () => {
+      abortReadsAndTransfers: () => {
         this.#waiters.close();
         this.#snapshotSender.close();
       },
-      renew: () => {
+      onStoreReplaced: () => {
         this.#stateMachine = new StateMachine(store, this.#options.features);
         this.#applier = new Applier(store, this.#stateMachine, this.#options.entryMonitor);
         this.#pulledOutcomes = new PulledOutcomes();
       },
-      changed: () => this.#beacons.publish(),
-      resume: () => {
+      onBeaconChange: () => this.#beacons.publish(),
+      resumePulling: () => {
         this.#applyBuffered();
         this.#catchUp.need(this.#catchUp.target);
         this.#checkCaughtUp();
       },
       onNotice,
-      failed: (error) => this.failed(error),
+      onFailure: (error) => this.failed(error),
       onFatal: (error) => this.#fail(error),
     });
   }
@@ -688,17 +688,17 @@ export class Replica {
 
   #createServed(): Served {
     return {
-      serves: () => this.#isServing,
+      isServing: () => this.#isServing,
       stateMachine: () => this.#stateMachine,
-      reached: () => this.#reached(),
+      appliedPosition: () => this.#reached(),
       need: (index: LogIndex) => this.#catchUp.need(index),
-      confine: (error: unknown) => {
+      tryConfineError: (error: unknown) => {
         const { store, onNotice } = this.#options;
         if (!concernsOneRead(error) || store.isDamage(error)) return false;
         onNotice?.({ kind: 'read-failed', error });
         return true;
       },
-      failed: (error: unknown) => this.#readFailed(error),
+      onFailure: (error: unknown) => this.#readFailed(error),
     };
   }
 
@@ -724,11 +724,11 @@ export class Replica {
       clock,
       timers,
       clusterTag: () => this.#clusterTag,
-      members: () => this.#mark?.members.length ?? 0,
+      memberCount: () => this.#mark?.members.length ?? 0,
       peers: () => this.#comparedPeers,
       restMs: comparisonRestMs ?? REST_MS,
-      hasNoMajority: () => this.#fence.why instanceof NoMajorityError,
-      onWrong: (why) => this.#fenceOff(why, true),
+      hasNoMajority: () => this.#fence.reason instanceof NoMajorityError,
+      onUntrustedData: (why) => this.#fenceOff(why, true),
       onNotice,
     });
   }
@@ -747,7 +747,7 @@ export class Replica {
       subjects: this.#subjects,
       clock,
       timers,
-      standing: () =>
+      readState: () =>
         this.#clusterTag === undefined
           ? undefined
           : {
@@ -760,7 +760,7 @@ export class Replica {
             },
       // A store that is damaged or being replaced must not be read.
       nextDue: () => (this.#takes ? this.#stateMachine.nextDue : undefined),
-      failed: (error) => this.#readFailed(error),
+      onError: (error) => this.#readFailed(error),
     });
   }
 

@@ -9,18 +9,18 @@ import type { Awaited, Waiters } from './waiters.ts';
 
 /** The replica, as seen by the code that answers reads. */
 export interface Served {
-  serves(): boolean;
+  isServing(): boolean;
   /** Returns a new instance after each replacement of the store. */
   stateMachine(): StateMachine;
-  reached(): Awaited;
+  appliedPosition(): Awaited;
   /** Requests that the replica apply all entries up to `index`. */
   need(index: LogIndex): void;
   /**
    * If `error` concerns only the read that threw it, reports the error and returns true. Otherwise
-   * returns false, and the caller must call `failed`.
+   * returns false, and the caller must call `onFailure`.
    */
-  confine(error: unknown): boolean;
-  failed(error: unknown): void;
+  tryConfineError(error: unknown): boolean;
+  onFailure(error: unknown): void;
 }
 
 /**
@@ -28,10 +28,10 @@ export interface Served {
  * store is replaced.
  */
 export function isReached(served: Served, awaited: Awaited): boolean {
-  // Check `serves` even if `awaited` is reached: the data may belong to another cluster, with keys
+  // Check `isServing` even if `awaited` is reached: the data may belong to another cluster, with keys
   // and sessions of the same names.
-  if (!served.serves()) return false;
-  const now = served.reached();
+  if (!served.isServing()) return false;
+  const now = served.appliedPosition();
   return awaited.index <= now.index && awaited.revision <= now.revision;
 }
 
@@ -50,7 +50,7 @@ export function whenReached(
     done(ReadStatus.served);
     return;
   }
-  if (!served.serves()) {
+  if (!served.isServing()) {
     done(ReadStatus.behind);
     return;
   }

@@ -18,7 +18,7 @@ export class SessionNames {
    * Records the sessions of one entry's batches. `routes[i]` names the gateway of batch i. A route
    * may be missing: only the leader's storage and the gateway's home storage are sure to get it.
    */
-  note(routes: readonly OutcomeRoute[], { batches, result }: Applied): void {
+  recordEntry(routes: readonly OutcomeRoute[], { batches, result }: Applied): void {
     for (const [batchIndex, { session, batchNo }] of batches.entries()) {
       const gateway = routes[batchIndex]?.gateway;
       // A batch with session 0 registers a new session. Its batch number identifies the

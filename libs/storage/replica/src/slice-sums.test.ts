@@ -23,12 +23,12 @@ beforeEach(() => {
   serves = true;
   failures = [];
   const served = {
-    serves: () => serves,
+    isServing: () => serves,
     stateMachine: () => machine,
-    reached: () => ({ index: machine.appliedIndex, revision: machine.revision }),
+    appliedPosition: () => ({ index: machine.appliedIndex, revision: machine.revision }),
     need: () => undefined,
-    confine: (error: unknown) => error instanceof RangeError,
-    failed: (error: unknown) => failures.push(error),
+    tryConfineError: (error: unknown) => error instanceof RangeError,
+    onFailure: (error: unknown) => failures.push(error),
   };
   sums = new SliceSums({ store, served, waiters, clock: realClock, timers: realTimers });
   apply(3);

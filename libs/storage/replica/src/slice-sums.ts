@@ -48,7 +48,7 @@ export class SliceSums {
     try {
       return await this.#sumOf(request);
     } catch (error) {
-      this.#options.served.failed(error);
+      this.#options.served.onFailure(error);
       return undefined;
     } finally {
       this.#running -= 1;
@@ -86,7 +86,7 @@ export class SliceSums {
           reject(error instanceof Error ? error : new Error(String(error)));
         }
       };
-      if (index <= served.reached().index) done(true);
+      if (index <= served.appliedPosition().index) done(true);
       // Only wait for the entry. Do not ask the replica to pull it, because it may not exist yet.
       else if (!waiters.add({ index, revision: revision(0) }, WAIT_MS, done)) done(false);
     });
@@ -96,7 +96,7 @@ export class SliceSums {
     const { store, served } = this.#options;
     const sum = new StateSum(store, request.from, request, request);
     if (!hasNoRevision(request.from)) return sum;
-    if (served.reached().index !== request.index) return undefined;
+    if (served.appliedPosition().index !== request.index) return undefined;
     sum.run(() => false);
     return sum;
   }
@@ -108,7 +108,7 @@ export class SliceSums {
   #canSum({ oldest }: SumRequest, machine: StateMachine): boolean {
     const { served } = this.#options;
     return (
-      served.serves() && served.stateMachine() === machine && machine.retained.oldest <= oldest
+      served.isServing() && served.stateMachine() === machine && machine.retained.oldest <= oldest
     );
   }
 

@@ -68,7 +68,7 @@ export type ReceiveOutcome = (typeof ReceiveOutcome)[keyof typeof ReceiveOutcome
 export interface SnapshotReceiverOptions {
   readonly store: Pick<ReplicaStore, 'receive'>;
   /** A snapshot must end above this index. 0 when the data here is to be replaced in any case. */
-  readonly applied: () => LogIndex;
+  readonly appliedIndex: () => LogIndex;
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
@@ -76,9 +76,9 @@ export interface SnapshotReceiverOptions {
   /** The commit index and chain from the leader's latest mark (commit announcement). */
   readonly marked: () => { readonly commitIndex: LogIndex; readonly chain: Chain } | undefined;
   /** Reports the first entry that will be needed from the log, or undefined once none is needed. */
-  readonly needs: (from: LogIndex | undefined) => void;
+  readonly reportNeededIndex: (from: LogIndex | undefined) => void;
   /** Runs the step that replaces the store, while nothing else uses it. */
-  readonly replace: (step: () => Promise<void>) => Promise<void>;
+  readonly replaceStore: (step: () => Promise<void>) => Promise<void>;
   /** The minimum size of a large snapshot (invariant 4). Smaller snapshots are quick to fetch again. */
   readonly largeBytes?: number;
   /** Called when an attempt ends with `no-key`. */
@@ -125,7 +125,7 @@ export class SnapshotReceiver {
   }
 
   /** Cancels the running transfer at its next step. */
-  giveUp(): void {
+  cancel(): void {
     this.#generation += 1;
   }
 
@@ -148,13 +148,13 @@ export class SnapshotReceiver {
         const base = mayFetchNewer ? await this.#logBaseAbove(position.index) : undefined;
         this.#abortIfObsolete(position, generation);
         if (base === undefined) {
-          await this.#options.replace(() => incoming.install());
+          await this.#options.replaceStore(() => incoming.install());
           return ReceiveOutcome.installed;
         }
         from = base;
       }
     } catch (error) {
-      this.#options.needs(undefined);
+      this.#options.reportNeededIndex(undefined);
       if (error instanceof KeyUnavailableError) this.#options.onMissingKey?.(source, error);
       const outcome = outcomeOf(error);
       return generation === this.#generation ? outcome : ReceiveOutcome.givenUp;
@@ -175,7 +175,7 @@ export class SnapshotReceiver {
   }
 
   #abortIfObsolete({ index }: LogPosition, generation: number): void {
-    const isUseless = index <= this.#options.applied();
+    const isUseless = index <= this.#options.appliedIndex();
     if (isUseless || generation !== this.#generation)
       throw new AttemptAborted(ReceiveOutcome.givenUp);
   }
@@ -203,14 +203,14 @@ export class SnapshotReceiver {
     { position, transfer, manifestBytes }: Opened,
     generation: number,
   ): Promise<IncomingSnapshot> {
-    const { store, needs } = this.#options;
+    const { store, reportNeededIndex } = this.#options;
     const fetch: Fetch = async (file, offset, length) => {
       const piece = await this.#fetchPiece(source, transfer, file, offset, length);
       this.#abortIfObsolete(position, generation);
       return piece;
     };
     this.#abortIfObsolete(position, generation);
-    needs(logIndex(position.index + 1));
+    reportNeededIndex(logIndex(position.index + 1));
     await this.#confirmChain(position);
     if (manifestBytes > MANIFEST_BYTES_MAX) throw new AttemptAborted(ReceiveOutcome.damaged);
     const incoming = await store.receive(await fetchManifest(manifestBytes, fetch));

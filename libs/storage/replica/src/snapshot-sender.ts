@@ -25,7 +25,7 @@ export interface SnapshotSenderOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   /** Whether this storage serves the data of that cluster. */
-  readonly serves: (clusterTag: number) => boolean;
+  readonly servesCluster: (clusterTag: number) => boolean;
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -109,18 +109,18 @@ export class SnapshotSender {
   }
 
   async #open(receiver: string, clusterTag: number, minIndex: LogIndex): Promise<SnapshotReply> {
-    const { store, serves, incarnation, clock } = this.#options;
+    const { store, servesCluster, incarnation, clock } = this.#options;
     for (const [id, each] of this.#transfers) {
       // A receiver that asks again has given up its last transfer, or was restarted.
       if (each.receiver === receiver) this.#end(id, 'expired');
     }
-    if (!serves(clusterTag)) return refused(SnapshotRefusal.unavailable);
+    if (!servesCluster(clusterTag)) return refused(SnapshotRefusal.unavailable);
     if (this.#transfers.size >= TRANSFERS_MAX) return refused(SnapshotRefusal.busy);
     if (store.durable.index < minIndex && !(await this.#flushUpTo(minIndex))) {
       return refused(SnapshotRefusal.behind);
     }
     // Repeat both checks, because the state may have changed during the flush.
-    if (!serves(clusterTag)) return refused(SnapshotRefusal.unavailable);
+    if (!servesCluster(clusterTag)) return refused(SnapshotRefusal.unavailable);
     if (this.#transfers.size >= TRANSFERS_MAX) return refused(SnapshotRefusal.busy);
     const snapshot = store.snapshot();
     const { position, manifest } = snapshot;

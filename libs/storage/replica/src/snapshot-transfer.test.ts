@@ -90,7 +90,7 @@ beforeEach(async () => {
         return { cancel: () => (sweep = () => undefined) };
       },
     },
-    serves: (tag) => serves && tag === TAG,
+    servesCluster: (tag) => serves && tag === TAG,
     onFailure: (error) => failures.push(error),
   });
   bus.subscribe(subjects.storage(SENDER, 'snapshot'), (message) => {
@@ -125,7 +125,7 @@ beforeEach(async () => {
   const frames = codec('storage', RECEIVER);
   receiver = new SnapshotReceiver({
     store: target,
-    applied: () => target.applied.index,
+    appliedIndex: () => target.applied.index,
     bus,
     frames,
     subjects,
@@ -138,8 +138,8 @@ beforeEach(async () => {
     }),
     largeBytes: 500_000,
     marked: () => undefined,
-    needs: (from) => needs.push(from),
-    replace: (step) => step(),
+    reportNeededIndex: (from) => needs.push(from),
+    replaceStore: (step) => step(),
     onMissingKey: (node, error) => failures.push([node, error]),
   });
 });
@@ -269,7 +269,7 @@ describe('a storage that asks for a snapshot', () => {
 
   test('stops at the next piece when it is cancelled', async () => {
     onReply = (request, reply) => {
-      if (request.kind === 'read' && request.file === 1) receiver.giveUp();
+      if (request.kind === 'read' && request.file === 1) receiver.cancel();
       return reply;
     };
     expect(await receive()).toBe('given-up');

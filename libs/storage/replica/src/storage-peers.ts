@@ -18,18 +18,18 @@ export class StoragePeers {
     this.#self = self;
   }
 
-  hear(node: NodeId, beacon: Beacon, nowMs: number): void {
+  recordBeacon(node: NodeId, beacon: Beacon, nowMs: number): void {
     if (node !== this.#self) this.#lastBeacons.set(node, { beacon, atMs: nowMs });
   }
 
   /** Storages that sent a beacon recently, whether they serve or not. */
-  heard(nowMs: number): readonly NodeId[] {
+  activePeers(nowMs: number): readonly NodeId[] {
     this.#dropSilent(nowMs);
     return [...this.#lastBeacons.keys()];
   }
 
   /** Storages that serve and have applied `minIndex`, the highest durable index first. */
-  sources(minIndex: LogIndex, nowMs: number): readonly NodeId[] {
+  snapshotSources(minIndex: LogIndex, nowMs: number): readonly NodeId[] {
     this.#dropSilent(nowMs);
     return [...this.#lastBeacons]
       .filter(([, { beacon }]) => beacon.healthy)

@@ -32,24 +32,24 @@ export class TurnTime {
   }
 
   /** Whether the time slice is used up. If so, no piece may begin until `onRenewed` is called. */
-  get isUp(): boolean {
+  get isUsedUp(): boolean {
     return this.#usedMs >= SLICE_MS;
   }
 
   /** Runs and times one piece of work, passing it the start time. */
-  spend<Result>(piece: (startMs: number) => Result): Result {
+  runTimed<Result>(piece: (startMs: number) => Result): Result {
     const { clock } = this.#options;
     const startMs = clock.monotonicMs();
     try {
       return piece(startMs);
     } finally {
       this.#usedMs += clock.monotonicMs() - startMs;
-      if (this.#usedMs >= SLICE_MS / 2) this.renew();
+      if (this.#usedMs >= SLICE_MS / 2) this.scheduleRenewal();
     }
   }
 
   /** Calls `onRenewed` at the end of this turn, or later if the time slice is used up. */
-  renew(): void {
+  scheduleRenewal(): void {
     if (this.#isRenewalScheduled) return;
     this.#isRenewalScheduled = true;
     this.#awaitEndOfTurn(1);
@@ -58,7 +58,7 @@ export class TurnTime {
   #awaitEndOfTurn(turns: number): void {
     const { timers, restingTurns, onRenewed } = this.#options;
     timers.endOfTurn(() => {
-      if (this.isUp && turns < restingTurns) {
+      if (this.isUsedUp && turns < restingTurns) {
         this.#awaitEndOfTurn(turns + 1);
         return;
       }

@@ -53,7 +53,7 @@ export class DataKeys {
     return this.#keyring !== undefined;
   }
 
-  current(): NewFileKey | undefined {
+  keyForNewFile(): NewFileKey | undefined {
     if (this.#keyring === undefined) return undefined;
     const { wrapped, secret } = this.#keyring.current();
     this.#secrets.set(keyIdText(wrapped.id), secret);

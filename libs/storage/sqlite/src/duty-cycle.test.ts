@@ -1,7 +1,7 @@
 import { DutyCycle, WorkControl } from './duty-cycle.ts';
 
 function stepUntil(duty: DutyCycle, rested: boolean): void {
-  while (duty.step() !== rested);
+  while (duty.pauseIfDue() !== rested);
 }
 
 /** Keeps the thread busy for longer than any slice. */
@@ -14,24 +14,24 @@ test('pauses after every slice, and not while a thread waits for the work', () =
   const hurry = new WorkControl();
   const duty = new DutyCycle(hurry.shared);
   work();
-  expect(duty.step()).toBe(true);
+  expect(duty.pauseIfDue()).toBe(true);
   stepUntil(duty, true);
-  hurry.begin();
+  hurry.unthrottle();
   work();
-  expect(duty.step()).toBe(false);
+  expect(duty.pauseIfDue()).toBe(false);
   work();
-  expect(duty.step()).toBe(false);
+  expect(duty.pauseIfDue()).toBe(false);
   hurry.end();
   work();
-  expect(duty.step()).toBe(true);
+  expect(duty.pauseIfDue()).toBe(true);
 });
 
 test('work that was given up fails at its next step, even if it is hurried', () => {
   const hurry = new WorkControl();
   const duty = new DutyCycle(hurry.shared);
-  hurry.giveUp();
-  hurry.begin();
+  hurry.cancel();
+  hurry.unthrottle();
   hurry.end();
   work();
-  expect(() => duty.step()).toThrow('cancelled');
+  expect(() => duty.pauseIfDue()).toThrow('cancelled');
 });

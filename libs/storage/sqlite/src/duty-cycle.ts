@@ -18,12 +18,12 @@ export class WorkControl {
   readonly #state = new Int32Array(this.shared);
 
   /** Whether something is waiting for the work, so that it runs without pauses. */
-  get isWanted(): boolean {
+  get isUnthrottled(): boolean {
     return Atomics.load(this.#state, 0) === UNTHROTTLED;
   }
 
   /** Begins a period without pauses, which lasts until `end`. Also cuts short a pause that is in progress. */
-  begin(): void {
+  unthrottle(): void {
     Atomics.compareExchange(this.#state, 0, THROTTLED, UNTHROTTLED);
     Atomics.notify(this.#state, 0);
   }
@@ -33,7 +33,7 @@ export class WorkControl {
   }
 
   /** Cancels the work, which fails at its next step. */
-  giveUp(): void {
+  cancel(): void {
     Atomics.store(this.#state, 0, CANCELLED);
     Atomics.notify(this.#state, 0);
   }
@@ -52,7 +52,7 @@ export class DutyCycle {
    * Pauses if the current slice is used up, and returns whether it did. Throws if the work was
    * cancelled. Must be called several times per millisecond of work.
    */
-  step(): boolean {
+  pauseIfDue(): boolean {
     if (performance.now() - this.#sliceStartMs < SLICE_MS) return false;
     const waitResult = Atomics.wait(this.#state, 0, THROTTLED, PAUSE_MS);
     if (Atomics.load(this.#state, 0) === CANCELLED) throw new Error('the work was cancelled');

@@ -8,7 +8,7 @@
  *   g0.aside-20261125T141350Z              the data that was damaged or wrong; only the last is kept
  *
  * To fence the directory is to mark its data as unusable until it is rebuilt. Each fence reserves
- * one name (`aside`) for a copy of the bad data. `setAside` moves the data there, and `keepAside`
+ * one name (`aside`) for a copy of the bad data. `setAside` moves the data there, and `copyAside`
  * copies it. If that copy already exists, it is not replaced.
  *
  * Opening checks the whole manifest, and the size and properties of every live segment. It removes
@@ -105,7 +105,7 @@ export class EngineDirectory implements EngineFiles {
     if (this.#options.thread === undefined) await this.#thread.close();
   }
 
-  get fenced(): string | undefined {
+  get fenceReason(): string | undefined {
     return this.#fence?.why;
   }
 
@@ -121,7 +121,7 @@ export class EngineDirectory implements EngineFiles {
     return withDiskErrors('setting the storage aside', () => this.#setAside());
   }
 
-  keepAside(): Promise<void> {
+  copyAside(): Promise<void> {
     return withDiskErrors('keeping a copy of the storage', () => this.#keepAside());
   }
 

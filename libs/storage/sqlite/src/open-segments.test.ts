@@ -24,10 +24,10 @@ test('the segment that was read longest ago is closed', () => {
     OpenSegment,
     OpenSegment,
   ];
-  for (const each of [a, b, a, c]) open.used(each);
+  for (const each of [a, b, a, c]) open.recordRead(each);
   expect(released).toEqual(['b']);
   open.closed(a);
-  open.used(b);
+  open.recordRead(b);
   expect(released).toEqual(['b']);
   open.releaseAll();
   expect(released).toEqual(['b', 'c', 'b']);
@@ -37,12 +37,12 @@ test('segments stay open as long as their memory fits, and the last one in any c
   const released: string[] = [];
   const open = new OpenSegments(100, 4);
   const small = ['a', 'b', 'c', 'd'].map((name) => segment(name, released));
-  for (const each of [...small, ...small]) open.used(each);
+  for (const each of [...small, ...small]) open.recordRead(each);
   expect(released).toEqual([]);
   open.closed(small[0]!);
-  open.used(segment('ee', released));
+  open.recordRead(segment('ee', released));
   expect(released).toEqual(['b']);
-  open.used(segment('too large', released));
+  open.recordRead(segment('too large', released));
   expect(released).toEqual(['b', 'c', 'd', 'ee']);
 });
 

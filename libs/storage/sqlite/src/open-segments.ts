@@ -33,12 +33,12 @@ export class OpenSegments {
     this.#bytesMax = bytesMax;
   }
 
-  hold(segment: OpenSegment): void {
+  register(segment: OpenSegment): void {
     this.#held.add(segment);
   }
 
   /** Called when an open segment is read. That segment stays open, however much memory it needs. */
-  used(segment: OpenSegment): void {
+  recordRead(segment: OpenSegment): void {
     if (!this.#open.delete(segment)) this.#bytes += segment.memoryBytes;
     this.#open.add(segment);
     if (this.#open.size > this.#max) this.#closeOldest();

@@ -60,13 +60,13 @@ export class SegmentBlobFile implements SegmentSource {
   }
 
   block(number: number): ChecksummedBytes | undefined {
-    const opened = this.#handle.use();
+    const opened = this.#handle.ensureOpen();
     const stored = opened.directory.block(number);
     return stored && this.#read(opened, stored, 'block', number);
   }
 
   part(part: SegmentPart): ChecksummedBytes {
-    const opened = this.#handle.use();
+    const opened = this.#handle.ensureOpen();
     return this.#read(opened, opened.directory.part(part), 'part', part);
   }
 
@@ -77,7 +77,7 @@ export class SegmentBlobFile implements SegmentSource {
   #read(opened: OpenFile, stored: StoredBytes, kind: string, number: number): ChecksummedBytes {
     const { descriptor, compression, cipher } = opened;
     const { place, storedLength, length, checksum } = stored;
-    const bytes = this.#handle.reading(`${kind} ${number}`, () => {
+    const bytes = this.#handle.runRead(`${kind} ${number}`, () => {
       const found =
         cipher === undefined
           ? this.#readData(descriptor, place, storedLength)

@@ -61,14 +61,14 @@ export class SegmentBlobWriter implements SegmentSink {
     return this.#storedBytes;
   }
 
-  block(number: number, bytes: Uint8Array, checksum: number): void {
+  addBlock(number: number, bytes: Uint8Array, checksum: number): void {
     assert(number === this.#blocks, 'blocks must be added in order');
     this.#blocks += 1;
     this.#add(number, compress(this.#compression, bytes) ?? bytes, bytes.length, checksum);
-    this.#duty.step();
+    this.#duty.pauseIfDue();
   }
 
-  part(part: SegmentPart, bytes: Uint8Array, checksum: number): void {
+  addPart(part: SegmentPart, bytes: Uint8Array, checksum: number): void {
     this.#add(part, bytes, bytes.length, checksum);
   }
 

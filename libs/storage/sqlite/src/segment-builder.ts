@@ -54,7 +54,7 @@ function buildDatabase(
     connection.exec('BEGIN');
     const [properties] = writeSegment(new Memtable(memtable), options, {
       segment: rowSink(connection, duty),
-      values: () => {
+      createValueWriter: () => {
         throw new InvariantError('format 1 has no value files');
       },
     }) as readonly [SegmentProperties];
@@ -70,7 +70,7 @@ function copyToPieces(file: Uint8Array, duty: DutyCycle): readonly FilePiece[] {
   const pieces: FilePiece[] = [];
   for (let at = 0; at < file.length; at += PIECE_BYTES) {
     pieces.push(new Uint8Array(file.subarray(at, at + PIECE_BYTES)));
-    duty.step();
+    duty.pauseIfDue();
   }
   return pieces;
 }
@@ -81,10 +81,10 @@ function rowSink(connection: Connection, duty: DutyCycle): SegmentSink {
   );
   const insertPart = connection.prepare('INSERT INTO part (id, checksum, bytes) VALUES (?, ?, ?)');
   return {
-    block: (number, bytes, checksum) => {
+    addBlock: (number, bytes, checksum) => {
       insertBlock.run(number, checksum, bytes);
-      duty.step();
+      duty.pauseIfDue();
     },
-    part: (part, bytes, checksum) => void insertPart.run(part, checksum, bytes),
+    addPart: (part, bytes, checksum) => void insertPart.run(part, checksum, bytes),
   };
 }

@@ -128,13 +128,13 @@ export class SegmentDirectory implements SegmentStore {
    * Turns off the worker thread's pauses, because a caller is waiting for its current task or the
    * next write.
    */
-  hurry(): void {
+  skipPauses(): void {
     this.#thread.hurry();
   }
 
   /** Cancels this directory's merges, but not those of other directories that share the thread. */
   abandonMerge(): void {
-    for (const control of this.#merges.keys()) control.giveUp();
+    for (const control of this.#merges.keys()) control.cancel();
   }
 
   async open(segment: SegmentMetadata): Promise<SegmentSource> {
@@ -197,7 +197,7 @@ export class SegmentDirectory implements SegmentStore {
   }
 
   #keyFor({ mayEncrypt }: SegmentOptions): NewFileKey | undefined {
-    return mayEncrypt === true ? this.#keys.current() : undefined;
+    return mayEncrypt === true ? this.#keys.keyForNewFile() : undefined;
   }
 
   async #publishAll(

@@ -37,11 +37,11 @@ export class SegmentFile implements SegmentSource {
   }
 
   block(number: number): ChecksummedBytes | undefined {
-    return this.#row(this.#handle.use().block, number, 'block');
+    return this.#row(this.#handle.ensureOpen().block, number, 'block');
   }
 
   part(part: SegmentPart): ChecksummedBytes | undefined {
-    return this.#row(this.#handle.use().part, part, 'part');
+    return this.#row(this.#handle.ensureOpen().part, part, 'part');
   }
 
   close(): void {
@@ -49,7 +49,7 @@ export class SegmentFile implements SegmentSource {
   }
 
   #row(statement: Statement, id: number, table: string): ChecksummedBytes | undefined {
-    const row = this.#handle.reading(`${table} ${id}`, () => statement.get(id));
+    const row = this.#handle.runRead(`${table} ${id}`, () => statement.get(id));
     if (row === undefined) return undefined;
     const [bytes, checksum] = row as [unknown, unknown];
     if (!(bytes instanceof Uint8Array) || typeof checksum !== 'number') {

@@ -35,7 +35,7 @@ export class SegmentFiles implements SegmentSinks {
     this.#duty = duty;
   }
 
-  values(): SegmentBlobWriter {
+  createValueWriter(): SegmentBlobWriter {
     const { compression } = this.#options.values ?? this.#options;
     return (this.#values = new SegmentBlobWriter(compression, this.#duty, this.#secret));
   }
@@ -58,7 +58,7 @@ export function withSha256(pieces: readonly FilePiece[], duty: DutyCycle): Segme
   for (const piece of pieces) {
     for (let at = 0; at < piece.length; at += HASH_STEP_BYTES) {
       hash.update(piece.subarray(at, at + HASH_STEP_BYTES));
-      duty.step();
+      duty.pauseIfDue();
     }
   }
   return { pieces, sha256: hash.digest('hex') };

@@ -37,12 +37,12 @@ export class SegmentHandle<Opened> implements OpenSegment {
     this.#openSegments = openSegments;
     this.#open = open;
     this.#close = close;
-    this.use();
-    openSegments.hold(this);
+    this.ensureOpen();
+    openSegments.register(this);
   }
 
   /** Returns the open file, reopening it if needed, and marks it as recently used. */
-  use(): Opened {
+  ensureOpen(): Opened {
     if (this.#endReason !== undefined) {
       throw new SegmentError(
         'SEGMENT_CLOSED',
@@ -50,13 +50,13 @@ export class SegmentHandle<Opened> implements OpenSegment {
         `was read after it was ${this.#endReason}`,
       );
     }
-    this.#opened ??= this.reading('the file', () => this.#openOrRelease());
-    this.#openSegments.used(this);
+    this.#opened ??= this.runRead('the file', () => this.#openOrRelease());
+    this.#openSegments.recordRead(this);
     return this.#opened;
   }
 
   /** Runs `step`, which reads `what` from the file. */
-  reading<Result>(what: string, step: () => Result): Result {
+  runRead<Result>(what: string, step: () => Result): Result {
     return readWithRetries(this.#path, this.file, what, step);
   }
 
@@ -71,7 +71,7 @@ export class SegmentHandle<Opened> implements OpenSegment {
     this.close();
   }
 
-  /** Closes the file only until the next `use`. In contrast, `close` is final. */
+  /** Closes the file only until the next `ensureOpen`. In contrast, `close` is final. */
   release(): void {
     const opened = this.#opened;
     this.#opened = undefined;

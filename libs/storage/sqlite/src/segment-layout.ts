@@ -74,7 +74,7 @@ export function decodeHeader(bytes: Uint8Array): SegmentHeader {
   const directoryAt = reader.u64();
   const blocks = reader.u32();
   const directoryChecksum = reader.u32();
-  const checksum = crc32c(reader.since(0));
+  const checksum = crc32c(reader.bytesSince(0));
   if (reader.u32() !== checksum) throw new DecodeError('header checksum mismatch');
   reader.end();
   const header = { compression, directoryAt, blocks, directoryChecksum };

@@ -62,7 +62,7 @@ function lazySource(open: () => SegmentSource, duty: DutyCycle): SegmentSource {
   let source: SegmentSource | undefined;
   return {
     block: (number) => {
-      duty.step();
+      duty.pauseIfDue();
       return (source ??= open()).block(number);
     },
     part: (part) => (source ??= open()).part(part),

@@ -48,8 +48,8 @@ export class SegmentThread {
   #isBusy = false;
   #closed = false;
   /**
-   * Controls the pauses of builds, which leave CPU time for requests. `begin` turns the pauses off,
-   * `end` turns them on again, and `isWanted` is true in between. Each merge has its own control.
+   * Controls the pauses of builds, which leave CPU time for requests. `unthrottle` turns the pauses off,
+   * `end` turns them on again, and `isUnthrottled` is true in between. Each merge has its own control.
    */
   readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
@@ -81,7 +81,7 @@ export class SegmentThread {
     mergeControl = new WorkControl(),
     secrets?: MergeSecrets,
   ): Promise<BuiltMerge> {
-    if (this.#buildControl.isWanted) mergeControl.begin();
+    if (this.#buildControl.isUnthrottled) mergeControl.unthrottle();
     this.#mergeControls.add(mergeControl);
     const hurry = mergeControl.shared;
     const task = { kind: 'merge', merge, directory, secrets, hurry } as const;
@@ -98,8 +98,8 @@ export class SegmentThread {
    * after it.
    */
   hurry(): void {
-    this.#buildControl.begin();
-    for (const mergeControl of this.#mergeControls) mergeControl.begin();
+    this.#buildControl.unthrottle();
+    for (const mergeControl of this.#mergeControls) mergeControl.unthrottle();
   }
 
   /**
@@ -117,8 +117,8 @@ export class SegmentThread {
    * terminated: stopping a thread within a call into SQLite can crash the whole process.
    */
   async close(): Promise<void> {
-    this.#buildControl.giveUp();
-    for (const mergeControl of this.#mergeControls) mergeControl.giveUp();
+    this.#buildControl.cancel();
+    for (const mergeControl of this.#mergeControls) mergeControl.cancel();
     await Promise.all([this, ...this.#helpers.values()].map((thread) => thread.#end()));
   }
 

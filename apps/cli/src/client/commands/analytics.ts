@@ -19,7 +19,7 @@ const du: ClientCommand = {
     limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 1000` },
     revision: REVISION,
   },
-  emptyWords: () => ['PREFIX'],
+  wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, given) {
     const usage = await kv.usage(given.words[0] ?? '', {
       delimiter: given.has('keys') ? '' : (given.text('delimiter') ?? '/'),
@@ -55,7 +55,7 @@ const aggregate: ClientCommand = {
     'group-by': { value: 'POINTER', text: 'one row for each value of this field' },
     revision: REVISION,
   },
-  emptyWords: () => ['PREFIX'],
+  wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, given) {
     const answer = await kv.aggregate(given.words[0] ?? '', {
       field: given.text('field') ?? '',

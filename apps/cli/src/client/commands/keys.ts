@@ -45,7 +45,7 @@ const get: ClientCommand = {
     revision: { value: 'N', text: 'as of this revision' },
     consistency: { value: 'LEVEL', text: 'linearizable, lease or eventual' },
   },
-  emptyWords: (given) => (given.has('prefix') ? ['KEY'] : []),
+  wordsAllowedEmpty: (given) => (given.has('prefix') ? ['KEY'] : []),
   async run({ kv, output }, given) {
     const revision = given.number('revision', 1);
     const options = {
@@ -108,7 +108,7 @@ const put: ClientCommand = {
     'if-absent': { text: 'only if the key does not exist', excludes: ['if-revision', 'if-exists'] },
     ...CONDITIONS,
   },
-  emptyWords: () => ['VALUE'],
+  wordsAllowedEmpty: () => ['VALUE'],
   async run({ kv, output }, given) {
     const { words } = given;
     if (words.length % 2 === 1) throw new UsageError(`${words.at(-1)} has no value`);

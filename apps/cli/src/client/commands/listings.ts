@@ -36,7 +36,7 @@ const ls: ClientCommand = {
     },
     revision: { value: 'N', text: 'as of this revision' },
   },
-  emptyWords: () => ['PREFIX'],
+  wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, given) {
     if (given.has('null') && output.isJson) throw conflict('--null', '-o json');
     const separator = given.has('null') ? '\0' : '\n';

@@ -28,7 +28,7 @@ const env: ClientCommand = {
   summary: 'Starts a program with keys as its environment variables',
   details:
     "The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
-  emptyWords: () => ['PREFIX'],
+  wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv }, { words: [prefix = ''], program }) {
     const entries = await Array.fromAsync(kv.list(prefix, { omitLarge: true }));
     const variables = await variablesOf(prefix, entries);

@@ -33,7 +33,7 @@ const set: ClientCommand = {
       text: 'only if the schema has this version; 0: if there is none',
     },
   },
-  emptyWords,
+  wordsAllowedEmpty: emptyWords,
   async run(session, given) {
     const [prefix = '', source = ''] = given.words;
     const [compatibility, version] = [given.text('compatibility'), given.number('if-version')];
@@ -58,7 +58,7 @@ const get: ClientCommand = {
   options: {
     version: { value: 'NUMBER', text: 'prints this version, which must be one of the last ten' },
   },
-  emptyWords,
+  wordsAllowedEmpty: emptyWords,
   async run({ kv, output }, given) {
     const request = { prefix: given.words[0] ?? '', version: given.number('version') ?? 0 };
     const { schema = {} } = await kv.call('SchemaGet', request);
@@ -83,7 +83,7 @@ const check: ClientCommand = {
   operations: ['SchemaCheck'],
   summary: 'Lists the stored values that do not match the schema of a prefix, or a proposed one',
   details: `The exit code is 3 if any value does not match. ${SCHEMA_HELP}`,
-  emptyWords,
+  wordsAllowedEmpty: emptyWords,
   async run({ kv, output }, given) {
     const [prefix = '', source] = given.words;
     const schema = source === undefined ? '' : await readSchema(source);
@@ -110,7 +110,7 @@ const validate: ClientCommand = {
   operations: ['SchemaValidate'],
   summary: 'Validates a value against the schemas of a key, without writing it',
   details: `The exit code is 3 if the value does not match, or if the key has no schema. ${VALUE_HELP}`,
-  emptyWords: () => ['VALUE'],
+  wordsAllowedEmpty: () => ['VALUE'],
   async run({ kv, output }, given) {
     const [key = '', source = ''] = given.words;
     const value = Buffer.from(await readValue(source)).toString('base64');
@@ -128,7 +128,7 @@ const remove: ClientCommand = {
   name: 'schema delete',
   usage: 'PREFIX',
   operations: ['SchemaDelete'],
-  emptyWords,
+  wordsAllowedEmpty: emptyWords,
   async run({ kv, output }, given) {
     const { existed = false } = await kv.call('SchemaDelete', { prefix: given.words[0] ?? '' });
     await output.document({ existed });

@@ -184,7 +184,7 @@ const list: ClientCommand = {
   usage: '[PREFIX]',
   operations: [],
   summary: 'Lists the names of time series',
-  emptyWords: () => ['PREFIX'],
+  wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, { words: [prefix = ''] }) {
     const names = kv.seriesNames(prefix);
     await (output.isJson ? output.stream(names, (name) => ({ name })) : output.keys(names, '\n'));
@@ -239,8 +239,8 @@ function parseTimes(
     const text = given.text(option);
     return text === undefined ? undefined : new Date(reader.read(text, `--${option}`));
   });
-  // `unused` is the error message for a time option that had no effect.
-  if (reader.unused !== undefined) refuse(reader.unused);
+  // `unusedOptionWarning` is the error message for a time option that had no effect.
+  if (reader.unusedOptionWarning !== undefined) refuse(reader.unusedOptionWarning);
   // `doubt` is the warning about a numeric time that does not look like milliseconds.
   if (reader.doubt !== undefined) onWarning(reader.doubt);
   if (reader.hasTruncated) notice('times are truncated to whole milliseconds');

@@ -41,7 +41,7 @@ const exportKeys: ClientCommand = {
     "All keys are read at one revision. Each time to live is the remaining time, measured by the store's clock. Keys with a lease are left out, because they expire with the client that holds the lease.",
   options: { ...PROGRESS, revision: { value: 'N', text: 'as of this revision' } },
   printsTables: false,
-  emptyWords: () => ['PREFIX'],
+  wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, given) {
     const [prefix = ''] = given.words;
     const revision = given.number('revision', 1);

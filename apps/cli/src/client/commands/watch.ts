@@ -32,7 +32,7 @@ export const watch: ClientCommand = {
     },
     ...DELIVERY_OPTIONS,
   },
-  emptyWords: (given) => (given.has('key') ? [] : ['PREFIX']),
+  wordsAllowedEmpty: (given) => (given.has('key') ? [] : ['PREFIX']),
   async run(session, given) {
     const [prefix = ''] = given.words;
     const range = given.has('key') ? { start: prefix, end: `${prefix}\0` } : { prefix };

@@ -82,13 +82,13 @@ export class Column {
   }
 
   /** Examines a row during the first pass over the file. */
-  note(row: Row, isQuoted: boolean): void {
+  examineRow(row: Row, isQuoted: boolean): void {
     const { line } = row;
     const rawCell = this.#cellOf(row);
     if (rawCell === '') return;
     this.#unit ??= this.#options.units?.find((unit) => withoutUnit(rawCell, unit) !== rawCell);
     const cell = withoutUnit(rawCell, this.#unit);
-    this.decimals.note(cell, line);
+    this.decimals.observeCell(cell, line);
     if (!isQuoted) this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
     else if (cell === rawCell && this.#needsNoQuotes(cell)) this.#firstQuoted ??= { cell, line };
     if (!isQuoted && ESCAPE.test(cell)) this.#firstEscape ??= { cell, line };
@@ -153,7 +153,7 @@ export class Column {
    * Describes the first needlessly quoted cell, such as `"12"`, whose quotes suggest that it was
    * meant as text. Returns undefined unless the column was detected to be of `type`.
    */
-  quotedCell(type: ColumnType): string | undefined {
+  describeQuotedCell(type: ColumnType): string | undefined {
     if (this.#isTypeGiven || this.#type !== type) return undefined;
     return this.#firstQuoted && describeCell(this.#firstQuoted);
   }
@@ -164,7 +164,7 @@ export class Column {
    * method throws `Unreadable`. Otherwise it returns a warning if commas also separate the cells.
    */
   checkCommas(withPoints: Column | undefined): string | undefined {
-    if (this.#firstComma === undefined || !this.hasMark('comma')) return undefined;
+    if (this.#firstComma === undefined || !this.hasDecimalMark('comma')) return undefined;
     if (withPoints === undefined && this.#options.separator !== ',') return undefined;
     const { cell, line } = this.#firstComma;
     const remedy = `add ${formatOption('text-columns', this.reference)} or ${formatOption('number-columns', this.reference)}`;
@@ -177,12 +177,12 @@ export class Column {
     return `${describeCell(this.#firstComma)} is read as a number with a decimal comma, but may be a list: ${remedy}`;
   }
 
-  hasMark(mark: Decimal): boolean {
+  hasDecimalMark(mark: Decimal): boolean {
     return this.#type === 'number' && this.decimals.mark === mark;
   }
 
   /** Returns the cell as `"name":value`, or undefined if it is empty. Throws `Unreadable`. */
-  member(row: Row): string | undefined {
+  toJsonMember(row: Row): string | undefined {
     const cell = this.#cellOf(row);
     if (cell === '' || this.#isMissingNumber(cell)) return undefined;
     if (this.name !== '') return `${JSON.stringify(this.name)}:${this.#json(cell, row.line)}`;

@@ -116,7 +116,7 @@ export class DecimalMarkDetector {
   }
 
   /** The first unambiguous cell determines the decimal mark. */
-  note(cell: string, line: number): void {
+  observeCell(cell: string, line: number): void {
     if (this.#decimal !== undefined || !/[.,]/.test(cell)) return;
     const [point, comma] = [numberText(cell, 'point'), numberText(cell, 'comma')];
     if (point === comma) return;
@@ -134,7 +134,7 @@ export class DecimalMarkDetector {
   }
 
   /** Uses the decimal marks of the file's other columns as evidence for or against a decimal point. */
-  compareWith(others: { readonly hasPoints: boolean; readonly hasCommas: boolean }): void {
+  considerOtherColumns(others: { readonly hasPoints: boolean; readonly hasCommas: boolean }): void {
     this.#pointMayGroupThousands ||= others.hasCommas;
     this.#otherColumnsUsePoints = others.hasPoints;
   }

@@ -31,7 +31,7 @@ export class SuspectRows {
    * Examines one data row. Throws `Unreadable` if the row contains all column names, because it is
    * then the header of a table with another column order or spelling.
    */
-  note({ cells, line }: Row): void {
+  checkRow({ cells, line }: Row): void {
     const key = cells[this.#keyIndex] ?? '';
     if (isRoundedCode(key)) {
       this.#roundedKeyWarning ??= `the key ${quoted(key)} in line ${line} looks rounded by a spreadsheet: save the column with all its digits`;

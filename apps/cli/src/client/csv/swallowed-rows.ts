@@ -23,7 +23,7 @@ export class SwallowedRows {
     this.#isQuoteStyleGiven = quote !== undefined;
   }
 
-  note({ cells, line }: Row): void {
+  inspectRow({ cells, line }: Row): void {
     if (this.#isQuoteStyleGiven || this.warning !== undefined) return;
     if (!cells.some((cell) => /[\r\n]/.test(cell))) return;
     const widthMax = Math.max(this.#widthMax, cells.length);

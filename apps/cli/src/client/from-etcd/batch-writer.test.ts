@@ -9,7 +9,7 @@ test('a batch above the work limit is written in parts', async () => {
     if (length > 2) throw new RequestTooLargeError('above the work limit');
     sizes.push(length);
   };
-  const leases = { hold: async () => undefined } as unknown as LeaseCopies;
+  const leases = { createMissing: async () => undefined } as unknown as LeaseCopies;
   const writer = new BatchWriter({ commit } as unknown as Marker, leases);
   for (const key of ['a', 'b', 'c', 'd', 'e']) await writer.add({ key, entry: undefined });
   await writer.flush();

@@ -43,7 +43,7 @@ export class BatchWriter {
     this.#batch.clear();
     this.#bytes = 0;
     // Create the leases that the keys refer to. The id 0 means no lease.
-    await this.#leases.hold(changes.map(({ entry }) => entry?.lease ?? 0n));
+    await this.#leases.createMissing(changes.map(({ entry }) => entry?.lease ?? 0n));
     await this.#commit(changes);
   }
 

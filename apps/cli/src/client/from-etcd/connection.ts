@@ -41,7 +41,7 @@ export interface ConnectionOptions {
 /** The revision that a call has asked for is compacted. */
 export class CompactedError extends CommandError {}
 
-/** The response to `page` would exceed `PAGE_BYTES_MAX`. */
+/** The response to `readPage` would exceed `PAGE_BYTES_MAX`. */
 export class PageTooLargeError extends CommandError {}
 
 /** The request exceeds a limit of the server, and has changed nothing. */
@@ -90,7 +90,7 @@ export class Connection {
   }
 
   /** Reads a range in bounded memory. Throws `PageTooLargeError` or another `CommandError`. */
-  page(request: Sparse<RequestOf<'Range'>>): Promise<ResponseOf<'Range'>> {
+  readPage(request: Sparse<RequestOf<'Range'>>): Promise<ResponseOf<'Range'>> {
     return this.#retrying((metadata) =>
       this.#send('Range', request, metadata, this.#pageClients[this.#current]),
     );

@@ -79,14 +79,14 @@ export class EtcdCopy {
    */
   async copy(): Promise<void> {
     await this.#writer.flush();
-    await this.leases.hold(await listLeases(this.#target));
+    await this.leases.createMissing(await listLeases(this.#target));
     const source = await currentSnapshot(this.#source);
     const target = await currentSnapshot(this.#target);
     const contenders: Entry[] = [];
-    this.#report.begin('keys copied');
+    this.#report.beginPhase('keys copied');
     const changes = differences({ source, target }, this.#verified, (entry) => {
       if (isContender(entry)) contenders.push(entry);
-      this.#report.step();
+      this.#report.advance();
     });
     for await (const change of changes) {
       if (change.entry === undefined || !isContender(change.entry)) await this.#writer.add(change);
@@ -101,7 +101,7 @@ export class EtcdCopy {
       after: this.revision,
       withPrevious: false,
       onChange: (change) => {
-        this.#report.step();
+        this.#report.advance();
         return this.#writer.add(change);
       },
     });
@@ -121,10 +121,10 @@ export class EtcdCopy {
       target: await currentSnapshot(this.#target),
     };
     let keys = 0;
-    this.#report.begin('keys compared');
+    this.#report.beginPhase('keys compared');
     const first = await differences(snapshots, this.#verified, () => {
       keys++;
-      this.#report.step();
+      this.#report.advance();
     }).next();
     if (!first.done) {
       throw unmet(
@@ -136,7 +136,7 @@ export class EtcdCopy {
   }
 
   /** Finds a key that a program has written in etcd after `revision`. */
-  missedKey(): Promise<string | undefined> {
+  findMissedKey(): Promise<string | undefined> {
     return findWrittenKey(this.#source, this.revision);
   }
 

@@ -36,15 +36,15 @@ async function followUntilEnter(migration: Migration, report: Report): Promise<v
   let hasPrompted = false;
   lines.on('line', () => {
     if (hasPrompted) enterPressed.abort();
-    else report.say('Enter is ignored until the copy is complete: wait for the prompt');
+    else report.printNotice('Enter is ignored until the copy is complete: wait for the prompt');
   });
   process.stdin.once('end', () => {
-    if (hasPrompted && !enterPressed.signal.aborted) report.say(NO_INPUT);
+    if (hasPrompted && !enterPressed.signal.aborted) report.printNotice(NO_INPUT);
   });
   try {
     await migration.follow((state) => {
       hasPrompted = true;
-      report.say(`${state}. ${process.stdin.readableEnded ? NO_INPUT : PROMPT}`);
+      report.printNotice(`${state}. ${process.stdin.readableEnded ? NO_INPUT : PROMPT}`);
       return enterPressed.signal;
     });
   } finally {

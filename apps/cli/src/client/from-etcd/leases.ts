@@ -24,7 +24,7 @@ export class LeaseCopies {
   }
 
   /** Creates the copies that do not exist. The id 0 stands for no lease. */
-  async hold(ids: readonly bigint[]): Promise<void> {
+  async createMissing(ids: readonly bigint[]): Promise<void> {
     const missing = new Set(ids.filter((id) => id !== 0n && !this.#held.has(id)));
     await forEachInBatches(missing, async (ID) => {
       await this.#target.call('LeaseImport', { ID, TTL: HELD_SECONDS, grantedTTL: HELD_SECONDS });

@@ -25,17 +25,17 @@ export async function checkLimits(
   let problems = 0;
   const add = (problem: string | undefined): void => {
     if (problem === undefined) return;
-    report.say(problem);
+    report.printNotice(problem);
     problems++;
   };
-  report.begin('keys checked');
+  report.beginPhase('keys checked');
   for await (const group of inGroups(source.list())) {
     for await (const entry of source.read(group)) {
       add(limitProblem(entry));
       if (entry.lease !== 0n) keysByLease.set(entry.lease, (keysByLease.get(entry.lease) ?? 0) + 1);
       size.keys++;
       size.bytes += entry.key.length + entry.value.length;
-      report.step();
+      report.advance();
     }
   }
   for (const [lease, keys] of keysByLease) {

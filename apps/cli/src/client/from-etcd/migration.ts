@@ -58,7 +58,7 @@ export class Migration {
       return {
         keys: compared,
         leases: await copy.leases.handOver(),
-        missed: await copy.missedKey(),
+        missed: await copy.findMissedKey(),
       };
     });
     if (missed !== undefined) {
@@ -67,7 +67,7 @@ export class Migration {
       );
     }
     const revision = await copy.finish();
-    this.#report.say(
+    this.#report.printNotice(
       'both sides are equal. Switch now: stop etcd, and start the programs on KVStore',
     );
     return { keys, leases, etcd_revision: copy.revision, revision };
@@ -77,7 +77,7 @@ export class Migration {
     await this.#copy.catchUp();
     await this.#copy.compare();
     await this.#copy.leases.prune();
-    this.#report.begin('changes copied');
+    this.#report.beginPhase('changes copied');
   }
 
   async #untilQuiet(): Promise<void> {
@@ -85,10 +85,10 @@ export class Migration {
       const missed = await this.#withCompleteCopy(async () => {
         await this.#copy.catchUp();
         await sleep(QUIET_MS);
-        return this.#copy.missedKey();
+        return this.#copy.findMissedKey();
       });
       if (missed === undefined) return;
-      this.#report.say(
+      this.#report.printNotice(
         `a program still writes ${quoteKey(missed)} in etcd: waiting for it to stop`,
       );
     }
@@ -111,7 +111,7 @@ export class Migration {
             `${error.message}, ${compactions} times in a row. Configure it to keep more history, then run the import again`,
           );
         }
-        this.#report.say(`${error.message}: copying the differences at a newer revision`);
+        this.#report.printNotice(`${error.message}: copying the differences at a newer revision`);
         this.#needsCopy = true;
       }
     }

@@ -10,16 +10,16 @@ export class Report {
     this.#isProgressRequested = isProgressRequested;
   }
 
-  begin(label: string): void {
+  beginPhase(label: string): void {
     this.end();
     this.#progress = new Progress(label, this.#isProgressRequested);
   }
 
-  step(): void {
+  advance(): void {
     this.#progress?.add(1);
   }
 
-  say(message: string): void {
+  printNotice(message: string): void {
     this.end();
     notice(message);
   }

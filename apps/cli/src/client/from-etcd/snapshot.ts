@@ -72,7 +72,7 @@ export class Snapshot {
     for (;;) {
       const limit = this.#valuesPerPage;
       try {
-        return await this.#connection.page({ ...range, limit });
+        return await this.#connection.readPage({ ...range, limit });
       } catch (error) {
         if (!(error instanceof PageTooLargeError) || limit === 1) throw error;
         this.#valuesPerPage = Math.min(limit / 2, VALUES_PER_PAGE.first);

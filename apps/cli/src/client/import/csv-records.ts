@@ -60,10 +60,10 @@ export async function scanCsv(
   for await (const rows of file.rowsWithQuotes(separator, firstLine)) {
     for (const row of rows.filter((each) => !isHeader(each, written))) {
       checkWidth(row, header, options);
-      suspects.note(row);
-      swallowed.note(row);
-      repeats.note(row.cells[keyIndex] ?? '');
-      for (const column of columns) column.note(row, row.quotes?.[column.index] === 1);
+      suspects.checkRow(row);
+      swallowed.inspectRow(row);
+      repeats.record(row.cells[keyIndex] ?? '');
+      for (const column of columns) column.examineRow(row, row.quotes?.[column.index] === 1);
       hasFirstCells ||= row.cells[0] !== '';
       last = row;
     }
@@ -87,7 +87,7 @@ export async function scanCsv(
   return async function* () {
     for await (const rows of file.rows(separator, firstLine)) {
       for (const row of rows.filter((each) => !isHeader(each, written))) {
-        const members = columns.flatMap((column) => column.member(row) ?? []);
+        const members = columns.flatMap((column) => column.toJsonMember(row) ?? []);
         const value = Buffer.from(`{${members.join(',')}}`);
         yield {
           place: `line ${row.line}`,
@@ -109,10 +109,10 @@ function* warningsOf(
   keyIndex: number,
   options: RecordOptions,
 ): Generator<string | undefined> {
-  const withPoints = columns.find((column) => column.hasMark('point'));
+  const withPoints = columns.find((column) => column.hasDecimalMark('point'));
   const hasCommas = columns.some(({ decimals }) => decimals.mark === 'comma');
   for (const column of columns) {
-    column.decimals.compareWith({ hasPoints: withPoints !== undefined, hasCommas });
+    column.decimals.considerOtherColumns({ hasPoints: withPoints !== undefined, hasCommas });
     yield column.textWarning;
     if (column.index !== keyIndex)
       yield* [column.nullWarning, column.sentinelWarning, column.roundingWarning];
@@ -122,13 +122,13 @@ function* warningsOf(
   yield columns.find((column) => column.quoteWarning)?.quoteWarning;
   for (const type of ['number', 'boolean'] as const) {
     const affected = columns
-      .filter((column) => column.quotedCell(type))
+      .filter((column) => column.describeQuotedCell(type))
       .slice(0, COLUMNS_NAMED_MAX);
     if (affected[0] === undefined) continue;
     const names = affected.map(({ reference }) => reference).join(',');
     const confirmation =
       type === 'number' ? `, and ${formatOption('number-columns', names)} confirms numbers` : '';
-    yield `${affected[0].quotedCell(type)} is in quotes, but is stored as a ${type}: ${formatOption('text-columns', names)} keeps such cells as text${confirmation}`;
+    yield `${affected[0].describeQuotedCell(type)} is in quotes, but is stored as a ${type}: ${formatOption('text-columns', names)} keeps such cells as text${confirmation}`;
   }
 }
 

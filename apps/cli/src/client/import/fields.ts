@@ -39,14 +39,16 @@ export class Fields<Name extends string> {
   text(name: Name): string | undefined {
     const source = this.source(name);
     if (source === undefined) return undefined;
-    return source.startsWith('"') ? (JSON.parse(source) as string) : this.wrong(name, 'a string');
+    return source.startsWith('"')
+      ? (JSON.parse(source) as string)
+      : this.refuseInvalid(name, 'a string');
   }
 
   number(name: Name): number | undefined {
     const source = this.source(name);
     if (source === undefined) return undefined;
     const isExact = /^\d/.test(source) && !isRounded(source);
-    return isExact ? Number(source) : this.wrong(name, 'a number of 0 or more');
+    return isExact ? Number(source) : this.refuseInvalid(name, 'a number of 0 or more');
   }
 
   /** Reads a 64-bit integer. Tools also write integers as strings, or as `42.0`. */
@@ -55,7 +57,7 @@ export class Fields<Name extends string> {
     if (source === undefined) return undefined;
     const digits = /^("?)(\d{1,20})(?:[.]0+)?\1$/.exec(source)?.[2];
     if (digits !== undefined && BigInt(digits) <= UINT64_MAX) return BigInt(digits);
-    return this.wrong(name, 'a whole number from 0 to 2^64-1');
+    return this.refuseInvalid(name, 'a whole number from 0 to 2^64-1');
   }
 
   base64(name: Name): Uint8Array | undefined {
@@ -65,11 +67,11 @@ export class Fields<Name extends string> {
     return isBase64 ? Buffer.from(text, 'base64') : this.refuse(`"${name}" is not base64`);
   }
 
-  missing(name: Name): never {
+  refuseMissing(name: Name): never {
     return this.refuse(`"${name}" is missing`);
   }
 
-  wrong(name: Name, expected: string): never {
+  refuseInvalid(name: Name, expected: string): never {
     return this.refuse(`"${name}" must be ${expected}`);
   }
 

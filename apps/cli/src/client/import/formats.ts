@@ -198,13 +198,13 @@ export class ImportFile {
         throw new Unreadable(`line ${line}`, cause);
       }
       if (!/^(\[\])?$/.test(fieldsSoFar().source('kvs') ?? '')) {
-        fieldsSoFar().wrong('kvs', 'a list');
+        fieldsSoFar().refuseInvalid('kvs', 'a list');
       }
       if (source === undefined) keyCount = yield* this.#etcdRecords();
     }
     const fields = fieldsSoFar();
     const [more = 'false', count = 0n] = [fields.source('more'), fields.integer('count')];
-    if (more !== 'true' && more !== 'false') fields.wrong('more', 'true or false');
+    if (more !== 'true' && more !== 'false') fields.refuseInvalid('more', 'true or false');
     if (more === 'true' || count > keyCount) {
       fields.refuse(
         `the dump has only ${keyCount} of ${count > keyCount ? count : 'more'} keys: create it without --limit and --count-only, or remove "more" and "count" to import this part`,

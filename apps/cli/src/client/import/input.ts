@@ -46,7 +46,7 @@ export class Input {
     }
   }
 
-  async takes(char: string): Promise<boolean> {
+  async tryConsume(char: string): Promise<boolean> {
     if ((await this.peek()) !== char) return false;
     this.#consume(char.length);
     return true;
@@ -54,18 +54,18 @@ export class Input {
 
   /** Pass '' as `char` to expect the end of the text. */
   async expect(char: string): Promise<void> {
-    if (!(await this.takes(char))) throw this.#syntaxError(new JsonError(0));
+    if (!(await this.tryConsume(char))) throw this.#syntaxError(new JsonError(0));
   }
 
   /** Yields before each element of the next array or object, so that the caller can read it. */
   async *elements([open, close]: readonly [string, string]): AsyncGenerator<number> {
     await this.expect(open);
-    if (await this.takes(close)) return;
+    if (await this.tryConsume(close)) return;
     let count = 0;
     do {
       await this.peek();
       yield ++count;
-    } while (await this.takes(','));
+    } while (await this.tryConsume(','));
     await this.expect(close);
   }
 
@@ -178,17 +178,17 @@ export async function* decoded(
   let decoder = encoding === undefined ? undefined : new Decoder(encoding);
   let start = Buffer.alloc(0);
   for await (const chunk of chunks) {
-    if (decoder !== undefined) yield* decoder.texts(chunk);
+    if (decoder !== undefined) yield* decoder.decodeChunk(chunk);
     else {
       start = Buffer.concat([start, chunk]);
       if (start.length < 2) continue;
       const mark = start.readUInt16BE(0);
       decoder = new Decoder(mark === 0xfffe ? 'UTF-16LE' : mark === 0xfeff ? 'UTF-16BE' : 'UTF-8');
-      yield* decoder.texts(start);
+      yield* decoder.decodeChunk(start);
     }
   }
-  if (decoder === undefined) yield* (decoder = new Decoder('UTF-8')).texts(start);
-  yield* decoder.texts();
+  if (decoder === undefined) yield* (decoder = new Decoder('UTF-8')).decodeChunk(start);
+  yield* decoder.decodeChunk();
 }
 
 class Decoder {
@@ -207,7 +207,7 @@ class Decoder {
   }
 
   /** Omit `chunk` at the end of the input. */
-  *texts(chunk?: Uint8Array): Generator<string> {
+  *decodeChunk(chunk?: Uint8Array): Generator<string> {
     const stream = chunk !== undefined;
     let text = '';
     let isValid = true;

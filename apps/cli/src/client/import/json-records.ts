@@ -15,7 +15,7 @@ const LEAF_DEPTH_MAX = 4;
 export async function isJson(source: Source): Promise<boolean> {
   const input = new Input(source());
   try {
-    if (await input.takes('[')) return /^[[{\]]$/.test(await input.peek());
+    if (await input.tryConsume('[')) return /^[[{\]]$/.test(await input.peek());
     return (await input.peek()) === '{';
   } catch (error) {
     // The file may still be CSV, which supports more encodings.

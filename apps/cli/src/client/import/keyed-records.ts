@@ -27,7 +27,7 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
   const repeats = new Repeats<string>();
   const scan = (await isJson(source)) ? scanJson : scanCsv;
   const records = await scan(source, options, repeats);
-  await repeats.narrow(async function* () {
+  await repeats.narrowSuspects(async function* () {
     for await (const { key } of records()) yield key;
   });
   return async function* () {
@@ -40,7 +40,7 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
         );
       // The records may be read more than once, so an earlier occurrence at the same place is not a
       // duplicate.
-      const earlier = repeats.earlier(key, place) ?? place;
+      const earlier = repeats.findEarlier(key, place) ?? place;
       if (earlier !== place) {
         throw new Unreadable(
           place,
@@ -58,7 +58,7 @@ async function scanJson(
   repeats: Repeats<string>,
 ): Promise<Records> {
   if (csvOption !== undefined) throw new UsageError(`--${csvOption} is for CSV, and this is JSON`);
-  for await (const record of jsonRecords(source)) repeats.note(keyOf(record, keyColumn));
+  for await (const record of jsonRecords(source)) repeats.record(keyOf(record, keyColumn));
   return async function* () {
     for await (const record of jsonRecords(source)) {
       const { place, text } = record;

@@ -39,7 +39,7 @@ type KvstoreFields = Fields<(typeof KVSTORE_FIELDS)[number]>;
 
 export function kvstoreRecord(members: Iterable<Member>, place: string): Imported {
   const fields: KvstoreFields = new Fields(members, KVSTORE_FIELDS, place);
-  const key = fields.text('key') ?? fields.missing('key');
+  const key = fields.text('key') ?? fields.refuseMissing('key');
   refuseWithoutValue(fields, key);
   // The counters and times are read here only to validate them.
   for (const name of COUNTERS) fields.integer(name);
@@ -75,18 +75,20 @@ function refuseWithoutValue(fields: KvstoreFields, key: string): void {
   if (type === 'delete' || type === 'expire') {
     fields.refuse(`this record is the removal of ${quoted(key)}, and an import only writes keys`);
   }
-  if (fields.source('removed') !== undefined) fields.wrong('removed', '"delete" or "expire"');
-  if (type !== 'put') fields.wrong('type', '"put"; the type of a value is "content_type"');
-  if ((fields.text('status') ?? 'ok') !== 'ok') fields.wrong('status', '"ok"');
+  if (fields.source('removed') !== undefined)
+    fields.refuseInvalid('removed', '"delete" or "expire"');
+  if (type !== 'put') fields.refuseInvalid('type', '"put"; the type of a value is "content_type"');
+  if ((fields.text('status') ?? 'ok') !== 'ok') fields.refuseInvalid('status', '"ok"');
 }
 
 function valueOf(fields: KvstoreFields): Uint8Array {
   const encoding = fields.text('encoding') ?? 'utf8';
-  if (encoding !== 'utf8' && encoding !== 'base64') fields.wrong('encoding', '"utf8" or "base64"');
+  if (encoding !== 'utf8' && encoding !== 'base64')
+    fields.refuseInvalid('encoding', '"utf8" or "base64"');
   const value =
     encoding === 'base64'
-      ? (fields.base64('value') ?? fields.missing('value'))
-      : utf8Of(fields.text('value') ?? fields.missing('value'), fields.place);
+      ? (fields.base64('value') ?? fields.refuseMissing('value'))
+      : utf8Of(fields.text('value') ?? fields.refuseMissing('value'), fields.place);
   const checksum = fields.text('checksum');
   if (checksum && checksum !== `crc32c:${crc32c(value).toString(16).padStart(8, '0')}`) {
     fields.refuse('the value does not match "checksum"; remove that field if you edited the value');
@@ -100,7 +102,7 @@ const TAGS_CHARS_MAX = 65_536;
 function tagsOf(fields: KvstoreFields): Record<string, string> | undefined {
   const source = fields.source('tags');
   if (source === undefined) return undefined;
-  if (!source.startsWith('{')) fields.wrong('tags', 'an object of strings');
+  if (!source.startsWith('{')) fields.refuseInvalid('tags', 'an object of strings');
   if (source.length > TAGS_CHARS_MAX) fields.refuse('"tags" is too large');
   const tags = new Map<string, string>();
   for (const [name, text] of new JsonScanner(source).members()) {
@@ -118,7 +120,8 @@ function expiryOf(fields: KvstoreFields): Pick<Imported, 'ttlMs' | 'expiresAt'> 
     fields.refuse('the record has both "ttl_seconds" and "expires_at": remove one of them');
   }
   const ttlMs = Math.round(seconds * 1_000);
-  if (ttlMs / 1_000 !== seconds) fields.wrong('ttl_seconds', 'a whole number of milliseconds');
+  if (ttlMs / 1_000 !== seconds)
+    fields.refuseInvalid('ttl_seconds', 'a whole number of milliseconds');
   return ttlMs === 0 ? {} : { ttlMs };
 }
 
@@ -130,7 +133,7 @@ function timeOf(fields: KvstoreFields, name: 'expires_at' | (typeof TIMES)[numbe
   const [time, day] = [Date.parse(text), ISO_TIME.exec(text)?.[1]];
   // `Date` accepts February 30 as a day in March, so check the round trip.
   const isTime = day !== undefined && time >= 0 && new Date(day).toISOString().startsWith(day);
-  return isTime ? time : fields.wrong(name, 'a time such as 2026-01-02T03:04:05Z');
+  return isTime ? time : fields.refuseInvalid(name, 'a time such as 2026-01-02T03:04:05Z');
 }
 
 /** Fields of `consul kv export`. Consul's HTTP API has the same fields, capitalized. */
@@ -156,8 +159,9 @@ export function consulRecord(members: readonly Member[], place: string): Importe
   const source = partition && partition !== 'default' ? `${partition}/${namespace}` : namespace;
   return {
     place,
-    key: fields.text('key') ?? fields.missing('key'),
-    value: fields.base64('value') ?? (fields.isNull('value') ? EMPTY : fields.missing('value')),
+    key: fields.text('key') ?? fields.refuseMissing('key'),
+    value:
+      fields.base64('value') ?? (fields.isNull('value') ? EMPTY : fields.refuseMissing('value')),
     ...(flags > 0n && { tags: { flags: String(flags) } }),
     ...(source !== 'default' && { namespace: source }),
   };
@@ -170,11 +174,11 @@ const ETCD_COUNTERS = ['version', 'create_revision', 'mod_revision'] as const;
 export function etcdRecord(members: Iterable<Member>, place: string): Imported {
   const fields = new Fields(members, ['key', 'value', 'lease', ...ETCD_COUNTERS], place);
   for (const name of ETCD_COUNTERS) fields.integer(name);
-  const key = fields.base64('key') ?? fields.missing('key');
+  const key = fields.base64('key') ?? fields.refuseMissing('key');
   if (!isUtf8(key)) throw new Unreadable(place, 'its key is not UTF-8');
   // A lease id may be negative. All that matters is whether it is 0.
   const lease = fields.source('lease') ?? '0';
-  if (!/^("?)-?\d+\1$/.test(lease)) fields.wrong('lease', 'a whole number');
+  if (!/^("?)-?\d+\1$/.test(lease)) fields.refuseInvalid('lease', 'a whole number');
   return {
     place,
     key: Buffer.from(key).toString(),

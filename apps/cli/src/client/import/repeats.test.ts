@@ -2,11 +2,11 @@ import { Repeats } from './repeats.ts';
 
 async function repeatsIn(texts: readonly string[]): Promise<readonly number[]> {
   const repeats = new Repeats<number>(32, 3);
-  for (const text of texts) repeats.note(text);
-  await repeats.narrow(async function* () {
+  for (const text of texts) repeats.record(text);
+  await repeats.narrowSuspects(async function* () {
     yield* texts;
   });
-  return texts.flatMap((text, place) => repeats.earlier(text, place) ?? []);
+  return texts.flatMap((text, place) => repeats.findEarlier(text, place) ?? []);
 }
 
 test('every duplicate is found even if more hashes collide than one pass can compare', async () => {

@@ -29,7 +29,7 @@ export class Repeats<Place> {
   }
 
   /** Records a text during the first pass. */
-  note(text: string): void {
+  record(text: string): void {
     const hash = this.#hashOf(text);
     if (this.#seen.has(hash)) this.#seenTwice.add(hash);
     else this.#seen.add(hash);
@@ -40,7 +40,7 @@ export class Repeats<Place> {
    * one batch after another, and keeps the first batch that contains a real duplicate. The final
    * batch is kept unchecked, because the last pass checks it.
    */
-  async narrow(readTexts: () => AsyncIterable<string>): Promise<void> {
+  async narrowSuspects(readTexts: () => AsyncIterable<string>): Promise<void> {
     for (const hash of this.#seenTwice) {
       if (this.#suspects.size === this.#suspectsMax) {
         if (await this.#hasRepeat(readTexts())) return;
@@ -50,8 +50,8 @@ export class Repeats<Place> {
     }
   }
 
-  /** Returns the position of an earlier occurrence of the text. Call it in the last pass, after `narrow`. */
-  earlier(text: string, place: Place): Place | undefined {
+  /** Returns the position of an earlier occurrence of the text. Call it in the last pass, after `narrowSuspects`. */
+  findEarlier(text: string, place: Place): Place | undefined {
     if (!this.#suspects.has(this.#hashOf(text))) return undefined;
     const earlier = this.#places.get(text);
     // Copy the string, because a slice would keep the whole text that it was cut from in memory.

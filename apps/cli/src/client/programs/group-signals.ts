@@ -63,7 +63,7 @@ export class GroupSignals {
   }
 
   /** Whether the signal that this process has just received went to its whole group. */
-  async includes(signal: NodeJS.Signals): Promise<boolean> {
+  async wasSentToGroup(signal: NodeJS.Signals): Promise<boolean> {
     if (!TERMINAL_SIGNALS.includes(signal.slice('SIG'.length))) return false;
     await this.#catchUp();
     return this.#seen.delete(signal);

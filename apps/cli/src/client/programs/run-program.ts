@@ -77,7 +77,7 @@ export async function runProgram(
   const forward = async (signal: NodeJS.Signals): Promise<void> => {
     isStopped ||= TERMINATING.includes(signal);
     tree?.scan();
-    const wasSentToGroup = (await groupSignals?.includes(signal)) === true;
+    const wasSentToGroup = (await groupSignals?.wasSentToGroup(signal)) === true;
     if (!wasSentToGroup || !isInOurGroup(child?.pid)) child?.kill(signal);
     if (!wasSentToGroup || !SUSPENDING.includes(signal)) return;
     // The listener is gone if the program has exited during the `await` above.

@@ -92,7 +92,7 @@ export class Labels {
   }
 
   /** Records the labels of a row during the first pass. */
-  note(series: string, { cells, line }: Row): void {
+  recordRow(series: string, { cells, line }: Row): void {
     if (!this.#firstLabelChecksums.has(series) && this.#firstLabelChecksums.size < COMPARED_MAX)
       this.#firstLabelChecksums.set(series, []);
     const firstLabels = this.#firstLabelChecksums.get(series);

@@ -21,7 +21,7 @@ export class RepeatedHours {
   >();
 
   /** Records a row during the first pass. `position` is the row's index. */
-  note(series: string, [time, second]: Instants, position: number): void {
+  recordRow(series: string, [time, second]: Instants, position: number): void {
     const hour = second === undefined ? undefined : this.#hourOf(series, time);
     const previous = this.#previous.get(series);
     this.#previous.set(series, { time, hour });
@@ -36,7 +36,7 @@ export class RepeatedHours {
 
   /** Returns the instant of a row in a repeated hour, or undefined if the row order does not resolve it. */
   instantOf(series: string, [first, second]: Instants, position: number): number | undefined {
-    const isSecond = this.#hours.get(keyOf(series, first))?.isSecond(position);
+    const isSecond = this.#hours.get(keyOf(series, first))?.isSecondOccurrence(position);
     if (isSecond === undefined) return undefined;
     return isSecond ? second : first;
   }
@@ -91,7 +91,7 @@ class Hour {
    * Whether the row belongs to the second occurrence of the hour. Undefined if the order of the
    * rows does not tell.
    */
-  isSecond(position: number): boolean | undefined {
+  isSecondOccurrence(position: number): boolean | undefined {
     if (this.#timesEntered > 1) return undefined;
     // With one sample per hour, the jump shows as two equal times: 02:00, 02:00.
     const isHourly = this.#back.count + this.#forward.count === 0;

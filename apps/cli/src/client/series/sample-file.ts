@@ -127,21 +127,21 @@ class SampleFile {
     let position = 0;
     for await (const rows of this.#table.read()) {
       for (const row of rows) {
-        swallowed.note(row);
+        swallowed.inspectRow(row);
         if (!layout.isChosen(row)) continue;
         const instants = this.#instantsOf(row, ++position);
         const series = this.#labels.seriesOf(row);
-        this.#repeatedHours.note(series, instants, position);
+        this.#repeatedHours.recordRow(series, instants, position);
         const value = this.#valueOf(row);
         if (value === undefined) continue;
-        decimals.note(value, row.line);
+        decimals.observeCell(value, row.line);
         if (isUnmarkedSentinel(value, missing))
           sentinel ??= describeSentinel({ cell: value, line: row.line });
-        this.#labels.note(series, row);
+        this.#labels.recordRow(series, row);
         // When summer time ends, a local time stands for two instants, and the right one is not
         // known yet. Note both: the second pass rules out false duplicates.
         for (const time of instants)
-          if (time !== undefined) this.#repeats.note(identityOf({ series, time }));
+          if (time !== undefined) this.#repeats.record(identityOf({ series, time }));
       }
     }
     if (position === 0 && where.length > 0)
@@ -160,14 +160,14 @@ class SampleFile {
   async #secondPass(decimal: Decimal): Promise<number> {
     let count = 0;
     let skipsRepeatCheck = this.#options.keepsLast === true;
-    if (!skipsRepeatCheck) await this.#repeats.narrow(() => this.#identities(decimal));
+    if (!skipsRepeatCheck) await this.#repeats.narrowSuspects(() => this.#identities(decimal));
     for await (const rows of this.#rows(decimal)) {
       for (const row of rows) {
         this.#numberOf(row, decimal);
         count += 1;
         const earlier = skipsRepeatCheck
           ? undefined
-          : this.#repeats.earlier(identityOf(row), row.line);
+          : this.#repeats.findEarlier(identityOf(row), row.line);
         if (earlier === undefined) continue;
         this.#reportRepeat(row.line, earlier);
         skipsRepeatCheck = true;
@@ -178,8 +178,8 @@ class SampleFile {
 
   #warnOfTimes(): void {
     const { warn } = this.#options;
-    const { unused } = this.#times;
-    if (unused !== undefined) warn(unused);
+    const { unusedOptionWarning } = this.#times;
+    if (unusedOptionWarning !== undefined) warn(unusedOptionWarning);
     if (this.#firstLineResolvedByOrder !== undefined) {
       warn(
         `the clocks repeat the hour of line ${this.#firstLineResolvedByOrder}: the order of the rows decides which of its samples are summer time`,
@@ -227,7 +227,7 @@ class SampleFile {
     if (instants[1] === undefined) return instants[0];
     const time = this.#repeatedHours.instantOf(series, instants, position);
     if (time === undefined)
-      return this.#times.choose(instants, this.#timeText(row), `line ${row.line}: the time`);
+      return this.#times.chooseInstant(instants, this.#timeText(row), `line ${row.line}: the time`);
     this.#firstLineResolvedByOrder ??= row.line;
     return time;
   }
@@ -235,7 +235,7 @@ class SampleFile {
   #instantsOf(row: Row, position: number): Instants {
     const text = this.#timeText(row);
     if (!this.#table.isCsv || MAY_BE_TIME.test(text))
-      return this.#times.instants(text, `line ${row.line}: the time`);
+      return this.#times.readInstants(text, `line ${row.line}: the time`);
     const remedy =
       position === 1
         ? `if the samples begin below it, add --skip-lines ${row.line} and name columns by position`

@@ -70,11 +70,11 @@ export class TimeReader {
 
   /** Milliseconds since 1970. `what` names the text in messages. Throws `UsageError`. */
   read(text: string, what: string): number {
-    return this.choose(this.instants(text, what), text, what);
+    return this.chooseInstant(this.readInstants(text, what), text, what);
   }
 
   /** Decides between two instants by `--repeated-hour`. Throws `UsageError` without it. */
-  choose([first, second]: Instants, text: string, what: string): number {
+  chooseInstant([first, second]: Instants, text: string, what: string): number {
     if (second === undefined) return first;
     const occurrence = this.#useOption('repeatedHour');
     if (occurrence !== undefined) return occurrence === 'first' ? first : second;
@@ -84,7 +84,7 @@ export class TimeReader {
   }
 
   /** Like `read`, but leaves the choice between two instants to the caller. */
-  instants(text: string, what: string): Instants {
+  readInstants(text: string, what: string): Instants {
     try {
       const [, whole, fraction = ''] = NUMBER.exec(text) ?? [];
       const instants =
@@ -105,7 +105,7 @@ export class TimeReader {
   }
 
   /** A warning about an option that had no effect on any time. */
-  get unused(): string | undefined {
+  get unusedOptionWarning(): string | undefined {
     const isUnused = (name: keyof TimeOptions): boolean =>
       this.#options[name] !== undefined && !this.#used.has(name);
     if (isUnused('unit')) return '--time-unit has no effect: no time is a number';

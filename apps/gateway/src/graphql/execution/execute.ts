@@ -33,7 +33,7 @@ export interface Executed {
 /** Limits the memory of the text that an execution writes. */
 export interface TextMeter {
   readonly isFull: boolean;
-  count(characters: number): void;
+  countCharacters(characters: number): void;
   /** Waits for memory. A rejection becomes the error of each waiting field. */
   waitForRoom(): Promise<void>;
 }
@@ -153,7 +153,7 @@ class Execution {
         (error: unknown) => this.#nullFor(error, field, field.shape, position),
       );
     }
-    this.#meter?.count(field.label.length);
+    this.#meter?.countCharacters(field.label.length);
     let value: unknown;
     try {
       value = field.resolve(source, argumentsOf(field, this.#variables), this.#context, field.info);
@@ -186,7 +186,7 @@ class Execution {
     switch (shape.kind) {
       case 'leaf': {
         const json = value instanceof RawJson ? value.text : leafJson(shape.type.serialize(value));
-        this.#meter?.count(json.length);
+        this.#meter?.countCharacters(json.length);
         return json;
       }
       case 'object':
@@ -225,7 +225,7 @@ class Execution {
     const json = fieldCount <= this.#fieldsLeft ? list.encode(item.fields) : undefined;
     if (json === undefined) return undefined;
     this.#fieldsLeft -= fieldCount;
-    this.#meter?.count(json.length);
+    this.#meter?.countCharacters(json.length);
     return json;
   }
 
@@ -270,7 +270,7 @@ class Execution {
     const error = locatedError(cause, field.info.fieldNodes, keys);
     if (!shape.isNullable) throw error;
     if (!path.some(({ isNulled }) => isNulled)) this.#errors.push(error);
-    this.#meter?.count(ERROR_CHARACTERS);
+    this.#meter?.countCharacters(ERROR_CHARACTERS);
     position.isNulled = true;
     return 'null';
   }

@@ -89,7 +89,7 @@ const valueFields = {
       return typeof read === 'string' ? null : valueAt(read.json, names);
     };
     if (value.length <= QUICK_JSON_BYTES_MAX || context.text === undefined) return select();
-    return context.text.longStep(parsedBytesOf(value), select);
+    return context.text.runLongStep(parsedBytesOf(value), select);
   },
 };
 

@@ -81,7 +81,7 @@ export class GraphqlSocket implements SocketHandler {
     });
   }
 
-  drained(): void {
+  onDrained(): void {
     this.#outbox.flush();
   }
 
@@ -132,7 +132,7 @@ export class GraphqlSocket implements SocketHandler {
       this.#sender = sender;
       return this.#send({ type: MessageType.ConnectionAck });
     }
-    audit?.refused('graphql', 'Connect', sender, caller);
+    audit?.recordRefusal('graphql', 'Connect', sender, caller);
     if (isOutage(caller)) return this.#askToReconnect(caller);
     const remedy = sender.credentials === undefined ? SEND_CREDENTIALS : CHECK_CREDENTIALS;
     return this.#socket.close(CloseCode.Forbidden, `${caller.code}: ${remedy}`);
@@ -183,9 +183,9 @@ export class GraphqlSocket implements SocketHandler {
     return {
       sender,
       outbox: this.#outbox,
-      next: (results) =>
+      sendResults: (results) =>
         this.#socket.sendAll(results.map((result) => Buffer.concat([start, result, MESSAGE_END]))),
-      nextShared: (result) => this.#socket.sendParts(start, result, MESSAGE_END),
+      sendSharedResult: (result) => this.#socket.sendParts(start, result, MESSAGE_END),
       fail: (error) => this.#fail(id, error),
       askToReconnect: (why) => this.#askToReconnect(why),
     };

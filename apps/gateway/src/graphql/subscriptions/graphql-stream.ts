@@ -35,7 +35,7 @@ export class GraphqlStream implements Subscriber {
     // Write an SSE comment to flush the headers now, because the watch may have to wait for the
     // store.
     this.#response.write(':\n\n');
-    if (this.sender.hasLeft() || this.sender.method === 'HEAD') return this.#response.end();
+    if (this.sender.hasDisconnected() || this.sender.method === 'HEAD') return this.#response.end();
     // Only an outage is handled here. Starting the subscription reports invalid credentials.
     if (isFailure(caller) && isOutage(caller)) return this.askToReconnect(caller);
     this.sender.reply.raw
@@ -44,20 +44,20 @@ export class GraphqlStream implements Subscriber {
     return subscription.start(extensions);
   }
 
-  next(results: readonly Buffer[]): void {
+  sendResults(results: readonly Buffer[]): void {
     const parts: Buffer[] = [];
     for (const result of results) parts.push(NEXT, result, EVENT_END);
     this.#response.write(Buffer.concat(parts));
   }
 
   /** Sends a large result that other subscribers share, without copying it. */
-  nextShared(result: Buffer): void {
+  sendSharedResult(result: Buffer): void {
     for (const part of [NEXT, result, EVENT_END]) this.#response.write(part);
   }
 
   /** Resolves when the client has received the result, or has disconnected. */
   async complete(lastResult: string): Promise<void> {
-    this.next([Buffer.from(lastResult)]);
+    this.sendResults([Buffer.from(lastResult)]);
     this.#response.write('event: complete\ndata:\n\n');
     this.#response.end();
     await finished(this.sender.reply.raw).catch(() => undefined);
@@ -68,7 +68,7 @@ export class GraphqlStream implements Subscriber {
       resultJson(refusalErrors(cause, this.#parts.service.calls, this.sender.requestId)),
     ).catch((error: unknown) => {
       this.#parts.service.calls.failureOf(error, this.sender.requestId);
-      this.#response.cut();
+      this.#response.disconnect();
     });
   }
 

@@ -40,9 +40,9 @@ export interface SubscriptionParts {
 export interface Subscriber {
   readonly sender: Sender;
   readonly outbox: Outbox;
-  next(results: readonly Buffer[]): void;
+  sendResults(results: readonly Buffer[]): void;
   /** Sends a large result without copying it. */
-  nextShared(result: Buffer): void;
+  sendSharedResult(result: Buffer): void;
   /** Ends the subscription with an error, after which clients do not resubscribe. No calls follow. */
   fail(error: unknown): void;
   /** Ends the subscription during an outage. No calls follow. */
@@ -165,7 +165,7 @@ export class Subscription implements WatchOutput, OutboxSender {
     if (whole.length <= SMALL_MESSAGE_BYTES) this.#batch.add(whole);
     else {
       this.#batch.flush();
-      this.#subscriber.nextShared(whole);
+      this.#subscriber.sendSharedResult(whole);
     }
     this.#waiting.shift();
     if (this.#waiting.length > 0) return this.#subscriber.outbox.add(this);
@@ -176,7 +176,7 @@ export class Subscription implements WatchOutput, OutboxSender {
 
   #write(results: readonly Buffer[]): void {
     try {
-      this.#subscriber.next(results);
+      this.#subscriber.sendResults(results);
     } catch (error) {
       this.#stopOnError(error);
     }

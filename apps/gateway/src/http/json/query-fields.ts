@@ -80,7 +80,8 @@ function parameterOf({ name, type }: FieldSchema): string {
 }
 
 function valueOf(query: Query, name: string, field: FieldSchema): unknown {
-  if (field.rule === 'list') return query.all(name).map((text) => parseScalar(text, name, field));
+  if (field.rule === 'list')
+    return query.getAll(name).map((text) => parseScalar(text, name, field));
   return parseScalar(query.get(name) ?? '', name, field);
 }
 

@@ -40,7 +40,7 @@ test('a query as URLSearchParams writes it is read back', () => {
           values.map((value): [string, string] => ['tag', value]),
         ).toString();
         const query = parseQuery(text, { tag: 'repeated' });
-        expect(query.kind === 'query' && query.all('tag')).toEqual(values);
+        expect(query.kind === 'query' && query.getAll('tag')).toEqual(values);
       },
     ),
   );

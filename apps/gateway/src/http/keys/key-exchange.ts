@@ -175,7 +175,7 @@ export class HotExchange implements KeyExchange {
    * Whether the client has disconnected. `readableEnded` is checked too, because the hot edge keeps
    * a half-closed socket open until the answer is sent, unlike node:http.
    */
-  hasLeft(): boolean {
+  hasDisconnected(): boolean {
     return this.socket.destroyed || this.socket.readableEnded;
   }
 
@@ -213,6 +213,6 @@ export class HotExchange implements KeyExchange {
   respondParts(status: number, fields: string, { bytes, parts }: OutgoingValue): Promise<void> {
     this.hasBegun = true;
     this.#status = status;
-    return this.#request.respondParts(status, fields, bytes, parts);
+    return this.#request.respondInParts(status, fields, bytes, parts);
   }
 }

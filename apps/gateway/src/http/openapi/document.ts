@@ -204,7 +204,7 @@ function bodyOf(name: OperationName, route: Route, schemas: Schemas): Schema {
   );
   // Each example is named after its first field.
   const examples = bodies.map((value) => [Object.keys(value)[0] ?? '', { value }] as const);
-  const schema = schemas.body(operationOf(name).request, inPath);
+  const schema = schemas.requestBodySchema(operationOf(name).request, inPath);
   return {
     required: true,
     content: { 'application/json': { schema, examples: Object.fromEntries(examples) } },

@@ -113,7 +113,7 @@ function queryParameterDoc(
   if (field === undefined)
     throw new Error(`${message} has a query parameter ${name} without a description`);
   const description = declarationTexts().comments[`${message}.${field.name}`];
-  const single = schemas.single(field.type, 'request');
+  const single = schemas.valueSchema(field.type, 'request');
   const schema = field.rule === 'list' ? { type: 'array', items: single } : single;
   return { ...(description && { description }), schema };
 }

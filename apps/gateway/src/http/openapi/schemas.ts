@@ -78,12 +78,12 @@ export class Schemas {
   }
 
   /** The schema of a body. `urlFields` names the fields that are in the URL. */
-  body(message: MessageSchema, urlFields: ReadonlySet<string>): Schema {
+  requestBodySchema(message: MessageSchema, urlFields: ReadonlySet<string>): Schema {
     return this.#reference(message, 'request', urlFields);
   }
 
   /** The schema of a single value, without the field's description. */
-  single(type: FieldSchema['type'], side: Side): Schema {
+  valueSchema(type: FieldSchema['type'], side: Side): Schema {
     if (typeof type === 'object') {
       return type.is === 'message' ? this.#reference(type, side) : enumOf(type);
     }
@@ -151,7 +151,7 @@ export class Schemas {
 
   #valueOf({ type, rule }: FieldSchema, side: Side): Schema {
     if (rule === 'map') return { type: 'object', additionalProperties: { type: 'string' } };
-    const single = this.single(type, side);
+    const single = this.valueSchema(type, side);
     return rule === 'list' ? { type: 'array', items: single } : single;
   }
 

@@ -57,7 +57,7 @@ export class EventResponse implements WatchConnection {
     this.#response.on('close', () => clearTimeout(linger));
   }
 
-  cut(): void {
+  disconnect(): void {
     this.#response.destroy();
   }
 

@@ -58,9 +58,9 @@ export class EventStream implements WatchOutput {
    * for all watchers.
    */
   changes(watched: WatchedRevision): boolean {
-    const json = watched.as(JSON_FORMS[this.#valueForm].encode);
+    const json = watched.renderCached(JSON_FORMS[this.#valueForm].encode);
     if (this.#idSuffix === '' && this.#valueForm === 'text' && json.length <= SMALL_MESSAGE_BYTES)
-      return this.#write(watched.as(changeEvent));
+      return this.#write(watched.renderCached(changeEvent));
     // Write in parts, so that all watchers share the JSON without copying it.
     this.#write(headOf('change', this.#idOf(watched.revision)));
     this.#write(json);
@@ -117,7 +117,7 @@ export class EventStream implements WatchOutput {
 function changeEvent(watched: WatchedRevision): Buffer {
   return Buffer.concat([
     Buffer.from(headOf('change', watched.revision)),
-    watched.as(asJson),
+    watched.renderCached(asJson),
     EVENT_END,
   ]);
 }

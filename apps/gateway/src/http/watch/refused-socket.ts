@@ -15,7 +15,7 @@ const OTHER_STORE = 4421;
 const NOOP_HANDLER: SocketHandler = {
   isIdle: true,
   receive: () => undefined,
-  drained: () => undefined,
+  onDrained: () => undefined,
   closed: () => undefined,
 };
 

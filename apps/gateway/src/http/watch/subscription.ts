@@ -51,7 +51,7 @@ export class Subscription implements WatchOutput {
    */
   tryResume(): boolean {
     const next = this.#pending;
-    if (next !== undefined) this.#watching?.guarded(() => this.#sendChange(next));
+    if (next !== undefined) this.#watching?.runGuarded(() => this.#sendChange(next));
     this.#pending = undefined;
     if (this.connection.isFull) return false;
     this.#watching?.resume();
@@ -93,7 +93,7 @@ export class Subscription implements WatchOutput {
 
   #sendChange(revision: WatchedRevision): void {
     const start = `{"op":"change","id":${JSON.stringify(this.id)},`;
-    this.connection.sendParts(start, revision.as(REST_OF_CHANGE[this.#valueForm]));
+    this.connection.sendParts(start, revision.renderCached(REST_OF_CHANGE[this.#valueForm]));
     this.#lastSentRevision = revision.revision;
   }
 }
@@ -103,6 +103,6 @@ export class Subscription implements WatchOutput {
  * prepends its own `op` and `id`.
  */
 const REST_OF_CHANGE: Readonly<Record<ValueForm, (watched: WatchedRevision) => Buffer>> = {
-  text: (watched) => watched.as(JSON_FORMS.text.encode).subarray(1),
-  json: (watched) => watched.as(JSON_FORMS.json.encode).subarray(1),
+  text: (watched) => watched.renderCached(JSON_FORMS.text.encode).subarray(1),
+  json: (watched) => watched.renderCached(JSON_FORMS.json.encode).subarray(1),
 };

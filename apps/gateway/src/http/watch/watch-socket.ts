@@ -48,7 +48,7 @@ export class WatchSocket implements SocketHandler {
     }
   }
 
-  drained(): void {
+  onDrained(): void {
     for (const subscription of this.#waiting) {
       if (this.#socket.isFull || !subscription.tryResume()) return;
       this.#waiting.delete(subscription);

@@ -14,7 +14,7 @@ import type { Origin } from '../../tls/client-certificate.ts';
 export interface SocketHandler {
   receive(message: Buffer): void;
   /** Called when the send buffer has drained. */
-  drained(): void;
+  onDrained(): void;
   /** Called when the socket has closed. No calls follow. */
   closed(code: number, reason: string): void;
   /** Whether the handler has no work in progress. */
@@ -71,7 +71,7 @@ export class OpenSocket implements WatchConnection {
     connection.on('drain', () => {
       this.#silentTicks = 0;
       socket.resume();
-      if (this.isOpen) this.#callHandler((handler) => handler.drained());
+      if (this.isOpen) this.#callHandler((handler) => handler.onDrained());
     });
   }
 
@@ -91,7 +91,7 @@ export class OpenSocket implements WatchConnection {
     return this.#socket.protocol;
   }
 
-  /** `SocketHandler.drained` is called when this becomes false. */
+  /** `SocketHandler.onDrained` is called when this becomes false. */
   get isFull(): boolean {
     return this.#socket.bufferedAmount > UNREAD_BYTES_MAX;
   }
@@ -129,7 +129,7 @@ export class OpenSocket implements WatchConnection {
     this.#socket.close(code, reason);
   }
 
-  cut(): void {
+  disconnect(): void {
     this.#socket.terminate();
   }
 

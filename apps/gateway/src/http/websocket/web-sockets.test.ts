@@ -97,7 +97,7 @@ describe('with a short tick', () => {
     isIdle = false;
     const handler = {
       receive: () => undefined,
-      drained: () => undefined,
+      onDrained: () => undefined,
       closed: () => undefined,
       get isIdle() {
         return isIdle;
@@ -105,7 +105,7 @@ describe('with a short tick', () => {
     };
     server = createServer().listen(0, '127.0.0.1');
     server.on('upgrade', (request, socket, head) => {
-      sockets.take(request, socket, head, () => handler).catch(crash);
+      sockets.upgrade(request, socket, head, () => handler).catch(crash);
     });
     await once(server, 'listening');
   });

@@ -38,7 +38,7 @@ export class WebSockets {
   }
 
   /** Upgrades an HTTP request to a WebSocket, and attaches a handler from `handlerFactory`. */
-  async take(
+  async upgrade(
     request: IncomingMessage,
     connection: Duplex,
     head: Buffer,
@@ -72,7 +72,7 @@ export class WebSockets {
     this.#isStopped = true;
     for (const socket of this.#open) socket.close(GOING_AWAY, STOPPING);
     setTimeout(() => {
-      for (const socket of this.#open) socket.cut();
+      for (const socket of this.#open) socket.disconnect();
     }, graceMs).unref();
   }
 

@@ -24,7 +24,7 @@ export type AppendOutcome =
 
 export function appendEntries(log: RaftLog, request: AppendRequest): AppendOutcome {
   if (!chainsContinue(request)) return { kind: 'corrupt' };
-  if (!request.entries.every((entry) => log.understands(entry))) return { kind: 'corrupt' };
+  if (!request.entries.every((entry) => log.canDecode(entry))) return { kind: 'corrupt' };
   const { previousIndex, previousTerm, previousChain } = request;
   let previous: LogPosition = { index: previousIndex, term: previousTerm, chain: previousChain };
   let { entries } = request;
@@ -67,7 +67,7 @@ function lastIndexOf({ previousIndex, entries }: AppendRequest): LogIndex {
 function reject(log: RaftLog, request: AppendRequest): Rejected {
   const { previousIndex, previousTerm } = request;
   assert(previousIndex > log.commitIndex, 'a committed entry differs from the leader’s');
-  const hintIndex = log.lastAtMost(previousIndex, previousTerm);
+  const hintIndex = log.lastIndexWithTermAtMost(previousIndex, previousTerm);
   const hintTerm = log.termAt(hintIndex);
   assert(hintTerm !== undefined, 'the hint must not be above the last entry');
   return { kind: 'rejected', rejectedIndex: previousIndex, hintIndex, hintTerm };

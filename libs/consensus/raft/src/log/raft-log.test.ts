@@ -18,7 +18,7 @@ function filled(entries: readonly Entry[], tailBytesMax = 1_000): RaftLog {
 /** Makes everything durable and committed, and takes both. */
 function settle(log: RaftLog): void {
   log.takeAppend();
-  log.persisted(log.last.index, log.last.term);
+  log.markPersisted(log.last.index, log.last.term);
   log.commitTo(log.last.index);
   log.takeCommitted();
 }
@@ -79,10 +79,10 @@ describe('the log', () => {
     log.truncate(positionAt(entries, 1));
     log.appendNew(term(2), EntryKind.data, new Uint8Array(0));
     log.takeAppend();
-    expect(log.persisted(logIndex(3), term(1))).toBe(true);
+    expect(log.markPersisted(logIndex(3), term(1))).toBe(true);
     expect(log.durableIndex).toBe(1);
-    expect(log.persisted(logIndex(3), term(1))).toBe(false);
-    expect(log.persisted(logIndex(2), term(2))).toBe(true);
+    expect(log.markPersisted(logIndex(3), term(1))).toBe(false);
+    expect(log.markPersisted(logIndex(2), term(2))).toBe(true);
     expect(log.durableIndex).toBe(2);
   });
 
@@ -90,7 +90,7 @@ describe('the log', () => {
     const entries = logOf(1, 1, 1);
     const log = filled(entries);
     log.takeAppend();
-    log.persisted(logIndex(3), term(1));
+    log.markPersisted(logIndex(3), term(1));
     log.truncate(positionAt(entries, 2));
     expect(log.durableIndex).toBe(2);
   });
@@ -157,7 +157,7 @@ describe('the log', () => {
 
     const uncommitted = filled(logOf(1, 1), 0);
     uncommitted.takeAppend();
-    uncommitted.persisted(logIndex(2), term(1));
+    uncommitted.markPersisted(logIndex(2), term(1));
     uncommitted.trim();
     expect(uncommitted.entryAt(logIndex(1))).toBeDefined();
     uncommitted.commitTo(logIndex(2));
@@ -233,7 +233,7 @@ describe('the log', () => {
             const write = pending.shift();
             if (write === undefined) continue;
             disk = [...disk.slice(0, (write.entries[0]?.index ?? 0) - 1), ...write.entries];
-            log.persisted(write.last.index, write.last.term);
+            log.markPersisted(write.last.index, write.last.term);
             expect(log.durableIndex).toBeGreaterThanOrEqual(durable);
             durable = log.durableIndex;
           } else if (op.kind === 'commit') {

@@ -173,8 +173,11 @@ export class RaftLog {
   }
 
   /** The highest index ≤ `index` with a term ≤ `termMax`: the last place where two logs may agree. */
-  lastAtMost(index: LogIndex, termMax: Term): LogIndex {
-    return this.#spans.lastAtMost(logIndex(Math.min(index, this.#last.index)), termMax);
+  lastIndexWithTermAtMost(index: LogIndex, termMax: Term): LogIndex {
+    return this.#spans.lastIndexWithTermAtMost(
+      logIndex(Math.min(index, this.#last.index)),
+      termMax,
+    );
   }
 
   /** Appends a new entry on the leader. The log owns `body` from here on. */
@@ -187,12 +190,12 @@ export class RaftLog {
   }
 
   /** False for a configuration that this replica cannot read. */
-  understands(entry: Entry): boolean {
+  canDecode(entry: Entry): boolean {
     if (entry.kind !== EntryKind.configuration) return true;
     return this.#options.decodeConfiguration(entry.body) !== undefined;
   }
 
-  /** Appends the next entry. The caller has verified its chain, and checked `understands`. */
+  /** Appends the next entry. The caller has verified its chain, and checked `canDecode`. */
   append(entry: Entry): void {
     assert(entry.index === this.#last.index + 1, 'an appended entry does not follow the last');
     assert(entry.term >= this.#last.term, 'an appended entry is of an older term than the last');
@@ -239,7 +242,7 @@ export class RaftLog {
     this.#base = { position, configuration, note };
     if (index < this.#last.index) this.#spans.cut(position);
     else this.#spans.reset(position);
-    this.configurations.cut(index);
+    this.configurations.compactTo(index);
     while (this.#before.index < index) this.#dropFirst();
     return this.#base;
   }
@@ -286,7 +289,7 @@ export class RaftLog {
    * Records that a write that was handed out is durable. Returns whether that makes more of the log
    * durable.
    */
-  persisted(index: LogIndex, term: Term): boolean {
+  markPersisted(index: LogIndex, term: Term): boolean {
     const proven = this.#writes.complete(index, term);
     if (proven === undefined || proven <= this.#durableIndex) return false;
     assert(proven <= this.#appendTaken, 'entries must be handed out before they become durable');

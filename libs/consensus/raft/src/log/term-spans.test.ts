@@ -23,7 +23,7 @@ describe('term spans', () => {
         const index = Math.min(at, terms.length);
         let expected = index;
         while (expected > 0 && (terms[expected - 1] as number) > termMax) expected--;
-        expect(spans.lastAtMost(logIndex(index), term(termMax))).toBe(expected);
+        expect(spans.lastIndexWithTermAtMost(logIndex(index), term(termMax))).toBe(expected);
       }),
     );
   });

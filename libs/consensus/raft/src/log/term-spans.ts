@@ -74,7 +74,7 @@ export class TermSpans {
    * The highest index at or below `index` whose term is at most `termMax`. If only entries below the base qualify, the
    * index right below the base.
    */
-  lastAtMost(index: LogIndex, termMax: Term): LogIndex {
+  lastIndexWithTermAtMost(index: LogIndex, termMax: Term): LogIndex {
     let at = this.#findSpanPosition(index);
     let end = index;
     while (at >= 0 && this.#spanAt(at).term > termMax) {

@@ -35,7 +35,7 @@ describe('the configurations of a log', () => {
 
   test('a log that is cut keeps the one in force at its base', () => {
     const log = filled();
-    log.cut(logIndex(8));
+    log.compactTo(logIndex(8));
     expect(log.at(logIndex(8))).toEqual(at(7, 3));
     expect(log.latest).toEqual(at(9, 4));
     log.reset(at(20, 5));

@@ -45,7 +45,7 @@ export class ConfigurationLog {
   }
 
   /** Called when the log was compacted up to `index`. */
-  cut(index: LogIndex): void {
+  compactTo(index: LogIndex): void {
     this.#all = [...this.since(index)];
   }
 

@@ -11,7 +11,7 @@ test('a new leader forgets the cut point that it computed for former members', (
     [],
   );
   const membership = new Membership(configurations);
-  for (const node of five.slice(0, 3)) membership.storageDurable(node, logIndex(5));
+  for (const node of five.slice(0, 3)) membership.recordStorageDurable(node, logIndex(5));
   const base = { position: LOG_START, configuration: NO_CONFIGURATION, note: new Uint8Array(0) };
   const log = { base, commitIndex: logIndex(9) };
   expect(membership.cutPoint(log)).toBe(5);

@@ -1,6 +1,6 @@
 /**
  * Tracks the group's members according to this replica's log, and the durable index of each
- * member's storage as reported through `storageDurable`.
+ * member's storage as reported through `recordStorageDurable`.
  *
  * The cut point is the highest index up to which logs may be compacted. The change point is the
  * index that a quorum of storages must have reached after a change of voters.
@@ -86,7 +86,7 @@ export class Membership {
    * Records that the storage of `node` holds everything up to `index` durably. Ignored unless
    * `node` is a member.
    */
-  storageDurable(node: NodeId, index: LogIndex): void {
+  recordStorageDurable(node: NodeId, index: LogIndex): void {
     const members = replicasOf(this.configuration);
     if (!members.includes(node)) return;
     this.#storages.set(node, index);

@@ -58,7 +58,7 @@ export class Preference {
   }
 
   /** Returns the voter that a reluctant leader should hand over to now, if any, and records the attempt. */
-  relief(tick: number): NodeId | undefined {
+  chooseHandoverTarget(tick: number): NodeId | undefined {
     const { config, membership, reluctant, log } = this.#state;
     if (!reluctant.has(config.id)) return undefined;
     // Pause between attempts, because a failed transfer blocks proposals for a whole election
@@ -86,7 +86,7 @@ export class Preference {
   }
 
   /** Whether a higher-priority voter is keeping up, but has not yet done so for `yieldTicks`. */
-  get isWaiting(): boolean {
+  get hasPendingCandidate(): boolean {
     const { config, membership } = this.#state;
     const { configuration } = membership;
     const ownPriority = priorityOf(configuration, config.id);
@@ -109,7 +109,7 @@ export class Preference {
    * Called when a transfer begins. Whatever its outcome, voters have to keep up for `yieldTicks`
    * again before the next.
    */
-  restart(): void {
+  resetKeepUpCounts(): void {
     this.#keepsUpSince.clear();
   }
 

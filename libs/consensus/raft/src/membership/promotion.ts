@@ -30,7 +30,7 @@ export class Promotion {
   }
 
   /** Joining learners that may vote now. */
-  ready(tick: number): readonly NodeId[] {
+  findPromotable(tick: number): readonly NodeId[] {
     const { joining, learners } = this.#state.membership.configuration;
     const all = [...joining, ...learners];
     for (const node of this.#rounds.keys()) if (!all.includes(node)) this.#rounds.delete(node);

@@ -34,7 +34,7 @@ export class Steering {
 
   tick(tick: number): void {
     this.#tick = tick;
-    const ready = this.#promotion.ready(tick);
+    const ready = this.#promotion.findPromotable(tick);
     if (ready.length === 0) return;
     this.#propose(promoteLearners(this.#state.membership.configuration, ready));
   }
@@ -95,7 +95,7 @@ export class Steering {
     const { config, log, membership } = this.#state;
     const body = config.configurations.encode(configuration);
     const { index, term } = log.appendNew(this.#term, EntryKind.configuration, body);
-    this.#tracker.follow(membership.configuration, logIndex(index + 1), this.#tick);
+    this.#tracker.applyConfiguration(membership.configuration, logIndex(index + 1), this.#tick);
     return { index, term };
   }
 }

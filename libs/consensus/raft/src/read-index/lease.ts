@@ -53,7 +53,7 @@ export class Lease {
   }
 
   /** Records that heartbeat round `number` is sent at `atMs` or later. */
-  sent(number: number, atMs: number): void {
+  recordSent(number: number, atMs: number): void {
     this.#sentRounds.push({ number, atMs });
     if (this.#sentRounds.length > ROUNDS_MAX) this.#sentRounds.shift();
   }

@@ -19,7 +19,7 @@ function probing(next: number): Progress {
 
 /** Sends the entries `from`..`to`. */
 function send(progress: Progress, from: number, to: number): void {
-  progress.sent(positionAt(LOG, from - 1), LOG.slice(from - 1, to));
+  progress.recordAppendSent(positionAt(LOG, from - 1), LOG.slice(from - 1, to));
 }
 
 function stateOf(progress: Progress): unknown {
@@ -34,7 +34,7 @@ function inflightBytesOf(progress: Progress): unknown {
 function replicating(match: number): Progress {
   const progress = probing(match + 1);
   send(progress, match + 1, match);
-  progress.acknowledged(logIndex(match));
+  progress.recordAcknowledgement(logIndex(match));
   return progress;
 }
 
@@ -45,24 +45,24 @@ describe('a follower that is probed', () => {
     send(progress, 5, 6);
     expect(progress.wantsAppend(LAST)).toBe(false);
     expect(progress.nextIndex).toBe(5);
-    progress.answeredHeartbeat(0, LAST, 1);
+    progress.recordHeartbeatResponse(0, LAST, 1);
     expect(progress.wantsAppend(LAST)).toBe(true);
   });
 
   test('is asked again at most once per tick', () => {
     const progress = probing(5);
-    progress.answeredHeartbeat(0, LAST, 1);
+    progress.recordHeartbeatResponse(0, LAST, 1);
     send(progress, 5, 6);
-    progress.answeredHeartbeat(0, LAST, 1);
+    progress.recordHeartbeatResponse(0, LAST, 1);
     expect(progress.wantsAppend(LAST)).toBe(false);
-    progress.answeredHeartbeat(0, LAST, 2);
+    progress.recordHeartbeatResponse(0, LAST, 2);
     expect(progress.wantsAppend(LAST)).toBe(true);
   });
 
   test('replicates from what it acknowledged', () => {
     const progress = probing(5);
     send(progress, 5, 6);
-    expect(progress.acknowledged(logIndex(6))).toBe(true);
+    expect(progress.recordAcknowledgement(logIndex(6))).toBe(true);
     expect([stateOf(progress), progress.matchIndex, progress.nextIndex]).toEqual([
       'replicate',
       6,
@@ -73,7 +73,7 @@ describe('a follower that is probed', () => {
   test('stays probed when it acknowledges less than the probed index', () => {
     const progress = probing(5);
     send(progress, 5, 6);
-    expect(progress.acknowledged(logIndex(2))).toBe(true);
+    expect(progress.recordAcknowledgement(logIndex(2))).toBe(true);
     expect([stateOf(progress), progress.matchIndex, progress.nextIndex]).toEqual(['probe', 2, 5]);
   });
 
@@ -107,7 +107,7 @@ describe('a follower that replicates', () => {
     send(progress, 4, 4);
     expect([progress.nextIndex, inflightBytesOf(progress)]).toEqual([5, 2 * ENTRY_OVERHEAD_BYTES]);
     expect(progress.wantsAppend(LAST)).toBe(false);
-    progress.acknowledged(logIndex(3));
+    progress.recordAcknowledgement(logIndex(3));
     expect(inflightBytesOf(progress)).toBe(ENTRY_OVERHEAD_BYTES);
     expect(progress.wantsAppend(LAST)).toBe(true);
   });
@@ -118,36 +118,36 @@ describe('a follower that replicates', () => {
       inflightBytesMax: 1,
       inflightAppendsMax: 9,
     });
-    progress.sent(LOG_START, []);
-    progress.acknowledged(NONE);
+    progress.recordAppendSent(LOG_START, []);
+    progress.recordAcknowledgement(NONE);
     expect(progress.hasRoom).toBe(true);
-    progress.sent(LOG_START, LOG.slice(0, 1));
+    progress.recordAppendSent(LOG_START, LOG.slice(0, 1));
     expect(progress.hasRoom).toBe(false);
   });
 
   test('match never goes down, and an older acknowledgement is ignored', () => {
     const progress = replicating(4);
-    expect(progress.acknowledged(logIndex(3))).toBe(false);
-    expect(progress.acknowledged(logIndex(4))).toBe(false);
+    expect(progress.recordAcknowledgement(logIndex(3))).toBe(false);
+    expect(progress.recordAcknowledgement(logIndex(4))).toBe(false);
     expect(progress.matchIndex).toBe(4);
   });
 
   test('an acknowledgement beyond next moves next', () => {
     const progress = replicating(2);
-    progress.acknowledged(logIndex(6));
+    progress.recordAcknowledgement(logIndex(6));
     expect([progress.matchIndex, progress.nextIndex]).toEqual([6, 7]);
-    progress.check(LAST);
+    progress.checkInvariants(LAST);
   });
 
   test('a heartbeat response makes it owe an append only while something is missing', () => {
     const progress = replicating(6);
     send(progress, 7, 7);
     send(progress, 8, 8);
-    progress.answeredHeartbeat(0, LAST, 1);
+    progress.recordHeartbeatResponse(0, LAST, 1);
     expect(progress.wantsAppend(LAST)).toBe(true);
     send(progress, 9, 8);
-    progress.acknowledged(LAST);
-    progress.answeredHeartbeat(0, LAST, 2);
+    progress.recordAcknowledgement(LAST);
+    progress.recordHeartbeatResponse(0, LAST, 2);
     expect(progress.wantsAppend(LAST)).toBe(false);
   });
 
@@ -158,7 +158,7 @@ describe('a follower that replicates', () => {
     progress.rejected(logIndex(4), logIndex(1));
     expect([stateOf(progress), progress.nextIndex]).toEqual(['probe', 3]);
     expect(inflightBytesOf(progress)).toBe(0);
-    progress.check(LAST);
+    progress.checkInvariants(LAST);
   });
 
   test('a stale rejection at or below match moves nothing', () => {

@@ -60,7 +60,7 @@ export class Progress {
     return this.#contactTick;
   }
 
-  heard(tick: number): void {
+  recordContact(tick: number): void {
     this.#contactTick = tick;
   }
 
@@ -86,7 +86,7 @@ export class Progress {
   }
 
   /** Records that an append was sent whose entries follow `previous`. */
-  sent(previous: LogPosition, entries: readonly Entry[]): void {
+  recordAppendSent(previous: LogPosition, entries: readonly Entry[]): void {
     assert(previous.index + 1 === this.#nextIndex, 'an append must begin at the next index');
     this.#isAppendDue = false;
     this.#previous = previous;
@@ -103,7 +103,7 @@ export class Progress {
    * Records that everything up to `match` is durable on the follower. Returns whether that is more
    * than before.
    */
-  acknowledged(match: LogIndex): boolean {
+  recordAcknowledgement(match: LogIndex): boolean {
     if (match < this.#matchIndex) return false;
     const hasAdvanced = match > this.#matchIndex;
     this.#matchIndex = match;
@@ -131,7 +131,7 @@ export class Progress {
    * append may have been lost, and another one becomes due. That happens at most once per tick,
    * because linearizable reads cause many extra heartbeats.
    */
-  answeredHeartbeat(round: number, last: LogIndex, tick: number): void {
+  recordHeartbeatResponse(round: number, last: LogIndex, tick: number): void {
     if (round > this.#confirmedRound) this.#confirmedRound = round;
     if (tick === this.#retriedAtTick) return;
     if (this.#mode === 'replicate' && this.#matchIndex >= last) return;
@@ -140,7 +140,7 @@ export class Progress {
   }
 
   /** Records that the base was sent. The follower answers it like a probe at that index. */
-  sentBase(base: LogIndex): void {
+  recordBaseSent(base: LogIndex): void {
     this.#becomeProbe(logIndex(base + 1));
     this.#isAppendDue = false;
   }
@@ -170,7 +170,7 @@ export class Progress {
     return [this.#mode, this.#isAppendDue, ...positions, ...ticks, ...inflight];
   }
 
-  check(last: LogIndex): void {
+  checkInvariants(last: LogIndex): void {
     assert(this.#matchIndex < this.#nextIndex, 'the match index must be below the next index');
     assert(this.#matchIndex <= last, 'a follower matches more than the leader has');
     assert(this.#nextIndex <= last + 1, 'next is beyond the end of the log');

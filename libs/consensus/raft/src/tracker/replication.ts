@@ -30,7 +30,7 @@ export class Replication {
     return false;
   }
 
-  work(): void {
+  replicate(): void {
     for (const progress of this.#tracker.followers) this.#replicateTo(progress);
   }
 
@@ -49,7 +49,7 @@ export class Replication {
   }
 
   /** The log was compacted. Entries below its new base will not be loaded any more. */
-  onCut(): void {
+  onLogCompacted(): void {
     const { index } = this.#state.log.base.position;
     for (const progress of this.#tracker.followers) progress.stopLoading(index);
   }
@@ -87,14 +87,14 @@ export class Replication {
       entries,
       commitIndex: log.commitIndex,
     });
-    progress.sent(previous, entries);
+    progress.recordAppendSent(previous, entries);
   }
 
   #sendBase(progress: Progress): void {
     const { log, outbox } = this.#state;
     const { base } = log;
     outbox.send({ kind: 'base-request', ...addressTo(this.#state, progress.node), base });
-    progress.sentBase(base.position.index);
+    progress.recordBaseSent(base.position.index);
   }
 
   #isInLog(position: LogPosition | Entry): boolean {

@@ -28,7 +28,7 @@ export class Tracker {
    * Updates the tracked replicas to match `configuration`. For a new member, probing starts at
    * index `next`, and `tick` counts as its last contact.
    */
-  follow(configuration: Configuration, next: LogIndex, tick: number): void {
+  applyConfiguration(configuration: Configuration, next: LogIndex, tick: number): void {
     const replicas = replicasOf(configuration);
     for (const node of this.#followers.keys()) {
       if (!replicas.includes(node)) this.#followers.delete(node);

@@ -15,7 +15,7 @@ export class ClientClocks {
    * Records a reported clock. `majorityMs` is the wall time of the voters' majority, and `nowMs` is
    * monotonic time.
    */
-  hear({ name, wallMs }: ProcessClock, majorityMs: number, nowMs: number): void {
+  recordReport({ name, wallMs }: ProcessClock, majorityMs: number, nowMs: number): void {
     if (this.#reports.size >= CLIENTS_MAX && !this.#reports.has(name)) return;
     this.#reports.set(name, { aheadMs: wallMs - majorityMs, atMs: nowMs });
   }

@@ -24,14 +24,14 @@ class Leader implements Clock {
     clock: this,
     clusterClock: this.clusterClock,
     raft: {
-      standAgain: () => {
+      campaignForNextTerm: () => {
         if (this.canStand) this.elections += 1;
         return this.canStand;
       },
     },
     wallsAheadMs: () => new Map([[self, this.wall - (this.majority?.() ?? this.wall)]]),
     hasClocksSince: () => this.hasClocksSince,
-    confirm: () => new Promise((resolve) => void this.questions.push(resolve)),
+    confirmLeadership: () => new Promise((resolve) => void this.questions.push(resolve)),
     advance: () => this.win(),
     onNotice: (notice) => this.notices.push(notice),
   });
@@ -49,8 +49,8 @@ class Leader implements Clock {
   }
 
   win(): void {
-    this.clusterClock.lead();
-    this.watch.lead();
+    this.clusterClock.startLeading();
+    this.watch.onBecomeLeader();
   }
 
   /** Advances time by `ms`. `rate` is the relative speed of the wall clock. */

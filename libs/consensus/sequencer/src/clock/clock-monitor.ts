@@ -30,7 +30,7 @@ const REPLY_TIMEOUT_MS = 500;
 const UNCHECKED_MS_MAX = 2_000;
 
 export interface MonitoredClocks {
-  readonly raft: Pick<RaftNode, 'standAgain'>;
+  readonly raft: Pick<RaftNode, 'campaignForNextTerm'>;
   readonly clusterClock: ClusterClock;
   readonly clock: Clock;
   /** How far the wall clock of each member is ahead of the majority's time. */
@@ -38,7 +38,7 @@ export interface MonitoredClocks {
   /** Whether every other voter has sent its wall clock since `sinceMs`. */
   hasClocksSince(sinceMs: number): boolean;
   /** Resolves to whether a majority has answered, in time, a message that was sent after the call. */
-  confirm(timeoutMs: number): Promise<boolean>;
+  confirmLeadership(timeoutMs: number): Promise<boolean>;
   /** Processes the core's pending effects. */
   advance(): void;
   onNotice(notice: ClockNotice): void;
@@ -84,7 +84,7 @@ export class ClockMonitor {
    * majority's votes. The clocks are still checked again, because all machines may have slept since
    * the vote.
    */
-  lead(): void {
+  onBecomeLeader(): void {
     this.#skew.reset();
     this.#timeRequest = undefined;
     this.#knownAheadMs = 0;
@@ -111,7 +111,11 @@ export class ClockMonitor {
   /** Records the clock of a gateway or of the backup service, and returns the log time. */
   exchangeTime(client: ProcessClock): ClusterTime {
     const { time } = this;
-    this.#clients.hear(client, time.logTimeMs - time.aheadMs, this.#options.clock.monotonicMs());
+    this.#clients.recordReport(
+      client,
+      time.logTimeMs - time.aheadMs,
+      this.#options.clock.monotonicMs(),
+    );
     return time;
   }
 
@@ -152,7 +156,7 @@ export class ClockMonitor {
   async #askOthers(): Promise<void> {
     const timeRequest = { askedAtMs: this.#options.clock.monotonicMs(), isConfirmed: false };
     this.#timeRequest = timeRequest;
-    timeRequest.isConfirmed = await this.#options.confirm(REPLY_TIMEOUT_MS);
+    timeRequest.isConfirmed = await this.#options.confirmLeadership(REPLY_TIMEOUT_MS);
     if (timeRequest.isConfirmed || this.#timeRequest !== timeRequest) return;
     this.#timeRequest = undefined;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
@@ -190,7 +194,7 @@ export class ClockMonitor {
       this.#reportOnce({ kind: 'clocks-ahead', aheadMs, isFollowed: false });
       return false;
     }
-    if (!this.#options.raft.standAgain()) return false;
+    if (!this.#options.raft.campaignForNextTerm()) return false;
     this.#electionTokens -= 1;
     this.#reported.clear();
     this.#options.onNotice({ kind: 'clocks-ahead', aheadMs, isFollowed: true });

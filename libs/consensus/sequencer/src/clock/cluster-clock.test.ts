@@ -24,7 +24,7 @@ describe('log time', () => {
   test('follows the wall clock while both run alike', () => {
     const hand = new HandClock();
     const clock = new ClusterClock(hand, () => hand.wallMs());
-    clock.lead();
+    clock.startLeading();
     expect(clock.stamp()).toBe(1_000_000);
     hand.pass(1234);
     expect(clock.stamp()).toBe(1_001_234);
@@ -33,8 +33,8 @@ describe('log time', () => {
   test('never goes below the last stamp of the log, also when a new leader is behind', () => {
     const hand = new HandClock();
     const clock = new ClusterClock(hand, () => hand.wallMs());
-    clock.observe(logTimeMs(2_000_000));
-    clock.lead();
+    clock.observeStamp(logTimeMs(2_000_000));
+    clock.startLeading();
     expect(clock.stamp()).toBe(2_000_000);
     hand.pass(100);
     expect(clock.stamp()).toBeGreaterThanOrEqual(2_000_000 + 90);
@@ -44,7 +44,7 @@ describe('log time', () => {
   test('a wall clock that jumps changes its rate by at most a tenth, either way', () => {
     const hand = new HandClock();
     const clock = new ClusterClock(hand, () => hand.wallMs());
-    clock.lead();
+    clock.startLeading();
     hand.pass(1000, 1000 + 3_600_000);
     expect(clock.stamp()).toBe(1_000_000 + 1100);
     hand.pass(1000, 1000 - 2 * 3_600_000);
@@ -54,12 +54,12 @@ describe('log time', () => {
   test('steps forward, never back, when leadership begins', () => {
     const hand = new HandClock();
     const clock = new ClusterClock(hand, () => hand.wallMs());
-    clock.lead();
+    clock.startLeading();
     hand.pass(1000, 3_600_000);
-    clock.lead();
+    clock.startLeading();
     expect(clock.stamp()).toBe(1_000_000 + 3_600_000);
     hand.pass(1000, -3_600_000);
-    clock.lead();
+    clock.startLeading();
     expect(clock.stamp()).toBe(1_000_000 + 3_600_000);
   });
 
@@ -67,8 +67,8 @@ describe('log time', () => {
     const hand = new HandClock();
     let reference: number | undefined;
     const clock = new ClusterClock(hand, () => reference);
-    clock.observe(logTimeMs(5_000));
-    clock.lead();
+    clock.observeStamp(logTimeMs(5_000));
+    clock.startLeading();
     hand.pass(100);
     expect(clock.stamp()).toBe(5_100);
     expect(clock.aheadMs).toBe(0);
@@ -76,14 +76,14 @@ describe('log time', () => {
     hand.pass(100);
     expect(clock.stamp()).toBe(5_210);
     expect(clock.aheadMs).toBe(900_000 - 5_200);
-    clock.lead();
+    clock.startLeading();
     expect(clock.stamp()).toBe(900_000);
   });
 
   test('advances by at most 33 s at once after the process was paused', () => {
     const hand = new HandClock();
     const clock = new ClusterClock(hand, () => hand.wallMs());
-    clock.lead();
+    clock.startLeading();
     hand.pass(3_600_000);
     expect(clock.stamp()).toBe(1_000_000 + 33_000);
     expect(clock.aheadMs).toBe(3_600_000 - 30_000);
@@ -99,12 +99,12 @@ describe('log time', () => {
       fc.property(fc.array(step, { maxLength: 50 }), (steps) => {
         const hand = new HandClock();
         const clock = new ClusterClock(hand, () => hand.wallMs());
-        clock.lead();
+        clock.startLeading();
         let last = clock.stamp();
         for (const { ms, wall, lead } of steps) {
           hand.pass(ms, wall);
           hand.wall = Math.max(0, hand.wall);
-          if (lead) clock.lead();
+          if (lead) clock.startLeading();
           const stamp = clock.stamp();
           expect(stamp).toBeGreaterThanOrEqual(last);
           last = stamp;

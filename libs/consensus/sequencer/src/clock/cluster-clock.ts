@@ -40,7 +40,7 @@ export class ClusterClock {
   }
 
   /** Records a stamp in the log, of this or another leader. */
-  observe(stamp: LogTimeMs): void {
+  observeStamp(stamp: LogTimeMs): void {
     if (stamp > this.#lastStamp) this.#lastStamp = stamp;
   }
 
@@ -48,7 +48,7 @@ export class ClusterClock {
    * Called when this node becomes leader, before it stamps anything. This is the only place where
    * log time jumps.
    */
-  lead(): void {
+  startLeading(): void {
     this.#readAtMs = this.#clock.monotonicMs();
     this.#nowMs = Math.max(this.#lastStamp, this.#referenceMs() ?? 0);
   }

@@ -23,17 +23,17 @@ export interface ArchiveSource {
    * Returns the index at which roughly the last `bytes` of the log begin, or the first index if the
    * log is shorter.
    */
-  beginningOf(bytes: number): LogIndex;
+  startIndexOfLastBytes(bytes: number): LogIndex;
   /**
    * Proposes the entry that begins the next epoch. Does nothing if such an entry is pending or this
    * node does not lead. `state` shows when the epoch takes effect.
    */
   beginEpoch(): void;
   /** Calls back once, at the next commit of this node as leader. A new callback replaces the last one. */
-  onNews(callback: () => void): void;
+  onNextCommit(callback: () => void): void;
   /**
    * Reports that the stream of the current epoch needs entry `from` next. The log retains that
    * entry, within its size limits.
    */
-  archived(from: LogIndex): void;
+  retainFrom(from: LogIndex): void;
 }

@@ -35,7 +35,7 @@ export class BackupNeeds {
   }
 
   isAbsent(nowMs: number): boolean {
-    return this.#mayHaveService && this.lowest(nowMs) === undefined;
+    return this.#mayHaveService && this.lowestNeededIndex(nowMs) === undefined;
   }
 
   /** Releases the hold on the log until a service reports again. */
@@ -55,7 +55,7 @@ export class BackupNeeds {
    * Records a service's report. `needs` is the first entry that it needs, or 0 if it cannot read
    * its position from the backup destination. For 0, its last known position is used.
    */
-  hear(service: string, needs: LogIndex, nowMs: number): void {
+  recordReport(service: string, needs: LogIndex, nowMs: number): void {
     this.#mayHaveService = true;
     const known = needs > 0 ? needs : this.#reports.get(service)?.needs;
     if (known === undefined) {
@@ -73,7 +73,7 @@ export class BackupNeeds {
    * Returns the first entry that any backup service needs, or undefined if there is no service or
    * it is absent.
    */
-  lowest(nowMs: number): LogIndex | 'everything' | undefined {
+  lowestNeededIndex(nowMs: number): LogIndex | 'everything' | undefined {
     if (nowMs <= this.#holdAllUntilMs) return 'everything';
     for (const [service, { atMs }] of this.#reports) {
       if (nowMs - atMs > SILENT_MS) this.#reports.delete(service);

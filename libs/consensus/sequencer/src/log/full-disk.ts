@@ -53,7 +53,7 @@ export class FullDisk {
   }
 
   /** Reports each handover attempt once. Called after the core's tick. */
-  report(): void {
+  reportHandover(): void {
     const to = this.#state === 'disk-full' ? this.#raft.status().transferringTo : undefined;
     if (to !== undefined && to !== this.#handoverTarget) {
       this.#options.onNotice?.({ kind: 'disk-full-hands-over', to });

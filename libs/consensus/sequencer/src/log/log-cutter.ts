@@ -79,19 +79,19 @@ export class LogCutter {
     return this.#archiveFrom;
   }
 
-  archived(from: LogIndex): void {
+  recordArchivePosition(from: LogIndex): void {
     this.#archiveFrom = from;
   }
 
   /** Records that a backup service has archived all entries before `from`. */
-  backedUp(service: string, from: LogIndex, nowMs: number): void {
-    this.#backups.hear(service, from, nowMs);
+  recordBackupPosition(service: string, from: LogIndex, nowMs: number): void {
+    this.#backups.recordReport(service, from, nowMs);
     this.#saveBackupHold(nowMs);
   }
 
   /** Whether a backup service, even an absent one, may still need an entry up to `index`. */
   awaitsBackup(index: LogIndex, nowMs: number): boolean {
-    const needs = this.#backups.lowest(nowMs);
+    const needs = this.#backups.lowestNeededIndex(nowMs);
     if (needs === undefined) return this.#backups.isAbsent(nowMs);
     return needs === 'everything' || needs <= index;
   }
@@ -110,7 +110,7 @@ export class LogCutter {
   }
 
   /** Records the values from a leader's mark, which may be this node's own. */
-  marked(cutPoint: LogIndex, archiveFrom: LogIndex): void {
+  recordMark(cutPoint: LogIndex, archiveFrom: LogIndex): void {
     // Keep the highest, because a cut point stays valid for ever, even across membership changes.
     // Before voters change, a majority of the new voters' storages must hold everything up to any
     // cut point that may have been published (`changePoint` of the core).
@@ -157,7 +157,7 @@ export class LogCutter {
   #saveBackupHold(nowMs: number): void {
     if (this.#backups.isAbsent(nowMs)) return;
     const { backupHold, onError } = this.#options;
-    backupHold?.save(this.#backups.lowest(nowMs) !== undefined).catch(onError);
+    backupHold?.save(this.#backups.lowestNeededIndex(nowMs) !== undefined).catch(onError);
   }
 
   #effectiveConfig(nowMs: number): SequencerConfig {
@@ -179,7 +179,7 @@ export class LogCutter {
       this.#withoutReserveTo,
       ...readers.map(({ needs }) => needs - 1),
     );
-    return this.#options.log.cutPlace(logIndex(Math.max(0, lastUnneeded)), 0);
+    return this.#options.log.findCutIndex(logIndex(Math.max(0, lastUnneeded)), 0);
   }
 
   #limit(commitIndex: LogIndex): LogIndex {
@@ -195,7 +195,7 @@ export class LogCutter {
     if (this.#archiveFrom > 0) {
       readers.push({ kind: 'archive', node: undefined, needs: this.#archiveFrom });
     }
-    const backup = this.#backups.lowest(nowMs);
+    const backup = this.#backups.lowestNeededIndex(nowMs);
     if (backup !== undefined) {
       const needs = backup === 'everything' ? everything : backup;
       readers.push({ kind: 'backup', node: undefined, needs });
@@ -204,10 +204,10 @@ export class LogCutter {
       const needs = matchIndex === 0 ? everything : logIndex(matchIndex + 1);
       if (follower !== node) readers.push({ kind: 'consensus', node: follower, needs });
     }
-    for (const [storage, needs = everything] of storages.needs()) {
+    for (const [storage, needs = everything] of storages.neededIndexes()) {
       readers.push({ kind: 'storage', node: storage, needs });
     }
-    for (const [storage, needs] of storages.holds(nowMs)) {
+    for (const [storage, needs] of storages.snapshotHolds(nowMs)) {
       readers.push({ kind: 'snapshot', node: storage, needs });
     }
     return readers;
@@ -254,17 +254,17 @@ export class LogCutter {
  * this size limit forces.
  */
 export function cutIndex(
-  log: Pick<LogStore, 'cutPlace'>,
+  log: Pick<LogStore, 'findCutIndex'>,
   { logReserveBytes, logLagBytesMax }: SequencerConfig,
   limit: LogIndex,
   readers: readonly LogReader[],
 ): LogIndex | undefined {
   const needed = Math.min(...readers.map(({ needs }) => needs));
   const lastUnneeded = logIndex(Math.max(0, Math.min(limit, needed - 1)));
-  // `cutPlace` returns the highest possible cut, up to the given index, that leaves the given
+  // `findCutIndex` returns the highest possible cut, up to the given index, that leaves the given
   // number of bytes in the log. The first cut spares all readers, and the second is forced by the
   // size limit.
-  const sparingCut = log.cutPlace(lastUnneeded, logReserveBytes);
-  const hard = log.cutPlace(limit, Math.max(logReserveBytes, logLagBytesMax));
+  const sparingCut = log.findCutIndex(lastUnneeded, logReserveBytes);
+  const hard = log.findCutIndex(limit, Math.max(logReserveBytes, logLagBytesMax));
   return hard === undefined || (sparingCut !== undefined && sparingCut > hard) ? sparingCut : hard;
 }

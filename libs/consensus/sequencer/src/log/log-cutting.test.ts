@@ -113,7 +113,7 @@ test('a snapshot holds no more log than is kept for lagging readers, so a slow s
 test('what is not archived yet stays on every replica, and the archive can be overtaken', async () => {
   await started({ logLagBytesMax: 40 * ENTRY_BYTES, logReserveBytes: 0 });
   await group.commitTo(20);
-  group.leader?.archive.archived(logIndex(6));
+  group.leader?.archive.retainFrom(logIndex(6));
   await group.commitTo(22);
   for (const node of nodes) group.tell(node, 20);
   await group.commitTo(30);
@@ -158,7 +158,8 @@ test('a replica that expects a backup service keeps its log until the service re
 test('reports where the newest bytes of the log begin, or the start of the log if it is shorter', async () => {
   await started();
   await group.commitTo(40);
-  const beginningOf = (entries: number) => group.leader?.archive.beginningOf(entries * ENTRY_BYTES);
+  const beginningOf = (entries: number) =>
+    group.leader?.archive.startIndexOfLastBytes(entries * ENTRY_BYTES);
   expect(beginningOf(10)).toBe(31);
   expect(beginningOf(1_000)).toBe(1);
   for (const node of nodes) group.tell(node, 40);

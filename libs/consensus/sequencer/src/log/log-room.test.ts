@@ -14,20 +14,20 @@ test('a full log accepts only term openings and clock entries until it is cut', 
   const log = new MemoryLogStore();
   const room = new LogRoom(log, realClock, 10_000);
   await log.append(entries.slice(0, 9), logIndex(0));
-  expect(room.refusal(100)).toBeUndefined();
+  expect(room.refusalReasonFor(100)).toBeUndefined();
   await log.append(entries.slice(9), logIndex(0));
-  expect(room.refusal(100)).toBe(RefusalReason.overloaded);
-  expect(room.takesBareEntry).toBe(true);
+  expect(room.refusalReasonFor(100)).toBe(RefusalReason.overloaded);
+  expect(room.hasRoomForEmptyEntry).toBe(true);
   await log.cut(makeBase(entries[1] as Entry));
-  expect(room.refusal(100)).toBeUndefined();
+  expect(room.refusalReasonFor(100)).toBeUndefined();
 });
 
 test('a full disk is distinguished from space that is still being allocated', () => {
   const log = new MemoryLogStore();
   const room = new LogRoom(log, realClock, Number.MAX_SAFE_INTEGER);
   log.setCapacity(65 * 1024);
-  expect(room.refusal(100)).toBeUndefined();
-  expect(room.refusal(2_000)).toBe(RefusalReason.overloaded);
+  expect(room.refusalReasonFor(100)).toBeUndefined();
+  expect(room.refusalReasonFor(2_000)).toBe(RefusalReason.overloaded);
   log.setCapacity(0);
-  expect(room.refusal(100)).toBe(RefusalReason.diskFull);
+  expect(room.refusalReasonFor(100)).toBe(RefusalReason.diskFull);
 });

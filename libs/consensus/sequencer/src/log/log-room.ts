@@ -46,14 +46,14 @@ export class LogRoom {
    * Returns the reason why `bytes` of proposals cannot be appended, or undefined if they are
    * certain to fit.
    */
-  refusal(bytes: number): RefusalReason | undefined {
+  refusalReasonFor(bytes: number): RefusalReason | undefined {
     if (this.#log.sizeBytes >= this.#logBytesMax) return RefusalReason.overloaded;
     if (this.#log.roomBytes >= bytes + RESERVED_BYTES) return undefined;
     return this.#log.spaceError === undefined ? RefusalReason.overloaded : RefusalReason.diskFull;
   }
 
   /** Whether an entry without batches fits into the reserved room. */
-  get takesBareEntry(): boolean {
+  get hasRoomForEmptyEntry(): boolean {
     return this.#log.roomBytes >= RECORD_OVERHEAD_BYTES;
   }
 }

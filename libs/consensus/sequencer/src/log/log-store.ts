@@ -53,9 +53,9 @@ export interface LogStore {
    * least `keptBytes` of files. Returns undefined if there is none. The result stays valid unless
    * entries at or below it are truncated, and the core never truncates committed entries.
    */
-  cutPlace(limit: LogIndex, keptBytes: number): LogIndex | undefined;
+  findCutIndex(limit: LogIndex, keptBytes: number): LogIndex | undefined;
   /**
-   * Compacts the log by removing its oldest entries. Makes `base`, at an index from `cutPlace`,
+   * Compacts the log by removing its oldest entries. Makes `base`, at an index from `findCutIndex`,
    * durable, then deletes the files that hold nothing above it. Resolves when both are done. A
    * crash leaves the old base or the new one. No effect when the base is not above the current
    * base. Appends and reads may run concurrently. Rejects as `append` does.

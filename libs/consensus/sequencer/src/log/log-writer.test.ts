@@ -36,8 +36,8 @@ function coreThatListens(told: string[]): RaftNode {
       configurations: [],
     },
   );
-  core.hardStatePersisted = (state: HardState) => void told.push(`term ${state.term}`);
-  core.persisted = (index) => void told.push(`entry ${index}`);
+  core.reportHardStatePersisted = (state: HardState) => void told.push(`term ${state.term}`);
+  core.reportLogPersisted = (index) => void told.push(`entry ${index}`);
   return core;
 }
 
@@ -69,7 +69,7 @@ describe('the log writer', () => {
     await settled();
     expect(told).toEqual(['term 2']);
     log.gate.open();
-    await writer.idle();
+    await writer.whenIdle();
     expect(told).toEqual(['term 2', 'entry 2', 'entry 7', 'entry 8', 'entry 9']);
     expect(log.crash().recovered).toMatchObject({ base: install, last: { index: 9 } });
   });
@@ -85,7 +85,7 @@ describe('the log writer', () => {
     expect(told).toEqual([]);
     expect(log.sizeBytes).toBe(0);
     hardStates.gate.open();
-    await writer.idle();
+    await writer.whenIdle();
     expect(told).toEqual(['term 1', 'entry 1']);
   });
 
@@ -115,7 +115,7 @@ describe('the log writer', () => {
     write(writer, entries.slice(0, 1));
     write(writer, entries.slice(1, 2));
     hardStates.gate.open();
-    await writer.idle();
+    await writer.whenIdle();
     expect(told).toEqual(['term 1', 'entry 1', 'entry 2', 'entry 3']);
   });
 
@@ -130,7 +130,7 @@ describe('the log writer', () => {
     const writer = new LogWriter(coreThatListens(told), { log, hardStates }, callbacks);
     log.failSync();
     write(writer, makeEntries(undefined, 1, [new Uint8Array(1)]));
-    await writer.idle();
+    await writer.whenIdle();
     expect(fatal).toMatchObject([{ code: 'FSYNC_FAILED' }]);
     expect(told).toEqual([]);
   });

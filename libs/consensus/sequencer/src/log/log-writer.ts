@@ -50,7 +50,7 @@ export class LogWriter {
   }
 
   /** Resolves when nothing is being written. */
-  async idle(): Promise<void> {
+  async whenIdle(): Promise<void> {
     if (this.#pendingWriteCount === 0) return;
     assert(
       this.#resolveIdle === undefined,
@@ -64,7 +64,7 @@ export class LogWriter {
   async #writeInOrder({ hardState, install, append }: Effects): Promise<void> {
     if (hardState !== undefined) {
       await this.#hardStates.save(hardState);
-      this.#raft.hardStatePersisted(hardState);
+      this.#raft.reportHardStatePersisted(hardState);
     }
     if (install !== undefined) await this.#install(install);
     if (append.length > 0) this.#append(append);
@@ -77,7 +77,7 @@ export class LogWriter {
     await this.#lastAppend;
     await this.#log.install(base);
     const { index, term } = base.position;
-    this.#raft.persisted(index, term);
+    this.#raft.reportLogPersisted(index, term);
   }
 
   #append(entries: readonly Entry[]): void {
@@ -85,7 +85,7 @@ export class LogWriter {
     assert(last !== undefined, 'an append must have at least one entry');
     const acknowledged = this.#raft.durableIndex;
     this.#lastAppend = this.#log.append(entries, acknowledged).then(() => {
-      this.#raft.persisted(last.index, last.term);
+      this.#raft.reportLogPersisted(last.index, last.term);
       this.#onDurable();
     });
     this.#track(this.#lastAppend);

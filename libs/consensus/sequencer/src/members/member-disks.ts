@@ -35,7 +35,7 @@ export class MemberDisks {
    * persists nothing. It still acknowledges entries, so that a leader can be elected and the data
    * exported.
    */
-  get needsLostDirectory(): boolean {
+  get dependsOnLostDirectory(): boolean {
     if (this.#faults.size === 0) return false;
     const { progress } = this.#raft.status();
     const active = progress.filter((each) => each.recentlyActive).map(({ node }) => node);

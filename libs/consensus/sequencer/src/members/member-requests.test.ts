@@ -36,7 +36,7 @@ function leading(to: NodeId | undefined, changeMembers?: RaftNode['changeMembers
     clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
     canStore: () => true,
     confirm: () => Promise.resolve(true),
-    hello: () => Promise.resolve(undefined),
+    requestHello: () => Promise.resolve(undefined),
     advance: () => {
       advances += 1;
       // Throws here, because an endless loop of microtasks would hang the test instead of failing
@@ -59,14 +59,14 @@ test('a change that waits for storages times out with that reason, and is retrya
   }));
   const answer = requests.answer({ request: { kind: 'remove', node: n3 }, waitMs: 50 });
   await new Promise((resolve) => setImmediate(resolve));
-  expect(requests.awaitStorages).toBe(true);
+  expect(requests.isAwaitingStorages).toBe(true);
   pass(60);
   expect(await answer).toMatchObject({
     code: 'CONDITION_FAILED',
     extra: { reason: STORAGES_BEHIND },
     retryAfterMs: 1_000,
   });
-  expect(requests.awaitStorages).toBe(false);
+  expect(requests.isAwaitingStorages).toBe(false);
 });
 
 describe('a transfer request during a transfer to another node', () => {

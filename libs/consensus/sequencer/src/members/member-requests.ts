@@ -54,7 +54,7 @@ export interface MemberSequencer {
   /** False for a member whose disk has a fault, or whose log makes no progress. */
   readonly canStore: (node: NodeId) => boolean;
   /** Sends a hello request to the consensus process of `node`, and returns its reply. */
-  hello(node: NodeId): Promise<MemberHello | undefined>;
+  requestHello(node: NodeId): Promise<MemberHello | undefined>;
   /** Processes the core's pending effects. */
   advance(): void;
 }
@@ -91,7 +91,7 @@ export class MemberRequests {
     for (const each of wakers) each();
   }
 
-  get awaitStorages(): boolean {
+  get isAwaitingStorages(): boolean {
     return this.#awaitingStorages > 0;
   }
 
@@ -200,7 +200,7 @@ export class MemberRequests {
    * still starting.
    */
   async #fetchDiskId(node: NodeId): Promise<string | Failure | undefined> {
-    const hello = await this.#of.hello(node);
+    const hello = await this.#of.requestHello(node);
     if (hello === undefined) {
       return failure(
         'UNAVAILABLE',

@@ -89,7 +89,7 @@ describe('a group', () => {
   let group: Group;
 
   const ask = async (request: MemberRequest): Promise<readonly MemberEntry[]> => {
-    const reply = await group.leader?.answerAboutMembers({ request, waitMs: 5_000 });
+    const reply = await group.leader?.handleMemberRequest({ request, waitMs: 5_000 });
     if (reply?.kind !== 'members') throw new Error(JSON.stringify(reply));
     return reply.members;
   };

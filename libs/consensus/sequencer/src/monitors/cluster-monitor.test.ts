@@ -46,7 +46,7 @@ test('a lost majority is reported once, and once when it is back', async () => {
 
 test('changes of members are reported by each member once', async () => {
   const request = { kind: 'priority', node: n2, priority: 7 } as const;
-  await group.leader?.answerAboutMembers({ request, waitMs: 5_000 });
+  await group.leader?.handleMemberRequest({ request, waitMs: 5_000 });
   await eventually('all know', () => reported('members-changed').length === 3);
   expect(reported('members-changed')[0]).toEqual({
     kind: 'members-changed',

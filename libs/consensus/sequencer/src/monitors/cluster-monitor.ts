@@ -49,17 +49,17 @@ export class ClusterMonitor {
   }
 
   /** Records that a Raft message was received from `node`. */
-  heard(node: NodeId, nowMs: number): void {
+  recordMessage(node: NodeId, nowMs: number): void {
     if (this.#options.members.all.includes(node)) this.#lastSeenMs.set(node, nowMs);
   }
 
   /** Monotonic time of the last message of another member; undefined when there was none. */
-  heardAtMs(node: NodeId): number | undefined {
+  lastMessageAtMs(node: NodeId): number | undefined {
     return this.#lastSeenMs.get(node);
   }
 
   /** Called when the role, the term or the leader changes. */
-  follow({ leader, term }: SoftState, nowMs: number): void {
+  onSoftStateChange({ leader, term }: SoftState, nowMs: number): void {
     this.#hasLeader = leader !== undefined;
     if (leader === undefined) return;
     this.#leaderlessSinceMs = undefined;
@@ -73,7 +73,7 @@ export class ClusterMonitor {
   }
 
   /** Called when a new configuration may have been committed. */
-  followMembers(): void {
+  reportMemberChanges(): void {
     const { settled } = this.#options.members;
     if (settled === undefined || settled.configuration === this.#lastSettledConfiguration) return;
     const before = this.#lastSettledConfiguration;

@@ -18,7 +18,7 @@ beforeEach(() => {
         return members.all;
       },
     },
-    heardAtMs: (part, node) => heard.get(`${part} ${node}`),
+    lastMessageAtMs: (part, node) => heard.get(`${part} ${node}`),
     onNotice: (notice) => {
       if ('part' in notice) reported.push(`${notice.kind} ${notice.part} ${notice.node}`);
     },

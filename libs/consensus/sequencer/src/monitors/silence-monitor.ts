@@ -16,7 +16,7 @@ export interface SilenceMonitorOptions {
   readonly node: NodeId;
   readonly members: { readonly all: readonly NodeId[] };
   /** Monotonic time of the last message; undefined when there was none. */
-  heardAtMs(part: MemberPart, node: NodeId): number | undefined;
+  lastMessageAtMs(part: MemberPart, node: NodeId): number | undefined;
   onNotice(notice: SequencerNotice): void;
 }
 
@@ -86,7 +86,8 @@ export class SilenceMonitor {
     nowMs: number,
   ): Silence | undefined {
     const lastSeenMs =
-      this.#options.heardAtMs(memberProcess.part, memberProcess.node) ?? Number.NEGATIVE_INFINITY;
+      this.#options.lastMessageAtMs(memberProcess.part, memberProcess.node) ??
+      Number.NEGATIVE_INFINITY;
     if (reported !== undefined && lastSeenMs <= reported.sinceMs) return reported;
     if (reported !== undefined) {
       this.#options.onNotice({

@@ -25,13 +25,13 @@ export class CommitTimer {
   }
 
   /** `arrivedMs` is when the entry's first batch was received. */
-  proposed(index: LogIndex, arrivedMs: number): void {
+  recordProposed(index: LogIndex, arrivedMs: number): void {
     const atMs = this.#clock.monotonicMs();
     this.#pending.set(index, { waitMs: atMs - arrivedMs, atMs });
   }
 
   /** Called when all entries up to `durableIndex` are on the local disk. */
-  durable(durableIndex: LogIndex): void {
+  recordDurable(durableIndex: LogIndex): void {
     for (const [index, entry] of this.#pending) {
       if (index > durableIndex) return;
       entry.syncMs ??= this.#clock.monotonicMs() - entry.atMs;
@@ -39,7 +39,7 @@ export class CommitTimer {
     }
   }
 
-  committed(index: LogIndex): void {
+  recordCommitted(index: LogIndex): void {
     const entry = this.#pending.get(index);
     if (entry === undefined) return;
     entry.commitMs = this.#clock.monotonicMs() - entry.atMs;
@@ -48,7 +48,7 @@ export class CommitTimer {
   }
 
   /** Called when leadership is lost, because other entries may then be committed at these indexes. */
-  abandon(): void {
+  discardPending(): void {
     this.#pending.clear();
   }
 

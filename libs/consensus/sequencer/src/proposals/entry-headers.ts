@@ -22,34 +22,34 @@ export class EntryHeaders {
   }
 
   /** Whether the log has an uncommitted entry that begins a later epoch. */
-  get isEpochComing(): boolean {
+  get hasPendingEpoch(): boolean {
     return this.#lastEpoch > this.#committedEpoch;
   }
 
   appended(entry: Entry): void {
     const { stamp, epoch } = decodeEntryHeader(entry.body);
-    this.#clock.observe(stamp);
+    this.#clock.observeStamp(stamp);
     if (epoch > this.#lastEpoch) this.#lastEpoch = epoch;
   }
 
   /** Records the header at the base of the log, which is always committed. */
-  based({ stamp, epoch }: EntryHeader): void {
-    this.#clock.observe(stamp);
+  recordBase({ stamp, epoch }: EntryHeader): void {
+    this.#clock.observeStamp(stamp);
     this.#lastEpoch = Math.max(this.#lastEpoch, epoch);
     this.#committedEpoch = Math.max(this.#committedEpoch, epoch);
   }
 
-  committed(entry: Entry): void {
-    if (!this.isEpochComing) return;
+  onCommitted(entry: Entry): void {
+    if (!this.hasPendingEpoch) return;
     const { epoch } = decodeEntryHeader(entry.body);
     if (epoch > this.#committedEpoch) this.#committedEpoch = epoch;
   }
 
-  next(): EntryHeader {
+  nextHeader(): EntryHeader {
     return { stamp: this.#clock.stamp(), epoch: this.#lastEpoch };
   }
 
-  nextEpoch(): EntryHeader {
+  headerForNewEpoch(): EntryHeader {
     return { stamp: this.#clock.stamp(), epoch: this.#committedEpoch + 1 };
   }
 }

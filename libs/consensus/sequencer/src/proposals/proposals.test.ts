@@ -16,7 +16,7 @@ describe('proposals', () => {
   test('of one turn share entries, whole batches only, in order', () => {
     const proposals = new Proposals(10_000_000);
     const sizes = [200_000, 150_000, 100_000, 50];
-    expect(sizes.map((size) => proposals.take(proposal(size).proposal))).toEqual([
+    expect(sizes.map((size) => proposals.enqueue(proposal(size).proposal))).toEqual([
       true,
       false,
       false,
@@ -43,9 +43,9 @@ describe('proposals', () => {
     expect(proposals.committed(logIndex(5))).toEqual([route]);
     expect(proposals.committed(logIndex(5))).toEqual([]);
     proposals.abandon();
-    proposals.take(refused.proposal);
+    proposals.enqueue(refused.proposal);
     proposals.refuseQueue(nodeId('node-2'));
-    expect(proposals.take(over.proposal)).toBe(false);
+    expect(proposals.enqueue(over.proposal)).toBe(false);
     expect(committed.replies).toEqual([{ kind: 'committed', index: 5 }]);
     expect(abandoned.replies).toEqual([{ kind: 'unknown' }]);
     expect(refused.replies).toEqual([{ kind: 'not-leader', leader: 'node-2' }]);

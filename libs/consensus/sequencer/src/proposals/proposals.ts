@@ -40,7 +40,7 @@ export class Proposals {
    * Adds a batch to this turn's queue, or refuses it if the queue is full. Returns true if it is
    * now the only queued batch, so that the caller schedules a `drain`.
    */
-  take(proposal: Proposal): boolean {
+  enqueue(proposal: Proposal): boolean {
     if (this.#queueBytes + proposal.batch.length > this.#queueBytesMax) {
       proposal.answer({ kind: 'refused', reason: RefusalReason.overloaded });
       return false;

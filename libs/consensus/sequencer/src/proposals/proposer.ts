@@ -55,7 +55,7 @@ export interface ProposingSequencer {
   readonly counters: SequencerCounters;
   readonly commitTimer: CommitTimer;
   /** Role and leader, as last reported by the core. */
-  soft(): SoftState;
+  softState(): SoftState;
   commitIndex(): LogIndex;
   /** Processes the core's pending effects. */
   advance(): void;
@@ -84,7 +84,7 @@ export class Proposer {
   }
 
   /** Queues a batch for the entry of this event-loop turn. */
-  take(propose: Propose, respond: (reply: ProposeReply) => void): void {
+  enqueue(propose: Propose, respond: (reply: ProposeReply) => void): void {
     const { counters, clock, timers } = this.#of;
     const answer = (reply: ProposeReply): void => {
       if (reply.kind === 'refused') counters.proposalsRefused += 1;
@@ -94,7 +94,7 @@ export class Proposer {
       answer({ kind: 'refused', reason: RefusalReason.malformed });
       return;
     }
-    const first = this.#proposals.take({ route: propose.route, batch: propose.batch, answer });
+    const first = this.#proposals.enqueue({ route: propose.route, batch: propose.batch, answer });
     if (!first) return;
     this.#queuedAtMs = clock.monotonicMs();
     timers.endOfTurn(() => this.#propose());
@@ -104,8 +104,8 @@ export class Proposer {
    * Answers the proposers of the entry at `index`. Returns the routes of its batches, which tell
    * the storages where to send the outcomes.
    */
-  committed(index: LogIndex): readonly OutcomeRoute[] {
-    this.#of.commitTimer.committed(index);
+  onCommitted(index: LogIndex): readonly OutcomeRoute[] {
+    this.#of.commitTimer.recordCommitted(index);
     return this.#proposals.committed(index);
   }
 
@@ -113,14 +113,14 @@ export class Proposer {
    * Called when this node becomes leader. A clock entry of an earlier leadership may never have
    * been committed.
    */
-  lead(): void {
+  onBecameLeader(): void {
     this.#lastClockEntry = logIndex(0);
   }
 
   /** Called when leadership is lost or the node stops. Pending proposals are answered with 'unknown'. */
   abandon(): void {
     this.#nextClockEntry.cancel();
-    this.#of.commitTimer.abandon();
+    this.#of.commitTimer.discardPending();
     this.#proposals.abandon();
   }
 
@@ -137,12 +137,12 @@ export class Proposer {
     const nowMs = clock.monotonicMs();
     const commitIndex = this.#of.commitIndex();
     if (commitIndex < this.#lastClockEntry || commitIndex === 0) return;
-    const expiry = storages.expiry(clusterClock.now(), this.#lastClockEntry, nowMs);
+    const expiry = storages.expiryStatus(clusterClock.now(), this.#lastClockEntry, nowMs);
     if (expiry === 'idle') return;
     // 'unheard' means that no storage has sent a beacon recently. The next expiry is then unknown,
     // so clock entries are proposed at a fixed interval.
     if (expiry === 'unheard' && nowMs - this.#lastClockEntryAtMs < CLOCK_ENTRY_PERIOD_MS) return;
-    const index = this.#proposeEmpty(() => this.#of.headers.next());
+    const index = this.#proposeEmpty(() => this.#of.headers.nextHeader());
     if (index === undefined) return;
     this.#lastClockEntry = index;
     this.#lastClockEntryAtMs = nowMs;
@@ -155,7 +155,7 @@ export class Proposer {
   onBeacon(): void {
     const { clock, clusterClock, storages } = this.#of;
     const nowMs = clock.monotonicMs();
-    if (storages.expiry(clusterClock.now(), this.#lastClockEntry, nowMs) !== 'due') return;
+    if (storages.expiryStatus(clusterClock.now(), this.#lastClockEntry, nowMs) !== 'due') return;
     this.#nextClockEntry.set(Math.max(nowMs, this.#lastClockEntryAtMs + EXPIRY_PAUSE_MS));
   }
 
@@ -163,27 +163,27 @@ export class Proposer {
   isIdleFor(ms: number): boolean {
     const { clock, clusterClock, storages } = this.#of;
     const then = logTimeMs(clusterClock.now() + ms);
-    return storages.expiry(then, this.#lastClockEntry, clock.monotonicMs()) === 'idle';
+    return storages.expiryStatus(then, this.#lastClockEntry, clock.monotonicMs()) === 'idle';
   }
 
   /** Called on a leader that has committed in its term. Does nothing if a new epoch is already pending. */
   beginEpoch(): void {
     const { headers } = this.#of;
-    if (headers.isEpochComing) return;
-    this.#proposeEmpty(() => headers.nextEpoch());
+    if (headers.hasPendingEpoch) return;
+    this.#proposeEmpty(() => headers.headerForNewEpoch());
     this.#of.advance();
   }
 
   /** Proposes an entry without batches. Returns undefined if it was not appended. */
   #proposeEmpty(header: () => EntryHeader): LogIndex | undefined {
-    if (!this.#room.takesBareEntry) return undefined;
+    if (!this.#room.hasRoomForEmptyEntry) return undefined;
     const proposed = this.#of.raft.propose(encodeEntryBody(header(), []));
     return proposed.kind === 'appended' ? proposed.index : undefined;
   }
 
   #propose(): void {
     if (this.#stopped) return;
-    const { role, leader } = this.#of.soft();
+    const { role, leader } = this.#of.softState();
     if (role !== Role.leader) {
       this.#proposals.refuseQueue(leader);
       return;
@@ -208,7 +208,7 @@ export class Proposer {
   #proposeEntry(proposals: readonly Proposal[], proposedBytes: number): number {
     const { headers, raft, counters } = this.#of;
     const body = encodeEntryBody(
-      headers.next(),
+      headers.nextHeader(),
       proposals.map((proposal) => proposal.batch),
     );
     const bytes = body.length + RECORD_OVERHEAD_BYTES;
@@ -221,7 +221,7 @@ export class Proposer {
     if (proposed.kind === 'appended') {
       counters.batchesProposed += proposals.length;
       this.#proposals.appended(proposed.index, proposals);
-      this.#of.commitTimer.proposed(proposed.index, this.#queuedAtMs);
+      this.#of.commitTimer.recordProposed(proposed.index, this.#queuedAtMs);
       return bytes;
     }
     answerAll(proposals, refusalOf(proposed));
@@ -231,8 +231,8 @@ export class Proposer {
   #refusal(bytes: number): RefusalReason | undefined {
     // Refuse if the majority depends on a member whose data directory is gone, because that member
     // persists nothing.
-    if (this.#of.disks.needsLostDirectory) return RefusalReason.directoryLost;
-    const refusal = this.#room.refusal(bytes);
+    if (this.#of.disks.dependsOnLostDirectory) return RefusalReason.directoryLost;
+    const refusal = this.#room.refusalReasonFor(bytes);
     if (refusal !== undefined) return refusal;
     const applied = this.#of.storages.medianApplied();
     const behind = applied === undefined ? 0 : this.#of.commitIndex() - applied;

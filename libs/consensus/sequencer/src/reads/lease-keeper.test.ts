@@ -21,7 +21,7 @@ describe('the lease of a leader', () => {
   /** The core ticks at this time of its own clock, and a majority answers after `ms`. */
   function answeredAfter(ms: number, index = 1): void {
     const sentAtMs = nowMs;
-    keeper.ticks(sentAtMs);
+    keeper.recordTick(sentAtMs);
     nowMs += ms;
     raft.lease = { sentAtMs, durationMs: 180, index: logIndex(index) };
     keeper.publish();
@@ -37,7 +37,7 @@ describe('the lease of a leader', () => {
   });
 
   test('has expired when the machine was suspended between the heartbeats and their answers', () => {
-    keeper.ticks(nowMs);
+    keeper.recordTick(nowMs);
     sleptMs = 5_000;
     raft.lease = { sentAtMs: nowMs, durationMs: 180, index: logIndex(1) };
     keeper.publish();
@@ -74,7 +74,7 @@ describe('the lease of a leader', () => {
 
   test('from an old tick has expired', () => {
     answeredAfter(1, 1);
-    for (let tick = 0; tick < 4; tick++) keeper.ticks((nowMs += 1));
+    for (let tick = 0; tick < 4; tick++) keeper.recordTick((nowMs += 1));
     raft.lease = { ...(raft.lease as HeldLease), index: logIndex(2) };
     keeper.publish();
     expect(board.read()).toBeUndefined();

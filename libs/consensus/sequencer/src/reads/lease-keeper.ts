@@ -39,7 +39,7 @@ export class LeaseKeeper {
    * wall clock is recorded here to detect a machine that is suspended between the heartbeats and
    * their responses.
    */
-  ticks(tickedAtMs: number): void {
+  recordTick(tickedAtMs: number): void {
     this.#ticks.push({ tickedAtMs, ...this.#board.now() });
     if (this.#ticks.length > this.#ticksMax) this.#ticks.shift();
   }
@@ -54,7 +54,7 @@ export class LeaseKeeper {
       return;
     }
     this.#given = lease;
-    this.#board.give({ sentAt, durationMs: lease.durationMs, commitIndex: lease.index });
+    this.#board.publish({ sentAt, durationMs: lease.durationMs, commitIndex: lease.index });
   }
 
   withdraw(): void {

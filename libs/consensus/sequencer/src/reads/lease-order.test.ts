@@ -176,7 +176,7 @@ describe('the lease board of a leader', () => {
     const leader = await group.holder();
     const next = nodes.find((node) => node !== leader)!;
     const request = { kind: 'transfer', node: next } as const;
-    const answered = group.sequencers.get(leader)!.answerAboutMembers({ request, waitMs: 5_000 });
+    const answered = group.sequencers.get(leader)!.handleMemberRequest({ request, waitMs: 5_000 });
     for (let turn = 0; turn < 10; turn++) await group.pass(0);
     expect(group.left.filter(({ what }) => what === 'timeout-now')).toMatchObject([
       { from: leader, readable: undefined },

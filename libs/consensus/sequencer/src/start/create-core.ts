@@ -40,11 +40,11 @@ export function createCore(
       // Called when this node becomes leader. Log time is set first, because the opening entry is
       // stamped with it.
       openingBody: () => {
-        clusterClock.lead();
-        return encodeEntryBody(headers.next(), []);
+        clusterClock.startLeading();
+        return encodeEntryBody(headers.nextHeader(), []);
       },
       configurations: {
-        encode: (configuration) => encodeConfigurationEntry(headers.next(), configuration),
+        encode: (configuration) => encodeConfigurationEntry(headers.nextHeader(), configuration),
         decode: decodeConfigurationEntry,
       },
       appendBytesMax: config.appendBytesMax,

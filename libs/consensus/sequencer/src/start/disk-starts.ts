@@ -23,23 +23,23 @@ import type { NodeId } from '@kvstore/std';
  */
 export interface StartStore {
   /** The marks that this disk announces for the current start. */
-  readonly own: OwnStart;
+  readonly ownStart: OwnStart;
   /** Whether other evidence has shown that the log lacks entries that this replica has acknowledged. */
   readonly isDoubted: boolean;
   /** The last start that a member has announced. */
   of(node: NodeId): StartMark | undefined;
-  remember(node: NodeId, mark: StartMark): Promise<void>;
+  recordMark(node: NodeId, mark: StartMark): Promise<void>;
   /** Gives this disk a mark later than `after`. Called before an older copy is repaired. */
-  renew(after: StartMark): Promise<void>;
+  advanceMarkPast(after: StartMark): Promise<void>;
   /**
    * Records that this start is about to take part in Raft. The next start gets a new mark, and
    * `isDoubted` is cleared.
    */
-  tookPart(): Promise<void>;
+  recordParticipation(): Promise<void>;
   /** Renews the mark of a running member. */
-  next(): Promise<void>;
+  advanceMark(): Promise<void>;
   /** Sets `isDoubted`. */
-  doubt(): Promise<void>;
+  markDoubted(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -55,7 +55,7 @@ export async function answerStart(
   const known = starts.of(start.node);
   if (known !== undefined && !start.isRepaired && isForgotten(known, start)) return known;
   if (known === undefined || !isSame(known, start.mark)) {
-    await starts.remember(start.node, start.mark);
+    await starts.recordMark(start.node, start.mark);
   }
   return undefined;
 }

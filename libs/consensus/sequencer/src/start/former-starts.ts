@@ -11,7 +11,7 @@ export class FormerStarts {
   readonly #newest = new Map<string, number>();
 
   /** Whether a later start of this sender is already known. If not, records this start. */
-  isFormer({ name, incarnation }: Sender): boolean {
+  isFromEarlierStart({ name, incarnation }: Sender): boolean {
     const newest = this.#newest.get(name);
     if (newest !== undefined && incarnation < newest) return true;
     if (newest === undefined && this.#newest.size >= NAMES_MAX) this.#newest.clear();

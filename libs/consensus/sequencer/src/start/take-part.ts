@@ -73,7 +73,7 @@ export async function renewStart(
   >,
   configuration: Configuration,
 ): Promise<void> {
-  await options.starts.next();
+  await options.starts.advanceMark();
   const others = replicasOf(configuration).filter((member) => member !== options.node);
   await Promise.all(others.map((member) => announceStart(options, member, false)));
 }
@@ -84,7 +84,7 @@ async function announceStart(
   isRepaired: boolean,
 ): Promise<MemberHello | undefined> {
   const { node, clusterId, starts, bus, frames, subjects, process } = options;
-  const start: DiskStart = { ...starts.own, node, clusterId, isRepaired };
+  const start: DiskStart = { ...starts.ownStart, node, clusterId, isRepaired };
   const subject = subjects.control('consensus', member, ControlOperation.hello);
   const hello = await requestHello(bus, frames, subject, process, REPLY_TIMEOUT_MS, start);
   return hello?.member;
@@ -102,13 +102,13 @@ export async function takePart(options: TakePartOptions): Promise<void> {
   // disk knows may have been replaced.
   const marks = bus.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark?.clusterTag === clusterTag) start.meet(mark.members);
+    if (mark?.clusterTag === clusterTag) start.addMembers(mark.members);
   });
-  while (!(await start.mayBegin())) {
+  while (!(await start.pollMembers())) {
     await new Promise<void>((resolve) => void timers.after(PAUSE_MS, resolve));
   }
   marks.unsubscribe();
-  await starts.tookPart();
+  await starts.recordParticipation();
 }
 
 interface Answer {
@@ -131,11 +131,11 @@ class MemberStart {
     this.#options = options;
     const { voters, outgoing, learners, joining, removed } = options.configuration;
     for (const node of removed) this.#removed.add(node);
-    this.meet([...voters, ...outgoing, ...learners, ...joining, ...options.nodes]);
+    this.addMembers([...voters, ...outgoing, ...learners, ...joining, ...options.nodes]);
     options.timers.after(REPORT_AFTER_MS, () => (this.#isLate = true));
   }
 
-  meet(members: readonly NodeId[]): void {
+  addMembers(members: readonly NodeId[]): void {
     for (const member of members) this.#members.add(member);
   }
 
@@ -143,7 +143,7 @@ class MemberStart {
    * Asks the members that have not answered yet, and begins the repair if this disk is an older
    * copy. Returns true once the replica may take part.
    */
-  async mayBegin(): Promise<boolean> {
+  async pollMembers(): Promise<boolean> {
     const { node, configuration, starts } = this.#options;
     const { voters, outgoing } = configuration;
     await Promise.all(this.#missing.map((member) => this.#ask(member)));
@@ -172,7 +172,7 @@ class MemberStart {
     const highest = Math.max(...answers.map(([, answer]) => answer.term ?? 0));
     await hardStates.beginRepair(term(highest));
     for (const [, { forgotten }] of answers) {
-      if (forgotten !== undefined) await starts.renew(forgotten);
+      if (forgotten !== undefined) await starts.advanceMarkPast(forgotten);
     }
     this.#isRepaired = true;
     // Ask all members again, because they have not recorded this start yet.
@@ -198,7 +198,7 @@ class MemberStart {
     const { clusterId, starts } = this.#options;
     this.#answers.set(member, { term: answer.term, forgotten: answer.forgotten });
     for (const node of removed) this.#removed.add(node);
-    this.meet(Object.keys({ ...founders, ...admitted }) as NodeId[]);
+    this.addMembers(Object.keys({ ...founders, ...admitted }) as NodeId[]);
     if (start === undefined) return;
     // Record the other member's start too, in case this node was down when it was announced.
     await answerStart(starts, { ...start, node: member, clusterId, isRepaired: false });

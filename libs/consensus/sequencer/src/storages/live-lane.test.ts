@@ -35,7 +35,7 @@ beforeEach(() => {
 });
 
 test('an entry after a pause is sent at once, and the following ones are batched', () => {
-  lane.hasReaders(n2);
+  lane.onReadersReported(n2);
   live(1);
   expect(far).toEqual([1]);
   live(2);
@@ -49,9 +49,9 @@ test('an entry after a pause is sent at once, and the following ones are batched
 });
 
 test('entries wait longer while no other storage has readers', () => {
-  lane.hasReaders(n2);
+  lane.onReadersReported(n2);
   time.goTo(time.nowMs + 10_000);
-  lane.hasReaders(n1);
+  lane.onReadersReported(n1);
   live(1);
   live(2);
   time.goTo(time.nowMs + 24);
@@ -59,7 +59,7 @@ test('entries wait longer while no other storage has readers', () => {
   time.goTo(time.nowMs + 1);
   live(3);
   expect(far).toEqual([1, 2]);
-  lane.hasReaders(n2);
+  lane.onReadersReported(n2);
   expect(far).toEqual([1, 2, 3]);
 });
 
@@ -73,9 +73,9 @@ test('no entry waits for its outcome at another node, nor do those before it', (
 test('a read by a remote gateway ends the wait, but a read by the local gateway does not', () => {
   live(1);
   live(2);
-  lane.asked('gateway-1');
+  lane.onReadIndexRequest('gateway-1');
   expect(far).toEqual([1]);
-  lane.asked('gateway-2');
+  lane.onReadIndexRequest('gateway-2');
   expect(far).toEqual([1, 2]);
 });
 
@@ -91,7 +91,7 @@ describe('followers that feed their storages', () => {
   beforeEach(() => {
     live(1);
     far = [];
-    for (const follower of [n2, n3]) lane.heard(follower, true);
+    for (const follower of [n2, n3]) lane.setFeedsStorage(follower, true);
   });
 
   test('only the home of a write is notified at once, and of no entry twice', () => {
@@ -107,7 +107,7 @@ describe('followers that feed their storages', () => {
 
   test.each<[string, NodeId, () => unknown]>([
     ['is behind', n3, () => current.pop()],
-    ['no longer asks for notices', n3, () => lane.heard(n3, false)],
+    ['no longer asks for notices', n3, () => lane.setFeedsStorage(n3, false)],
     ['was not heard in this term', n3, () => lane.reset()],
     ['is no member', nodeId('node-4'), () => undefined],
   ])('the entries are published at once for a home that %s', (_, home, change) => {

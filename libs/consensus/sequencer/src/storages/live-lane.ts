@@ -83,7 +83,7 @@ export class LiveLane {
   }
 
   /** Records whether `follower` feeds its storage, as reported in each of its responses. */
-  heard(follower: NodeId, feedsStorage: boolean): void {
+  setFeedsStorage(follower: NodeId, feedsStorage: boolean): void {
     if (feedsStorage) this.#feeders.add(follower);
     else this.#feeders.delete(follower);
   }
@@ -92,12 +92,12 @@ export class LiveLane {
    * Called when a process requests a read index. A read on another node will wait for the buffered
    * entries, so they are sent now.
    */
-  asked(process: string): void {
+  onReadIndexRequest(process: string): void {
     if (process !== this.#options.gateway) this.flush();
   }
 
   /** Called when the storage of `node` reports readers. */
-  hasReaders(node: string): void {
+  onReadersReported(node: string): void {
     if (node === this.#options.node) return;
     this.#hasReadersUntilMs = this.#options.clock.monotonicMs() + READERS_MS;
     this.flush();

@@ -6,7 +6,7 @@ function marked(pace: MarkPace, index: number, count: number): number[] {
   const heartbeats: number[] = [];
   for (let heartbeat = 1; heartbeat <= count; heartbeat++) {
     if (!pace.isDue(logIndex(index))) continue;
-    pace.published(logIndex(index));
+    pace.recordPublished(logIndex(index));
     heartbeats.push(heartbeat);
   }
   return heartbeats;
@@ -21,7 +21,7 @@ test('a new commit index is marked at once and three times more, then with every
 test('a mark outside of a heartbeat is repeated three times too, however long nothing was new', () => {
   const pace = new MarkPace();
   marked(pace, 7, 20);
-  pace.published(logIndex(8));
+  pace.recordPublished(logIndex(8));
   expect(marked(pace, 8, 6)).toEqual([1, 2, 3, 6]);
 });
 

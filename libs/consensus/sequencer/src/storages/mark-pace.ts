@@ -22,7 +22,7 @@ export class MarkPace {
     return this.#heartbeats <= REPEATED_MARKS || this.#heartbeats % IDLE_HEARTBEATS === 0;
   }
 
-  published(commitIndex: LogIndex): void {
+  recordPublished(commitIndex: LogIndex): void {
     if (commitIndex !== this.#publishedIndex) this.#heartbeats = 0;
     this.#publishedIndex = commitIndex;
   }

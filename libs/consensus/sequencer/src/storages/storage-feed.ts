@@ -30,7 +30,7 @@ export class StorageFeed {
   }
 
   /** The notice comes from the leader of `leaderTerm`. */
-  take(notice: CommitNotice, leaderTerm: Term): void {
+  onCommitNotice(notice: CommitNotice, leaderTerm: Term): void {
     const { raft } = this.#options;
     if (!raft.learnCommitted(leaderTerm, notice.lastIndex, notice.lastTerm)) return;
     const next = this.#deliverFromMemory(notice, notice.firstIndex);

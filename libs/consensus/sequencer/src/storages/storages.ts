@@ -38,7 +38,7 @@ export class Storages {
     this.#members = members;
   }
 
-  hear(node: NodeId, beacon: Beacon, nowMs: number): void {
+  recordBeacon(node: NodeId, beacon: Beacon, nowMs: number): void {
     if (!this.#isMember(node)) return;
     this.#lastBeacons.set(node, { beacon, atMs: nowMs });
     this.#updateHold(node, beacon.needs, nowMs);
@@ -46,12 +46,12 @@ export class Storages {
   }
 
   /** Monotonic time of the last beacon of a member's storage; undefined when there was none. */
-  heardAtMs(node: NodeId): number | undefined {
+  lastBeaconAtMs(node: NodeId): number | undefined {
     return this.#lastBeacons.get(node)?.atMs;
   }
 
   /** The applied index of a storage. Undefined if it is silent, does not serve, or receives a snapshot. */
-  appliedBy(node: NodeId, nowMs: number): LogIndex | undefined {
+  appliedIndexOf(node: NodeId, nowMs: number): LogIndex | undefined {
     const heard = this.#lastBeacons.get(node);
     if (heard === undefined || !isFresh(heard.atMs, nowMs)) return undefined;
     const { healthy, needs, applied } = heard.beacon;
@@ -59,7 +59,7 @@ export class Storages {
   }
 
   /** Whether one of these storages is not known to hold everything up to `index` durably. */
-  isBehind(nodes: readonly NodeId[], index: LogIndex): boolean {
+  isAnyBehind(nodes: readonly NodeId[], index: LogIndex): boolean {
     return nodes.some((node) => (this.#lastBeacons.get(node)?.beacon.durable ?? 0) < index);
   }
 
@@ -72,7 +72,7 @@ export class Storages {
    * For each storage that receives a snapshot, the first entry that it will need from the log. A storage that makes no
    * progress for ten minutes is left out.
    */
-  *holds(nowMs: number): Generator<readonly [NodeId, LogIndex]> {
+  *snapshotHolds(nowMs: number): Generator<readonly [NodeId, LogIndex]> {
     for (const member of this.#members.all) {
       const hold = this.#holds.get(member);
       if (hold === undefined) continue;
@@ -95,10 +95,10 @@ export class Storages {
 
   /**
    * For each member's storage, the first entry that it still has to read; undefined if it has sent
-   * no beacon. Storages that do not serve are left out: they fetch a snapshot, and `holds` lists
+   * no beacon. Storages that do not serve are left out: they fetch a snapshot, and `snapshotHolds` lists
    * them.
    */
-  *needs(): Generator<readonly [NodeId, LogIndex | undefined]> {
+  *neededIndexes(): Generator<readonly [NodeId, LogIndex | undefined]> {
     for (const member of this.#members.all) {
       const beacon = this.#lastBeacons.get(member)?.beacon;
       if (beacon === undefined) yield [member, undefined];
@@ -131,7 +131,7 @@ export class Storages {
   }
 
   /** How far each known wall clock of a member is ahead of `majorityWallMs`. */
-  wallsAheadMs(self: NodeId, ownWallMs: number, nowMs: number): ReadonlyMap<NodeId, number> {
+  wallClockOffsetsMs(self: NodeId, ownWallMs: number, nowMs: number): ReadonlyMap<NodeId, number> {
     const reached = this.majorityWallMs(self, ownWallMs, nowMs);
     if (reached === undefined) return new Map();
     const aheadMs = new Map([[self, ownWallMs - reached]]);
@@ -161,7 +161,11 @@ export class Storages {
    * last clock entry, and still has something that expires by `now`. Returns `unheard` if no
    * storage has sent a beacon recently, and `idle` if nothing is due.
    */
-  expiry(now: LogTimeMs, lastClockEntry: LogIndex, nowMs: number): 'due' | 'unheard' | 'idle' {
+  expiryStatus(
+    now: LogTimeMs,
+    lastClockEntry: LogIndex,
+    nowMs: number,
+  ): 'due' | 'unheard' | 'idle' {
     let heard = false;
     for (const { beacon, atMs } of this.#lastBeacons.values()) {
       if (!isFresh(atMs, nowMs)) continue;

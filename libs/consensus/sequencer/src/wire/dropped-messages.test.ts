@@ -92,8 +92,8 @@ function beacon(): void {
 
 const counts = () => ({
   former: sequencer.frames.refused.get('former') ?? 0,
-  strangers: sequencer.dropped.strangers,
-  removed: sequencer.dropped.removed,
+  strangers: sequencer.droppedMessages.strangers,
+  removed: sequencer.droppedMessages.removed,
 });
 
 test('messages from an earlier start of their sender are refused and counted', async () => {
@@ -118,7 +118,7 @@ test('messages from a removed member are dropped and counted, whatever its incar
   });
   for (const kind of ['add', 'remove'] as const) {
     const request = { kind, node: other };
-    expect(await sequencer.answerAboutMembers({ request, waitMs: 2_000 })).toMatchObject({
+    expect(await sequencer.handleMemberRequest({ request, waitMs: 2_000 })).toMatchObject({
       kind: 'members',
     });
   }

@@ -32,7 +32,7 @@ function append(to: NodeId, index: number, bytes = 10, committed = index - 1): v
 
 function accept(from: NodeId, index: number): void {
   const result = { kind: 'accepted', matchIndex: logIndex(index) } as const;
-  sender.heard({ kind: 'append-response', from, to: n1, term: TERM, result });
+  sender.onMessage({ kind: 'append-response', from, to: n1, term: TERM, result });
 }
 
 function heartbeats(round: number): void {
@@ -43,7 +43,7 @@ function heartbeats(round: number): void {
 }
 
 function confirm(from: NodeId, round: number): void {
-  sender.heard({ kind: 'heartbeat-response', from, to: n1, term: TERM, round });
+  sender.onMessage({ kind: 'heartbeat-response', from, to: n1, term: TERM, round });
 }
 
 /** What was sent since the last call: the receiver, then the indexes or the round. */

@@ -78,18 +78,18 @@ export class QuorumFirst {
       this.#bufferedHeartbeats.set(message.to, message);
     } else {
       this.#bufferedHeartbeats.delete(message.to);
-      this.#heartbeatRanking.asked(message.round, nowMs);
+      this.#heartbeatRanking.recordRequest(message.round, nowMs);
       this.#options.transmit(message);
     }
   }
 
   /** Called with each message that arrives in the current term. */
-  heard(message: Message): void {
+  onMessage(message: Message): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (message.kind === 'append-response' && message.result.kind === 'accepted') {
-      this.#appendRanking.answered(message.from, message.result.matchIndex, nowMs);
+      this.#appendRanking.recordResponse(message.from, message.result.matchIndex, nowMs);
     } else if (message.kind === 'heartbeat-response') {
-      this.#heartbeatRanking.answered(message.from, message.round, nowMs);
+      this.#heartbeatRanking.recordResponse(message.from, message.round, nowMs);
       for (const { to, round } of this.#bufferedHeartbeats.values()) {
         if (round <= this.#heartbeatRanking.reached) this.#bufferedHeartbeats.delete(to);
       }
@@ -151,7 +151,7 @@ export class QuorumFirst {
       return;
     }
     if (!isSpare && append.entries.length > 0)
-      this.#appendRanking.asked(lastIndexOf(append), nowMs);
+      this.#appendRanking.recordRequest(lastIndexOf(append), nowMs);
     this.#transmit(append);
   }
 
@@ -207,11 +207,11 @@ class Ranking {
     return this.reached > 0 && this.#rankOf(node) >= this.#needed;
   }
 
-  asked(value: number, atMs: number): void {
+  recordRequest(value: number, atMs: number): void {
     this.#timedRequest ??= { value, atMs };
   }
 
-  answered(node: NodeId, value: number, nowMs: number): void {
+  recordResponse(node: NodeId, value: number, nowMs: number): void {
     const order = this.#order;
     const rank = this.#rankOf(node);
     const follower = order[rank];

@@ -61,9 +61,9 @@ export interface WireListener {
   beacon(node: NodeId, beacon: Beacon): void;
   mark(mark: Mark): void;
   raft(message: Message, envelope: ReceivedEnvelope): void;
-  committed(notice: CommitNotice, leaderTerm: Term): void;
+  onCommitNotice(notice: CommitNotice, leaderTerm: Term): void;
   /** Called when a Raft message or mark from the process `name` belongs to a separately founded cluster. */
-  foreign(name: string): void;
+  onForeignCluster(name: string): void;
 }
 
 export interface ReceivedEnvelope extends Omit<Envelope, 'clusterTag'> {
@@ -194,14 +194,14 @@ export class Wire {
    * Sends a committed entry to the storage of this process ('near'), or to those of other processes
    * ('far').
    */
-  live(to: 'near' | 'far', entry: Live['entry'], routes: Live['routes']): void {
+  publishLive(to: 'near' | 'far', entry: Live['entry'], routes: Live['routes']): void {
     const live = { clusterTag: this.#clusterTag, entry, routes };
     const { storageLanes, lanes } = this.#options;
     const bus = storageLanes?.[to] ?? lanes.data;
     bus.publish(this.#subjects.live, this.frames.wrap(LIVE, this.#term(), live));
   }
 
-  notify(follower: NodeId, notice: Omit<CommitNotice, 'clusterTag'>): void {
+  sendCommitNotice(follower: NodeId, notice: Omit<CommitNotice, 'clusterTag'>): void {
     const subject = this.#subjects.consensus(follower, ConsensusOperation.raft);
     const body = encodeCommitNotice({ clusterTag: this.#clusterTag, ...notice });
     this.#publish('data', subject, FrameKind.commitNotice, body);
@@ -213,7 +213,7 @@ export class Wire {
   }
 
   /** Sends a hello request to the consensus process of `node`. Returns undefined on timeout. */
-  async hello(node: NodeId): Promise<MemberHello | undefined> {
+  async requestHello(node: NodeId): Promise<MemberHello | undefined> {
     const bus = this.#options.lanes.control;
     const subject = this.#subjects.control(SenderRole.consensus, node, ControlOperation.hello);
     // A process ignores hello requests that carry its own id. 'sequencer' is a placeholder that
@@ -267,7 +267,7 @@ export class Wire {
     const received = this.frames.receive(message.payload, FrameKind.mark, decodeMark);
     if (received === undefined) return;
     if (this.#isFromOurCluster(received.body)) listener.mark(received.body);
-    else listener.foreign(received.frame.sender.name);
+    else listener.onForeignCluster(received.frame.sender.name);
   }
 
   #onNotice(message: BusMessage, listener: WireListener): void {
@@ -277,7 +277,7 @@ export class Wire {
       decodeCommitNotice,
     );
     if (received === undefined || !this.#isFromOurCluster(received.body)) return;
-    listener.committed(received.body, received.frame.term);
+    listener.onCommitNotice(received.body, received.frame.term);
   }
 
   #onRaft(message: BusMessage, listener: WireListener): void {
@@ -285,13 +285,13 @@ export class Wire {
     if (received === undefined) return;
     const { sender } = received.frame;
     if (!this.#isFromOurCluster(received.body)) {
-      listener.foreign(sender.name);
+      listener.onForeignCluster(sender.name);
       return;
     }
     const { message: raftMessage, wallMs, restMs } = received.body;
     if (raftMessage.from !== sender.name) return;
-    if (this.#formerStarts.isFormer(sender)) {
-      this.frames.refuse(FrameRefusal.former);
+    if (this.#formerStarts.isFromEarlierStart(sender)) {
+      this.frames.recordRefusal(FrameRefusal.former);
       return;
     }
     const isAnswer = isFollowerResponse(raftMessage);
@@ -314,7 +314,7 @@ export class Wire {
   /** Whether the message is from this founded cluster. Others are counted. */
   #isFromOurCluster({ clusterTag }: { readonly clusterTag: number }): boolean {
     if (clusterTag === this.#clusterTag) return true;
-    this.frames.refuse(FrameRefusal.foreign);
+    this.frames.recordRefusal(FrameRefusal.foreign);
     return false;
   }
 

@@ -36,11 +36,11 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   const query = entriesQuery(request);
   const cursorScope = ['aggregate', query.namespace, prefix, field, groupBy, revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
-  // A paged request returns a cursor when its deadline is near (`isLate`).
-  const shouldEndPage = (): boolean => request.paged && scan.isLate;
+  // A paged request returns a cursor when its deadline is near (`isNearDeadline`).
+  const shouldEndPage = (): boolean => request.paged && scan.isNearDeadline;
   let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, cursorScope, readPosition);
   do {
-    const slice: RangeResult = await scan.ask({ ...query, at, resumeAt });
+    const slice: RangeResult = await scan.readSlice({ ...query, at, resumeAt });
     ({ at, resumeAt } = slice);
     const items = new RangeItems(slice.items);
     while (items.nextEntry()) totals.add(items);

@@ -52,7 +52,7 @@ export class KeySampler implements KeyMonitor {
     if (--this.#gap === 0) this.#sample(namespace, key, 'reads');
   }
 
-  write(request: WriteRequest): void {
+  recordWrite(request: WriteRequest): void {
     const { namespace } = request;
     if (request.kind === 'transaction') {
       // Only the state machine knows which branch runs. Assume `success`, as most transactions

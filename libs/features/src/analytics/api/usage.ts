@@ -53,13 +53,13 @@ export const usage: Handler<'Usage'> = async (request, context) => {
   const cursorScope = ['usage', query.namespace, prefix, delimiter, request.revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
   const start = cursor === '' ? undefined : decodeCursor(cursor, cursorScope, decodePosition);
-  // A paged request returns a cursor when its deadline is near (`isLate`).
-  const shouldEndPage = (): boolean => request.paged && scan.isLate;
+  // A paged request returns a cursor when its deadline is near (`isNearDeadline`).
+  const shouldEndPage = (): boolean => request.paged && scan.isNearDeadline;
 
   let { at, resumeAt } = start ?? query;
   let openGroup = start?.openGroup ?? NO_GROUP;
   do {
-    const slice: UsageResult = await scan.ask({ ...query, at, resumeAt });
+    const slice: UsageResult = await scan.readSlice({ ...query, at, resumeAt });
     at = slice.at;
     resumeAt = slice.resumeAt;
     for (const group of slice.groups) {

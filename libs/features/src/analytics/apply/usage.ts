@@ -68,10 +68,10 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
   }
   if (groups > 0) writer.u32(keys).u64(bytes);
   writer.patchU32(groupCountOffset, groups);
-  // `ahead` is the next unread key, at which the next slice resumes. Undefined at the end of the
+  // `nextVersionKey` is the next unread key, at which the next slice resumes. Undefined at the end of the
   // range.
-  const { ahead } = walk;
-  writer.bytes16(ahead === undefined ? NONE : userKeyOf(ahead, userKeyOffset));
+  const { nextVersionKey } = walk;
+  writer.bytes16(nextVersionKey === undefined ? NONE : userKeyOf(nextVersionKey, userKeyOffset));
 }
 
 function isInFolder(key: Uint8Array, keyLength: number, folder: Uint8Array): boolean {

@@ -16,7 +16,9 @@ export function serveAuth(registry: EtcdRegistry): void {
   // Reads from the store before it checks whether authentication is enabled. The store may have
   // users that this gateway does not know yet, and the read brings the gateway up to date.
   const readAuthStatus = async (context: OperationContext) => ({
-    header: keyspace.header((await historyOf(keyspace, context, keyspace.serializable)).present),
+    header: keyspace.header(
+      (await historyOf(keyspace, context, keyspace.serializableReadOptions)).present,
+    ),
     enabled: context.client.principal !== ANONYMOUS.principal,
   });
   registry.unary('AuthStatus', (_, context) => readAuthStatus(context));

@@ -28,7 +28,7 @@ export function serveCluster(
 ): void {
   const { keyspace, alarm } = registry;
   const headerFor = async (context: OperationContext) =>
-    keyspace.header((await historyOf(keyspace, context, keyspace.serializable)).present);
+    keyspace.header((await historyOf(keyspace, context, keyspace.serializableReadOptions)).present);
   registry.unary('Alarm', async (request, context) => {
     if (request.action === AlarmAction.ACTIVATE) return NO_ALARMS;
     const header = await headerFor(context);

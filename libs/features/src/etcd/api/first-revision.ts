@@ -50,7 +50,7 @@ export class FirstRevision {
    * Ensures that the first revision exists. Throws `FailureException`, in which case the next call
    * retries.
    */
-  reach(): Promise<void> {
+  ensureReached(): Promise<void> {
     return (this.#reaching ??= this.#ensureFirstRevision().finally(
       () => (this.#reaching = undefined),
     ));

@@ -44,7 +44,7 @@ export class EtcdKeyspace {
   }
 
   /** Options for a read that skips the leader, but is never older than an earlier response. */
-  get serializable(): QueryOptions {
+  get serializableReadOptions(): QueryOptions {
     return {
       consistency: { kind: 'session', minRevision: this.highestRevision },
       minRevision: undefined,

@@ -60,7 +60,7 @@ async function listLeases(keyspace: EtcdKeyspace, { client, memory, timeoutMs }:
   const leases: LeaseId[] = [];
   let from: number | undefined = 0;
   while (from !== undefined) {
-    const page: LeasesResult = await run.keep(
+    const page: LeasesResult = await run.askReservingMemory(
       { kind: 'leases', namespace: keyspace.namespace, from },
       memory,
       ({ ids }) => ids.length * LEASE_BYTES,
@@ -86,7 +86,7 @@ async function timeToLive(
   const keys: Uint8Array[] = [];
   let from = NO_BYTES;
   for (;;) {
-    const { lease }: LeaseResult = await run.keep(
+    const { lease }: LeaseResult = await run.askReservingMemory(
       { ...query, from },
       memory,
       (page) => KEY_COPIES * footprint(page),
@@ -105,18 +105,21 @@ async function timeToLive(
 /** Responses are sent in request order. */
 function serveKeepAlive(registry: EtcdRegistry): void {
   const { keyspace } = registry;
-  const renew = registry.step<LeaseId, LeaseResponse>('LeaseRenew', async ({ ID }, context) => {
-    const command = {
-      kind: 'lease-keep-alive',
-      ...keyspace.commandFields(context),
-      lease: ID,
-    } as const;
-    const done = await context.kv.write(command, context.timeoutMs);
-    if (!isFailure(done))
-      return { header: keyspace.header(done.wide?.revision ?? 0), ID, TTL: seconds(done.ttlMs) };
-    if (done.code !== 'LEASE_NOT_FOUND') return done;
-    return { header: keyspace.header(Number(done.extra?.['revision'])), ID, TTL: 0 };
-  });
+  const renew = registry.streamRequestRunner<LeaseId, LeaseResponse>(
+    'LeaseRenew',
+    async ({ ID }, context) => {
+      const command = {
+        kind: 'lease-keep-alive',
+        ...keyspace.commandFields(context),
+        lease: ID,
+      } as const;
+      const done = await context.kv.write(command, context.timeoutMs);
+      if (!isFailure(done))
+        return { header: keyspace.header(done.wide?.revision ?? 0), ID, TTL: seconds(done.ttlMs) };
+      if (done.code !== 'LEASE_NOT_FOUND') return done;
+      return { header: keyspace.header(Number(done.extra?.['revision'])), ID, TTL: 0 };
+    },
+  );
   registry.bidiStream('LeaseKeepAlive', (stream) => {
     let answered = Promise.resolve();
     let unanswered = 0;
@@ -132,7 +135,7 @@ function serveKeepAlive(registry: EtcdRegistry): void {
         // Backpressure: returning a promise holds back the stream's next message until it resolves.
         return ++unanswered < CONCURRENT_RENEWALS_MAX ? undefined : answered;
       },
-      halfClosed: () => answered.then(() => stream.end()),
+      onHalfClose: () => answered.then(() => stream.end()),
     };
   });
 }

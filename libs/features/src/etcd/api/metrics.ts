@@ -45,7 +45,7 @@ export class EtcdMetrics implements MetricSource {
     metrics.gauge('etcd_server_version', 'The version of etcd whose API is served.', () => 1, {
       server_version: ETCD_VERSION,
     });
-    const quota = await this.#alarm.quota();
+    const quota = await this.#alarm.readQuota();
     if (quota !== undefined && !isFailure(quota) && quota.limits.bytes !== undefined) {
       metrics.gauge(
         'etcd_server_quota_backend_bytes',

@@ -46,7 +46,7 @@ export function serveMigration(registry: EtcdRegistry): void {
     const header = keyspace.header(present);
     const mustBeUnused = needsJump(request.revision, present) && !request.drop_history;
     if (mustBeUnused && (await isInUse(present, context))) return STORE_IN_USE;
-    const quota = await registry.alarm.quota(timeoutMs);
+    const quota = await registry.alarm.readQuota(timeoutMs);
     if (quota === undefined) return { header };
     return quotaRefusal(orThrow(quota), request) ?? { header };
   });

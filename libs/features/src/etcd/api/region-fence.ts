@@ -28,7 +28,7 @@ interface RegionFence {
 
 export function regionFence(service: Service): RegionFence {
   const { mirror, failover } = regionOf(service);
-  const refusal = () => failover?.refusal ?? refusalFor(mirror?.follower.notUsable);
+  const refusal = () => failover?.refusal ?? refusalFor(mirror?.follower.unusableReason);
   const problem = () => {
     const isStandby = mirror?.follower.state?.role === 'standby';
     return refusal()?.detail ?? (isStandby ? STANDBY : undefined);

@@ -40,7 +40,7 @@ export interface EtcdStream<Response> {
 export interface StreamReceiver<Request> {
   message(request: Request): Promise<void> | void;
   /** Called when the client has finished sending, but still receives. */
-  halfClosed(): Promise<void> | void;
+  onHalfClose(): Promise<void> | void;
 }
 
 export interface EtcdRegistry {
@@ -77,7 +77,7 @@ export interface EtcdRegistry {
    * Wraps a handler so that each stream message runs as a separate call, with limits, metrics and
    * an audit record under `name`. The returned function never rejects.
    */
-  step<Request extends object, Response extends object>(
+  streamRequestRunner<Request extends object, Response extends object>(
     name: string,
     handler: EtcdHandler<Request, Response>,
   ): (request: Request, stream: EtcdStream<never>) => Promise<Response | Failure>;

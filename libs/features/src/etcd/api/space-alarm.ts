@@ -28,15 +28,20 @@ export class SpaceAlarm {
   }
 
   /** Reads the quota of the namespace, if it has one. The read needs no leader. */
-  async quota(timeoutMs = READ_TIMEOUT_MS): Promise<Quota | Failure | undefined> {
-    const { namespace, serializable } = this.#keyspace;
-    const found = await this.#definitions.listIn(QUOTA_KIND, namespace, timeoutMs, serializable);
+  async readQuota(timeoutMs = READ_TIMEOUT_MS): Promise<Quota | Failure | undefined> {
+    const { namespace, serializableReadOptions } = this.#keyspace;
+    const found = await this.#definitions.listIn(
+      QUOTA_KIND,
+      namespace,
+      timeoutMs,
+      serializableReadOptions,
+    );
     return isFailure(found) ? found : found.map(decodeQuota)[0];
   }
 
   /** Records that the quota has refused a write. */
   noteRefusal(): void {
-    this.#recordingRefusal ??= this.quota().then((quota) => {
+    this.#recordingRefusal ??= this.readQuota().then((quota) => {
       if (quota !== undefined && !isFailure(quota)) this.#quotaAtRefusal = quota;
       this.#recordingRefusal = undefined;
     });
@@ -45,7 +50,7 @@ export class SpaceAlarm {
   /** Throws `FailureException`. */
   async isOn(timeoutMs: number): Promise<boolean> {
     await this.#recordingRefusal;
-    const quota = orThrow(await this.quota(timeoutMs));
+    const quota = orThrow(await this.readQuota(timeoutMs));
     const hasRefusal = await this.#anyThreadHasRefusal(quota);
     return quota !== undefined && (hasRefusal || usedPercent(quota) >= 100);
   }
@@ -62,7 +67,7 @@ export class SpaceAlarm {
   }
 
   /**
-   * Whether a refusal is on record. The record is cleared if `quota` is undefined or has gained
+   * Whether a refusal is on record. The record is cleared if `readQuota` is undefined or has gained
    * free space since the refusal.
    */
   async #hasRefusal(quota: Quota | undefined): Promise<boolean> {

@@ -82,7 +82,7 @@ const NOTHING = new Uint8Array(0);
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 export class Feed {
-  readonly refusal: Refusal;
+  readonly checkAccess: Refusal;
   readonly #parts: FeedParts;
   readonly #range: FeedRange;
   readonly #prefix: Uint8Array;
@@ -91,7 +91,7 @@ export class Feed {
   /** `run` is the suffix that a sink adds to the ids of events. */
   constructor(parts: FeedParts, range: FeedRange, refusal: Refusal, run?: string) {
     this.#idSuffix = run === undefined ? '' : `-${run}`;
-    this.refusal = refusal;
+    this.checkAccess = refusal;
     this.#parts = parts;
     this.#range = range;
     this.#prefix = encodeUtf8(range.prefix);
@@ -103,7 +103,7 @@ export class Feed {
       const page = await (isInSnapshot(from)
         ? this.#readSnapshotPage(from, limit)
         : this.#readChanges(from, limit));
-      return (await this.refusal()) ?? page;
+      return (await this.checkAccess()) ?? page;
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
       throw error;

@@ -43,17 +43,17 @@ export class SinkRequest {
   }
 
   /** The definitions, accessed with the caller's permissions. */
-  get guarded(): Definitions {
+  get guardedDefinitions(): Definitions {
     return new Definitions(this.#context.client, this.#context.principal);
   }
 
   /** Checks that the caller may read the range, and returns the store's current revision. */
-  async present(range: FeedRange): Promise<Revision> {
+  async authorizeAndReadRevision(range: FeedRange): Promise<Revision> {
     const query = currentRevisionQuery(range);
     return orThrow(await this.#context.client.query(query, LINEARIZABLE, this.leftMs)).revision;
   }
 
-  async history(): Promise<Retained> {
+  async readRetention(): Promise<Retained> {
     const { client } = this.#context.gateway;
     return orThrow(await client.query({ kind: 'retention' }, LINEARIZABLE, this.leftMs)).result;
   }

@@ -84,11 +84,11 @@ async function pageOf(
     );
     parts.push(lastResult.page);
     ({ at, resumeAt } = lastResult.page);
-    for (const { key, record } of lastResult.page.entries) room.take(key, record);
+    for (const { key, record } of lastResult.page.entries) room.countEntry(key, record);
     // `resumesOutside` means that the cursor may point at a key outside the prefix. Then keep
     // searching, even with a full page.
     needsMore = !room.isFull || lastResult.resumesOutside;
-  } while (needsMore && resumeAt !== undefined && !run.isLate);
+  } while (needsMore && resumeAt !== undefined && !run.isNearDeadline);
   const wouldRevealKey =
     lastResult.resumesOutside &&
     (await checkIndexKeyAccess(context, namespace, lastResult.spec)) !== undefined;
@@ -112,7 +112,9 @@ export async function askIndex(
   query: IndexQuery,
   memory?: AnswerMemory,
 ): Promise<FoundResult> {
-  const result = await (memory ? run.keep(query, memory, pageFootprint) : run.ask(query));
+  const result = await (memory
+    ? run.askReservingMemory(query, memory, pageFootprint)
+    : run.ask(query));
   if (result.status === 'found') return result as FoundResult;
   throw new FailureException(failureOf(query, result));
 }

@@ -34,12 +34,12 @@ export const indexes: ApplyFeature = {
       // ready in the former primary.
       promoted: () => table.inheritBuilds(),
       refuseValues: (changes, namesOperations) =>
-        keyspace.work.interruptible(() => refusedByIndex(keyspace, changes, namesOperations)),
+        keyspace.work.runInterruptibly(() => refusedByIndex(keyspace, changes, namesOperations)),
       derivedWork: updateWork,
       derivedRemovalWork: removalWork,
       lookUpDerived: (namespace, key, live) => table.lookUp(namespace, key, live),
       updateDerived: (at, revision, content) =>
-        table.changed(indexedOf(at), at.key, revision, content),
+        table.updateRows(indexedOf(at), at.key, revision, content),
     };
   },
 };

@@ -93,9 +93,9 @@ export function holderOf(
   const { revision } = keyspace;
   const indexes = keyspace.table(IndexTable);
   return indexes.rows
-    .holders(index.rows, term, revision, written.count + 1)
+    .keysWithTerm(index.rows, term, revision, written.count + 1)
     .filter((key) => !written.has(key))
-    .find((key) => keyspace.touch(index.namespace, key).live !== undefined);
+    .find((key) => keyspace.loadForWrite(index.namespace, key).live !== undefined);
 }
 
 /**

@@ -115,7 +115,7 @@ export class IndexRows {
   }
 
   /** A copy of the current terms of a key with a large value. */
-  reverse(rowNamespace: string, key: Uint8Array): Uint8Array[] | undefined {
+  readReverseRow(rowNamespace: string, key: Uint8Array): Uint8Array[] | undefined {
     const probe = newestVersionKey(rowNamespace, this.#join(REVERSE, key), this.#versionKey);
     const stored = this.#store.newest(probe, versionPrefixLength(probe));
     const record = stored && decodeRecord(stored);
@@ -123,7 +123,12 @@ export class IndexRows {
   }
 
   /** The first `limit` keys that have this term at the revision. */
-  holders(rowNamespace: string, term: Uint8Array, revision: Revision, limit: number): Uint8Array[] {
+  keysWithTerm(
+    rowNamespace: string,
+    term: Uint8Array,
+    revision: Revision,
+    limit: number,
+  ): Uint8Array[] {
     // This walk gets an unlimited work budget (`Slice`). Replicas store different amounts of
     // history, so a limit could stop them at different rows, and they must all get the same result.
     const slice = new Slice(() => false, Infinity);
@@ -247,9 +252,9 @@ export class RowWalk {
   }
 
   /** The key of the next row, live or not. Undefined at the end. */
-  get ahead(): Uint8Array | undefined {
-    const { ahead } = this.#walk;
-    return ahead && userKeyOf(ahead, this.#keyOffset);
+  get nextRowKey(): Uint8Array | undefined {
+    const { nextVersionKey } = this.#walk;
+    return nextVersionKey && userKeyOf(nextVersionKey, this.#keyOffset);
   }
 
   close(): void {

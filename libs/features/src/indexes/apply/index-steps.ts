@@ -82,21 +82,21 @@ function isMirroredIndex(keyspace: Keyspace, { state }: Index): boolean {
  * next step then starts at the same key.
  */
 function build(keyspace: Keyspace, index: Index): void {
-  keyspace.work.interruptible(() => buildPage(keyspace, index));
+  keyspace.work.runInterruptibly(() => buildPage(keyspace, index));
 }
 
 function buildPage(keyspace: Keyspace, index: Index): void {
   const indexes = keyspace.table(IndexTable);
   const { rows, expired, leased, leftOut, unreadable, next } = readPage(keyspace, index);
-  // `touch` removes a key that has expired.
-  for (const key of expired) keyspace.touch(index.namespace, key);
+  // `loadForWrite` removes a key that has expired.
+  for (const key of expired) keyspace.loadForWrite(index.namespace, key);
   const failed = isMirroredIndex(keyspace, index)
     ? undefined
     : (unreadable ??
       firstDuplicate(keyspace, index, rows) ??
       overloadedLease(keyspace, index, leased));
   if (failed !== undefined) return indexes.update(index, { phase: 'failed', ...failed });
-  const at = rows.length > 0 ? keyspace.takeRevision() : keyspace.revision;
+  const at = rows.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
   for (const { key, row } of rows) indexes.write(index, key, at, undefined, row);
   indexes.countLeftOut(index, leftOut);
   for (const { key, lease, work } of leased) {
@@ -120,7 +120,7 @@ function readPage(keyspace: Keyspace, index: Index): Page {
   const end = prefixEnd(prefix, prefix.length);
   for (const stored of keyspace.storedKeys(index.namespace, index.state.key, end)) {
     const { key } = stored;
-    if (remainingBudget <= 0 || (page.leased.length > 0 && keyspace.work.isStepOver))
+    if (remainingBudget <= 0 || (page.leased.length > 0 && keyspace.work.isStepBudgetSpent))
       return { ...page, next: key };
     remainingBudget -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_KEY);
     const record = stored.record && decodeRecord(stored.record);
@@ -139,7 +139,7 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     }
     if (record.lease === undefined || !keyspace.work.isEnforced) continue;
     const work =
-      leasedWork(keyspace, keyspace.withRecord(index.namespace, key, stored.record)) +
+      leasedWork(keyspace, keyspace.loadFromRecord(index.namespace, key, stored.record)) +
       lookupWork(record.value.length) +
       (typeof row === 'object' ? replacementWork(index.rows, key, row) : 0);
     page.leased.push({ key, lease: record.lease, work });
@@ -199,7 +199,7 @@ function drop(keyspace: Keyspace, id: number, from: Uint8Array): void {
     remainingBudget -= 1;
     if (isLive) live.push(key);
   }
-  const at = live.length > 0 ? keyspace.takeRevision() : keyspace.revision;
+  const at = live.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
   for (const key of live) keyspace.table(IndexTable).rows.remove(rows, key, at);
-  keyspace.table(IndexTable).droppedUpTo(id, next);
+  keyspace.table(IndexTable).recordDropProgress(id, next);
 }

@@ -75,7 +75,7 @@ export class IndexTable {
   }
 
   /** All indexes, in no particular order. */
-  get all(): readonly IndexSummary[] {
+  get summaries(): readonly IndexSummary[] {
     return [...this.#byNamespace.values()].flat().map(({ namespace, name, state }) => {
       return { namespace, name, phase: state.phase, rows: state.rows };
     });
@@ -143,7 +143,7 @@ export class IndexTable {
     this.#building.delete(index);
     this.#dirty.delete(index);
     this.#store.delete(indexStateKey(namespace, name));
-    if (index.state.rows > 0) this.droppedUpTo(index.state.id, NOTHING);
+    if (index.state.rows > 0) this.recordDropProgress(index.state.id, NOTHING);
   }
 
   /**
@@ -162,12 +162,12 @@ export class IndexTable {
     if (state.phase !== 'building') this.#building.delete(index);
     if (state.phase === 'failed' && state.rows > 0) {
       state.rows = 0;
-      this.droppedUpTo(state.id, NOTHING);
+      this.recordDropProgress(state.id, NOTHING);
     }
   }
 
   /** Records that the rows before `next` are removed, or all rows if `next` is undefined. */
-  droppedUpTo(id: number, next: Uint8Array | undefined): void {
+  recordDropProgress(id: number, next: Uint8Array | undefined): void {
     if (next === undefined) {
       this.#dropped.delete(id);
       this.#store.delete(droppedRowsKey(id));
@@ -199,7 +199,7 @@ export class IndexTable {
   }
 
   /** Updates a key's rows after a write. `to` is the new value, or undefined if the key was removed. */
-  changed(indexed: readonly IndexedKey[], key: Uint8Array, at: Revision, to?: Indexable): void {
+  updateRows(indexed: readonly IndexedKey[], key: Uint8Array, at: Revision, to?: Indexable): void {
     for (const each of indexed) {
       if (!each.isMaintained) continue;
       const row = each.nextRow(to);

@@ -66,7 +66,7 @@ export class IndexedKey {
     const { rows, work, key, record } = this.#lookup;
     if (!this.isMaintained || record === undefined) return undefined;
     if (record === 'large') {
-      const terms = rows.reverse(this.index.rows, key);
+      const terms = rows.readReverseRow(this.index.rows, key);
       work.spend(termsWork(terms));
       return terms && { terms, hasReverse: true };
     }

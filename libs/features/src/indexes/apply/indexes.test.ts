@@ -197,7 +197,7 @@ test('after a restore from files an index works, and a build continues', () => {
   machine.entry([]);
   const outcomes = machine.run([user('a', 'm1000'), user('a', 'b'), del('k1001')]);
   expect(outcomes).toMatchObject([TAKEN, WRITTEN, {}]);
-  expect(machine.machine.table(IndexTable).all).toMatchObject([{ rows: 300 }, { rows: 300 }]);
+  expect(machine.machine.table(IndexTable).summaries).toMatchObject([{ rows: 300 }, { rows: 300 }]);
   expect(found(machine, indexQuery('again'))).toEqual(found(machine, indexQuery('mail')));
   const { page } = ask(machine, indexQuery('mail', { equal: ['m1000'] }));
   expect(page?.entries).toMatchObject([{ modRevision: 5_000_000_000 }]);

@@ -75,7 +75,7 @@ export function runIndexTerms(
     writer.u16(terms.length);
     for (const term of terms) writer.bytes16(term);
     count += 1;
-    slice.progress();
+    slice.recordProgress();
   }
   writer.patchU32(countAt, count);
 }

@@ -54,7 +54,7 @@ export function runIndexQuery(
   try {
     writeReadPoint(writer, at);
     const nextMatch = writeMatches(walk, query, writer);
-    const nextRow = nextMatch ?? walk.rows.ahead;
+    const nextRow = nextMatch ?? walk.rows.nextRowKey;
     writer.bytes16(resumePosition(nextRow, query.reverse));
     // If the work budget ran out before another match, the next row may belong to a key outside the
     // prefix. The result reports that, because the caller may not be allowed to see that key.
@@ -114,8 +114,8 @@ function writeMatches(
       const { key, record } = match;
       room -= ITEM_BYTES + key.length + (keysOnly ? 0 : record.length);
       if (count > 0 && room < 0) break;
-      if (keysOnly) items.key(key, key.length, record, 0);
-      else items.entry(key, key.length, record, 0, record.length);
+      if (keysOnly) items.writeKey(key, key.length, record, 0);
+      else items.writeEntry(key, key.length, record, 0, record.length);
     }
     count += 1;
     match = walk.next();

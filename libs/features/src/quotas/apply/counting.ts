@@ -18,7 +18,7 @@ export function setQuota(keyspace: Keyspace, namespace: string, limits: QuotaLim
   const isNew = !quotas.has(namespace);
   quotas.set(namespace, limits);
   if (!isNew) return;
-  quotas.uploaded(namespace, keyspace.uploads.chargeIn(namespace));
+  quotas.addUploadBytes(namespace, keyspace.uploads.chargeIn(namespace));
   countNextKeys(keyspace, quotas, namespace, StepMax.otherwise);
 }
 
@@ -56,5 +56,5 @@ function countNextKeys(
     keys += 1;
     bytes += key.length + version.valueLength;
   }
-  quotas.counted(namespace, keys, bytes, next);
+  quotas.recordCountingStep(namespace, keys, bytes, next);
 }

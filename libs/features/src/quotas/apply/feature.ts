@@ -23,8 +23,8 @@ export const quotas: ApplyFeature = {
         return quota && refusedByQuota(quota, growth, chargedBytes, keyspace.revision);
       },
       usageChanged: (namespace, versionKey, keys, bytes) =>
-        table.changed(namespace, versionKey, keys, bytes),
-      uploadCharged: (namespace, bytes) => table.uploaded(namespace, bytes),
+        table.recordKeyChange(namespace, versionKey, keys, bytes),
+      uploadCharged: (namespace, bytes) => table.addUploadBytes(namespace, bytes),
     };
   },
 };

@@ -104,7 +104,12 @@ export class QuotaTable {
    * Records that a step has counted the keys from the cursor to `next`, or to the end if `next` is
    * undefined.
    */
-  counted(namespace: string, keys: number, bytes: number, next: Uint8Array | undefined): void {
+  recordCountingStep(
+    namespace: string,
+    keys: number,
+    bytes: number,
+    next: Uint8Array | undefined,
+  ): void {
     const entry = this.#entries.get(namespace);
     assert(entry !== undefined, 'a namespace that is being counted must have a quota');
     this.#add(namespace, entry, keys, bytes);
@@ -113,7 +118,7 @@ export class QuotaTable {
   }
 
   /** Adds the growth of one key to the usage, unless counting has yet to reach that key. */
-  changed(namespace: string, versionKey: Uint8Array, keys: number, bytes: number): void {
+  recordKeyChange(namespace: string, versionKey: Uint8Array, keys: number, bytes: number): void {
     const entry = this.#entries.get(namespace);
     if (entry === undefined) return;
     const { cursor } = entry;
@@ -122,7 +127,7 @@ export class QuotaTable {
     this.#add(namespace, entry, keys, bytes);
   }
 
-  uploaded(namespace: string, bytes: number): void {
+  addUploadBytes(namespace: string, bytes: number): void {
     const entry = this.#entries.get(namespace);
     if (entry === undefined) return;
     entry.uploadBytes += bytes;

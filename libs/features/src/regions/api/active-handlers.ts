@@ -42,7 +42,7 @@ export const remove: Handler<'ActiveRemove'> = async (request, { client, gateway
 export const read: Handler<'ActiveRead'> = async (request, context) => {
   const range = { namespace: validatedNamespace(request), prefix: '' };
   // Called for its access check: throws unless the caller may read the whole namespace.
-  await new SinkRequest(context).present(range);
+  await new SinkRequest(context).authorizeAndReadRevision(range);
   // A hold is a sink that retains history for another region. Its name embeds a cluster id, so this
   // check validates the id's format.
   if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');

@@ -28,7 +28,8 @@ export const regionsApi = {
     const region = workers.find(RegionWorker);
     if (region === undefined) return {};
     const { mirror, failover } = region;
-    const checkPeer = (timeoutMs: number) => mirror.follower.monitor.beforeFirstWrite(timeoutMs);
+    const checkPeer = (timeoutMs: number) =>
+      mirror.follower.monitor.checkBeforeFirstWrite(timeoutMs);
     return {
       callersClient: failover?.client ?? gateFirstWrites(client, checkPeer),
       // This hook names the stores that exchange keys with this one.

@@ -36,9 +36,9 @@ import { regionOf } from './region-worker.ts';
 export const status: Handler<'MirrorStatus'> = async (_request, context) => {
   const read = () => mirrorState(context.client, context.timeoutMs);
   const state = orThrow(await read());
-  // `beforeStatus` returns true if it has asked the peer. That may have demoted this store, so the
+  // `checkBeforeStatus` returns true if it has asked the peer. That may have demoted this store, so the
   // state is then read again.
-  const hasAsked = await regionOf(context).mirror?.follower.monitor.beforeStatus(state);
+  const hasAsked = await regionOf(context).mirror?.follower.monitor.checkBeforeStatus(state);
   return mirrorReply(hasAsked === true ? await read() : state, context);
 };
 
@@ -115,7 +115,7 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
     return usersRefusal ?? client.refusalOfStatus ?? client.refusalOfClusterWrite(timeoutMs);
   };
   // Called for its access check: throws unless the caller may read the range.
-  await new SinkRequest(context).present(range);
+  await new SinkRequest(context).authorizeAndReadRevision(range);
   orThrow(await refusal());
   // A hold is the sink that retains history for a standby. Its name embeds the standby's cluster
   // id, so checking the name validates the id's format.

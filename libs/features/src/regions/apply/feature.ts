@@ -36,7 +36,7 @@ export const regions: ApplyFeature = {
           runActiveQuery({ store, state, uploads, active }, query, slice, writer),
       },
       beginEntry(hasCommands) {
-        if (!hasCommands && !work.isStepOver) continueBacklog(keyspace);
+        if (!hasCommands && !work.isStepBudgetSpent) continueBacklog(keyspace);
       },
       endEntry: (hasCommands) => active.endEntry(hasCommands),
       hasWork: () => active.hasWork || mirror.hasBacklog,
@@ -45,7 +45,7 @@ export const regions: ApplyFeature = {
         refusedAsActive(keyspace, active, command),
       isStandby: () => mirror.state.role === 'standby',
       pairsPerWrite: (namespace) => (active.isRunning(namespace) ? PAIRS_PER_WRITE : undefined),
-      keyWritten: (namespace, key) => active.written(namespace, key),
+      keyWritten: (namespace, key) => active.recordLocalWrite(namespace, key),
       startedOver(cause) {
         // A store that is restored from files becomes a primary. `turn` is 0 if its role has never
         // changed.

@@ -71,13 +71,14 @@ export const loadFailover = () => import('./failover/open-failover.ts');
 export function addMirrorCheck(health: HealthRegistry, mirror: OpenMirror): void {
   if (mirror.link.edge !== undefined) {
     health.addReadiness('mirror', () => mirror.follower.notReady);
-    health.addNote('source', () => mirror.follower.notCopying);
+    health.addNote('source', () => mirror.follower.notCopyingReason);
     return;
   }
   // Only a note, not a readiness check: a load balancer would drop an unready gateway, and the
   // regions could no longer reach each other.
   health.addNote(
     'mirror',
-    () => mirror.follower.alarm ?? mirror.follower.notUsable ?? mirror.follower.notCopying,
+    () =>
+      mirror.follower.alarm ?? mirror.follower.unusableReason ?? mirror.follower.notCopyingReason,
   );
 }

@@ -46,7 +46,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
   }
   for (let attempt = 1; ; attempt++) {
     const writes = await context.featureState.get(SchemaGate).open();
-    const all = await writes.stored(id.namespace, Math.max(time.ms, 1));
+    const all = await writes.listSchemas(id.namespace, Math.max(time.ms, 1));
     if (isFailure(all)) return all;
     const found = all.find((each) => each.id.name === id.name);
     if (found === undefined && all.length >= SCHEMAS_PER_NAMESPACE_MAX) {

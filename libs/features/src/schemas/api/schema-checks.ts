@@ -79,7 +79,7 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     if (contentEncoding !== undefined) return COMPRESSED;
     // Validate on the slow thread, so that writes are not delayed. `flow` identifies a sender, and
     // this job names none.
-    return validator.validateSlowly({ schema, value, endMs, flow: '' });
+    return validator.validateOnSlowThread({ schema, value, endMs, flow: '' });
   };
   const violations: Violation[] = [];
   let [checked, revision] = [0, 0];
@@ -126,7 +126,7 @@ export const validate: Handler<'SchemaValidate'> = async (request, context) => {
     (await client.refusalOfNeeds(needsOfWrite(put, client.definitionKinds), timeoutMs));
   if (refusal !== undefined) return refusal;
   const writes = await context.featureState.get(SchemaGate).open();
-  const dryRun = await writes.tryPut(put, Math.max(time.ms, 1));
+  const dryRun = await writes.validatePut(put, Math.max(time.ms, 1));
   if (isFailure(dryRun)) return dryRun;
   return { has_schema: dryRun !== undefined, violation: dryRun?.violation };
 };

@@ -136,12 +136,12 @@ export class ValidatedWrites {
   }
 
   /** The current schemas of a namespace, without an access check. */
-  stored(namespace: string, timeoutMs: number): Promise<readonly FoundDefinition[] | Failure> {
+  listSchemas(namespace: string, timeoutMs: number): Promise<readonly FoundDefinition[] | Failure> {
     return new Definitions(this.#client, '').listIn(SCHEMA_KIND, namespace, timeoutMs);
   }
 
   /** Validates a value without writing it. Returns undefined if no schema covers the key. */
-  async tryPut(
+  async validatePut(
     put: Extract<WriteRequest, { readonly kind: 'put' }>,
     timeoutMs: number,
   ): Promise<{ readonly violation: Violation | undefined } | Failure | undefined> {
@@ -175,7 +175,7 @@ export class ValidatedWrites {
         return resolve(this.#send(request, validationResult, endMs, allowedBy));
       };
       order
-        .inTurn(request, validation, send)
+        .sendInOrder(request, validation, send)
         .catch(reject)
         .finally(
           () =>
@@ -303,7 +303,7 @@ export class ValidatedWrites {
   }
 
   async #readSchemas(namespace: string, timeoutMs: number): Promise<NamespaceSchemas | Failure> {
-    const found = await this.stored(namespace, timeoutMs);
+    const found = await this.listSchemas(namespace, timeoutMs);
     return isFailure(found)
       ? found
       : { digest: schemaDigest(found), schemas: found.map(currentSchema) };

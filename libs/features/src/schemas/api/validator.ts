@@ -65,14 +65,14 @@ export class Validator {
   async validate(job: Job): Promise<Stage<Verdict>> {
     const verdict = await this.#quick.validate(job);
     if (typeof verdict !== 'string') return { now: verdict };
-    const later = this.validateSlowly(job);
+    const later = this.validateOnSlowThread(job);
     return {
       later: verdict === 'declined' ? later : later.finally(() => this.#addOverruns(job.flow, -1)),
     };
   }
 
   /** Validates on the slow thread, for work that must not delay writes. */
-  async validateSlowly(job: Job): Promise<Verdict> {
+  async validateOnSlowThread(job: Job): Promise<Verdict> {
     const verdict = await this.#slow.validate(job);
     return typeof verdict === 'string' ? TOO_SLOW : verdict;
   }

@@ -24,7 +24,7 @@ test.each([1, 2, 3, 4, 5, 6])(
         key === RANGE ? { kind: 'delete-range' } : { kind: 'put', key: Buffer.from(key) };
       const isSlow = hasSlow && random.below(10) === 0;
       const stage = isSlow ? { later: after(20 + random.below(50), n) } : { now: n };
-      return order.inTurn(
+      return order.sendInOrder(
         request as WriteRequest,
         after(random.below(10), stage),
         (it) => void sent.push(it),

@@ -38,7 +38,7 @@ export class WriteOrder {
    * Calls `send` when this write is next in order. If the validation returns `later`, subsequent
    * writes of the same keys wait for the promise that `send` returns.
    */
-  async inTurn<Result>(
+  async sendInOrder<Result>(
     request: WriteRequest,
     validation: Promise<Stage<Result>>,
     send: (result: Result) => Promise<void> | void,

@@ -9,7 +9,7 @@ export const schemas: ApplyFeature = {
     const digests = new SchemaDigests(keyspace.definitions);
     return {
       tables: [digests],
-      refuseCommand: (command) => digests.refusal(command, keyspace.revision),
+      refuseCommand: (command) => digests.refusalOfWrite(command, keyspace.revision),
     };
   },
 };

@@ -52,11 +52,11 @@ export class SchemaDigests {
   readonly #digests = new Map<string, number>();
 
   constructor(definitions: DefinitionTable) {
-    for (const { id, body } of definitions.ofKind(SCHEMA_KIND)) this.changed(id, body);
+    for (const { id, body } of definitions.ofKind(SCHEMA_KIND)) this.onSchemaChanged(id, body);
   }
 
   /** `body` is undefined if the schema was deleted. */
-  changed(id: Definition['id'], body: Uint8Array | undefined): void {
+  onSchemaChanged(id: Definition['id'], body: Uint8Array | undefined): void {
     const hashes = this.#hashes.get(id.namespace) ?? new Map<string, number>();
     if (body === undefined) hashes.delete(id.name);
     else hashes.set(id.name, hashOf({ id, body }));
@@ -73,7 +73,10 @@ export class SchemaDigests {
    * Rejects a write whose digest (`command.schemas`) is outdated. The rejection carries the current
    * digest as its version. A write skips the check by passing `EXEMPT`.
    */
-  refusal(command: Write & { readonly kind: string }, revision: Revision): Rejected | undefined {
+  refusalOfWrite(
+    command: Write & { readonly kind: string },
+    revision: Revision,
+  ): Rejected | undefined {
     const { kind, namespace, schemas = NO_SCHEMAS } = command;
     const version = this.#digests.get(namespace) ?? NO_SCHEMAS;
     if (schemas === version || schemas === EXEMPT || !needsSchemaDigest(kind)) return undefined;

@@ -10,8 +10,8 @@ export const schemaKind: DefinitionKind = {
   invalidReason: () => undefined,
   describe: ({ name }) => `the schema for ${JSON.stringify(name)}`,
   effects: {
-    set: (keyspace, id, body) => keyspace.table(SchemaDigests).changed(id, body),
-    delete: (keyspace, id) => keyspace.table(SchemaDigests).changed(id, undefined),
+    set: (keyspace, id, body) => keyspace.table(SchemaDigests).onSchemaChanged(id, body),
+    delete: (keyspace, id) => keyspace.table(SchemaDigests).onSchemaChanged(id, undefined),
   },
   restore: {
     pause: undefined,

@@ -40,7 +40,7 @@ export class BlockScan {
     this.#at = query.at;
   }
 
-  get point(): ReadPoint {
+  get readPoint(): ReadPoint {
     assert(
       this.#at !== undefined,
       'the read point must not be used before the first query of the scan',
@@ -49,7 +49,7 @@ export class BlockScan {
   }
 
   get isLate(): boolean {
-    return this.#scan.isLate;
+    return this.#scan.isNearDeadline;
   }
 
   /** Reports how many bytes the caller still holds, for memory accounting. Call it after each slice. */
@@ -83,7 +83,7 @@ export class BlockScan {
     let resumeAt: Uint8Array | undefined;
     do {
       const next = { ...query, from, to, at: this.#at, resumeAt };
-      const slice: RangeResult = await this.#scan.ask(next, footprintOf);
+      const slice: RangeResult = await this.#scan.readSlice(next, footprintOf);
       this.#at = slice.at;
       ({ resumeAt } = slice);
       try {

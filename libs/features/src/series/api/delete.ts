@@ -141,7 +141,7 @@ class Deletion {
           await nextTurn();
           turnBytes = 0;
         }
-        const change = this.#changeOf(block, scan.point.logTime ?? 0);
+        const change = this.#changeOf(block, scan.readPoint.logTime ?? 0);
         if (change === undefined) continue;
         const hour = Math.floor(block.samples.first / HOUR_MS);
         const isStepComplete = hour > lastHour && held.length >= STEP_CHANGES_MAX;

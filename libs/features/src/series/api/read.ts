@@ -66,12 +66,14 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const { samples, next } = await readPage(blocks, rest, bucketing, skip + limit);
   // Report to the memory accounting that no blocks are held any more.
   scan.retain(0);
-  const { point } = blocks;
+  const { readPoint } = blocks;
   return {
     samples: samples.slice(skip),
-    revision: point.revision,
+    revision: readPoint.revision,
     next_cursor:
-      next === undefined ? undefined : encodeCursor(listing, writePosition(point, next, samples)),
+      next === undefined
+        ? undefined
+        : encodeCursor(listing, writePosition(readPoint, next, samples)),
     reversed: reverse || undefined,
     warning: rangeWarning(request),
   };

@@ -62,7 +62,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const wait = new TimeLeft(request.wait_seconds * 1_000);
   const sink = name === '' ? undefined : await authorizedPullSink(request, sinkRequest, context);
   const range = sink?.settings ?? rangeOf(request);
-  const present = await sinkRequest.present(range);
+  const present = await sinkRequest.authorizeAndReadRevision(range);
   const refusal = accessCheck(range, sink, context);
   orThrow(await refusal());
 
@@ -143,7 +143,7 @@ async function readPage(
     // Stop at the end of a snapshot, even with an empty page. The reader needs exactly this cursor
     // to acknowledge the snapshot.
     if (wasInSnapshot && !isInSnapshot(page.next)) break;
-    if (call.hasLeft() || gateway.stopping.aborted) break;
+    if (call.hasDisconnected() || gateway.stopping.aborted) break;
     isCatchingUp = hasMore(page, present) && sinkRequest.leftMs >= timeoutMs / 2;
   }
   return page;
@@ -201,7 +201,7 @@ async function authorizedPullSink(
 
 /** Moves the cursor of the sink forward, never back. Returns where the page begins. */
 async function acknowledge(name: string, after: Cursor | undefined, sinkRequest: SinkRequest) {
-  const { oldest, revision } = await sinkRequest.history();
+  const { oldest, revision } = await sinkRequest.readRetention();
   const found = await sinkRequest.update(name, sinkRequest.stored, (before) => {
     if (before.mode !== 'active') {
       throw new FailureException(

@@ -40,7 +40,7 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
   const sinkRequest = await authorizeChange(context);
   const id = sinkId(sinkName(request.name));
   const settings = settingsOf(request, destinationsOf(context));
-  const currentRevision = await sinkRequest.present(settings);
+  const currentRevision = await sinkRequest.authorizeAndReadRevision(settings);
   const all = orThrow(await sinkRequest.stored.list(SINK_KIND, sinkRequest.leftMs));
   let found = all.find((each) => each.id.name === id.name);
   if (found === undefined) {
@@ -54,7 +54,7 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
       after === '' ? cursorAfter(currentRevision) : await readableCursor(sinkRequest, after);
     const sink: Sink = { mode: 'active', cursor, settings, owner: ownerOf(context.client) };
     const body = encodeSink(snapshot ? fromSnapshot(sink, currentRevision) : sink);
-    const done = await sinkRequest.guarded.set(id, body, 0, sinkRequest.leftMs);
+    const done = await sinkRequest.guardedDefinitions.set(id, body, 0, sinkRequest.leftMs);
     if (isFailure(done) && done.code !== 'CONDITION_FAILED') return done;
     found = (await sinkRequest.find(id.name)) ?? throwSinkNotFound(id.name);
   }
@@ -68,7 +68,7 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
 export const get: Handler<'SinkGet'> = async ({ name }, context) => {
   const sinkRequest = new SinkRequest(context);
   return sinkReply(
-    (await sinkRequest.find(name, sinkRequest.guarded)) ?? throwSinkNotFound(name),
+    (await sinkRequest.find(name, sinkRequest.guardedDefinitions)) ?? throwSinkNotFound(name),
     sinkRequest,
     context,
   );
@@ -77,8 +77,8 @@ export const get: Handler<'SinkGet'> = async ({ name }, context) => {
 export const list: Handler<'SinkList'> = async (_request, context) => {
   const { stores } = context.gateway;
   const sinkRequest = new SinkRequest(context);
-  const all = orThrow(await sinkRequest.guarded.list(SINK_KIND, sinkRequest.leftMs));
-  const history = await sinkRequest.history();
+  const all = orThrow(await sinkRequest.guardedDefinitions.list(SINK_KIND, sinkRequest.leftMs));
+  const history = await sinkRequest.readRetention();
   const sinks = await Promise.all(
     all.map((found) => sinkDocument(found, history, stores, sinkRequest.logTimeMs)),
   );
@@ -90,7 +90,7 @@ export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
   const paused = (sink: Sink): Sink =>
     sink.mode === 'active' ? { ...sink, mode: 'paused' } : sink;
   return sinkReply(
-    await sinkRequest.update(name, sinkRequest.guarded, paused),
+    await sinkRequest.update(name, sinkRequest.guardedDefinitions, paused),
     sinkRequest,
     context,
   );
@@ -99,8 +99,8 @@ export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
 export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, context) => {
   const sinkRequest = await authorizeChange(context);
   if (resync && after !== '') refuseField('after cannot be given together with resync');
-  const found = await sinkRequest.update(name, sinkRequest.guarded, async (before) => {
-    const currentRevision = await sinkRequest.present(before.settings);
+  const found = await sinkRequest.update(name, sinkRequest.guardedDefinitions, async (before) => {
+    const currentRevision = await sinkRequest.authorizeAndReadRevision(before.settings);
     const owner = ownerOf(context.client);
     const sink: Sink = {
       ...before,
@@ -112,7 +112,7 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
     if (after !== '') return movedTo(sink, await readableCursor(sinkRequest, after));
     if (!resync && isPausedByRollback(before))
       throw new FailureException(failure('CONDITION_FAILED', rollbackText(name)));
-    const { oldest } = await sinkRequest.history();
+    const { oldest } = await sinkRequest.readRetention();
     if (!resync && !hasGap(sink, oldest)) return sink;
     if (resync || sink.settings.onGap === 'resync')
       return resynced(sink, currentRevision, Date.now());
@@ -122,8 +122,10 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
 };
 
 export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
-  const { guarded, leftMs } = new SinkRequest(context);
-  const { existed } = orThrow(await guarded.delete(sinkId(sinkName(name)), undefined, leftMs));
+  const { guardedDefinitions, leftMs } = new SinkRequest(context);
+  const { existed } = orThrow(
+    await guardedDefinitions.delete(sinkId(sinkName(name)), undefined, leftMs),
+  );
   return { existed };
 };
 
@@ -152,7 +154,7 @@ function settingsOf(
 }
 
 async function readableCursor(sinkRequest: SinkRequest, after: string): Promise<Cursor> {
-  const { revision, oldest } = await sinkRequest.history();
+  const { revision, oldest } = await sinkRequest.readRetention();
   const cursor = sinkRequest.cursor(after, revision);
   if (cursor.snapshot !== undefined) refuseField('after is within a snapshot: use resync');
   if (!hasGap({ cursor }, oldest)) return cursor;
@@ -170,7 +172,7 @@ async function sinkReply(
   return {
     sink: await sinkDocument(
       found,
-      await sinkRequest.history(),
+      await sinkRequest.readRetention(),
       gateway.stores,
       sinkRequest.logTimeMs,
     ),

@@ -144,7 +144,7 @@ export class Delivery {
       this.#memory.cancelWait();
       return { next: cursor, pauseMs: CHECKPOINT_MS };
     }
-    const page = this.#memory.keep(found, this.isFailing);
+    const page = this.#memory.tryReserve(found, this.isFailing);
     if (page === undefined) return { next: cursor, pauseMs: 0 };
     this.#queuedPages.push(page);
     this.#wakeLoops();
@@ -160,7 +160,7 @@ export class Delivery {
     const sender = new Sender({
       ...this.#parts,
       sink: name,
-      refusal: feed.refusal,
+      checkAccess: feed.checkAccess,
       signal,
       onSent: (events) => {
         counts.events += events;
@@ -170,7 +170,7 @@ export class Delivery {
         counts.failures += 1;
         this.#setProblem(problem);
         lastPauseMs = pauseMs;
-        if (!this.#memory.keepAfterFailure()) this.#dropPages();
+        if (!this.#memory.moveToFailingPool()) this.#dropPages();
       },
     });
     while (!signal.aborted) await this.#sendPages(sender);

@@ -12,12 +12,12 @@ test('a sink that fails hands its memory to one that waits, and failing sinks ar
   const budget = new AnswerBudget(800_000);
   const pools = sinkPoolsOf(budget);
   const [first, second] = [new PageMemory(pools), new PageMemory(pools)];
-  expect(first.keep(PAGE, false)).toBeDefined();
-  expect(second.keep(PAGE, false)).toBeUndefined();
-  expect(first.keepAfterFailure()).toBe(true);
+  expect(first.tryReserve(PAGE, false)).toBeDefined();
+  expect(second.tryReserve(PAGE, false)).toBeUndefined();
+  expect(first.moveToFailingPool()).toBe(true);
   await second.waitForRoom();
-  expect(second.keep(PAGE, false)).toBeDefined();
-  expect(second.keepAfterFailure()).toBe(false);
+  expect(second.tryReserve(PAGE, false)).toBeDefined();
+  expect(second.moveToFailingPool()).toBe(false);
   first.close();
   second.close();
   expect(budget.heldBytes).toBe(0);

@@ -29,7 +29,7 @@ export class PageMemory {
   readonly #pools: SinkPools;
   readonly #held = new Map<Page, { readonly hold: Hold; readonly bytes: number }>();
   /**
-   * A reservation that is waiting for memory. `keep` requested it for a page that did not fit, and
+   * A reservation that is waiting for memory. `tryReserve` requested it for a page that did not fit, and
    * uses it when that page is read again.
    */
   #pendingHold: Hold | undefined;
@@ -46,7 +46,7 @@ export class PageMemory {
    * Returns the page to send, or undefined if the caller must drop it and read it again after
    * `waitForRoom`.
    */
-  keep(page: Page, isFailing: boolean): Page | undefined {
+  tryReserve(page: Page, isFailing: boolean): Page | undefined {
     const bytes = bytesOf(page);
     if (bytes <= UNRESERVED_BYTES_MAX && this.#pendingHold === undefined)
       return withCopiedValues(page);
@@ -73,7 +73,7 @@ export class PageMemory {
    * pool. Sinks that already wait for that pool are served first. Returns false if a page got no
    * memory, in which case the pages must be dropped.
    */
-  keepAfterFailure(): boolean {
+  moveToFailingPool(): boolean {
     const pages = [...this.#held];
     this.close();
     for (const [page, { bytes }] of pages)

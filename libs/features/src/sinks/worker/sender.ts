@@ -15,7 +15,7 @@ export interface SenderParts {
   readonly cluster: string;
   readonly destination: Destination;
   /** Resolves to a failure if the sink's owner may not read the sink's range. */
-  readonly refusal: Refusal;
+  readonly checkAccess: Refusal;
   readonly timers: Timers;
   readonly signal: AbortSignal;
   readonly onSent: (events: number) => void;
@@ -44,7 +44,7 @@ export class Sender {
     while (at < events.length) {
       await this.#untilAllowed();
       if (signal.aborted) return false;
-      const outcome = await this.#batches.attempt(
+      const outcome = await this.#batches.sendBatch(
         (countMax, until) => this.#makeBatch(events.slice(at, at + countMax), until),
         signal,
       );
@@ -72,9 +72,9 @@ export class Sender {
 
   /** Resolves when the owner of the sink may read its range, or when the sender is stopped. */
   async #untilAllowed(): Promise<void> {
-    const { refusal, signal } = this.#parts;
+    const { checkAccess, signal } = this.#parts;
     for (let denials = 0; !signal.aborted; denials++) {
-      const denied = await refusal();
+      const denied = await checkAccess();
       if (denied === undefined) return;
       await this.#pause(
         { state: 'denied', detail: denied.detail },

@@ -62,7 +62,7 @@ class MessageReader {
   #textChars = 0;
 
   read(reader: ProtoReader, schema: MessageSchema, into: Fields): void {
-    for (let number = reader.next(); number !== 0; number = reader.next()) {
+    for (let number = reader.nextField(); number !== 0; number = reader.nextField()) {
       const field = schema.byNumber.get(number);
       if (field === undefined) reader.skip();
       else this.#readField(reader, field, into);
@@ -72,12 +72,12 @@ class MessageReader {
   #readField(reader: ProtoReader, field: FieldSchema, into: Fields): void {
     const { name, type, rule } = field;
     if (rule === 'map') {
-      if (!reader.is(WireType.bytes)) return;
+      if (!reader.matchOrSkip(WireType.bytes)) return;
       if (into[name] === NO_TEXTS) into[name] = Object.create(null);
       this.#readMapEntry(reader.message(), into[name] as Fields);
     } else if (rule === 'list') {
       this.#readListItem(reader, field, into[name] as unknown[]);
-    } else if (reader.is(wireTypeOf(type))) {
+    } else if (reader.matchOrSkip(wireTypeOf(type))) {
       const isMerged = type === 'time' || (typeof type === 'object' && type.is === 'message');
       into[name] = this.#readValue(reader, field, isMerged ? into[name] : undefined);
     }
@@ -86,9 +86,9 @@ class MessageReader {
   #readMapEntry(reader: ProtoReader, into: Fields): void {
     let name = '';
     let value = '';
-    for (let field = reader.next(); field !== 0; field = reader.next()) {
-      if (field === 1 && reader.is(WireType.bytes)) name = reader.text();
-      else if (field === 2 && reader.is(WireType.bytes)) value = reader.text();
+    for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
+      if (field === 1 && reader.matchOrSkip(WireType.bytes)) name = reader.text();
+      else if (field === 2 && reader.matchOrSkip(WireType.bytes)) value = reader.text();
       else if (field > 2) reader.skip();
     }
     this.#countItem();
@@ -101,7 +101,8 @@ class MessageReader {
     if (reader.wireType === WireType.bytes && wireType !== WireType.bytes) {
       const packed = reader.message();
       while (!packed.done) this.#add(into, this.#readValue(packed, field, undefined));
-    } else if (reader.is(wireType)) this.#add(into, this.#readValue(reader, field, undefined));
+    } else if (reader.matchOrSkip(wireType))
+      this.#add(into, this.#readValue(reader, field, undefined));
   }
 
   #add(into: unknown[], item: unknown): void {
@@ -189,9 +190,9 @@ function readTimestampMs(reader: ProtoReader, name: string, earlier = 0): number
   const millis = ((earlier % 1_000) + 1_000) % 1_000;
   let seconds = Math.round((earlier - millis) / 1_000);
   let nanos = millis * 1_000_000;
-  for (let field = reader.next(); field !== 0; field = reader.next()) {
-    if (field === 1 && reader.is(WireType.varint)) seconds = reader.int64();
-    else if (field === 2 && reader.is(WireType.varint)) nanos = reader.int64();
+  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
+    if (field === 1 && reader.matchOrSkip(WireType.varint)) seconds = reader.int64();
+    else if (field === 2 && reader.matchOrSkip(WireType.varint)) nanos = reader.int64();
     else if (field > 2) reader.skip();
   }
   if (nanos < 0 || nanos > NANOS_MAX) {

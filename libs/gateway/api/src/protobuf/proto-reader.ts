@@ -46,7 +46,7 @@ export class ProtoReader {
   }
 
   /** The number of the next field, or 0 at the end. */
-  next(): number {
+  nextField(): number {
     if (this.#at === this.#end) return 0;
     const start = this.#at;
     const tag = this.uint64();
@@ -59,7 +59,7 @@ export class ProtoReader {
   }
 
   /** Whether the value has this wire type; if not, it is skipped. */
-  is(wireType: number): boolean {
+  matchOrSkip(wireType: number): boolean {
     if (this.#wireType === wireType) return true;
     this.skip();
     return false;
@@ -189,7 +189,7 @@ export class ProtoReader {
   #skipGroup(field: number, depth: number): void {
     if (depth > GROUP_DEPTH_MAX) throw new DecodeError('groups are nested too deep');
     for (;;) {
-      const next = this.next();
+      const next = this.nextField();
       if (next === 0) throw new DecodeError('a group is not terminated');
       if (this.#wireType !== WireType.endGroup) this.skip(depth);
       else if (next === field) return;

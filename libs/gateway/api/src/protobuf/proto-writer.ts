@@ -243,7 +243,7 @@ export class ProtoWriter {
    * Writes only the tag and length of a bytes field. The caller appends the content to the result
    * of `finish`.
    */
-  bytesToFollow(field: number, length: number): this {
+  bytesHeader(field: number, length: number): this {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | BYTES);
     this.#varint(length);

@@ -51,7 +51,7 @@ export class SyslogConnection {
     return this.#time.clock.monotonicMs() - this.#dialedMs;
   }
 
-  get hasAlert(): boolean {
+  get hasTlsAlert(): boolean {
     return String(this.#error?.code).includes('_ALERT_');
   }
 
@@ -60,7 +60,7 @@ export class SyslogConnection {
    * the connection closes.
    */
   get mayBeRefused(): boolean {
-    if (this.hasAlert) return true;
+    if (this.hasTlsAlert) return true;
     if (this.#error !== undefined) return this.ageMs < REFUSAL_AGE_MS_MAX.reset;
     // With TLS, even an orderly close may be a refusal: the server's TLS library may have read
     // frames that the application never saw.
@@ -69,12 +69,12 @@ export class SyslogConnection {
 
   /** Describes the disconnect as a refusal, with a remedy. */
   get refusal(): string {
-    const cause = this.hasAlert ? ` (${this.#error?.code})` : '';
+    const cause = this.hasTlsAlert ? ` (${this.#error?.code})` : '';
     const check = this.#hasTls ? 'the certificate in cert_file' : 'this sender without TLS';
     return `it has closed the new connection${cause}: check that it accepts ${check}`;
   }
 
-  async established(): Promise<void> {
+  async waitUntilConnected(): Promise<void> {
     await once(this.#socket, this.#hasTls ? 'secureConnect' : 'connect');
   }
 
@@ -95,7 +95,7 @@ export class SyslogConnection {
   }
 
   /** Ends the connection if `signal` aborts during `work`. */
-  async within<Result>(signal: AbortSignal, work: Promise<Result>): Promise<Result> {
+  async closeOnAbort<Result>(signal: AbortSignal, work: Promise<Result>): Promise<Result> {
     const abort = (): void => void this.#socket.destroy(signal.reason as Error);
     signal.addEventListener('abort', abort);
     try {

@@ -64,7 +64,7 @@ export class SyslogStream {
     signal.throwIfAborted();
     const connection = this.#connection ?? (await this.#connect(signal));
     if (this.#stage === 'probation') await this.#writeFirst(connection, frames, signal);
-    else await connection.within(signal, connection.write(frames));
+    else await connection.closeOnAbort(signal, connection.write(frames));
     if (!connection.isOpen) throw new Error('it has closed the connection');
     if (this.#stage === 'proven') return;
     this.#keptFrames += frames;
@@ -81,7 +81,7 @@ export class SyslogStream {
     const connection = (this.#connection = new SyslogConnection(this.#dial(), this.#time));
     this.#stage = 'probation';
     connection.closed.then(() => this.#onClosed(connection)).catch(crash);
-    await connection.within(signal, connection.established());
+    await connection.closeOnAbort(signal, connection.waitUntilConnected());
     if (this.#keptFrames !== '') this.#resending = connection.write(this.#keptFrames);
     return connection;
   }
@@ -95,7 +95,7 @@ export class SyslogStream {
     // takes several calls.
     await Promise.race([this.#resending, once(signal, 'abort')]);
     signal.throwIfAborted();
-    await connection.within(signal, connection.write(frames));
+    await connection.closeOnAbort(signal, connection.write(frames));
     const probationMs = this.#wasRefused ? PROBATION_MS.afterRefusal : PROBATION_MS.usual;
     this.#wasRefused = !(await connection.staysOpenFor(probationMs));
     if (this.#wasRefused) throw new Error(connection.refusal);
@@ -103,7 +103,7 @@ export class SyslogStream {
 
   #onClosed(connection: SyslogConnection): void {
     this.#connection = undefined;
-    this.#wasRefused ||= connection.hasAlert;
+    this.#wasRefused ||= connection.hasTlsAlert;
     if (this.#stage !== 'unproven') return;
     if (!connection.mayBeRefused) return this.#discardKeptFrames();
     const untilAgeMs = Math.min(2 * connection.ageMs, REFUSAL_AGE_MS_MAX.close);

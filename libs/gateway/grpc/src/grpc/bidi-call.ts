@@ -19,7 +19,7 @@ export interface BidiReceiver {
   /** The receiver owns `bytes`. */
   message(bytes: Buffer): void;
   /** Called when the caller has finished sending. */
-  halfClosed(): void;
+  onHalfClose(): void;
 }
 
 /** Called when the call begins, before its first message. */
@@ -27,7 +27,7 @@ export type BidiHandler = (call: StreamCall) => BidiReceiver;
 
 export class BidiCall extends StreamCall implements MessageSink {
   /** Each message is delivered on arrival, without waiting for the end of the request. */
-  readonly holds = false;
+  readonly mustBufferMessage = false;
   #receiver: BidiReceiver | undefined;
   readonly #reader: MessageReader;
   readonly #bytesMax: number;
@@ -36,7 +36,7 @@ export class BidiCall extends StreamCall implements MessageSink {
     super(stream, details, limits);
     this.#bytesMax = Math.min(limits.messageBytesMax, MESSAGE_BYTES_MAX);
     this.#reader = new MessageReader(this, this.#bytesMax, limits.budget);
-    this.run(() => (this.#receiver = handler(this)));
+    this.runGuarded(() => (this.#receiver = handler(this)));
   }
 
   override data(bytes: Buffer, start: number, end: number): void {
@@ -44,17 +44,17 @@ export class BidiCall extends StreamCall implements MessageSink {
   }
 
   /** A request that ends in the middle of a message aborts the call with an error status. */
-  override requestEnded(): void {
-    if (this.#reader.partial) this.cut(WRONG_MESSAGE_COUNT);
-    else if (!this.isEnded) this.run(() => this.#receiver?.halfClosed());
+  override onRequestEnd(): void {
+    if (this.#reader.hasPartialMessage) this.cut(WRONG_MESSAGE_COUNT);
+    else if (!this.isEnded) this.runGuarded(() => this.#receiver?.onHalfClose());
   }
 
   message(received: Buffer): void {
-    const bytes = this.#reader.compressed
+    const bytes = this.#reader.isCompressed
       ? decompressSync(received, this.metadata.get('grpc-encoding'), this.#bytesMax)
       : received;
     if (!Buffer.isBuffer(bytes)) return this.refused(bytes);
-    this.run(() => this.#receiver?.message(bytes));
+    this.runGuarded(() => this.#receiver?.message(bytes));
     if (!this.isEnded) this.#reader.release();
   }
 
@@ -62,7 +62,7 @@ export class BidiCall extends StreamCall implements MessageSink {
     this.cut(status);
   }
 
-  protected override released(): void {
+  protected override onReleased(): void {
     this.#reader.stop();
   }
 }

@@ -183,7 +183,7 @@ test.each([1_000, 100_000])(
       const call = {
         coding: 'gzip',
         compressed: gzipSync(Buffer.alloc(bytes)),
-        decompressed: jest.fn(resolve),
+        onDecompressed: jest.fn(resolve),
         done: promise,
       };
       decompressor.add(call);
@@ -194,6 +194,6 @@ test.each([1_000, 100_000])(
     decompressor.release(cancelled, 0);
     decompressor.release(first, bytes);
     await last.done;
-    expect(cancelled.decompressed).not.toHaveBeenCalled();
+    expect(cancelled.onDecompressed).not.toHaveBeenCalled();
   },
 );

@@ -23,7 +23,7 @@ export interface CompressedCall {
    * Called once, possibly synchronously, unless the call has ended. A call that receives a buffer
    * must `release` it.
    */
-  decompressed(result: Buffer | Status): void;
+  onDecompressed(result: Buffer | Status): void;
 }
 
 export const ACCEPTED_CODINGS = { 'grpc-accept-encoding': 'identity,deflate,gzip' };
@@ -76,7 +76,7 @@ export class Decompressor {
 
   #deliver(call: CompressedCall, result: Buffer | Status): void {
     if (Buffer.isBuffer(result)) this.#heldBytes[sizeClassOf(result.length)] += result.length;
-    call.decompressed(result);
+    call.onDecompressed(result);
   }
 
   #startNext(): void {

@@ -11,9 +11,9 @@ import { StatusCode, type Status } from './status.ts';
 
 export interface MessageSink {
   /** Whether a message must wait for the end of the request before it is used. */
-  readonly holds: boolean;
+  readonly mustBufferMessage: boolean;
   /** A message of this length is about to be collected. */
-  announced?(length: number): void;
+  onLengthAnnounced?(length: number): void;
   message(bytes: Buffer): void;
   /** Called when a message is refused. Nothing is delivered afterwards. */
   refused(status: Status): void;
@@ -28,13 +28,13 @@ export class BufferBudget {
     this.#bytesMax = bytesMax;
   }
 
-  take(bytes: number): boolean {
+  tryReserve(bytes: number): boolean {
     if (this.#used + bytes > this.#bytesMax) return false;
     this.#used += bytes;
     return true;
   }
 
-  giveBack(bytes: number): void {
+  release(bytes: number): void {
     this.#used -= bytes;
   }
 }
@@ -73,12 +73,12 @@ export class MessageReader {
    * Whether the last message is compressed. Such a message is collected, because decompressing may have
    * to wait.
    */
-  get compressed(): boolean {
+  get isCompressed(): boolean {
     return this.#prefix[0] === 1;
   }
 
   /** Whether a message has begun and is not complete. */
-  get partial(): boolean {
+  get hasPartialMessage(): boolean {
     return this.#prefixLength > 0 || this.#collected !== undefined;
   }
 
@@ -104,7 +104,7 @@ export class MessageReader {
    * being collected.
    */
   release(): void {
-    this.#budget.giveBack(this.#reservedBytes);
+    this.#budget.release(this.#reservedBytes);
     this.#reservedBytes = 0;
   }
 
@@ -122,14 +122,14 @@ export class MessageReader {
       return end;
     }
     this.#length = this.#prefix.readUInt32BE(1);
-    const isView = end - at >= this.#length && !this.compressed && !this.#sink.holds;
+    const isView = end - at >= this.#length && !this.isCompressed && !this.#sink.mustBufferMessage;
     if (this.#length === 0 || isView) {
       this.#sink.message(bytes.subarray(at, at + this.#length));
       return at + this.#length;
     }
     this.#receivedBytes = 0;
     this.#collected = EMPTY;
-    this.#sink.announced?.(this.#length);
+    this.#sink.onLengthAnnounced?.(this.#length);
     return at;
   }
 
@@ -160,7 +160,7 @@ export class MessageReader {
       Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),
     );
     const more = size - old.length;
-    if (!this.#budget.take(more)) return false;
+    if (!this.#budget.tryReserve(more)) return false;
     this.#reservedBytes += more;
     const grown = Buffer.allocUnsafe(size);
     old.copy(grown, 0, 0, this.#receivedBytes);

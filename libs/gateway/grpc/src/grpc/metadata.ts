@@ -14,7 +14,7 @@ export class Metadata {
   }
 
   /** All values with this name, joined by commas. */
-  joined(name: string): string | undefined {
+  getJoined(name: string): string | undefined {
     const fields = this.#fields.filter((field) => field.name === name);
     return fields.length === 0 ? undefined : fields.map(({ value }) => value).join(',');
   }

@@ -95,8 +95,8 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   serverStream(path: string, handler: StreamHandler): void {
     this.unary(path, (message, call) => {
       if (this.#closing) return call.fail(CLOSING);
-      const streamCall = call.stream();
-      streamCall.run(() => handler(message, streamCall));
+      const streamCall = call.startStream();
+      streamCall.runGuarded(() => handler(message, streamCall));
     });
   }
 
@@ -104,7 +104,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   bidiStream(path: string, handler: StreamHandler): void {
     this.duplexStream(path, (call) => ({
       message: (bytes) => handler(bytes, call),
-      halfClosed: () => call.end(),
+      onHalfClose: () => call.end(),
     }));
   }
 
@@ -137,7 +137,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     await this.#http2.close(graceMs);
   }
 
-  interpret(fields: readonly HeaderField[]): CallHead<Method> {
+  interpretHeaders(fields: readonly HeaderField[]): CallHead<Method> {
     return interpretHead(fields, this.#methods);
   }
 
@@ -151,7 +151,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     return new BidiCall(stream, head, handler, this.#limits);
   }
 
-  refusal(kind: 'malformed' | 'too-large', message: string): Buffer {
+  encodeRefusal(kind: 'malformed' | 'too-large', message: string): Buffer {
     const code = kind === 'malformed' ? StatusCode.internal : StatusCode.resourceExhausted;
     return onlyTrailers({ code, message });
   }
@@ -177,8 +177,8 @@ function refuseStream(stream: Http2Stream, answer: Buffer): StreamReceiver {
 const IGNORING_RECEIVER: StreamReceiver = {
   endsSoon: true,
   data: () => undefined,
-  requestEnded: () => undefined,
-  reset: () => false,
-  drain: () => undefined,
-  room: () => undefined,
+  onRequestEnd: () => undefined,
+  onReset: () => false,
+  onServerClose: () => undefined,
+  onSendRoom: () => undefined,
 };

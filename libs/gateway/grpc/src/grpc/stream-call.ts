@@ -198,7 +198,7 @@ export class StreamCall implements StreamReceiver {
   }
 
   /** Runs code of the handler. If it throws, only this call ends, and not the connection. */
-  run(callback: (() => void) | undefined): void {
+  runGuarded(callback: (() => void) | undefined): void {
     try {
       callback?.();
     } catch (error) {
@@ -211,7 +211,7 @@ export class StreamCall implements StreamReceiver {
     // Nothing to do: the request has already ended.
   }
 
-  requestEnded(): void {
+  onRequestEnd(): void {
     // Nothing to do: the request has already ended.
   }
 
@@ -219,30 +219,30 @@ export class StreamCall implements StreamReceiver {
    * Called when the stream is reset or lost. Returns whether work for it continues, which is never
    * the case here.
    */
-  reset(): boolean {
+  onReset(): boolean {
     if (this.#isEnded) return false;
     this.#markEnded();
-    this.run(this.onEnd);
+    this.runGuarded(this.onEnd);
     return false;
   }
 
   /** Called when the server shuts down. */
-  drain(): void {
+  onServerClose(): void {
     // A single message that is being sent in parts may finish, like the response of a unary call.
     if (this.#isEnded || this.#isWriting) return;
     this.end(CLOSING);
-    this.run(this.onEnd);
+    this.runGuarded(this.onEnd);
   }
 
   /** Called when the send queue has shrunk to `roomBelow` bytes. */
-  room(): void {
+  onSendRoom(): void {
     if (!this.#isFull || this.#isEnded) return;
     if (this.#stream.queuedBytes > LOW_WATER_BYTES) {
       this.#stream.roomBelow = LOW_WATER_BYTES;
       return;
     }
     this.#isFull = false;
-    this.run(this.onDrain);
+    this.runGuarded(this.onDrain);
   }
 
   /**
@@ -253,11 +253,11 @@ export class StreamCall implements StreamReceiver {
     if (this.#isEnded) return;
     if (this.#stream.queuedBytes > 0) return this.#stream.abort(code);
     this.end(status);
-    this.run(this.onEnd);
+    this.runGuarded(this.onEnd);
   }
 
   /** Called when the call is over, to free what was kept for its request. */
-  protected released(): void {
+  protected onReleased(): void {
     // Nothing is kept here.
   }
 
@@ -268,6 +268,6 @@ export class StreamCall implements StreamReceiver {
   #markEnded(): void {
     this.#isEnded = true;
     clearTimeout(this.#deadline);
-    this.released();
+    this.onReleased();
   }
 }

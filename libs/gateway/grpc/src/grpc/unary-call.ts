@@ -125,7 +125,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
    * Answers with a stream of messages, or one message in parts. The returned `StreamCall` takes
    * over the rest of the call.
    */
-  stream(): StreamCall {
+  startStream(): StreamCall {
     this.#markAnswered();
     const streamCall = new StreamCall(this.#stream, this.#details, this.#limits, this.#headers);
     this.#stream.receiver = streamCall;
@@ -133,7 +133,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   /** Tells the `MessageReader` to buffer a message, because the request has not ended yet. */
-  get holds(): boolean {
+  get mustBufferMessage(): boolean {
     return this.#stream.remoteOpen;
   }
 
@@ -155,7 +155,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
    * flow-control window needs a memory permit. A second message is refused with `WRONG_MESSAGE_COUNT`, the
    * status for a wrong number of messages.
    */
-  announced(length: number): void {
+  onLengthAnnounced(length: number): void {
     if (this.#message !== undefined) return this.refused(WRONG_MESSAGE_COUNT);
     if (PREFIX_BYTES + length <= FIRST_WINDOW_BYTES) return;
     this.#permit = this.#limits.largeMessages.acquire(length, () => this.#stream.resume());
@@ -163,12 +163,12 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     else this.#stream.isPaused = !this.#permit.isGranted;
   }
 
-  requestEnded(): void {
+  onRequestEnd(): void {
     if (this.#answered) return;
     const message = this.#message;
-    if (message === undefined || this.#reader?.partial === true)
+    if (message === undefined || this.#reader?.hasPartialMessage === true)
       return this.refused(WRONG_MESSAGE_COUNT);
-    if (this.#reader?.compressed === true) this.#limits.decompressor.add(this);
+    if (this.#reader?.isCompressed === true) this.#limits.decompressor.add(this);
     else this.#invokeHandler(message);
   }
 
@@ -180,7 +180,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     return this.#message;
   }
 
-  decompressed(result: Buffer | Status): void {
+  onDecompressed(result: Buffer | Status): void {
     if (!Buffer.isBuffer(result)) return this.refused(result);
     this.#decompressedBytes = result.length;
     this.#invokeHandler(result);
@@ -198,7 +198,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   /** Called when the stream is reset or lost. Returns true if the handler is still working. */
-  reset(): boolean {
+  onReset(): boolean {
     this.#cancelled = true;
     this.#message = undefined;
     const isHandlerRunning = this.#called && !this.#answered;
@@ -208,11 +208,11 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     return isHandlerRunning;
   }
 
-  drain(): void {
+  onServerClose(): void {
     // Nothing to do: the call ends by itself.
   }
 
-  room(): void {
+  onSendRoom(): void {
     // Nothing to do: a single answer never waits for room.
   }
 
@@ -226,7 +226,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   get #headers(): Buffer {
-    return this.#reader?.compressed === true ? HEADERS_WITH_CODINGS : RESPONSE_HEADERS;
+    return this.#reader?.isCompressed === true ? HEADERS_WITH_CODINGS : RESPONSE_HEADERS;
   }
 
   #isWhole(bytes: Buffer, start: number, end: number): boolean {
@@ -249,7 +249,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     if (this.#reader === undefined) return;
     this.#reader.stop();
     this.#permit?.release();
-    if (this.#reader.compressed) this.#limits.decompressor.release(this, this.#decompressedBytes);
+    if (this.#reader.isCompressed) this.#limits.decompressor.release(this, this.#decompressedBytes);
     this.#decompressedBytes = 0;
   }
 }

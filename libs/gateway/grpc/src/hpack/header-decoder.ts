@@ -7,7 +7,7 @@
  * one-octet index may expand to 4 KiB.
  *
  * An invalid block throws `HpackError`, and the decoder cannot be used afterwards. For a block in
- * parts, `SplitBlock` calls `begin`, then `add` and `pass` as often as needed, then `finish`.
+ * parts, `SplitBlock` calls `begin`, then `add` and `skipField` as often as needed, then `finish`.
  */
 import { DynamicTable } from './dynamic-table.ts';
 import { BlockEndsError, HpackError } from './hpack-error.ts';
@@ -76,7 +76,7 @@ export class HeaderDecoder {
    * the table. The list then counts as too large. If the field was to be added to the table
    * (`indexed`), the table is emptied, as HPACK requires.
    */
-  pass(indexed: boolean): void {
+  skipField(indexed: boolean): void {
     this.#listBytes = Infinity;
     if (indexed) this.#table.clear();
   }

@@ -44,7 +44,7 @@ export class SplitBlock {
     }
     this.#bytesToSkip = literalEnd(field) - field.length;
     this.#partialField = NOTHING;
-    this.#decoder.pass(addsToDynamicTable(field));
+    this.#decoder.skipField(addsToDynamicTable(field));
   }
 
   /** Returns the whole list. Throws `HpackError` if a field is incomplete. */

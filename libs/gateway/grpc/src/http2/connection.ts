@@ -28,11 +28,11 @@ export interface RequestHandler<Request> {
    * Must depend on the fields only. The result is immutable, because requests with the same header
    * block share it.
    */
-  interpret(fields: readonly HeaderField[]): Request;
+  interpretHeaders(fields: readonly HeaderField[]): Request;
   /** May answer the stream at once. */
   open(stream: Http2Stream, request: Request): StreamReceiver;
   /** Header block of the whole answer to a request whose fields are invalid or too large. */
-  refusal(kind: 'malformed' | 'too-large', why: string): Buffer;
+  encodeRefusal(kind: 'malformed' | 'too-large', why: string): Buffer;
 }
 
 /** Each new stream refunds this many tokens to the budget of idle frames. */
@@ -83,7 +83,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.idleSinceMs = nowMs;
     this.#sender = new Sender(options.output, this, limits.queuedBytesMax);
     this.#heads = new RequestHeads(limits.headerListBytesMax, (fields) =>
-      handler.interpret(fields),
+      handler.interpretHeaders(fields),
     );
     this.#block = new HeaderBlock(limits, this.#heads.split);
     this.#resets = new TokenBucket(limits.resetBurst, limits.resetsPerSecond, nowMs);
@@ -110,7 +110,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   /** Handles one frame of the peer. Throws `ConnectionError` or `HpackError`. */
-  readonly frame = (
+  readonly handleFrame = (
     type: number,
     flags: number,
     id: number,
@@ -151,7 +151,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     }
   };
 
-  localEnded(stream: Http2Stream): void {
+  onLocalEnd(stream: Http2Stream): void {
     this.#answered++;
     if (stream.remoteOpen) {
       this.#closed.add(stream.id);
@@ -160,7 +160,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#close(stream);
   }
 
-  workEnded(stream: Http2Stream): void {
+  onWorkEnd(stream: Http2Stream): void {
     if (!stream.working) return;
     stream.working = false;
     this.#workingStreamCount--;
@@ -184,7 +184,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   /** Called when the server closes. */
   drainStreams(): void {
-    for (const stream of this.#streams.values()) stream.receiver?.drain();
+    for (const stream of this.#streams.values()) stream.receiver?.onServerClose();
   }
 
   /** Resets streams that have made no progress for too long. */
@@ -198,7 +198,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     }
     // gRPC clients report this code as RESOURCE_EXHAUSTED, whereas `cancel` would look like their
     // own cancellation.
-    for (const stream of this.#sender.stalled(beforeMs)) {
+    for (const stream of this.#sender.stalledStreams(beforeMs)) {
       this.resetStream(stream, ErrorCode.enhanceYourCalm);
     }
   }
@@ -233,7 +233,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if (contentLength !== undefined && contentLength !== receivedBytes) {
       return this.#streamError(stream, ErrorCode.protocolError);
     }
-    stream.receiver?.requestEnded();
+    stream.receiver?.onRequestEnd();
   }
 
   #onHeaders(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
@@ -262,7 +262,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if ((flags & Flag.endHeaders) === 0) return;
     const list = this.#block.finish();
     if (id > this.#lastId) this.#onRequest(id, endStream, this.#heads.fromHeaderList(list));
-    else this.#onTrailers(id, endStream, this.#heads.areTrailers(list));
+    else this.#onTrailers(id, endStream, this.#heads.areValidTrailers(list));
   }
 
   #onTrailers(id: number, endsStream: boolean, isValid: boolean): void {
@@ -283,7 +283,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if (head.kind !== 'request') return this.#refuseFields(id, endsStream, head);
     const { streamsMax } = this.#limits;
     const full = this.#streams.size >= streamsMax || this.#workingStreamCount >= streamsMax;
-    if (full || this.#sender.overfull) return this.#refuse(id, endsStream, ErrorCode.refusedStream);
+    if (full || this.#sender.isOverfull)
+      return this.#refuse(id, endsStream, ErrorCode.refusedStream);
     const { initialWindow } = this.#peer;
     const { contentLength, request } = head;
     const stream = new Http2Stream(
@@ -296,7 +297,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#streams.set(id, stream);
     this.#recent = stream;
     this.#workingStreamCount++;
-    this.#idleFrames.giveBack(IDLE_FRAMES_PER_STREAM);
+    this.#idleFrames.refund(IDLE_FRAMES_PER_STREAM);
     stream.receiver = this.#handler.open(stream, request);
     if (endsStream) this.#onRemoteEnd(stream);
   }
@@ -311,8 +312,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       head.kind === 'malformed'
         ? [head.why, ErrorCode.protocolError]
         : [`The metadata has more than ${bytesMax} bytes.`, ErrorCode.noError];
-    const answer = this.#handler.refusal(head.kind, why);
-    this.#output.frame(FrameType.headers, Flag.endHeaders | Flag.endStream, id, answer);
+    const answer = this.#handler.encodeRefusal(head.kind, why);
+    this.#output.writeFrame(FrameType.headers, Flag.endHeaders | Flag.endStream, id, answer);
     if (endsStream) this.#chargeReset();
     else this.#refuse(id, endsStream, code);
   }
@@ -379,7 +380,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
         }
       }
     }
-    this.#output.frame(FrameType.settings, Flag.ack, 0, NOTHING);
+    this.#output.writeFrame(FrameType.settings, Flag.ack, 0, NOTHING);
   }
 
   #onPing(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
@@ -388,7 +389,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#chargeIdleFrame();
     const payload = bytes.subarray(start, end);
     if ((flags & Flag.ack) !== 0) this.#onPingAck(payload);
-    else this.#output.frame(FrameType.ping, Flag.ack, 0, payload);
+    else this.#output.writeFrame(FrameType.ping, Flag.ack, 0, payload);
   }
 
   /** The stream with this id. Undefined if it is closed. */
@@ -444,11 +445,11 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #drop(stream: Http2Stream): void {
-    this.#sender.forget(stream);
+    this.#sender.dropQueue(stream);
     this.#close(stream);
-    // `reset` returns true if the handler is still working. The stream then counts against
+    // `onReset` returns true if the handler is still working. The stream then counts against
     // `streamsMax` until it is answered.
-    if (stream.receiver?.reset() !== true) this.workEnded(stream);
+    if (stream.receiver?.onReset() !== true) this.onWorkEnd(stream);
   }
 
   #close(stream: Http2Stream): void {
@@ -459,7 +460,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #chargeReset(): void {
-    this.#resets.giveBack(this.#answered);
+    this.#resets.refund(this.#answered);
     this.#answered = 0;
     this.#charge(this.#resets, 'stream resets');
   }
@@ -469,16 +470,16 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #charge(budget: TokenBucket, what: string): void {
-    if (budget.take(this.nowMs)) return;
+    if (budget.tryTake(this.nowMs)) return;
     throw new ConnectionError(ErrorCode.enhanceYourCalm, `too many ${what}`);
   }
 
   #writeReset(id: number, code: ErrorCode): void {
-    this.#output.frame(FrameType.rstStream, 0, id, uint32(code));
+    this.#output.writeFrame(FrameType.rstStream, 0, id, uint32(code));
   }
 
   #writeWindowUpdate(id: number, increment: number): void {
-    this.#output.frame(FrameType.windowUpdate, 0, id, uint32(increment));
+    this.#output.writeFrame(FrameType.windowUpdate, 0, id, uint32(increment));
   }
 }
 

@@ -195,8 +195,8 @@ function ourSide() {
   const written: Buffer[] = [];
   let hasRefused = false;
   const server = new Http2Server({
-    interpret: (fields) => fields.flatMap(({ name, value }) => [name, value]),
-    refusal: () => {
+    interpretHeaders: (fields) => fields.flatMap(({ name, value }) => [name, value]),
+    encodeRefusal: () => {
       hasRefused = true;
       return Buffer.of(0x88);
     },
@@ -205,10 +205,10 @@ function ourSide() {
       return {
         endsSoon: false,
         data: (bytes, start, end) => (body += bytes.toString('hex', start, end)),
-        requestEnded: () => taken.push({ id, fields: fields as string[], body }),
-        reset: () => false,
-        drain: () => undefined,
-        room: () => undefined,
+        onRequestEnd: () => taken.push({ id, fields: fields as string[], body }),
+        onReset: () => false,
+        onServerClose: () => undefined,
+        onSendRoom: () => undefined,
       };
     },
   });

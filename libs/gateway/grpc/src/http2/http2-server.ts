@@ -14,7 +14,7 @@ import { Http2Session, type SessionOwner } from './session.ts';
 const TICK_MS = 500;
 
 export class Http2Server implements SessionOwner {
-  readonly threw: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
   readonly #handler: RequestHandler<unknown>;
   readonly #limits: Http2Limits;
   readonly #onTick: () => void;
@@ -40,7 +40,7 @@ export class Http2Server implements SessionOwner {
     onDrop: () => void = () => undefined,
     threw: (error: unknown) => void = crash,
   ) {
-    this.threw = threw;
+    this.onError = threw;
     this.#handler = handler;
     this.#onTick = onTick;
     this.#onDrop = onDrop;

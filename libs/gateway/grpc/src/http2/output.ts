@@ -34,7 +34,7 @@ export class Output {
   }
 
   /** Whether the socket has asked to wait for 'drain'. */
-  get blocked(): boolean {
+  get isBlocked(): boolean {
     return this.#blocked;
   }
 
@@ -52,7 +52,7 @@ export class Output {
     return at;
   }
 
-  frame(type: number, flags: number, streamId: number, payload: Uint8Array): void {
+  writeFrame(type: number, flags: number, streamId: number, payload: Uint8Array): void {
     const at = this.reserve(FRAME_HEAD_BYTES + payload.length);
     writeFrameHead(this.bytes, at, payload.length, type, flags, streamId);
     this.bytes.set(payload, at + FRAME_HEAD_BYTES);
@@ -74,7 +74,7 @@ export class Output {
     if (copied || socket.writableLength === 0) recycle(bytes);
   }
 
-  drained(): void {
+  onDrain(): void {
     this.#blocked = false;
   }
 

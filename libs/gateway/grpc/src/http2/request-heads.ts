@@ -33,7 +33,7 @@ const MEMO_BLOCK_BYTES_MAX = 512;
 const HASH_PRIME = 0x0100_0193;
 
 export class RequestHeads<Request> {
-  /** Decodes blocks that arrive in parts. The resulting lists are passed to `fromHeaderList` or `areTrailers`. */
+  /** Decodes blocks that arrive in parts. The resulting lists are passed to `fromHeaderList` or `areValidTrailers`. */
   readonly split: SplitBlock;
   readonly #decoder: HeaderDecoder;
   readonly #interpret: (fields: readonly HeaderField[]) => Request;
@@ -66,7 +66,7 @@ export class RequestHeads<Request> {
    * Decodes the block, because that may change the table. Returns whether it is valid as trailers.
    */
   decodeTrailers(bytes: Buffer, start: number, end: number): boolean {
-    return this.areTrailers(this.#decoder.decode(bytes, start, end));
+    return this.areValidTrailers(this.#decoder.decode(bytes, start, end));
   }
 
   fromHeaderList({ fields, tooLarge }: HeaderList): Head<Request> {
@@ -78,7 +78,7 @@ export class RequestHeads<Request> {
     return { kind: 'request', request: this.#interpret(trimmed), contentLength };
   }
 
-  areTrailers({ fields, tooLarge }: HeaderList): boolean {
+  areValidTrailers({ fields, tooLarge }: HeaderList): boolean {
     return !tooLarge && checkTrailers(trimValues(fields));
   }
 }

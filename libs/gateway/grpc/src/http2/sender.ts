@@ -32,9 +32,9 @@ import type { Http2Stream, StreamSender } from './stream.ts';
 export interface SenderHost {
   readonly nowMs: number;
   /** The last frame of the response was written. */
-  localEnded(stream: Http2Stream): void;
+  onLocalEnd(stream: Http2Stream): void;
   /** The work for the stream has ended, even if the stream no longer exists. */
-  workEnded(stream: Http2Stream): void;
+  onWorkEnd(stream: Http2Stream): void;
   resetStream(stream: Http2Stream, code: ErrorCode): void;
 }
 
@@ -67,7 +67,7 @@ export class Sender implements StreamSender {
   }
 
   /** Whether more bytes wait for windows or the socket than the connection should hold. */
-  get overfull(): boolean {
+  get isOverfull(): boolean {
     return this.#queuedBytes > this.#queuedBytesMax;
   }
 
@@ -75,7 +75,7 @@ export class Sender implements StreamSender {
     return this.#queuedBytes + this.#output.waitingBytes > BACKLOG_BYTES;
   }
 
-  answer(
+  sendResponse(
     stream: Http2Stream,
     headers: Buffer,
     prefix: Buffer,
@@ -110,7 +110,7 @@ export class Sender implements StreamSender {
 
   sendHeaders(stream: Http2Stream, block: Buffer, endStream: boolean): void {
     if (!stream.alive || !stream.localOpen) {
-      if (endStream) this.#host.workEnded(stream);
+      if (endStream) this.#host.onWorkEnd(stream);
       return;
     }
     this.#writeBlock(stream.id, block, endStream ? Flag.endStream : 0);
@@ -122,7 +122,7 @@ export class Sender implements StreamSender {
     const out = this.#output;
     const length = prefix.length + message.length;
     const sendableBytes = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
-    if (stream.queue !== undefined || length > sendableBytes || out.blocked) {
+    if (stream.queue !== undefined || length > sendableBytes || out.isBlocked) {
       this.#enqueue(stream, prefix, message);
       return this.#sendQueued(stream);
     }
@@ -141,7 +141,7 @@ export class Sender implements StreamSender {
       return;
     }
     stream.trailers = block;
-    this.#host.workEnded(stream);
+    this.#host.onWorkEnd(stream);
     this.#sendQueued(stream);
   }
 
@@ -164,7 +164,7 @@ export class Sender implements StreamSender {
   }
 
   /** Drops the stream's queue, once the queue is empty or the stream no longer exists. */
-  forget(stream: Http2Stream): void {
+  dropQueue(stream: Http2Stream): void {
     this.#queuedBytes -= stream.queuedBytes;
     stream.queue = undefined;
     stream.trailers = undefined;
@@ -174,7 +174,7 @@ export class Sender implements StreamSender {
   }
 
   /** Streams whose queue has made no progress since `beforeMs`. */
-  stalled(beforeMs: number): readonly Http2Stream[] {
+  stalledStreams(beforeMs: number): readonly Http2Stream[] {
     return [...this.#waiting].filter(({ movedMs }) => movedMs < beforeMs);
   }
 
@@ -184,7 +184,7 @@ export class Sender implements StreamSender {
    */
   pump(): void {
     for (const stream of this.#waiting) {
-      if (this.#output.blocked || this.#window <= 0) break;
+      if (this.#output.isBlocked || this.#window <= 0) break;
       if (!this.#sendFrame(stream) || stream.queue === undefined) continue;
       // Move the stream to the end, or the first streams would use up the whole window.
       this.#waiting.delete(stream);
@@ -193,18 +193,18 @@ export class Sender implements StreamSender {
     if (this.#drainedStreams.length === 0) return;
     const drainedStreams = this.#drainedStreams;
     this.#drainedStreams = [];
-    for (const stream of drainedStreams) stream.receiver?.room();
+    for (const stream of drainedStreams) stream.receiver?.onSendRoom();
   }
 
   /** Sends as much as possible of one stream. */
   #sendQueued(stream: Http2Stream): void {
-    while (stream.queue !== undefined && !this.#output.blocked && this.#sendFrame(stream));
+    while (stream.queue !== undefined && !this.#output.isBlocked && this.#sendFrame(stream));
   }
 
   /** Returns false if the stream no longer exists. Its work is then reported as ended. */
   #maySendElseEndWork(stream: Http2Stream): boolean {
     if (stream.alive && stream.localOpen && stream.trailers === undefined) return true;
-    this.#host.workEnded(stream);
+    this.#host.onWorkEnd(stream);
     return false;
   }
 
@@ -243,7 +243,7 @@ export class Sender implements StreamSender {
 
   #onQueueEmptied(stream: Http2Stream): void {
     const { trailers } = stream;
-    this.forget(stream);
+    this.dropQueue(stream);
     if (trailers === undefined) return;
     this.#writeBlock(stream.id, trailers, Flag.endStream);
     this.#finishStream(stream);
@@ -251,18 +251,18 @@ export class Sender implements StreamSender {
 
   #finishStream(stream: Http2Stream): void {
     stream.localOpen = false;
-    this.#host.workEnded(stream);
-    this.#host.localEnded(stream);
+    this.#host.onWorkEnd(stream);
+    this.#host.onLocalEnd(stream);
   }
 
   /** Writes HEADERS, and CONTINUATION if the block does not fit in one frame. */
   #writeBlock(id: number, block: Uint8Array, flags: number): void {
     const max = FRAME_BYTES_MAX;
     const first = block.length <= max ? Flag.endHeaders | flags : flags;
-    this.#output.frame(FrameType.headers, first, id, block.subarray(0, max));
+    this.#output.writeFrame(FrameType.headers, first, id, block.subarray(0, max));
     for (let at = max; at < block.length; at += max) {
       const last = at + max >= block.length ? Flag.endHeaders : 0;
-      this.#output.frame(FrameType.continuation, last, id, block.subarray(at, at + max));
+      this.#output.writeFrame(FrameType.continuation, last, id, block.subarray(at, at + max));
     }
   }
 }

@@ -30,7 +30,7 @@ export interface SessionOwner {
   /** The owner must call `flush` at the end of the event-loop turn. */
   scheduleFlush(session: Http2Session): void;
   /** Called with an unexpected exception, after which the session ends. */
-  threw(error: unknown): void;
+  onError(error: unknown): void;
   closed(session: Http2Session): void;
 }
 
@@ -73,7 +73,7 @@ export class Http2Session {
     const onPingAck = (payload: Buffer): void => this.#onPingAck(payload);
     const output = this.#output;
     this.#connection = new Http2Connection({ limits, handler, output, nowMs, onPingAck });
-    this.#parser = new FrameParser(this.#connection.frame);
+    this.#parser = new FrameParser(this.#connection.handleFrame);
     this.#sendPreface();
     socket.on('data', (chunk: Buffer) => this.#read(chunk));
     socket.on('drain', () => this.#onSocketDrain());
@@ -103,7 +103,7 @@ export class Http2Session {
     }
     // `WINDOW_MAX` (2^31-1) is also the highest stream id, so this GOAWAY refuses nothing.
     this.#sendGoaway(WINDOW_MAX, ErrorCode.noError, '');
-    this.#output.frame(FrameType.ping, 0, 0, DRAIN);
+    this.#output.writeFrame(FrameType.ping, 0, 0, DRAIN);
     this.#connection.drainStreams();
   }
 
@@ -140,10 +140,10 @@ export class Http2Session {
       [SettingId.initialWindowSize, firstWindowOf(this.#limits)],
       [SettingId.maxHeaderListSize, headerListBytesMax],
     ]);
-    this.#output.frame(FrameType.settings, 0, 0, settings);
+    this.#output.writeFrame(FrameType.settings, 0, 0, settings);
     const windowIncrement = Buffer.alloc(4);
     windowIncrement.writeUInt32BE(connectionWindowBytes - WINDOW_DEFAULT);
-    this.#output.frame(FrameType.windowUpdate, 0, 0, windowIncrement);
+    this.#output.writeFrame(FrameType.windowUpdate, 0, 0, windowIncrement);
   }
 
   #read(chunk: Buffer): void {
@@ -159,7 +159,7 @@ export class Http2Session {
       if (error instanceof ConnectionError) this.#fail(error.code, error.message);
       else if (error instanceof HpackError) this.#fail(ErrorCode.compressionError, error.message);
       else {
-        this.#owner.threw(error);
+        this.#owner.onError(error);
         this.#fail(ErrorCode.internalError, 'an unexpected error');
       }
     }
@@ -177,7 +177,7 @@ export class Http2Session {
     const nowMs = performance.now();
     this.#lastActivityMs = nowMs;
     this.#connection.nowMs = nowMs;
-    this.#output.drained();
+    this.#output.onDrain();
     this.#connection.pump();
     if (this.#state === 'draining') this.#maybeEnd();
     if (!this.#paused || this.#output.waitingBytes > this.#limits.outputBytesMax) return;
@@ -191,7 +191,7 @@ export class Http2Session {
       if (nowMs - this.#pingedMs > keepaliveTimeoutMs) this.destroy();
     } else if (nowMs - this.#lastActivityMs > keepaliveMs) {
       this.#pingedMs = nowMs;
-      this.#output.frame(FrameType.ping, 0, 0, KEEPALIVE);
+      this.#output.writeFrame(FrameType.ping, 0, 0, KEEPALIVE);
     }
   }
 
@@ -239,6 +239,6 @@ export class Http2Session {
     payload.writeUInt32BE(lastId, 0);
     payload.writeUInt32BE(code, 4);
     payload.write(message, 8, 'latin1');
-    this.#output.frame(FrameType.goaway, 0, 0, payload);
+    this.#output.writeFrame(FrameType.goaway, 0, 0, payload);
   }
 }

@@ -20,21 +20,21 @@ export interface StreamReceiver {
   /** A part of the body. */
   data(bytes: Buffer, start: number, end: number): void;
   /** The peer has sent the whole request. */
-  requestEnded(): void;
+  onRequestEnd(): void;
   /**
    * The stream no longer exists. Returns true if work for it continues. The stream then counts
    * against the connection's stream limit until it is answered, although that answer is not sent.
    */
-  reset(): boolean;
+  onReset(): boolean;
   /** Called when the server closes. A call that would stay open until the peer ends it must end now. */
-  drain(): void;
+  onServerClose(): void;
   /** Called when the stream's queue has shrunk to `roomBelow` bytes or fewer. */
-  room(): void;
+  onSendRoom(): void;
 }
 
 /** Sends data of a stream, with flow control. */
 export interface StreamSender {
-  answer(
+  sendResponse(
     stream: Http2Stream,
     headers: Buffer,
     prefix: Buffer,
@@ -46,7 +46,7 @@ export interface StreamSender {
   sendTrailers(stream: Http2Stream, block: Buffer): void;
   abort(stream: Http2Stream, code: ErrorCode): void;
   /** Whether more bytes wait on the connection than it should hold. */
-  readonly overfull: boolean;
+  readonly isOverfull: boolean;
   /** Whether the peer is far behind with reading. */
   readonly isBackedUp: boolean;
   readonly socket: Duplex;
@@ -75,7 +75,7 @@ export class Http2Stream {
   queue: SendQueue | undefined;
   /** Called once when the queue is sent or dropped. */
   onQueueEnd: (() => void) | undefined;
-  /** The receiver's `room` is called once when the queue shrinks to this many bytes. -1 disables the call. */
+  /** The receiver's `onSendRoom` is called once when the queue shrinks to this many bytes. -1 disables the call. */
   roomBelow = -1;
   /** Sent when the queue is empty. */
   trailers: Uint8Array | undefined;
@@ -111,7 +111,7 @@ export class Http2Stream {
 
   /** Sends a whole response. `prefix` is copied. The stream takes ownership of `message`. */
   answer(headers: Buffer, prefix: Buffer, message: Uint8Array, trailers: Buffer): void {
-    this.#sender.answer(this, headers, prefix, message, trailers);
+    this.#sender.sendResponse(this, headers, prefix, message, trailers);
   }
 
   /** Sends a response of header fields only, or the beginning of a longer one. */
@@ -155,6 +155,6 @@ export class Http2Stream {
    * should end.
    */
   get overfull(): boolean {
-    return this.#sender.overfull;
+    return this.#sender.isOverfull;
   }
 }

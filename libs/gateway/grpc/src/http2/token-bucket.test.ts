@@ -2,7 +2,7 @@ import { TokenBucket } from './token-bucket.ts';
 
 function takeAll(bucket: TokenBucket, nowMs: number): number {
   let count = 0;
-  while (bucket.take(nowMs)) count++;
+  while (bucket.tryTake(nowMs)) count++;
   return count;
 }
 
@@ -15,7 +15,7 @@ test('a bucket allows its burst, and then refills over time', () => {
 
 test('returned tokens never exceed the burst', () => {
   const bucket = new TokenBucket(10, 0, 0);
-  bucket.take(0);
-  bucket.giveBack(100);
+  bucket.tryTake(0);
+  bucket.refund(100);
   expect(takeAll(bucket, 0)).toBe(10);
 });

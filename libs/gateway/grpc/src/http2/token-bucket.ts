@@ -16,7 +16,7 @@ export class TokenBucket {
   }
 
   /** Returns false if the budget is used up. */
-  take(nowMs: number): boolean {
+  tryTake(nowMs: number): boolean {
     if (this.#tokens < 1) {
       const refill = ((nowMs - this.#refilledMs) * this.#perSecond) / 1_000;
       this.#tokens = Math.min(this.#burst, this.#tokens + refill);
@@ -28,7 +28,7 @@ export class TokenBucket {
   }
 
   /** Refunds `count` tokens as a reward for useful work. The bucket never holds more than `burst`. */
-  giveBack(count: number): void {
+  refund(count: number): void {
     this.#tokens = Math.min(this.#burst, this.#tokens + count);
   }
 }

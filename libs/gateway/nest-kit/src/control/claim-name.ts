@@ -36,5 +36,5 @@ export async function claimName(
     );
   }
   // From now on, this process answers `hello` as running.
-  self.run();
+  self.markRunning();
 }

@@ -70,7 +70,7 @@ describe('the control plane', () => {
       process: self.process,
       running: false,
     });
-    self.run();
+    self.markRunning();
     expect(await hello(codec('node-2'))).toMatchObject({ running: true });
   });
 
@@ -116,7 +116,7 @@ describe('the control plane', () => {
     const stop = monitorGatewayName({ bus, frames: codec(), subjects, self: first, timers, log });
     timers.fire();
     apps.push(await start(bus, second));
-    second.run();
+    second.markRunning();
     expect(logged).toEqual([]);
     timers.fire();
     await eventually('it is reported', () => logged.length > 0);

@@ -17,7 +17,7 @@ export class Self {
   }
 
   /** Marks the name as claimed, so that a later process with the same name must exit. */
-  run(): void {
+  markRunning(): void {
     this.#running = true;
   }
 

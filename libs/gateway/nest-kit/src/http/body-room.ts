@@ -13,7 +13,7 @@ import { onClosed } from './on-closed.ts';
 export interface BodyMemoryLimiterOptions {
   readonly bytesMax: number;
   /** The size limit of one body. This much is reserved for a body without a Content-Length. */
-  readonly largest: (request: IncomingMessage) => number;
+  readonly bodyBytesMaxOf: (request: IncomingMessage) => number;
   readonly waitMsMax: (request: IncomingMessage) => number;
 }
 
@@ -46,7 +46,7 @@ export class BodyRoom {
    * argument is false if the queue is full or the wait times out. The memory is released when
    * `response` closes.
    */
-  take(
+  reserve(
     request: IncomingMessage,
     response: ServerResponse,
     callback: (hasRoom: boolean) => void,
@@ -80,7 +80,7 @@ export class BodyRoom {
     const contentLength = request.headers['content-length'];
     if (contentLength === undefined && request.headers['transfer-encoding'] === undefined) return 0;
     // Reserve at most the size limit, because a body that is declared longer is refused unread.
-    const largest = this.#options.largest(request);
+    const largest = this.#options.bodyBytesMaxOf(request);
     return Math.min(Number(contentLength ?? largest), largest);
   }
 }

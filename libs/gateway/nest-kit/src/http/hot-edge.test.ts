@@ -91,7 +91,7 @@ describe('answers', () => {
       await until(() => server.hot.length === 2);
       const [a, b] = server.hot as [Http1Request, Http1Request];
       answerHot(b);
-      const sent = a.respondParts(200, '', 64 * PART.length, parts(64));
+      const sent = a.respondInParts(200, '', 64 * PART.length, parts(64));
       await until(() => source.taken > 0);
       for (let turn = 0; turn < 1_000; turn++) await new Promise(setImmediate);
       // The buffers of the two sockets take some megabytes.
@@ -110,7 +110,7 @@ describe('answers', () => {
       socket.pause();
       socket.write(get('a'));
       await until(() => server.hot.length === 1);
-      const sent = server.hot[0]?.respondParts(200, '', 1e9, parts(Infinity));
+      const sent = server.hot[0]?.respondInParts(200, '', 1e9, parts(Infinity));
       await until(() => source.taken > 0);
       socket.destroy();
       await sent;
@@ -126,7 +126,7 @@ describe('answers', () => {
         yield PART;
         throw new Error('no more');
       }
-      const sent = server.hot[0]?.respondParts(200, '', 2 * PART.length, failing());
+      const sent = server.hot[0]?.respondInParts(200, '', 2 * PART.length, failing());
       await expect(sent).rejects.toThrow('no more');
       expect((await received).received.length).toBeLessThan(2 * PART.length);
     });
@@ -291,7 +291,7 @@ describe('time', () => {
     socket.pause();
     socket.write(get('a').repeat(100));
     await until(() => server.hot.length > 0);
-    await until(() => server.edge?.connections === 0);
+    await until(() => server.edge?.connectionCount === 0);
     const received = collect(socket);
     socket.resume();
     expect((await received).received.match(/HTTP/g)?.length).toBeLessThan(100);
@@ -373,7 +373,7 @@ describe('draining', () => {
     await start();
     const received = collect(socket);
     socket.write('PUT /k/a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\na');
-    await until(() => server.edge?.connections === 1);
+    await until(() => server.edge?.connectionCount === 1);
     for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate);
     server.edge?.drain();
     socket.write(rest);

@@ -87,7 +87,7 @@ export class HttpApp {
     this.#sockets = sockets;
     this.#server = app.getHttpServer();
     this.#server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
-      sockets.take(request, socket, head),
+      sockets.upgrade(request, socket, head),
     );
     this.#server.maxConnections = limits.connectionsMax;
     this.#limits = limits;
@@ -136,7 +136,7 @@ export class HttpApp {
     this.#edge = serveHotRoutes(this.#server, routes, this.#log, this.#limits, this.#crossOrigin);
   }
 
-  /** `listener` sees each connection before its first request. Call it after `serveHot`, and before `putBehind`. */
+  /** `listener` sees each connection before its first request. Call it after `serveHot`, and before `setFrontListener`. */
   onConnection(listener: (socket: Socket) => void): void {
     this.#server.prependListener('connection', listener);
   }
@@ -145,7 +145,7 @@ export class HttpApp {
    * Routes each connection to a front listener, which passes it on by calling `serve`. Call it
    * after `serveHot`, and before `listen`.
    */
-  putBehind(open: (serve: (socket: Socket) => void) => FrontListener): void {
+  setFrontListener(open: (serve: (socket: Socket) => void) => FrontListener): void {
     const server = this.#server;
     const originalListeners = server.listeners('connection');
     const listener = open((socket) => {
@@ -175,7 +175,7 @@ export class HttpApp {
   }
 
   /** In place of `listen`: returns the function that serves a connection which was accepted elsewhere. */
-  async acceptor(): Promise<(socket: Socket) => void> {
+  async createAcceptor(): Promise<(socket: Socket) => void> {
     await this.#app.getHttpAdapter().getInstance().ready();
     // The server never listens itself, but Node starts enforcing timeouts and tracking idle
     // connections only on this event.
@@ -186,7 +186,7 @@ export class HttpApp {
   /**
    * Stops accepting connections, gives requests in flight up to `graceMs` to finish, then runs the
    * modules' shutdown hooks. Idle connections are closed immediately. `drained` must resolve when
-   * the connections passed to `acceptor` have closed.
+   * the connections passed to `createAcceptor` have closed.
    */
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
     // Repeat the sweep, because Node closes only the connections that are idle when it stops
@@ -266,7 +266,7 @@ function configure(
   fastify.addHook('onRoute', (route) => routes.add(route.method, route.url));
   // Makes pipelined reads and writes on one connection wait for each other.
   const turns = new Turns();
-  fastify.addHook('onRequest', (request, reply) => turns.take(request.raw, reply.raw));
+  fastify.addHook('onRequest', (request, reply) => turns.waitForTurn(request.raw, reply.raw));
   fastify.addHook('onRequest', (request, _reply, done) => {
     if (request.headers.host === undefined && request.raw.httpVersion === '1.1') {
       done(new FailureException(failure('INVALID_ARGUMENT', 'The Host header is missing.')));
@@ -274,12 +274,12 @@ function configure(
   });
   const bodyLimiter = new BodyRoom({
     bytesMax: bodiesBytesMax,
-    largest: ({ method = '' }) =>
+    bodyBytesMaxOf: ({ method = '' }) =>
       rawBodyMethods.includes(method) ? rawBodyBytesMax : bodyBytesMax,
     waitMsMax: bodyWaitMsMax,
   });
   fastify.addHook('onRequest', (request, reply, done) => {
-    bodyLimiter.take(request.raw, reply.raw, (hasRoom) =>
+    bodyLimiter.reserve(request.raw, reply.raw, (hasRoom) =>
       done(hasRoom ? undefined : new FailureException(overloadedFailure())),
     );
   });

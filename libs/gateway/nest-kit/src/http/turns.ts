@@ -22,7 +22,7 @@ export class Turns {
   readonly #turns = new WeakMap<Socket, Turn>();
 
   /** Resolves when the request may be served. */
-  take({ method, socket }: IncomingMessage, response: ServerResponse): Promise<void> {
+  waitForTurn({ method, socket }: IncomingMessage, response: ServerResponse): Promise<void> {
     const isRead = method === 'GET' || method === 'HEAD';
     const previous = this.#turns.get(socket);
     const isOver =

@@ -37,7 +37,7 @@ export class WebSocketRoutes {
     return this.#crossOrigin.refusalOfSocket(request);
   }
 
-  take(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const route = this.#routeOf(request);
     if (route === undefined) socket.destroy();
     else route(request, socket, head);

@@ -52,7 +52,9 @@ export class Access implements AccessView {
   /** `initial` is written to a store that has no rules, and is in force until the store has rules. */
   constructor(log: EventLog, initial?: AccessDocument, thread?: GatewayThread) {
     this.#log = log;
-    this.#threads = thread?.channel<number>('access rules', (revision) => this.reach(revision));
+    this.#threads = thread?.channel<number>('access rules', (revision) =>
+      this.waitForRevision(revision),
+    );
     this.#initial = initial;
     if (initial !== undefined) this.#rules = new Rules(0, encodeDocument(initial));
   }
@@ -86,25 +88,25 @@ export class Access implements AccessView {
   }
 
   /** Resolves once rules of at least this revision are loaded, or after `stop`. */
-  reach(revision: number): Promise<void> {
+  waitForRevision(revision: number): Promise<void> {
     this.#wantedRevision = Math.max(this.#wantedRevision, revision);
     if (this.revision >= revision) return Promise.resolve();
     this.#reading ??= this.#catchUp().finally(() => (this.#reading = undefined));
     return this.#reading;
   }
 
-  async reachOnAllThreads(revision: number): Promise<void> {
-    await Promise.all([this.reach(revision), this.#threads?.askOthers(revision)]);
+  async loadRevisionOnAllThreads(revision: number): Promise<void> {
+    await Promise.all([this.waitForRevision(revision), this.#threads?.askOthers(revision)]);
   }
 
   /** Loads the current rules if this copy is stale. For requests that read no key. */
-  async confirm(timeoutMs: number): Promise<Failure | undefined> {
+  async refresh(timeoutMs: number): Promise<Failure | undefined> {
     const answer = await this.#client?.get(PROBE, timeoutMs);
     return isFailure(answer) ? answer : undefined;
   }
 
   /**
-   * Like `confirm`, but asks a single storage, which may lag briefly. For reports, which must work
+   * Like `refresh`, but asks a single storage, which may lag briefly. For reports, which must work
    * without a majority and must not wake an idle consensus.
    */
   async refreshFromReplica(): Promise<void> {
@@ -112,14 +114,14 @@ export class Access implements AccessView {
   }
 
   /** Resolves once it is known whether the store has rules, which may take until the store is ready. */
-  async known(): Promise<void> {
-    while (!this.#stopped && (await this.confirm(READ_MS)) !== undefined) await pause();
+  async waitUntilKnown(): Promise<void> {
+    while (!this.#stopped && (await this.refresh(READ_MS)) !== undefined) await pause();
   }
 
   /** Compares the configuration with the rules of the store, once these are known. */
   async warnOfUnusedSettings(logins = ALL_LOGINS): Promise<void> {
     if (this.#initial === undefined && !assignsRoles(logins)) return;
-    await this.known();
+    await this.waitUntilKnown();
     const { document, isUnreadable } = this.#rules;
     if (this.#stopped || isUnreadable) return;
     for (const warning of unusedSettings(document, this.#initial ?? NO_DOCUMENT, logins)) {
@@ -144,7 +146,7 @@ export class Access implements AccessView {
     while (this.revision === 0 && !this.#stopped) {
       const done = await client.write(command, READ_MS, 0);
       if (done.kind === 'decided' && done.outcome.kind === 'access-set') {
-        await this.reach(done.outcome.access);
+        await this.waitForRevision(done.outcome.access);
         this.#log.event(
           'info',
           'initialized the store with the roles and users from the configuration',
@@ -154,7 +156,7 @@ export class Access implements AccessView {
           this.#log.event('warn', warning, {});
         }
       } else if (done.kind === 'decided' && done.outcome.kind === 'rejected') {
-        await this.reach(done.outcome.actualVersion);
+        await this.waitForRevision(done.outcome.actualVersion);
       }
       if (this.revision === 0) await pause();
     }

@@ -202,9 +202,9 @@ export class GuardedClient implements KvClient {
       const refusal =
         (leaseCheck && (await leaseCheck)) ??
         this.refusalOfIdempotencyKey(request.idempotencyKey) ??
-        this.#limits.write(user, request);
+        this.#limits.chargeWrite(user, request);
       if (refusal !== undefined) return refusal;
-      if (attempt === 0) this.#keyMonitor.write(request);
+      if (attempt === 0) this.#keyMonitor.recordWrite(request);
       const command = this.#withPrincipal(user?.isGuest === true ? withGuestKey(request) : request);
       let result = await this.#gate.write(command, leftMs, revision);
       const retried = this.#gate.retry?.(command, result, endMs, revision);
@@ -212,7 +212,7 @@ export class GuardedClient implements KvClient {
       if (result.kind === 'decided' && result.outcome.kind === 'access-set') {
         // This write changed the rules, and `outcome.access` is their new revision. Answer only
         // when they are in force at this gateway too.
-        await this.#access.reachOnAllThreads(result.outcome.access);
+        await this.#access.loadRevisionOnAllThreads(result.outcome.access);
       }
       if (!hadOutdatedRules(result))
         return user && isIsolated(user) ? withoutUsage(result) : result;
@@ -286,7 +286,7 @@ export class GuardedClient implements KvClient {
     let watch: Watch | undefined;
     let isClosed = false;
     this.#access
-      .confirm(CONFIRM_MS)
+      .refresh(CONFIRM_MS)
       .then(() => {
         if (!isClosed) watch = this.#openWatch(request, sink);
       })
@@ -320,7 +320,7 @@ export class GuardedClient implements KvClient {
     });
     const cleanUp = (): void => {
       const holdsSlot = !hasEnded && limitedUser !== undefined && rateLimited === undefined;
-      if (holdsSlot) this.#limits.release(limitedUser);
+      if (holdsSlot) this.#limits.releaseWatch(limitedUser);
       hasEnded = true;
       unsubscribe();
     };
@@ -412,7 +412,7 @@ export class GuardedClient implements KvClient {
   }
 
   /** The caller's principal, roles and permissions. */
-  async standing(): Promise<Standing | Failure> {
+  async whoAmI(): Promise<Standing | Failure> {
     const refusal = await this.#runAuthorizedReport(needsNothing, undefined, async () => undefined);
     return refusal ?? this.#callerInfo;
   }
@@ -449,7 +449,7 @@ export class GuardedClient implements KvClient {
     if (refusal?.code === 'PERMISSION_DENIED') {
       // Reload the rules: the permission may have been granted through another gateway. A denied
       // request never reaches the store, so it would not discover the newer rules.
-      await this.#access.confirm(CONFIRM_MS);
+      await this.#access.refresh(CONFIRM_MS);
       return this.#refusal(needsOf, subject);
     }
     const { verify } = this.#caller;
@@ -471,7 +471,7 @@ export class GuardedClient implements KvClient {
   ): Promise<Failure | undefined> {
     const refusal = await this.#authorize(needsOf, subject);
     if (refusal !== undefined || this.#caller.isOwner === true) return refusal;
-    return (await this.#access.confirm(timeoutMs)) ?? this.#authorize(needsOf, subject);
+    return (await this.#access.refresh(timeoutMs)) ?? this.#authorize(needsOf, subject);
   }
 
   /**

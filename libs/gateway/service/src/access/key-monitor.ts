@@ -4,7 +4,7 @@ import type { WriteRequest } from '@kvstore/state-machine';
 /** The monitor is called once for each permitted request, and must copy the bytes that it keeps. */
 export interface KeyMonitor {
   read(namespace: string, key: Uint8Array): void;
-  write(request: WriteRequest): void;
+  recordWrite(request: WriteRequest): void;
   reportOfAllThreads(): Promise<SampledKeys>;
 }
 
@@ -24,6 +24,6 @@ export interface SampledKeys {
 
 export const NO_KEY_MONITOR: KeyMonitor = {
   read() {},
-  write() {},
+  recordWrite() {},
   reportOfAllThreads: async () => ({ seconds: 1, keys: [] }),
 };

@@ -61,7 +61,10 @@ export class Limits {
   }
 
   /** A large value may exceed the limit. Later writes are refused until the excess is paid off. */
-  write(user: KnownUser | undefined, request: WriteRequest & RequestStep): Failure | undefined {
+  chargeWrite(
+    user: KnownUser | undefined,
+    request: WriteRequest & RequestStep,
+  ): Failure | undefined {
     const limit = this.#access.rules.limitOf(request.namespace);
     if (user?.bytes_per_second === undefined && limit === undefined) return undefined;
     // Administrative commands carry a namespace too. They are exempt, so that the namespace's
@@ -76,14 +79,14 @@ export class Limits {
     );
   }
 
-  /** Counts a new watch, or refuses it. Call `release` when a counted watch ends. */
+  /** Counts a new watch, or refuses it. Call `releaseWatch` when a counted watch ends. */
   watch(user: KnownUser): Failure | undefined {
     const { watches: max, username } = user;
-    if (max === undefined || this.#userMeter(username).addWatch(max)) return undefined;
+    if (max === undefined || this.#userMeter(username).tryAddWatch(max)) return undefined;
     return rateLimitFailure(username, `${max} open watches`);
   }
 
-  release({ watches, username }: KnownUser): void {
+  releaseWatch({ watches, username }: KnownUser): void {
     if (watches !== undefined) this.#userMeter(username).removeWatch();
   }
 

@@ -8,7 +8,7 @@ export interface Meter {
    */
   charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number;
   /** Counts a watch, unless `max` are open. */
-  addWatch(max: number): boolean;
+  tryAddWatch(max: number): boolean;
   removeWatch(): void;
   clear(): void;
   /** Whether this meter can be dropped without losing state. */
@@ -54,7 +54,7 @@ export class CellMeter implements Meter {
     return 0;
   }
 
-  addWatch(max: number): boolean {
+  tryAddWatch(max: number): boolean {
     const watches = this.#get(WATCHES_CELL);
     if (watches < max) this.#set(WATCHES_CELL, watches + 1);
     return watches < max;

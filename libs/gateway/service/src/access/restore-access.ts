@@ -51,7 +51,7 @@ export class RestoreAccess {
     const { logins, hasToken = false } = authenticator;
     if (state.settings?.users !== 'restored' || hasToken || logins === undefined) return state;
     // This gateway may not have loaded the restored users yet.
-    if (!access.rules.hasUsers) await access.confirm(CONFIRM_MS);
+    if (!access.rules.hasUsers) await access.refresh(CONFIRM_MS);
     const { document } = access.rules;
     const lockout = document.users.length === 0 ? undefined : lockoutOf(document, logins);
     if (lockout === undefined) return state;

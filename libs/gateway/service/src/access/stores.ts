@@ -47,7 +47,7 @@ export class Stores {
   }
 
   /** Returns the store for one request, and counts that request against the user's rate limit. */
-  enter(caller: Caller): Store | Failure {
+  admitRequest(caller: Caller): Store | Failure {
     const store = this.of(caller);
     return store.client.refusalOfRequest() ?? store;
   }

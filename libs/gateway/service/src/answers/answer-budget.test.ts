@@ -14,7 +14,7 @@ beforeEach(() => {
 
 function open(client: { hasLeft?: boolean; isBackedUp?: boolean } = {}): AnswerMemory {
   return new AnswerMemory(budget, {
-    hasLeft: () => client.hasLeft === true,
+    hasDisconnected: () => client.hasLeft === true,
     isBackedUp: () => client.isBackedUp === true,
   });
 }
@@ -22,7 +22,7 @@ function open(client: { hasLeft?: boolean; isBackedUp?: boolean } = {}): AnswerM
 /** An answer whose client does not read. */
 function unsent(bytes: number): AnswerMemory {
   const memory = open();
-  memory.add(bytes);
+  memory.forceReserve(bytes);
   return memory;
 }
 
@@ -35,7 +35,7 @@ test('answers that grow concurrently all finish without a timeout, and stay with
         expect(await memory.reserve(bytes, 1)).toBeUndefined();
         peakBytes = Math.max(peakBytes, budget.heldBytes);
       }
-      memory.settle();
+      memory.finishGrowing();
       for (let turns = dice.below(30); turns > 0; turns--) await Promise.resolve();
       memory.close();
     };
@@ -101,6 +101,6 @@ test('a result that does not fit is read again, and reserved at its new size', a
 test('a read that ends after its answer has failed reserves nothing', () => {
   const memory = unsent(MIB);
   memory.close();
-  memory.add(MIB);
+  memory.forceReserve(MIB);
   expect([memory.tryReserve(MIB), budget.heldBytes]).toEqual([false, 0]);
 });

@@ -24,7 +24,7 @@ import type { AnswerLedger } from './answer-ledger.ts';
 /** The client of an answer. */
 export interface Recipient {
   /** Whether the client has disconnected and cannot receive the answer. */
-  hasLeft(): boolean;
+  hasDisconnected(): boolean;
   /** Whether earlier answers on its connection are still unsent. */
   isBackedUp?(): boolean;
 }
@@ -111,11 +111,11 @@ export class AnswerBudget {
 
   /** Whether an answer waits on any thread. */
   get isContended(): boolean {
-    return this.#waiters.size > 0 || this.#ledger?.othersWait === true;
+    return this.#waiters.size > 0 || this.#ledger?.areOthersWaiting === true;
   }
 
   /** How many concurrent reads of this size one answer may run, from 1 to `max`. */
-  readsAtOnce(readBytes: number, max: number): number {
+  maxConcurrentReads(readBytes: number, max: number): number {
     return Math.max(1, Math.min(max, Math.floor(this.answerBytesMax / 4 / readBytes)));
   }
 
@@ -177,7 +177,7 @@ export class AnswerBudget {
   }
 
   #fitsNode(heldBytes: number): boolean {
-    const othersBytes = this.#ledger?.othersBytes(this.#sharedBytesMax) ?? 0;
+    const othersBytes = this.#ledger?.bytesHeldByOthers(this.#sharedBytesMax) ?? 0;
     return heldBytes + othersBytes <= this.#nodeBytesMax;
   }
 
@@ -230,7 +230,7 @@ export class AnswerBudget {
     for (const waiter of this.#waiters) {
       const { account, bytes, deadlineMs } = waiter;
       const isStillAwaited =
-        nowMs < deadlineMs && !account.isClosed && !account.recipient?.hasLeft();
+        nowMs < deadlineMs && !account.isClosed && !account.recipient?.hasDisconnected();
       if (isStillAwaited && account.bytes + bytes <= this.answerBytesMax) continue;
       this.#waiters.delete(waiter);
       waiter.resolve(this.#refuse(account, bytes));

@@ -22,7 +22,7 @@ test('answers on several threads grow to the limit of the node, all finish, and 
         refusals.push(await memory.reserve(bytes, 10_000));
         peakBytes = Math.max(peakBytes, heldBytes());
       }
-      memory.settle();
+      memory.finishGrowing();
       await new Promise<void>((sent) => time.after(dice.below(30), sent));
       memory.close();
     };

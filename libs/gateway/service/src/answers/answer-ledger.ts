@@ -25,7 +25,7 @@ export class AnswerLedger {
 
   constructor(thread: GatewayThread) {
     const cells = (name: string, count: number) =>
-      new BigInt64Array(thread.shared(`answers.${name}`, 8 * count));
+      new BigInt64Array(thread.sharedMemory(`answers.${name}`, 8 * count));
     this.threads = thread.count + 1;
     this.#index = thread.index;
     this.#heldBytes = cells('held', this.threads);
@@ -35,7 +35,7 @@ export class AnswerLedger {
     this.#priority = cells('priority', 1);
   }
 
-  get othersWait(): boolean {
+  get areOthersWaiting(): boolean {
     return this.#otherThreadValues(this.#waiting).some((count) => count > 0);
   }
 
@@ -43,7 +43,7 @@ export class AnswerLedger {
    * The bytes held by the other threads. Each thread counts as at least `bytesMin`, because it
    * may reserve that much at any time.
    */
-  othersBytes(bytesMin: number): number {
+  bytesHeldByOthers(bytesMin: number): number {
     return this.#otherThreadValues(this.#heldBytes).reduce(
       (sum, bytes) => sum + Math.max(bytes, bytesMin),
       0,

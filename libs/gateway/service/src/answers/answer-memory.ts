@@ -1,6 +1,6 @@
 /**
  * The part of the `AnswerBudget` that one answer holds. Its owner reserves memory as the answer
- * grows, calls `settle` before it waits for the client, and `close` when the answer has been
+ * grows, calls `finishGrowing` before it waits for the client, and `close` when the answer has been
  * written to the socket.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -82,7 +82,7 @@ export class AnswerMemory {
   }
 
   /** Counts memory that exists already and cannot be refused, even beyond the budget. */
-  add(bytes: number): void {
+  forceReserve(bytes: number): void {
     this.budget.resize(this.#account, this.bytes + bytes);
   }
 
@@ -90,19 +90,19 @@ export class AnswerMemory {
    * Raises the counted total to at least `bytes`. Call it with the size of the encoded answer,
    * which replaces the data that was read.
    */
-  cover(bytes: number): void {
-    if (bytes > this.bytes) this.add(bytes - this.bytes);
+  growTo(bytes: number): void {
+    if (bytes > this.bytes) this.forceReserve(bytes - this.bytes);
   }
 
   release(bytes: number): void {
-    this.add(-bytes);
+    this.forceReserve(-bytes);
   }
 
   /**
    * Declares that the answer has stopped growing. Only one answer at a time may grow beyond the
    * shared part of the budget, and this call passes that priority on.
    */
-  settle(): void {
+  finishGrowing(): void {
     this.budget.yieldPriority(this.#account);
   }
 

@@ -79,7 +79,7 @@ export async function valueInParts(
   { kv, memory, timeoutMs }: OperationContext,
 ): Promise<OutgoingValue | Failure> {
   const refusal = await memory.reserve(Limits.inlineBytesMax, timeoutMs);
-  memory.settle();
+  memory.finishGrowing();
   return refusal ?? kv.values.read(entry, timeoutMs);
 }
 
@@ -88,5 +88,5 @@ export async function valueInOnePiece(
   { entry }: Found,
   { kv, memory, timeoutMs }: OperationContext,
 ): Promise<Uint8Array | Failure> {
-  return (await memory.reserve(sizeOf(entry), timeoutMs)) ?? kv.values.whole(entry, timeoutMs);
+  return (await memory.reserve(sizeOf(entry), timeoutMs)) ?? kv.values.readWhole(entry, timeoutMs);
 }

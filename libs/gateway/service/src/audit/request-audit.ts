@@ -90,7 +90,7 @@ export class RequestAudit {
    * Records a request that is refused before it becomes a call. `caller` is the result of its
    * authentication.
    */
-  refused(
+  recordRefusal(
     protocol: string,
     name: string,
     sender: Sender,
@@ -105,12 +105,12 @@ export class RequestAudit {
       isChange: false,
     };
     const request = new AuditedRequest(this.log, this.#access, this.#kinds, operation, sender);
-    request.authenticated(caller);
+    request.setAuthentication(caller);
     request.end(error);
   }
 
   /** Records a connection whose client certificate is missing or not accepted. */
-  refusedHandshake(address: string | undefined, cause: string): void {
+  recordRefusedHandshake(address: string | undefined, cause: string): void {
     const event = 'authentication_failure';
     if (!this.log.events.has(event)) return;
     const auth_method = cause === 'certificate' ? 'certificate' : 'none';
@@ -156,24 +156,24 @@ class AuditedRequest {
     return this.#operation.isChange;
   }
 
-  authenticated(caller: Caller | Failure): void {
+  setAuthentication(caller: Caller | Failure): void {
     if (caller.kind === 'caller') this.#caller = caller;
     else this.#isAuthenticationRefused = true;
   }
 
   /** Keeps `client` instead of its principal, which changes if the credentials are verified later. */
-  decoded(input: object, client: { readonly principal: string }): void {
+  setInput(input: object, client: { readonly principal: string }): void {
     this.#input = input;
     this.#caller = client;
   }
 
   /** Returns the refusal if no destination has accepted the record in time. */
   async recordBeforeRun(): Promise<Failure | undefined> {
-    const isRecorded = await this.#log.recordNow(this.#entry('admin_operations', 'REQUESTED'));
+    const isRecorded = await this.#log.recordAndWait(this.#entry('admin_operations', 'REQUESTED'));
     return isRecorded ? undefined : NOT_RECORDED;
   }
 
-  answered(output: object): void {
+  setOutput(output: object): void {
     this.#output = output;
   }
 
@@ -205,12 +205,12 @@ class AuditedRequest {
   }
 
   /** A watch is recorded when it opens or fails to open, and again if it loses its access. */
-  watching(output: WatchOutput): WatchOutput {
+  wrapWatchOutput(output: WatchOutput): WatchOutput {
     return {
       connection: output.connection,
       format: output.format,
       open: (revision, store) => {
-        this.answered({ revision });
+        this.setOutput({ revision });
         this.end(undefined);
         output.open(revision, store);
       },

@@ -23,7 +23,7 @@ async function logInDuring(changes: readonly (readonly User[])[]) {
   });
   const password = async (_: string, sent: string, hash: string | undefined) => {
     checks += 1;
-    if (checks <= changes.length) await access.reach(checks);
+    if (checks <= changes.length) await access.waitForRevision(checks);
     return sent === hash;
   };
   const verifiers = { password, ldap: undefined, jwt: undefined };

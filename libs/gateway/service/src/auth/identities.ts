@@ -158,7 +158,7 @@ export class Identities {
     this.#onRevoked = onRevoked;
     access.onChange(() => this.#onRulesChanged());
     // Fires when the identity provider's signing keys change.
-    verifiers.onOtherKeys?.(() => void this.#recheckTokens().catch(crash));
+    verifiers.onIssuerKeysChanged?.(() => void this.#recheckTokens().catch(crash));
   }
 
   /**
@@ -208,7 +208,7 @@ export class Identities {
       const found = await this.#check(parsed, wasAccepted);
       if (!isFailure(found) || found.code !== 'UNAUTHENTICATED') return found;
       if (attempt === 1) {
-        const outage = await this.#access.confirm(RULES_REFRESH_TIMEOUT_MS);
+        const outage = await this.#access.refresh(RULES_REFRESH_TIMEOUT_MS);
         if (outage !== undefined) return outage;
       }
       if (this.#access.revision === revision) return found;

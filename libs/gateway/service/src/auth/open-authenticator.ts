@@ -64,8 +64,8 @@ async function tokensOf(
     first,
     read: () => readTokens(path),
     isSame: (one, other) => one.join('\n') === other.join('\n'),
-    onChange: (tokens) => authenticator.replace(tokens),
-    onInForce: (tokens) => {
+    onChange: (tokens) => authenticator.replaceTokens(tokens),
+    onAppliedByAllThreads: (tokens) => {
       const valid = tokens.length === 1 ? 'one token is valid' : 'two tokens are valid';
       log.event('info', `auth_token_file has changed: ${valid}`, { path });
     },

@@ -47,7 +47,7 @@ export class OpenGateways {
   constructor(parts: Parts) {
     this.#parts = parts;
     const { gateway } = parts.own;
-    parts.health.addInquiry('gateways', async () => {
+    parts.health.addAsyncNote('gateways', async () => {
       const names = await this.find();
       return names.length === 0 ? undefined : `${warningText(names)}: ${REMEDY}`;
     });

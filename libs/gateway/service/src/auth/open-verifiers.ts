@@ -38,7 +38,7 @@ export async function openVerifiers(
     },
     ...(await openLdapVerifiers(config, [...groupRoles.ldap.keys()], parts)),
     jwt: await openJwtVerifier(config, parts, () => keysChanged()),
-    onOtherKeys(listener) {
+    onIssuerKeysChanged(listener) {
       keysChanged = listener;
     },
   };
@@ -124,7 +124,7 @@ async function openJwtVerifier(
       groupsClaim: mapsGroups ? (jwtGroupsClaim ?? 'groups') : undefined,
       tls: await loadCaFile('jwt.ca_file', caFile, parts.log),
     },
-    { ...parts, follow: reloadOnChange, onKeysChanged },
+    { ...parts, followKeyFile: reloadOnChange, onKeysChanged },
   );
   return (token) => verifier.verify(token);
 }

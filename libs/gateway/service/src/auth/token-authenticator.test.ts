@@ -36,12 +36,12 @@ test('during a token rotation, only the removal of the old token revokes its cal
   authenticator.onRevoked(revoked);
   const before = authenticator.admit(`Bearer ${ONE}`);
   if (before.kind === 'failure') throw new Error(before.detail);
-  authenticator.replace([ONE, TWO]);
+  authenticator.replaceTokens([ONE, TWO]);
   expect(authenticator.admit(`Bearer ${ONE}`)).toBe(before);
   expect(authenticator.admit(`Bearer ${TWO}`)).toMatchObject({ kind: 'caller' });
   expect(before.revoked).toBeUndefined();
   expect(revoked).not.toHaveBeenCalled();
-  authenticator.replace([TWO]);
+  authenticator.replaceTokens([TWO]);
   expect(before.revoked).toMatchObject({ code: 'UNAUTHENTICATED' });
   expect(authenticator.admit(`Bearer ${ONE}`)).toMatchObject({ code: 'UNAUTHENTICATED' });
   expect(revoked).toHaveBeenCalledTimes(1);

@@ -45,11 +45,11 @@ export class TokenAuthenticator implements Authenticator {
   readonly #listeners: (() => void)[] = [];
 
   constructor(tokens: readonly string[]) {
-    this.replace(tokens);
+    this.replaceTokens(tokens);
   }
 
   /** A token that remains valid keeps its `Caller` object. */
-  replace(tokens: readonly string[]): void {
+  replaceTokens(tokens: readonly string[]): void {
     const before = this.#owners;
     this.#owners = tokens.map(
       (token) => before.find((each) => each.token === token) ?? new Owner(token),

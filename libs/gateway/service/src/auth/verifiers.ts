@@ -42,5 +42,5 @@ export interface Verifiers {
   /** Undefined if no JWT issuer is configured. */
   readonly jwt: ((token: string) => Promise<VerifiedIdentity | Failure>) | undefined;
   /** Calls `listener` whenever the issuer's keys change. Tokens must then be verified again. */
-  onOtherKeys?(listener: () => void): void;
+  onIssuerKeysChanged?(listener: () => void): void;
 }

@@ -193,7 +193,11 @@ export class KvApi {
   }
 
   /** Whether the key was written after revision `after`. Waits up to `waitMs` for such a write. */
-  async hasChanged(key: GetRequest, after: Revision, waitMs: number): Promise<boolean | Failure> {
+  async waitForChange(
+    key: GetRequest,
+    after: Revision,
+    waitMs: number,
+  ): Promise<boolean | Failure> {
     const change = await keyChange(this.#client, key, after, waitMs);
     return typeof change === 'string' ? change === 'changed' : change;
   }
@@ -211,7 +215,7 @@ export class KvApi {
   }
 
   /** Reports the gateway as not ready from now on. Requests are still served. */
-  leave(): void {
+  reportNotReady(): void {
     this.#isStopping = true;
   }
 

@@ -22,27 +22,27 @@ export function clusterTracer(tracer: Tracer): CallTracer {
     return count <= CALLS_MAX ? trace : undefined;
   };
   return {
-    ofWrite() {
+    traceWrite() {
       const trace = current();
       return trace && ((timing) => addWrite(trace, timing));
     },
-    ofRead(consistency) {
+    traceRead(consistency) {
       const trace = current();
       if (trace === undefined) return undefined;
       const startMs = performance.now();
       const attributes = { 'kvstore.consistency': consistency };
       return () =>
-        trace.add({ name: 'cluster read', startMs, endMs: performance.now(), attributes });
+        trace.addSpan({ name: 'cluster read', startMs, endMs: performance.now(), attributes });
     },
   };
 }
 
-export function addWrite(trace: Pick<Trace, 'add'>, timing: WriteTiming): void {
+export function addWrite(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): void {
   const { queuedMs, answeredMs, sent, committed, home, commit, apply } = timing;
   const firstMs = Math.min(sent?.firstMs ?? answeredMs, answeredMs);
-  trace.add({ name: 'gateway batch', startMs: queuedMs, endMs: firstMs, attributes: {} });
+  trace.addSpan({ name: 'gateway batch', startMs: queuedMs, endMs: firstMs, attributes: {} });
   if (sent === undefined) return;
-  const write = trace.add({
+  const write = trace.addSpan({
     name: 'cluster write',
     startMs: firstMs,
     endMs: answeredMs,
@@ -55,7 +55,10 @@ export function addWrite(trace: Pick<Trace, 'add'>, timing: WriteTiming): void {
     ms: number,
     parent = write,
   ) =>
-    trace.add({ name, startMs, endMs: startMs + ms, attributes: { 'kvstore.node': node } }, parent);
+    trace.addSpan(
+      { name, startMs, endMs: startMs + ms, attributes: { 'kvstore.node': node } },
+      parent,
+    );
   // Assume that the last attempt was committed. If the reported durations do not fit after it, an
   // earlier attempt was committed, so start from the first.
   const knownMs = (commit?.commitMs ?? 0) + (apply?.applyMs ?? 0);

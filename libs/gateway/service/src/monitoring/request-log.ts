@@ -74,7 +74,7 @@ export class RequestLog {
   }
 
   /** Returns whether to log the request, and counts it toward the limit of lines per second. */
-  wants(code: RequestCode, durationMs: number, isLongRunning: boolean): boolean {
+  admitLine(code: RequestCode, durationMs: number, isLongRunning: boolean): boolean {
     if (this.#options.which === 'all') return true;
     if (this.#warningOf(code, durationMs, isLongRunning) === undefined) return false;
     if (++this.#warningsThisSecond === 1) setTimeout(() => this.#endSecond(), 1_000).unref();

@@ -65,7 +65,7 @@ export class RequestMonitor {
     return (await this.#threads?.askOthers(query))?.reduce(addMinute, own) ?? own;
   }
 
-  operation(
+  monitorFor(
     protocol: Protocol,
     op: string,
     traits: { readonly isLongRunning?: boolean } = {},
@@ -87,7 +87,7 @@ export class RequestMonitor {
             ? (recent.ofConsoles ??= new MinuteHistogram())
             : (recent.ofOthers ??= new MinuteHistogram());
         histogram.record(durationMs, nowMs, isServerError(code));
-        if (this.#log?.wants(code, durationMs, isLongRunning) === true) {
+        if (this.#log?.admitLine(code, durationMs, isLongRunning) === true) {
           const traceId = (trace ?? this.tracer?.current)?.traceId;
           this.#log.write({ protocol, op, isLongRunning, code, durationMs, facts, traceId });
         }

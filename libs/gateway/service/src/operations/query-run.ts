@@ -24,16 +24,16 @@ export class QueryRun {
     this.#client = client;
     this.#options = options;
     this.#timeoutMs = timeoutMs;
-    this.extend();
+    this.restartTimeout();
   }
 
   /** Restarts the timeout. */
-  extend(): void {
+  restartTimeout(): void {
     this.#endMs = performance.now() + this.#timeoutMs;
   }
 
   /** Whether the deadline is near, so that an answer should end early if it can. */
-  get isLate(): boolean {
+  get isNearDeadline(): boolean {
     return this.#endMs - performance.now() < (1 - LATE_AFTER) * this.#timeoutMs;
   }
 
@@ -55,7 +55,7 @@ export class QueryRun {
    * Like `ask`, but reserves memory for the result. The caller releases that memory, or lets it be
    * released with the answer.
    */
-  async keep<Q extends Query>(
+  async askReservingMemory<Q extends Query>(
     query: Q,
     memory: AnswerMemory,
     bytesOf: (result: ResultOf<Q>) => number,

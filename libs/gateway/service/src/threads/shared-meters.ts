@@ -25,15 +25,15 @@ const NO_SLOT_RETRY_MS = 1_000;
 const Lock = { free: 0, held: 1, contended: 2 } as const;
 
 export function shareMeters(
-  thread: Pick<GatewayThread, 'index' | 'shared'>,
+  thread: Pick<GatewayThread, 'index' | 'sharedMemory'>,
   sets = SETS,
 ): OpenMeter {
-  const salt = Buffer.from(thread.shared('meter salt', SALT_BYTES));
+  const salt = Buffer.from(thread.sharedMemory('meter salt', SALT_BYTES));
   if (thread.index === 0) randomFillSync(salt);
   const cellBytes = sets * SLOTS_PER_SET * SLOT_CELLS * Float64Array.BYTES_PER_ELEMENT;
   const table = {
-    locks: new Int32Array(thread.shared('meter locks', sets * Int32Array.BYTES_PER_ELEMENT)),
-    cells: new Float64Array(thread.shared('meters', cellBytes)),
+    locks: new Int32Array(thread.sharedMemory('meter locks', sets * Int32Array.BYTES_PER_ELEMENT)),
+    cells: new Float64Array(thread.sharedMemory('meters', cellBytes)),
   };
   return (kind, name) => {
     const digest = hash('sha256', `${salt.toString('hex')} ${kind} ${name}`, 'buffer');
@@ -73,8 +73,8 @@ class SharedMeter implements Meter {
     return waitMs ?? (isAdmitted ? 0 : NO_SLOT_RETRY_MS);
   }
 
-  addWatch(max: number): boolean {
-    return this.#withLockedMeter((meter) => meter.addWatch(max)) ?? false;
+  tryAddWatch(max: number): boolean {
+    return this.#withLockedMeter((meter) => meter.tryAddWatch(max)) ?? false;
   }
 
   removeWatch(): void {

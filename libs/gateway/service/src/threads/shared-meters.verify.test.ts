@@ -6,10 +6,10 @@ const WATCHES = 2_000_000;
 const PROGRAM = `
 const { parentPort, workerData: { url, memory } } = require('node:worker_threads');
 import(url).then(({ shareMeters }) => {
-  const meter = shareMeters({ index: 1, shared: (name) => memory.get(name) })('user', 'ann');
+  const meter = shareMeters({ index: 1, sharedMemory: (name) => memory.get(name) })('user', 'ann');
   parentPort.once('message', () => {
     let admitted = 0;
-    while (meter.addWatch(${WATCHES})) admitted += 1;
+    while (meter.tryAddWatch(${WATCHES})) admitted += 1;
     parentPort.postMessage(admitted);
   });
   parentPort.postMessage('ready');
@@ -19,7 +19,7 @@ test('four threads that race for one limit are admitted exactly that often', asy
   const memory = new Map<string, SharedArrayBuffer>();
   const shared = (name: string, bytes: number) =>
     memory.set(name, new SharedArrayBuffer(bytes)).get(name)!;
-  shareMeters({ index: 0, shared });
+  shareMeters({ index: 0, sharedMemory: shared });
   const workerData = { url: new URL('./shared-meters.ts', import.meta.url).href, memory };
   const workers = [1, 2, 3, 4].map(() => new Worker(PROGRAM, { eval: true, workerData }));
   const nextMessages = () => Promise.all(workers.map((worker) => once(worker, 'message')));

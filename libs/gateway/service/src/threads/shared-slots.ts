@@ -11,7 +11,7 @@ import { isSmall, createChunkShare, type SmallWrites } from '../values/chunk-sha
 import { Slots } from '../values/slots.ts';
 import { CHUNKS_AT_ONCE, type ValueBounds } from '../values/values.ts';
 
-type Client = Pick<KvClient, 'onDecided'>;
+type Client = Pick<KvClient, 'onWriteDecided'>;
 
 const TAKE = 'take chunk slot';
 const RELEASE = 'release chunk slot';
@@ -64,7 +64,7 @@ function reportSmallWrites(thread: GatewayThread, client: Client): void {
   const channel = thread.channel<SmallWrites>(SMALL_WRITES);
   let unreported = { writes: 0, sumMs: 0, slowestMs: 0 };
   let reportedMs = -Infinity;
-  client.onDecided = (request, sentMs, answeredMs) => {
+  client.onWriteDecided = (request, sentMs, answeredMs) => {
     if (!isSmall(request)) return;
     unreported.writes += 1;
     unreported.sumMs += answeredMs - sentMs;

@@ -36,6 +36,6 @@ export class SharedState {
   }
 
   #count(name: string): SharedCount {
-    return new SharedCount(this.#thread.shared(name, SharedCount.BYTES));
+    return new SharedCount(this.#thread.sharedMemory(name, SharedCount.BYTES));
   }
 }

@@ -45,7 +45,9 @@ export async function shareVerifiers(
   );
   let onOtherKeys: (() => void) | undefined;
   const keys = thread.channel<undefined>(KEYS_CHANGED, () => onOtherKeys?.());
-  localVerifiers?.onOtherKeys?.(() => void keys.askOthers(undefined).then(onOtherKeys, crash));
+  localVerifiers?.onIssuerKeysChanged?.(
+    () => void keys.askOthers(undefined).then(onOtherKeys, crash),
+  );
   return {
     password: onMain('password', localVerifiers?.password.bind(localVerifiers)),
     jwt: isConfigured.jwt
@@ -60,7 +62,7 @@ export async function shareVerifiers(
         isConfirmed: onMain('other session', sessions?.isConfirmed.bind(sessions)),
       },
     }),
-    onOtherKeys(listener) {
+    onIssuerKeysChanged(listener) {
       onOtherKeys = listener;
     },
   };

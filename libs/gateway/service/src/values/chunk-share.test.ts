@@ -29,7 +29,7 @@ class SerialCluster {
   /** Lets time pass while small writes take half a second. */
   async passSlowly(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += 500) {
-      this.share.wrote(this.time.nowMs - 500, this.time.nowMs);
+      this.share.recordWrite(this.time.nowMs - 500, this.time.nowMs);
       await this.pass(500, false);
     }
   }
@@ -51,7 +51,7 @@ class SerialCluster {
     const sentMs = this.time.nowMs;
     await this.#take(SMALL_MS);
     this.smallMs.push(this.time.nowMs - sentMs);
-    this.share.wrote(sentMs, this.time.nowMs);
+    this.share.recordWrite(sentMs, this.time.nowMs);
   }
 
   #take(ms: number): Promise<void> {
@@ -93,11 +93,11 @@ test('a few slow writes narrow the share, although the mean is as usual', () => 
   const share = new ChunkShare(4);
   let nowMs = 0;
   const write = (count: number, msOf: (n: number) => number): number => {
-    for (let n = 0; n < count; n++) share.wrote(++nowMs - msOf(n), nowMs);
+    for (let n = 0; n < count; n++) share.recordWrite(++nowMs - msOf(n), nowMs);
     return share.widthAt(nowMs);
   };
   write(1_000, () => SMALL_MS);
-  share.began();
+  share.recordChunkStart();
   expect(write(1_000, () => SMALL_MS)).toBe(4);
   expect(write(2_000, (n) => (n % 50 === 0 ? 4 * SMALL_MS : SMALL_MS))).toBe(0.25);
   expect(write(20_000, () => SMALL_MS)).toBe(4);

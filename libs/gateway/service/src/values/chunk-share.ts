@@ -67,17 +67,17 @@ export class ChunkShare {
     return nowMs - this.#lastWriteMs > SILENCE_MS ? this.#max : this.#width;
   }
 
-  began(): void {
+  recordChunkStart(): void {
     this.#inFlight += 1;
     this.#peakInFlight = Math.max(this.#peakInFlight, this.#inFlight);
   }
 
-  ended(): void {
+  recordChunkEnd(): void {
     this.#inFlight -= 1;
   }
 
   /** Records the latency of one small write. */
-  wrote(sentMs: number, answeredMs: number): void {
+  recordWrite(sentMs: number, answeredMs: number): void {
     const tookMs = answeredMs - sentMs;
     this.recordWrites({ writes: 1, sumMs: tookMs, slowestMs: tookMs }, answeredMs);
   }
@@ -126,10 +126,13 @@ export class ChunkShare {
 }
 
 /** Creates a share that measures the small writes of `client`. */
-export function createChunkShare(client: Pick<KvClient, 'onDecided'>, max: number): ChunkShare {
+export function createChunkShare(
+  client: Pick<KvClient, 'onWriteDecided'>,
+  max: number,
+): ChunkShare {
   const share = new ChunkShare(max);
-  client.onDecided = (request, sentMs, answeredMs) => {
-    if (isSmall(request)) share.wrote(sentMs, answeredMs);
+  client.onWriteDecided = (request, sentMs, answeredMs) => {
+    if (isSmall(request)) share.recordWrite(sentMs, answeredMs);
   };
   return share;
 }

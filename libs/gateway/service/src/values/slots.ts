@@ -51,11 +51,11 @@ export class Slots {
     // `#release` takes the slot on behalf of the waiter that it wakes.
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const startMs = this.#clock.monotonicMs();
-    this.#share?.began();
+    this.#share?.recordChunkStart();
     try {
       return await work();
     } finally {
-      this.#share?.ended();
+      this.#share?.recordChunkEnd();
       const tookMs = this.#clock.monotonicMs() - startMs;
       this.#adjustWidth(tookMs);
       this.#releaseAfterPause(tookMs);

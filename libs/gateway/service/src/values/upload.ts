@@ -59,7 +59,7 @@ export interface UploadContext {
   readonly steps: Steps;
   readonly slots: Pick<Slots, 'run'>;
   /** How many chunks of this upload may be in flight now, at least 1. */
-  readonly window: () => number;
+  readonly chunksInFlightMax: () => number;
   /** Applies to each command separately. */
   readonly timeoutMs: number;
 }
@@ -106,7 +106,7 @@ export function mayBeUnused(
 
 /** Stores the chunks of a value. Throws `FailureException` on a failure after the upload has begun. */
 export async function stage(
-  { steps, slots, window, timeoutMs }: UploadContext,
+  { steps, slots, chunksInFlightMax, timeoutMs }: UploadContext,
   { namespace, principal, key, conditions, isFollowUp }: UploadTarget,
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,
@@ -147,7 +147,7 @@ export async function stage(
       bytes += chunk.length;
       if (bytes > Limits.valueBytesMax) throw new FailureException(valueTooLarge(undefined));
       checksum = crc32c(chunk, checksum);
-      await drainTo(window() - 1);
+      await drainTo(chunksInFlightMax() - 1);
       const n = count;
       const command = { kind: 'upload-chunk', ...write, upload: id, n, bytes: chunk } as const;
       const isStored = ({ chunks }: UploadOutcome): boolean => chunks > n;

@@ -139,7 +139,7 @@ export class Values {
       if (this.#uploads.add(1) > UPLOADS_MAX) return tooMany('large values are being written');
       // The uploads divide the slots among them. A larger window would only hold more memory.
       const window = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.uploads));
-      return await work({ steps, slots: this.#slots, window, timeoutMs });
+      return await work({ steps, slots: this.#slots, chunksInFlightMax: window, timeoutMs });
     } finally {
       this.#uploads.add(-1);
     }
@@ -205,7 +205,7 @@ export class Values {
   }
 
   /** The value in one piece. The caller has reserved its memory. */
-  async whole(entry: KvEntry, timeoutMs: number): Promise<Uint8Array | Failure> {
+  async readWhole(entry: KvEntry, timeoutMs: number): Promise<Uint8Array | Failure> {
     if (!isChunked(entry)) return entry.value;
     const value = new Uint8Array(sizeOf(entry));
     let at = 0;

@@ -29,12 +29,12 @@ import type { WatchTarget } from './watch-target.ts';
 
 export interface QueueOwner {
   /** Called when the queue accepts revisions again. */
-  hasRoom(): void;
+  onRoomAvailable(): void;
   /**
    * Called when a revision is too large for any message. It has been dropped, with all revisions
    * queued after it.
    */
-  tooLarge(watched: WatchedRevision, bytesMax: number): void;
+  onTooLarge(watched: WatchedRevision, bytesMax: number): void;
   threw(error: unknown): void;
 }
 
@@ -100,8 +100,8 @@ export class ChangeQueue {
   add(watched: WatchedRevision): Delivered {
     if (this.#canBypassQueue(watched)) {
       // An output without a format queues revisions itself, so it gets a copy that keeps no reply
-      // buffer alive. `as` applies a function to the revision and caches the result.
-      this.#write(this.#output.format === undefined ? watched.as(detached) : watched);
+      // buffer alive. `renderCached` applies a function to the revision and caches the result.
+      this.#write(this.#output.format === undefined ? watched.renderCached(detached) : watched);
     } else {
       const waiting = this.#admit(watched);
       if (waiting === undefined) return 'declined';
@@ -121,7 +121,7 @@ export class ChangeQueue {
     this.#releaseUnsent();
     // An output without a format has its own queue, and room there does not mean that the client
     // has read anything.
-    if (this.#output.format !== undefined) this.#memory.backlogs.drained(this.#output.connection);
+    if (this.#output.format !== undefined) this.#memory.backlogs.onDrained(this.#output.connection);
     this.#sendNext();
   }
 
@@ -144,23 +144,27 @@ export class ChangeQueue {
         this.#previousEntryCount(watched) === 0 &&
         this.#worstCaseBytes(watched, format) <= SMALL_MESSAGE_BYTES
       );
-    return !this.#memory.revisions.isFull && watched.as(sizesOf).heapBytes <= SMALL_MESSAGE_BYTES;
+    return (
+      !this.#memory.revisions.isFull &&
+      watched.renderCached(sizesOf).heapBytes <= SMALL_MESSAGE_BYTES
+    );
   }
 
   /** Returns undefined if there is no memory for the revision yet. */
   #admit(watched: WatchedRevision): QueuedRevision | undefined {
-    const { heapBytes } = watched.as(sizesOf);
+    const { heapBytes } = watched.renderCached(sizesOf);
     const declined = this.#declined;
     this.#declined = undefined;
     if (declined === undefined && this.isEmpty && heapBytes <= TINY_BYTES)
-      return { watched: watched.as(detached), hold: undefined };
+      return { watched: watched.renderCached(detached), hold: undefined };
     const key = this.#sharingKeyOf(watched);
     const isRepeated = declined !== undefined && declined.key === key;
     if (!isRepeated) declined?.hold.release();
     const hold = isRepeated ? declined.hold : this.#memory.revisions.hold(heapBytes, key);
     // A snapshot page may have a different size when it is read again.
     if (isRepeated) hold.resize(heapBytes);
-    if (hold.isGranted) return { watched: hold.share(() => watched.as(detached)), hold };
+    if (hold.isGranted)
+      return { watched: hold.getOrCreateValue(() => watched.renderCached(detached)), hold };
     this.#declined = { key, hold };
     this.#resumeAfter(hold).catch(this.#onError);
     return undefined;
@@ -171,7 +175,7 @@ export class ChangeQueue {
 
   async #resumeAfter(hold: Hold): Promise<void> {
     await hold.granted;
-    if (this.#declined?.hold === hold) this.#owner.hasRoom();
+    if (this.#declined?.hold === hold) this.#owner.onRoomAvailable();
   }
 
   #sendNext(): void {
@@ -188,7 +192,7 @@ export class ChangeQueue {
   #resumeWatch(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    this.#owner.hasRoom();
+    this.#owner.onRoomAvailable();
   }
 
   async #send(
@@ -207,15 +211,15 @@ export class ChangeQueue {
     const holds: Hold[] = (this.#buildingHolds = [hold]);
     await hold.granted;
     if (this.isClosed) return;
-    const bytes = format.bytesOf(watched.as(sizesOf));
-    const shared = hold.share(
+    const bytes = format.bytesOf(watched.renderCached(sizesOf));
+    const shared = hold.getOrCreateValue(
       () => new SharedMessage(watched, { format, withPrevious, bytesMax, readsMax }),
     );
     const message = bytes > bytesMax ? undefined : await shared.read(this);
     if (this.isClosed) return;
     if (message === undefined) {
       this.#dropWaiting();
-      return this.#owner.tooLarge(watched, bytesMax);
+      return this.#owner.onTooLarge(watched, bytesMax);
     }
     const messageBytes = bytes + format.bytesOf(shared.previousSizes);
     hold.resize(shared.previousSizes.heapBytes + messageBytes);
@@ -234,14 +238,14 @@ export class ChangeQueue {
   #write(watched: WatchedRevision, ...holds: readonly (Hold | undefined)[]): void {
     const hasRoom = this.#output.changes(watched);
     this.lastSent = watched.revision;
-    this.#memory.backlogs.wrote(this.#output.connection);
+    this.#memory.backlogs.recordWrite(this.#output.connection);
     this.#unsentHolds = holds;
     if (hasRoom) this.#releaseUnsent();
   }
 
   #releaseUnsent(): void {
     for (const hold of this.#unsentHolds ?? [])
-      this.#memory.backlogs.wrote(this.#output.connection, hold);
+      this.#memory.backlogs.recordWrite(this.#output.connection, hold);
     this.#unsentHolds = undefined;
   }
 
@@ -258,14 +262,14 @@ export class ChangeQueue {
    * read. Returns the size of the message if all those entries have the maximum size.
    */
   #worstCaseBytes(watched: WatchedRevision, format: MessageFormat): number {
-    const bytes = format.bytesOf(watched.as(sizesOf));
+    const bytes = format.bytesOf(watched.renderCached(sizesOf));
     const reads = this.#previousEntryCount(watched);
     if (reads === 0) return bytes;
     return bytes + reads * (LARGEST_ENTRY.heapBytes + format.bytesOf(LARGEST_ENTRY));
   }
 
   #previousEntryCount(watched: WatchedRevision): number {
-    return this.#target.previous ? watched.as(previousCountOf) : 0;
+    return this.#target.previous ? watched.renderCached(previousCountOf) : 0;
   }
 
   /**
@@ -283,7 +287,7 @@ export class ChangeQueue {
  * otherwise keep the whole buffer alive.
  */
 function detached(watched: WatchedRevision): WatchedRevision {
-  if (watched.as(sizesOf).heapBytes > COPIED_BYTES_MAX) return watched;
+  if (watched.renderCached(sizesOf).heapBytes > COPIED_BYTES_MAX) return watched;
   return new WatchedRevision(watched.revision, watched.changes.map(copyOf), watched.snapshot);
 }
 

@@ -67,7 +67,7 @@ export class SharedMessage {
   async #readAllPrevious(): Promise<(KvEntry | undefined)[] | undefined> {
     const { format, bytesMax, readsMax } = this.#options;
     const { changes } = this.#watched;
-    const room = bytesMax - format.bytesOf(this.#watched.as(sizesOf));
+    const room = bytesMax - format.bytesOf(this.#watched.renderCached(sizesOf));
     let valueRoom = (room - format.bytesOf(bareSizesOf(changes))) * VALUES_SHARE;
     if (valueRoom < 0) return undefined;
     const previous: (KvEntry | undefined)[] = [];

@@ -94,7 +94,7 @@ export function asMessage(watched: WatchedRevision): Buffer {
 
 function isOnePiece(watched: WatchedRevision): boolean {
   if (watched.snapshot !== undefined || watched.changes.length === 1) return true;
-  return watched.previous === undefined && watched.as(sizesOf).heapBytes <= PIECE_BYTES;
+  return watched.previous === undefined && watched.renderCached(sizesOf).heapBytes <= PIECE_BYTES;
 }
 
 function* piecesOf({

@@ -11,7 +11,7 @@ export interface WatchConnection {
   /** True if the connection copies each message on write, as a TLS socket does to encrypt it. */
   readonly copiesMessages?: boolean;
   /** Closes the connection and drops what is unsent. Clients reconnect, and resume their watches. */
-  cut(): void;
+  disconnect(): void;
 }
 
 export interface WatchOutput {

@@ -77,7 +77,10 @@ export class Watches {
     this.#parts = parts;
     this.memory = new WatchMemory(answers);
     authenticator.onRevoked(() => this.#endRevoked());
-    this.#ticker = setInterval(() => void this.verifyAgain().catch(crash), VERIFY_MS).unref();
+    this.#ticker = setInterval(
+      () => void this.reverifyCredentials().catch(crash),
+      VERIFY_MS,
+    ).unref();
     metrics.observedCounter(
       'kvstore_gateway_watch_disconnects_total',
       'Connections that were closed because their watchers read nothing while memory was short.',
@@ -101,10 +104,10 @@ export class Watches {
     const audited = this.#parts.audit?.operation(protocol, 'Watch').begin(sender);
     try {
       const caller = this.#parts.authenticator.admit(credentials);
-      audited?.authenticated(caller);
+      audited?.setAuthentication(caller);
       if (isFailure(caller)) throw new FailureException(caller);
       const { client } = this.#parts.stores.of(caller);
-      audited?.decoded(request, client);
+      audited?.setInput(request, client);
       // GraphQL clients treat every subscription error as final, so their watches wait out an
       // outage instead of failing.
       const waitsForStore = protocol === 'graphql';
@@ -114,7 +117,7 @@ export class Watches {
       // up their index or renewing their lease.
       if (this.#open[protocol].size >= WATCHERS_MAX) throw new FailureException(tooManyWatchers());
       const opener = { caller, credentials, client, timeoutMs, requestId: sender.requestId };
-      return this.#start(protocol, opener, target, audited?.watching(output) ?? output);
+      return this.#start(protocol, opener, target, audited?.wrapWatchOutput(output) ?? output);
     } catch (error) {
       if (error instanceof FailureException) audited?.end(error.failure);
       throw error;
@@ -129,10 +132,10 @@ export class Watches {
     subjectOf: () => Subject,
   ): Watching {
     const audited = this.#parts.audit?.operation('etcd', 'Watch', { subjectOf }).begin(call);
-    audited?.decoded(target, client);
+    audited?.setInput(target, client);
     const { credentials, requestId } = call;
     const opener = { caller: client.caller, credentials, client, timeoutMs, requestId };
-    return this.#start('etcd', opener, target, audited?.watching(output) ?? output);
+    return this.#start('etcd', opener, target, audited?.wrapWatchOutput(output) ?? output);
   }
 
   /** Ends all watches. Clients resume at another gateway, or at this one when it is back. */
@@ -147,7 +150,7 @@ export class Watches {
    * Verifies the credentials of all watches, one at a time because there may be thousands. The
    * authenticator revokes the callers that it refuses.
    */
-  async verifyAgain(): Promise<void> {
+  async reverifyCredentials(): Promise<void> {
     const openers = Object.values(this.#open).flatMap((open) => [...open.values()]);
     const all = new Set(openers.map(({ credentials }) => credentials));
     for (const credentials of all) await this.#parts.authenticator.verify(credentials);

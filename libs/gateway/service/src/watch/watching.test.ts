@@ -71,7 +71,7 @@ class Client implements WatchOutput {
   readonly open = jest.fn();
   readonly progress = jest.fn();
   readonly end = jest.fn<void, [Failure, number | undefined]>();
-  readonly cut = jest.fn(() => {
+  readonly disconnect = jest.fn(() => {
     this.unsentBytes = 0;
     this.watching.close();
   });
@@ -93,8 +93,8 @@ class Client implements WatchOutput {
   }
 
   changes(watched: WatchedRevision): boolean {
-    this.messages.push(watched.as(asJson));
-    if (this.isStalled) this.unsentBytes += watched.as(asJson).length;
+    this.messages.push(watched.renderCached(asJson));
+    if (this.isStalled) this.unsentBytes += watched.renderCached(asJson).length;
     return !this.isStalled;
   }
 }
@@ -152,13 +152,13 @@ test('a stalled client is disconnected only when another watch waits for its mem
   stalled.watching.deliver(revisionOf(2, 10, text));
   await jest.advanceTimersByTimeAsync(0);
   jest.advanceTimersByTime(5_000);
-  expect(stalled.cut).not.toHaveBeenCalled();
+  expect(stalled.disconnect).not.toHaveBeenCalled();
 
   expect(waiting.watching.deliver(revisionOf(3, 10, text))).toBe('declined');
   small.watching.deliver(revisionOf(4, 1));
   expect(small.messages).toHaveLength(1);
   await jest.advanceTimersByTimeAsync(50);
-  expect(stalled.cut).toHaveBeenCalledTimes(1);
+  expect(stalled.disconnect).toHaveBeenCalledTimes(1);
   expect(waiting.watch.resume).toHaveBeenCalledTimes(1);
   expect(waiting.watching.deliver(revisionOf(3, 10, text))).toBe(true);
   await settled();

@@ -62,8 +62,8 @@ export class Watching implements WatchSink {
     this.#output = output;
     this.#target = target;
     this.#queue = new ChangeQueue(parts.client, target, output, parts.memory, {
-      hasRoom: () => this.#watch.resume(),
-      tooLarge: (watched, bytesMax) => this.#onTooLarge(watched, bytesMax),
+      onRoomAvailable: () => this.#watch.resume(),
+      onTooLarge: (watched, bytesMax) => this.#onTooLarge(watched, bytesMax),
       threw: (error) => this.#onError(error),
     });
     if (target.liveQuery === undefined && parts.renewal === undefined)
@@ -78,7 +78,7 @@ export class Watching implements WatchSink {
 
   /** Called when the connection has room again. */
   resume(): void {
-    this.guarded(() => this.#queue.resume());
+    this.runGuarded(() => this.#queue.resume());
   }
 
   /** Called when the client has disconnected. */
@@ -102,10 +102,10 @@ export class Watching implements WatchSink {
     if (hasResumed && afterStore !== this.#storeId) return this.#discardPosition();
     this.#queue.lastSent = revision;
     this.#progressTimer = setInterval(
-      () => this.guarded(() => this.#sendProgress()),
+      () => this.runGuarded(() => this.#sendProgress()),
       progressMs,
     ).unref();
-    this.guarded(() => this.#output.open(revision, this.#storeId));
+    this.runGuarded(() => this.#output.open(revision, this.#storeId));
   }
 
   deliver(revision: WatchedRevision): Delivered {
@@ -131,7 +131,7 @@ export class Watching implements WatchSink {
       this.#output.end(why, sent);
     } catch (error) {
       this.#parts.failureOf(error);
-      this.#output.connection.cut();
+      this.#output.connection.disconnect();
     }
   }
 
@@ -200,7 +200,7 @@ export class Watching implements WatchSink {
   }
 
   /** Runs code that calls the output. An exception ends this watch. */
-  guarded(work: () => void): void {
+  runGuarded(work: () => void): void {
     try {
       work();
     } catch (error) {

@@ -95,13 +95,13 @@ export function initiateHandshake(
   return runHandshake(socket, async (channel) => {
     const nonce = newNonce(identity);
     const greeting = encodeGreeting({ nonce, cluster, group, lane, from, to });
-    channel.say(greeting);
-    const challenge = await channel.hear();
+    channel.send(greeting);
+    const challenge = await channel.receive();
     if (challenge.length !== NONCE_BYTES) throw new LinkError('malformed');
     const proofs = new Proofs(secret, [greeting, challenge, bindingOf(socket)]);
-    const own = proofs.own('dials');
-    channel.say(own.proof);
-    const key = proofs.keyOf('was dialled', await channel.hear());
+    const own = proofs.createProof('dials');
+    channel.send(own.proof);
+    const key = proofs.findMatchingKey('was dialled', await channel.receive());
     if (key === undefined) throw new LinkError('secret');
     const link = needsEncryption(socket, identity, challenge)
       ? await encryptDialled(socket, proofs.sessionKey(own.key), channel.closed)
@@ -119,24 +119,24 @@ export function acceptHandshake(
 ): Promise<Greeting & AuthenticatedLink> {
   const { cluster, group, name, secret } = identity;
   return runHandshake(socket, async (channel) => {
-    const bytes = await channel.hear();
+    const bytes = await channel.receive();
     const greeting = decodeGreeting(bytes);
     if (greeting.cluster !== cluster || greeting.group !== group) throw new LinkError('cluster');
     const isAddressee = greeting.to === name;
     if (isAddressee && !isServed(greeting.lane)) throw new LinkError('name');
     const challenge = newNonce(identity);
-    channel.say(challenge);
+    channel.send(challenge);
     const proofs = new Proofs(secret, [bytes, challenge, bindingOf(socket)]);
-    const key = proofs.keyOf('dials', await channel.hear());
+    const key = proofs.findMatchingKey('dials', await channel.receive());
     if (key === undefined) {
-      if (identity.hasNoStore?.() !== true) channel.say(NO_PROOF);
+      if (identity.hasNoStore?.() !== true) channel.send(NO_PROOF);
       throw new RefusedCallError('secret', greeting);
     }
     // Refuse a wrong name only after authentication. This node may have taken over the address of
     // the dialled member, and must know whether the call came from a real member.
     if (!isAddressee) throw new RefusedCallError('name', greeting);
     const encrypts = needsEncryption(socket, identity, greeting.nonce);
-    channel.say(proofs.own('was dialled').proof);
+    channel.send(proofs.createProof('was dialled').proof);
     const link = encrypts
       ? await encryptAccepted(socket, proofs.sessionKey(key), channel.closed)
       : socket;
@@ -182,13 +182,13 @@ class Proofs {
     this.#transcript = transcript;
   }
 
-  own(side: Side): { readonly key: KeyObject; readonly proof: Uint8Array } {
+  createProof(side: Side): { readonly key: KeyObject; readonly proof: Uint8Array } {
     const key = this.#keys[0] as KeyObject;
     return { key, proof: this.#mac(key, `the side that ${side}`) };
   }
 
   /** Returns the secret that the peer used, or undefined if none of this side's secrets matches. */
-  keyOf(side: Side, proof: Uint8Array): KeyObject | undefined {
+  findMatchingKey(side: Side, proof: Uint8Array): KeyObject | undefined {
     return this.#keys.find((key) => {
       const expected = this.#mac(key, `the side that ${side}`);
       return expected.length === proof.length && timingSafeEqual(expected, proof);
@@ -226,9 +226,9 @@ function bindingOf(socket: Socket): Uint8Array {
 }
 
 interface HandshakeChannel {
-  say(bytes: Uint8Array): void;
+  send(bytes: Uint8Array): void;
   /** Receives the next piece. The peer sends no more until this side has replied. */
-  hear(): Promise<Uint8Array>;
+  receive(): Promise<Uint8Array>;
   readonly closed: AbortSignal;
 }
 
@@ -243,8 +243,8 @@ async function runHandshake<Result>(
   const reader = new PieceReader(HANDSHAKE_BYTES_MAX);
   try {
     return await run({
-      say: (bytes) => void socket.write(encodePiece(bytes)),
-      hear: () => nextPiece(socket, reader, ended.signal),
+      send: (bytes) => void socket.write(encodePiece(bytes)),
+      receive: () => nextPiece(socket, reader, ended.signal),
       closed: ended.signal,
     });
   } catch (error) {
@@ -269,7 +269,7 @@ async function nextPiece(
       await readable(socket, signal);
       continue;
     }
-    const [piece, ...more] = reader.take(chunk);
+    const [piece, ...more] = reader.feed(chunk);
     if (piece === undefined) continue;
     if (more.length > 0 || !reader.isEmpty) throw new LinkError('malformed');
     return piece;

@@ -47,7 +47,7 @@ hostileBytes('link pieces', {
   samples: [
     Buffer.concat([encodePiece(nonce), encodePiece(new Uint8Array(0)), encodePiece(nonce)]),
   ],
-  decode: (bytes) => new PieceReader(NONCE_BYTES).take(bytes),
+  decode: (bytes) => new PieceReader(NONCE_BYTES).feed(bytes),
   // An incomplete piece waits for the next chunk.
   isOpenEnded: true,
   corpus,

@@ -130,7 +130,7 @@ test('a peer that still signs with the old secret keeps the MAC, so its frames a
   const b = { localTag: TAG_B, secret: [NEW, OLD] } as const;
   const frames = codec(b);
   frames.open(await carry({ localTag: TAG_A, secret: [OLD, NEW] }, b), FrameKind.raft);
-  expect([...frames.underSecondSecret]).toEqual([['consensus/a', 1]]);
+  expect([...frames.secondSecretCounts]).toEqual([['consensus/a', 1]]);
 });
 
 test('a peer with the old secret gets no link once that secret is dropped', async () => {

@@ -119,7 +119,7 @@ test.each<[string, (heard: Uint8Array) => Uint8Array]>([
     const reader = new PieceReader(HANDSHAKE_BYTES_MAX);
     const answers = [() => randomBytes(NONCE_BYTES), proofFor];
     socket.on('data', (chunk: Buffer) => {
-      for (const piece of reader.take(chunk)) {
+      for (const piece of reader.feed(chunk)) {
         const answer = answers.shift();
         if (answer === undefined) taken.push(piece);
         else socket.write(encodePiece(answer(piece)));

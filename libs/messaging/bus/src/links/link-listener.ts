@@ -41,7 +41,7 @@ type MessageHandler = (message: LinkMessage, from: string, address: string) => A
 const RECEIPT_MS = 25;
 
 interface Lane {
-  readonly take: MessageHandler;
+  readonly onMessage: MessageHandler;
   readonly receiptMs: number;
   /**
    * If true, a peer's new link replaces its previous one. Otherwise both stay open, and `take`
@@ -97,7 +97,7 @@ export class LinkListener {
 
   /** Starts accepting the messages of a lane. */
   serve(lane: string, take: MessageHandler, isSingle = true, receiptMs = RECEIPT_MS): void {
-    this.#lanes.set(lane, { take, isSingle, receiptMs });
+    this.#lanes.set(lane, { onMessage: take, isSingle, receiptMs });
   }
 
   async close(): Promise<void> {
@@ -162,7 +162,7 @@ export class LinkListener {
       if (this.#lanes.get(lane)?.isSingle === true) this.#replaceLink(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {
         frames,
-        take: (message) => this.#lanes.get(lane)?.take(message, from, address) ?? false,
+        deliver: (message) => this.#lanes.get(lane)?.onMessage(message, from, address) ?? false,
         receiptMs: this.#lanes.get(lane)?.receiptMs ?? RECEIPT_MS,
         onRefused: ({ code }) => this.#refuse(socket, code),
       });

@@ -144,7 +144,7 @@ export class PieceReader {
    * Returns the pieces that are now complete, as views into the chunk where possible. Throws
    * `DecodeError`.
    */
-  take(chunk: Uint8Array): readonly Uint8Array[] {
+  feed(chunk: Uint8Array): readonly Uint8Array[] {
     this.#parts.push(chunk);
     this.#partsBytes += chunk.length;
     if (this.#partsBytes < this.#neededBytes) return [];

@@ -47,7 +47,7 @@ async function alone(peerOf: () => string | undefined): Promise<LinkedBus> {
     lane: LANE,
     peerOf,
     ackTimeoutMs: PATIENT_MS,
-    isOwn: () => true,
+    acceptsSubject: () => true,
     locate: async () => ({ host: HOST, port: listener.port }),
   });
 }

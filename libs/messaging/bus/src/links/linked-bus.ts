@@ -34,7 +34,7 @@ export interface LinkedBusOptions {
   /** The only peer that subscribes to this subject, if any. */
   readonly peerOf: (subject: string) => string | undefined;
   /** Whether this process accepts the subject over links. */
-  readonly isOwn: (subject: string) => boolean;
+  readonly acceptsSubject: (subject: string) => boolean;
   /** Looks up the peer's link address. */
   readonly locate: (peer: string) => Promise<Located>;
   /**
@@ -87,7 +87,7 @@ export class LinkedBus implements Bus {
       lane,
       locate,
       ackTimeoutMs: options.ackTimeoutMs ?? (hasBeats ? HEARTBEAT_ACK_TIMEOUT_MS : ACK_TIMEOUT_MS),
-      onDoubt: (messages) => this.#resend(messages),
+      onPossiblyLost: (messages) => this.#resend(messages),
       onEvent: (event) => {
         if (event.kind === 'opened') this.#counters.opened += 1;
         onEvent?.(event);
@@ -124,7 +124,7 @@ export class LinkedBus implements Bus {
 
   subscribe(subject: string, handler: Handler): BusSubscription {
     const behind = this.#fallback.subscribe(subject, handler);
-    if (!this.#options.isOwn(subject)) return behind;
+    if (!this.#options.acceptsSubject(subject)) return behind;
     const handlers = this.#handlers.get(subject) ?? new Set();
     const subscribed = { handler };
     handlers.add(subscribed);
@@ -194,7 +194,7 @@ export class LinkedBus implements Bus {
 
   /** Returns false if this process does not accept the subject over links. */
   #deliver({ subject, payload }: LinkMessage): boolean {
-    if (!this.#options.isOwn(subject)) return false;
+    if (!this.#options.acceptsSubject(subject)) return false;
     if (this.#isClosed) return true;
     this.#counters.received += 1;
     const handlers = this.#handlers.get(subject) ?? [];

@@ -69,7 +69,7 @@ export class LinkedProcesses {
       lane: LANE,
       ackTimeoutMs: PATIENT_MS,
       peerOf: (subject) => /^raft\.(.+)$/.exec(subject)?.[1],
-      isOwn: (subject) => subject === subjectOf(name),
+      acceptsSubject: (subject) => subject === subjectOf(name),
       locate: async (peer) => this.endpoints.get(peer),
       onEvent: (event) => events.push(event),
       ...options,

@@ -28,7 +28,7 @@ export type LinkEvent =
 /** A peer's link address, `none` if the peer accepts no links, or undefined if it is not responding. */
 export type Located = LinkEndpoint | 'none' | undefined;
 
-export interface PeerLinkOptions extends Pick<SendingOptions, 'ackTimeoutMs' | 'onDoubt'> {
+export interface PeerLinkOptions extends Pick<SendingOptions, 'ackTimeoutMs' | 'onPossiblyLost'> {
   readonly identity: LinkIdentity;
   readonly lane: string;
   readonly locate: (peer: string) => Promise<Located>;
@@ -96,7 +96,7 @@ export class PeerLink {
 
   /** Drops an open link that the caller knows to be dead. */
   reset(): void {
-    this.#link?.end('silent');
+    this.#link?.destroy('silent');
   }
 
   close(): void {
@@ -119,13 +119,13 @@ export class PeerLink {
 
   /** `isPeerUp`: the peer has just answered on the bus. */
   async #dialAt(endpoint: LinkEndpoint, isPeerUp: boolean, signal: AbortSignal): Promise<void> {
-    const { identity, lane, ackTimeoutMs, onDoubt, onEvent } = this.#options;
+    const { identity, lane, ackTimeoutMs, onPossiblyLost, onEvent } = this.#options;
     const peer = this.#peer;
     try {
       const link = await dialLink(identity, { lane, to: peer, endpoint }, signal);
       this.#link = new SendingLink(link, {
         ackTimeoutMs,
-        onDoubt,
+        onPossiblyLost,
         onClosed: (why) => this.#onLost(why),
       });
       this.#openedAtMs = performance.now();

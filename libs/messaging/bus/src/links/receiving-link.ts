@@ -29,7 +29,7 @@ export type AcceptResult = boolean | 'name-taken';
 export interface ReceivingOptions {
   readonly frames: LinkFrames;
   /** Delivers a received message. Any result but true closes the link. */
-  readonly take: (message: LinkMessage) => AcceptResult;
+  readonly deliver: (message: LinkMessage) => AcceptResult;
   /** Maximum acknowledgement delay. Must be well below the sender's `ackTimeoutMs`. */
   readonly receiptMs: number;
   /** Called with the error for which the connection is closed. */
@@ -67,7 +67,7 @@ export class ReceivingLink {
       // An earlier message may have closed the socket.
       if (!this.#socket.writable) return;
       this.#options.frames.accept(message.payload);
-      const result = this.#options.take(message);
+      const result = this.#options.deliver(message);
       if (result !== true) {
         if (result === 'name-taken') this.#socket.end(encodeReceipt(NAME_TAKEN));
         else this.#refuse(new LinkError('malformed'));
@@ -84,7 +84,7 @@ export class ReceivingLink {
    */
   #messagesOf(chunk: Uint8Array): readonly LinkMessage[] {
     try {
-      return this.#pieces.take(chunk).map(decodeMessage);
+      return this.#pieces.feed(chunk).map(decodeMessage);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#refuse(new LinkError('malformed', error));

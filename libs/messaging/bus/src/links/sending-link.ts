@@ -4,7 +4,7 @@
  * Invariants
  *   1. At most `WINDOW_BYTES` are unacknowledged. Beyond that `send` returns false.
  *   2. A message that is not acknowledged within `ackTimeoutMs` makes the link suspect until the
- *      next receipt, and after `DEAD_MS` closes it. Messages that may be lost go to `onDoubt`, up
+ *      next receipt, and after `DEAD_MS` closes it. Messages that may be lost go to `onPossiblyLost`, up
  *      to `KEPT_BYTES`.
  *   3. A link without unacknowledged messages has no timer: it never wakes an idle process.
  */
@@ -28,7 +28,7 @@ export interface SendingOptions {
    * Called with messages that may not have arrived. Without this callback, messages are not kept
    * after they are written.
    */
-  readonly onDoubt?: ((messages: readonly LinkMessage[]) => void) | undefined;
+  readonly onPossiblyLost?: ((messages: readonly LinkMessage[]) => void) | undefined;
   readonly onClosed: (why: LinkFault) => void;
 }
 
@@ -84,7 +84,7 @@ export class SendingLink {
     if (unackedBytes + bytes > WINDOW_BYTES || !this.#socket.writable) return false;
     if (unackedBytes === 0) this.#waitingSinceMs = performance.now();
     this.#sentBytes += bytes;
-    if (this.#options.onDoubt !== undefined && this.#keptBytes + bytes <= KEPT_BYTES) {
+    if (this.#options.onPossiblyLost !== undefined && this.#keptBytes + bytes <= KEPT_BYTES) {
       this.#kept.push({ message, end: this.#sentBytes });
       this.#keptBytes += bytes;
     }
@@ -95,12 +95,12 @@ export class SendingLink {
   }
 
   /** Destroys the connection at once. */
-  end(why: LinkFault): void {
+  destroy(why: LinkFault): void {
     if (!this.#socket.destroyed) this.#closeReason = why;
     this.#socket.destroy();
   }
 
-  /** Flushes and closes the connection, without passing unacknowledged messages to `onDoubt`. */
+  /** Flushes and closes the connection, without passing unacknowledged messages to `onPossiblyLost`. */
   finish(): void {
     this.#isFinished = true;
     this.#flush();
@@ -121,16 +121,16 @@ export class SendingLink {
 
   #onData(chunk: Uint8Array): void {
     try {
-      for (const piece of this.#receipts.take(chunk)) this.#onReceipt(decodeReceipt(piece));
+      for (const piece of this.#receipts.feed(chunk)) this.#onReceipt(decodeReceipt(piece));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.end('malformed');
+      this.destroy('malformed');
     }
   }
 
   #onReceipt(bytes: number): void {
     if (bytes === NAME_TAKEN) {
-      this.end('taken');
+      this.destroy('taken');
       return;
     }
     this.#ackedBytes += bytes;
@@ -153,7 +153,7 @@ export class SendingLink {
     const { ackTimeoutMs } = this.#options;
     const waitedMs = performance.now() - this.#waitingSinceMs;
     if (waitedMs >= DEAD_MS) {
-      this.end('silent');
+      this.destroy('silent');
       return;
     }
     if (waitedMs >= ackTimeoutMs && !this.#isSuspect) {
@@ -173,6 +173,6 @@ export class SendingLink {
     const messages = this.#kept.map(({ message }) => message);
     this.#kept = [];
     this.#keptBytes = 0;
-    if (messages.length > 0) this.#options.onDoubt?.(messages);
+    if (messages.length > 0) this.#options.onPossiblyLost?.(messages);
   }
 }

@@ -46,8 +46,8 @@ export class MemoryBus implements Bus {
   }
 
   /** Whether a message published now would have a subscriber. */
-  hears(subject: string): boolean {
-    return this.#exchange.hears(subject, this);
+  hasSubscriber(subject: string): boolean {
+    return this.#exchange.hasSubscriber(subject, this);
   }
 
   publish(subject: string, payload: Payload): boolean {
@@ -59,8 +59,8 @@ export class MemoryBus implements Bus {
       this.#post(
         subject,
         payload,
-        (answer) => this.#requests.answered(id, answer),
-        () => this.#requests.failed(id, 'NO_RESPONDERS', 'no subscribers'),
+        (answer) => this.#requests.resolve(id, answer),
+        () => this.#requests.reject(id, 'NO_RESPONDERS', 'no subscribers'),
       ),
     );
   }
@@ -86,7 +86,7 @@ export class MemoryBus implements Bus {
   /** Pending requests fail with TIMEOUT, because they may have been handled. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#requests.giveUp('the bus was closed');
+    this.#requests.rejectAll('the bus was closed');
     for (const stopListening of this.#unsubscribers) stopListening();
     this.#unsubscribers.clear();
   }

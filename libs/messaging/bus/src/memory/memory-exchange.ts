@@ -31,7 +31,7 @@ export class MemoryExchange {
   }
 
   /** Whether a message from this bus would have a subscriber. */
-  hears(subject: string, from: object): boolean {
+  hasSubscriber(subject: string, from: object): boolean {
     const listeners = this.#listeners.get(subject);
     if (listeners === undefined) return false;
     for (const each of listeners) if (shouldReceive(each, from)) return true;

@@ -135,7 +135,7 @@ test('a removed process is no longer dialled, even if others still announce it',
   const third = await start('node-3', [first, second]);
   await eventually('all are joined', () => open.every(({ bus }) => bus.links === 2));
   await stop(third);
-  first.peers.leave('node-3', performance.now() + VISIT_MS);
+  first.peers.markDeparted('node-3', performance.now() + VISIT_MS);
   await settle(first.bus, second.bus);
   second.bus.subscribe('news', () => undefined);
   await settle(first.bus, second.bus);
@@ -146,12 +146,12 @@ test('a removed process is no longer dialled, even if others still announce it',
 
 test('one that has left and calls by itself gets answers, and is forgotten again afterwards', async () => {
   const first = await start('node-1');
-  first.peers.leave('node-2');
-  first.peers.onChange(() => first.peers.leave('node-2'));
+  first.peers.markDeparted('node-2');
+  first.peers.onChange(() => first.peers.markDeparted('node-2'));
   const removed = await start('node-2', [first]);
   await settle(removed.bus, first.bus);
   await stop(removed);
-  first.peers.leave('node-2', performance.now() + VISIT_MS);
+  first.peers.markDeparted('node-2', performance.now() + VISIT_MS);
   expect([...first.peers.endpoints.keys()]).toEqual([]);
 });
 
@@ -159,11 +159,11 @@ test('a process that is not a member does not count', async () => {
   const first = await start('node-1');
   const guest = await start('node-2', [first]);
   await eventually('both are joined', () => first.bus.links === 1 && guest.bus.links === 1);
-  first.peers.count(['node-1']);
+  first.peers.setMembers(['node-1']);
   await stop(guest);
   await eventually('the guest has gone', () => first.bus.links === 0);
   expect(first.bus.status).toBe('connected');
-  first.peers.count(['node-1', 'node-2']);
+  first.peers.setMembers(['node-1', 'node-2']);
   expect(first.bus.status).toBe('disconnected');
 });
 

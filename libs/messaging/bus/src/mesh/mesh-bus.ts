@@ -92,17 +92,17 @@ export class MeshBus implements Bus {
 
   get status(): BusStatus {
     if (this.#isClosed) return 'closed';
-    const { counted } = this.#options.peers;
-    const reached = counted.filter((name) => this.reaches(name)).length;
-    return 2 * (reached + 1) > counted.length + 1 ? 'connected' : 'disconnected';
+    const { otherMembers } = this.#options.peers;
+    const reached = otherMembers.filter((name) => this.canReach(name)).length;
+    return 2 * (reached + 1) > otherMembers.length + 1 ? 'connected' : 'disconnected';
   }
 
   /** The number of processes that this process can send to. */
   get links(): number {
-    return [...this.#links.keys()].filter((peer) => this.reaches(peer)).length;
+    return [...this.#links.keys()].filter((peer) => this.canReach(peer)).length;
   }
 
-  reaches(peer: string): boolean {
+  canReach(peer: string): boolean {
     return this.#links.get(peer)?.open !== undefined;
   }
 
@@ -131,7 +131,7 @@ export class MeshBus implements Bus {
       if (peer !== undefined) {
         return this.#send(peer, meshName(MeshKind.request, id, subject), payload);
       }
-      queueMicrotask(() => this.#requests.failed(id, 'NO_RESPONDERS', 'no subscribers'));
+      queueMicrotask(() => this.#requests.reject(id, 'NO_RESPONDERS', 'no subscribers'));
       return true;
     });
   }
@@ -166,14 +166,14 @@ export class MeshBus implements Bus {
     this.#isClosed = true;
     clearTimeout(this.#redialTimer);
     this.#handlers.clear();
-    this.#requests.giveUp('the bus was closed');
+    this.#requests.rejectAll('the bus was closed');
     for (const link of this.#links.values()) link.close();
   }
 
   /** The first reachable subscriber. */
   #subscriberOf(subject: string): string | undefined {
     for (const [peer, subjects] of this.#interests) {
-      if (subjects.has(subject) && this.reaches(peer)) return peer;
+      if (subjects.has(subject) && this.canReach(peer)) return peer;
     }
     return undefined;
   }
@@ -215,7 +215,7 @@ export class MeshBus implements Bus {
         isLoopback(host) ? REDIAL_MS_MAX.sameMachine : REDIAL_MS_MAX.otherMachine,
       onEvent: (event) => {
         if (event.kind === 'opened') {
-          peers.learn(peer, event.endpoint);
+          peers.recordReached(peer, event.endpoint);
           this.#send(peer, meshName(MeshKind.interest), this.#announcement);
         } else {
           // The next link may lead to a restarted process.
@@ -250,7 +250,7 @@ export class MeshBus implements Bus {
       let isMissed = false;
       for (const peer of this.#links.keys()) {
         const isSent = this.#send(peer, meshName(MeshKind.interest), interest);
-        if (!isSent && this.reaches(peer)) isMissed = true;
+        if (!isSent && this.canReach(peer)) isMissed = true;
       }
       // A link was full: retry.
       if (isMissed) setTimeout(() => this.#announceInterest(), REDIAL_MS).unref();
@@ -277,9 +277,9 @@ export class MeshBus implements Bus {
       const { kind, id, subject } = readMeshName(name);
       if (kind === MeshKind.publish) this.#deliver(subject, payload, undefined);
       else if (kind === MeshKind.request) this.#answer(from, id, subject, payload);
-      else if (kind === MeshKind.answer) this.#requests.answered(id, payload);
+      else if (kind === MeshKind.answer) this.#requests.resolve(id, payload);
       else if (kind === MeshKind.none) {
-        this.#requests.failed(id, 'NO_RESPONDERS', 'no subscribers');
+        this.#requests.reject(id, 'NO_RESPONDERS', 'no subscribers');
       } else return this.#onAnnouncement(from, address, payload);
       return true;
     } catch (error) {
@@ -292,7 +292,7 @@ export class MeshBus implements Bus {
     const { process, endpoint, peers: announced, subjects } = decodeInterest(payload);
     const { peers } = this.#options;
     const known = this.#processes.get(from);
-    if (known !== undefined && known !== process && this.reaches(from)) {
+    if (known !== undefined && known !== process && this.canReach(from)) {
       // Probe the process that holds the name. If it is dead, the probe is not acknowledged and its
       // link closes, so the new process succeeds when it retries.
       this.#send(from, meshName(MeshKind.interest), this.#announcement);
@@ -301,10 +301,10 @@ export class MeshBus implements Bus {
     this.#processes.set(from, process);
     this.#interests.set(from, new Set(subjects));
     // Record the sender's own address, then the addresses that it reports for other peers.
-    peers.visit(from, { ...endpoint, host: endpoint.host || address });
-    for (const [name, where] of announced) peers.hear(name, where);
+    peers.recordVisit(from, { ...endpoint, host: endpoint.host || address });
+    for (const [name, where] of announced) peers.recordReported(name, where);
     // The peer is up: skip the backoff.
-    if (!this.reaches(from)) this.#links.get(from)?.dialNow(performance.now());
+    if (!this.canReach(from)) this.#links.get(from)?.dialNow(performance.now());
     return true;
   }
 

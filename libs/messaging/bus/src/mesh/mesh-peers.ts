@@ -40,7 +40,7 @@ export class MeshPeers {
   }
 
   /** Records an address at which the process was reached. */
-  learn(name: string, endpoint: LinkEndpoint): void {
+  recordReached(name: string, endpoint: LinkEndpoint): void {
     if (!this.#departed.has(name)) this.#record(name, endpoint);
   }
 
@@ -48,7 +48,7 @@ export class MeshPeers {
    * Records an address that the process itself announced. The address is kept even if the process
    * has left, because replies need a link back to it.
    */
-  visit(name: string, endpoint: LinkEndpoint, nowMs = performance.now()): void {
+  recordVisit(name: string, endpoint: LinkEndpoint, nowMs = performance.now()): void {
     this.#visitsUntilMs.set(name, nowMs + VISIT_MS);
     this.#record(name, endpoint);
   }
@@ -63,10 +63,10 @@ export class MeshPeers {
   }
 
   /** Records an address reported by a third process. */
-  hear(name: string, endpoint: LinkEndpoint): void {
+  recordReported(name: string, endpoint: LinkEndpoint): void {
     if (name === this.own) this.ownReportedEndpoint = endpoint;
     const known = this.#endpoints.get(name);
-    if (known === undefined) this.learn(name, endpoint);
+    if (known === undefined) this.recordReached(name, endpoint);
     else if (!isSame(known, endpoint)) this.#reportedEndpoints.set(name, endpoint);
   }
 
@@ -82,7 +82,7 @@ export class MeshPeers {
    * Marks a process as departed, and forgets its address. Has no effect within `VISIT_MS` after the
    * process has connected, because the link back to it may not be open yet.
    */
-  leave(name: string, nowMs = performance.now()): void {
+  markDeparted(name: string, nowMs = performance.now()): void {
     if (nowMs < (this.#visitsUntilMs.get(name) ?? nowMs)) return;
     this.#visitsUntilMs.delete(name);
     this.#departed.add(name);
@@ -94,7 +94,7 @@ export class MeshPeers {
    * Sets the members that count towards the majority in `MeshBus.status`. Until it is called, all
    * processes count.
    */
-  count(members: Iterable<string>): void {
+  setMembers(members: Iterable<string>): void {
     const next = new Set(members);
     const before = this.#members;
     if (before?.size === next.size && [...next].every((name) => before.has(name))) return;
@@ -103,7 +103,7 @@ export class MeshPeers {
   }
 
   /** The other members. The bus is connected if this process and the reachable members form a majority. */
-  get counted(): readonly string[] {
+  get otherMembers(): readonly string[] {
     const members = this.#members ?? this.#endpoints.keys();
     return [...members].filter((name) => name !== this.own);
   }

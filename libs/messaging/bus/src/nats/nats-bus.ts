@@ -97,7 +97,7 @@ type Handler = (message: BusMessage) => void;
 
 interface Subscribed {
   readonly subject: string;
-  readonly take: (message: Msg) => void;
+  readonly onMessage: (message: Msg) => void;
   /** The NATS library's subscription. Undefined until `#listen` creates it. */
   live: Subscription | undefined;
 }
@@ -152,7 +152,7 @@ export class NatsBus implements Bus {
     this.#adopt(socket());
     this.#listen({
       subject: this.#requests.subject,
-      take: (message) => this.#requests.answered(message),
+      onMessage: (message) => this.#requests.handleReply(message),
       live: undefined,
     });
     this.#monitorStatus().catch(crash);
@@ -195,7 +195,7 @@ export class NatsBus implements Bus {
     const literalSubject = /[*>]/.test(subject) ? undefined : subject;
     const subscribed: Subscribed = {
       subject,
-      take: (message) => this.#deliver(literalSubject ?? message.subject, message, handler),
+      onMessage: (message) => this.#deliver(literalSubject ?? message.subject, message, handler),
       live: undefined,
     };
     if (this.#closing === undefined) this.#listen(subscribed);
@@ -203,7 +203,7 @@ export class NatsBus implements Bus {
       unsubscribe: () => {
         this.#forbidden.delete(subscribed);
         subscribed.live?.unsubscribe();
-        this.#publisher.subscriptionsChanged();
+        this.#publisher.onSubscriptionsChanged();
       },
     };
   }
@@ -223,7 +223,7 @@ export class NatsBus implements Bus {
   }
 
   probe(): void {
-    this.#liveness.wake();
+    this.#liveness.recordUse();
   }
 
   /** Flushes pending messages for up to half a second, and closes the connection. */
@@ -264,11 +264,11 @@ export class NatsBus implements Bus {
     subscribed.live = this.connection.subscribe(subscribed.subject, {
       callback: (error, message) => {
         // The only error here is a refused subscription. The library has already closed it.
-        if (error === null) subscribed.take(message);
+        if (error === null) subscribed.onMessage(message);
         else this.#forbidden.add(subscribed);
       },
     });
-    this.#publisher.subscriptionsChanged();
+    this.#publisher.onSubscriptionsChanged();
   }
 
   #deliver(subject: string, message: Msg, handler: Handler): void {
@@ -316,7 +316,7 @@ export class NatsBus implements Bus {
     this.#liveness.stop();
     const now = performance.now();
     this.#outage = { sinceMs: now, attempts: 0, reportedMs: now, error: '' };
-    this.#requests.giveUp('the connection was lost');
+    this.#requests.failAll('the connection was lost');
     this.#onEvent({ kind: 'disconnected', server: this.#server.address });
   }
 
@@ -377,7 +377,7 @@ export class NatsBus implements Bus {
     const connected = this.status === 'connected';
     this.#socket = undefined;
     this.#liveness.stop();
-    this.#requests.giveUp('the bus was closed');
+    this.#requests.failAll('the bus was closed');
     if (connected) await flushWithTimeout(this.connection);
     await this.connection.close();
   }

@@ -70,7 +70,7 @@ export class Liveness {
    * Records that the connection is in use, and resumes the frequent checks. Called for every
    * message, so it must be cheap.
    */
-  wake(): void {
+  recordUse(): void {
     this.#isUsed = true;
     if (!this.#isIdle || this.#socket === undefined) return;
     this.#isIdle = false;

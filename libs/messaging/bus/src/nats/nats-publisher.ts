@@ -29,7 +29,7 @@ export class NatsPublisher {
    * Call after each subscribe or unsubscribe. The library buffers these until a microtask, so the
    * next `publish` must flush them first.
    */
-  subscriptionsChanged(): void {
+  onSubscriptionsChanged(): void {
     this.#mayHaveBuffered = true;
   }
 

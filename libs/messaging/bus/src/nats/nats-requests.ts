@@ -29,19 +29,19 @@ export class NatsRequests {
     );
   }
 
-  answered(message: Msg): void {
+  handleReply(message: Msg): void {
     const id = Number.parseInt(message.subject.slice(this.#inbox.length), TOKEN_RADIX);
     if (message.data.length === 0 && message.headers?.code === NO_RESPONDERS_STATUS) {
-      this.#pending.failed(id, 'NO_RESPONDERS', 'no subscribers');
+      this.#pending.reject(id, 'NO_RESPONDERS', 'no subscribers');
       return;
     }
-    this.#pending.answered(id, message.data);
+    this.#pending.resolve(id, message.data);
   }
 
   /**
    * Ends all requests as TIMEOUT: they may have been handled, but no answer can arrive any more.
    */
-  giveUp(why: string): void {
-    this.#pending.giveUp(why);
+  failAll(why: string): void {
+    this.#pending.rejectAll(why);
   }
 }

@@ -17,7 +17,7 @@ test('a process whose nats-server comes back with a certificate that it does not
     Authority.open(join(folder.path, name), name),
   ) as [Authority, Authority];
   const subject = { name: 'nats-1', hosts: ['127.0.0.1'] };
-  const { certFile, keyFile } = own.keep('nats-1', subject);
+  const { certFile, keyFile } = own.ensureCertificate('nats-1', subject);
   const config = `tls { cert_file: "${certFile}", key_file: "${keyFile}" }`;
   const server = await NatsServer.start({ config });
   const events: BusEvent[] = [];

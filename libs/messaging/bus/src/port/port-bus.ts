@@ -86,7 +86,7 @@ export class PortBus implements Bus {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#subscriptions.clear();
-    this.#requests.giveUp('the bus was closed');
+    this.#requests.rejectAll('the bus was closed');
     this.#channel.close();
   }
 
@@ -111,10 +111,10 @@ export class PortBus implements Bus {
    */
   #onOperation({ kind, id, detail, payload }: Operation): void {
     if (this.#isClosed) return;
-    if (kind === PortOperation.answer) this.#requests.answered(id, payload);
+    if (kind === PortOperation.answer) this.#requests.resolve(id, payload);
     else if (kind === PortOperation.failure) {
       const code = FAILURES[detail] as BusErrorCode;
-      this.#requests.failed(id, code, FAILURE_MESSAGES[code]);
+      this.#requests.reject(id, code, FAILURE_MESSAGES[code]);
     } else this.#deliver(id, detail, payload);
   }
 

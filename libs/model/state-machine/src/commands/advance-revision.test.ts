@@ -185,11 +185,11 @@ test('history retention continues from the new revision, by age and by count', (
 test('chunks of old values are removed soon', () => {
   machine.putChunks('k', ['a', 'b', 'c']);
   machine.run([del('k')]);
-  expect(machine.machine.staged.chunks).toBe(3);
+  expect(machine.machine.stagedTotals.chunks).toBe(3);
   machine.run([advance(FAR)]);
   expect(machine.machine.isBehind).toBe(true);
   machine.clock(1);
-  expect(machine.machine.staged.chunks).toBe(0);
+  expect(machine.machine.stagedTotals.chunks).toBe(0);
 });
 
 test('is unknown below feature level 6', () => {

@@ -30,7 +30,7 @@ const NO_KEY = new Uint8Array(0);
 
 export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
   number: 18,
-  level: () => 6,
+  requiredLevel: () => 6,
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, { to }) => void writer.u64(to),
   decode: (reader, origin) => ({

@@ -64,7 +64,7 @@ const NO_BYTES = new Uint8Array(0);
 
 export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   number: 20,
-  level: ({ level }) => level,
+  requiredLevel: ({ level }) => level,
   bytesMax: ({ change }) =>
     keyWriteBytesMax(change.kind === 'set' ? change.body : NO_BYTES, []) + FIELDS_BYTES_MAX,
   encode(writer, { id, ifVersion, change }) {

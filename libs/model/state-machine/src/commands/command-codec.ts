@@ -70,7 +70,7 @@ export function levelOf(command: Encodable): number {
     case 'raise-level':
       return command.level;
     default: {
-      const level = writeTypeOf(command.kind).level(command);
+      const level = writeTypeOf(command.kind).requiredLevel(command);
       return command.schemas === undefined ? level : Math.max(level, SCHEMAS_LEVEL);
     }
   }

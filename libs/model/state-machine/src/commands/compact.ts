@@ -19,10 +19,10 @@ export interface CompactCommand extends Write {
 
 const NO_KEY = new Uint8Array(0);
 
-/** `number` identifies this kind of command in the log, and `level` is the feature level that it needs. */
+/** `number` identifies this kind of command in the log, and `requiredLevel` is the feature level that it needs. */
 export const compact: WriteType<CompactCommand> = {
   number: 12,
-  level: () => 3,
+  requiredLevel: () => 3,
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision),
   decode: (reader, origin) => ({

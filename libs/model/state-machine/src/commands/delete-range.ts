@@ -41,7 +41,7 @@ export interface DeleteRangeCommand extends Write {
 
 export const deleteRange: WriteType<DeleteRangeCommand> = {
   number: NUMBER,
-  level: () => 2,
+  requiredLevel: () => 2,
   bytesMax: ({ from, to = NO_KEY }) => keyWriteBytesMax(from, []) + to.length,
   encode(writer, { from, to, idempotencyKey, notAfter }) {
     writer.bytes16(from).bytes16(to ?? NO_KEY);
@@ -108,7 +108,7 @@ function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteR
       return smallStep ?? { doomed, next: key };
     }
     if (!isLive || (notAfter !== undefined && modRevision > notAfter)) continue;
-    const at = keyspace.withRecord(namespace, key, record);
+    const at = keyspace.loadFromRecord(namespace, key, record);
     if (keyspace.work.isEnforced) work += changeWork(keyspace, at, undefined);
     if (work > STEP_WORK && doomed.length > 0) {
       smallStep ??= { doomed: doomed.slice(), next: key };

@@ -25,7 +25,7 @@ export interface DeleteCommand extends SingleKeyWrite {
 
 export const del: WriteType<DeleteCommand> = {
   number: NUMBER,
-  level: () => 1,
+  requiredLevel: () => 1,
   bytesMax: ({ key, conditions }) => keyWriteBytesMax(key, conditions),
   encode(writer, { key, idempotencyKey, conditions }) {
     writer.bytes16(key);
@@ -42,7 +42,7 @@ export const del: WriteType<DeleteCommand> = {
   },
   invalidReason: ({ key }) => invalidKey(key),
   apply(keyspace, command) {
-    const keyState = keyspace.touch(command.namespace, command.key);
+    const keyState = keyspace.loadForWrite(command.namespace, command.key);
     return refusedByConditions(keyspace, command.conditions, keyState) ?? keyspace.delete(keyState);
   },
 };

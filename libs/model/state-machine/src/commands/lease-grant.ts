@@ -29,7 +29,7 @@ export interface LeaseGrantCommand extends Write {
 
 export const leaseGrant: WriteType<LeaseGrantCommand> = {
   number: NUMBER,
-  level: ({ wide }) => (wide === undefined ? 3 : WIDE_LEASES_LEVEL),
+  requiredLevel: ({ wide }) => (wide === undefined ? 3 : WIDE_LEASES_LEVEL),
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { idempotencyKey, ttlMs, wide }, level) {
     writeIdempotencyKey(writer, idempotencyKey);

@@ -27,7 +27,7 @@ const NO_KEY = new Uint8Array(0);
 
 export const leaseImport: WriteType<LeaseImportCommand> = {
   number: 32,
-  level: () => LEASE_IMPORT_LEVEL,
+  requiredLevel: () => LEASE_IMPORT_LEVEL,
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { lease, ttlMs, remainingMs }) {
     writeWideId(writer, lease).u64(ttlMs).u64(remainingMs);

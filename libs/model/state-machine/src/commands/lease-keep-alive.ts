@@ -20,7 +20,7 @@ export interface LeaseKeepAliveCommand extends Write {
 
 export const leaseKeepAlive: WriteType<LeaseKeepAliveCommand> = {
   number: 10,
-  level: ({ lease }) => levelOfLeaseId(lease),
+  requiredLevel: ({ lease }) => levelOfLeaseId(lease),
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { lease }, level) {
     writeLeaseId(writer, lease, level);

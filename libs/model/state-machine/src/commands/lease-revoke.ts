@@ -24,7 +24,7 @@ export interface LeaseRevokeCommand extends Write {
 
 export const leaseRevoke: WriteType<LeaseRevokeCommand> = {
   number: NUMBER,
-  level: ({ lease }) => levelOfLeaseId(lease),
+  requiredLevel: ({ lease }) => levelOfLeaseId(lease),
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { idempotencyKey, lease }, level) {
     writeIdempotencyKey(writer, idempotencyKey);

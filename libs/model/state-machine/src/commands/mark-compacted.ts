@@ -19,10 +19,10 @@ export interface MarkCompactedCommand extends Write {
 
 const NO_KEY = new Uint8Array(0);
 
-/** `number` identifies this kind of command in the log, and `level` is the feature level that it needs. */
+/** `number` identifies this kind of command in the log, and `requiredLevel` is the feature level that it needs. */
 export const markCompacted: WriteType<MarkCompactedCommand> = {
   number: 28,
-  level: () => COMPACTION_MARKS_LEVEL,
+  requiredLevel: () => COMPACTION_MARKS_LEVEL,
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision),
   decode: (reader, origin) => ({
@@ -35,5 +35,5 @@ export const markCompacted: WriteType<MarkCompactedCommand> = {
   invalidReason: () => undefined,
   // Moving the mark returns a rejection if the mark cannot move, and undefined otherwise.
   apply: ({ marks, revision: current }, { namespace, revision: at }) =>
-    marks.mark(namespace, at) ?? { kind: 'marked', revision: current },
+    marks.advanceMark(namespace, at) ?? { kind: 'marked', revision: current },
 };

@@ -38,7 +38,7 @@ export function mergePatch(target: Target, patch: Uint8Array): Merged {
     target.contentEncoding === undefined ? scanner.scan(target.value) : 'is compressed';
   if (problem !== undefined) return { kind: 'not-json', detail: `the stored value ${problem}` };
   const merge = new Merge(textOf(target.value));
-  merge.value(0, readPatch(textOf(patch), 0).patch);
+  merge.appendValue(0, readPatch(textOf(patch), 0).patch);
   if (merge.hasRepeatedMember) return REPEATED_MEMBER;
   const value = encodeUtf8(merge.result);
   return value.length > BYTES_MAX ? TOO_LARGE : { kind: 'merged', value };
@@ -82,7 +82,7 @@ class Merge {
   }
 
   /** Appends the patched form of the value at `start`, and returns the offset after that value. */
-  value(start: number, patch: Patch | undefined): number {
+  appendValue(start: number, patch: Patch | undefined): number {
     if (typeof patch === 'object' && this.#target[start] === '{')
       return this.#appendObject(start, patch);
     const end = skipJsonValue(this.#target, start);
@@ -104,7 +104,7 @@ class Merge {
       } else {
         this.result += separator + target.slice(memberAt, valueAt);
         separator = ',';
-        lastEnd = this.value(valueAt, change);
+        lastEnd = this.appendValue(valueAt, change);
       }
       return lastEnd;
     });

@@ -39,7 +39,7 @@ export interface PatchCommand extends SingleKeyWrite, Pick<Content, 'ttlMs'> {
 
 export const patch: WriteType<PatchCommand> = {
   number: COMMAND_NUMBER,
-  level: () => PATCH_LEVEL,
+  requiredLevel: () => PATCH_LEVEL,
   // The 22 bytes are the two flags, the TTL, the length of the patch and the mod revision.
   bytesMax: (request) =>
     keyWriteBytesMax(request.key, request.conditions) + request.patch.length + 22,
@@ -77,7 +77,7 @@ export const patch: WriteType<PatchCommand> = {
     invalidKey(command.key) ?? invalidTtl(command.ttlMs) ?? invalidPatch(command.patch),
   apply(keyspace, command) {
     const { ttlMs, validatedFor } = command;
-    const at = keyspace.touch(command.namespace, command.key);
+    const at = keyspace.loadForWrite(command.namespace, command.key);
     const refusal = refusedByConditions(keyspace, command.conditions, at);
     if (refusal !== undefined) return refusal;
     const { revision } = keyspace;

@@ -45,7 +45,7 @@ export interface PutUploadCommand extends SingleKeyWrite, Content {
 
 export const putUpload: WriteType<PutUploadCommand> = {
   number: NUMBER,
-  level: (request) => Math.max(5, contentLevel(request)),
+  requiredLevel: (request) => Math.max(5, contentLevel(request)),
   bytesMax: (request) =>
     keyWriteBytesMax(request.key, request.conditions) + contentBytesMax(request) + 24,
   encode(writer, request) {
@@ -79,7 +79,7 @@ export const putUpload: WriteType<PutUploadCommand> = {
     (command.value.length > 0 ? 'a value of chunks has no other bytes' : undefined),
   apply(keyspace, command) {
     const { namespace, key, conditions, lease, chunks } = command;
-    const at = keyspace.touch(namespace, key);
+    const at = keyspace.loadForWrite(namespace, key);
     const upload = keyspace.uploads.find(namespace, chunks.upload);
     const refusal =
       refusedByConditions(keyspace, conditions, at) ??
@@ -89,7 +89,7 @@ export const putUpload: WriteType<PutUploadCommand> = {
       });
     if (refusal !== undefined) return refusal;
     assert(upload !== undefined, 'a missing upload has passed the checks');
-    keyspace.uploads.take(upload);
+    keyspace.uploads.complete(upload);
     return keyspace.put(at, command);
   },
 };

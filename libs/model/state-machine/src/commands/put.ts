@@ -33,7 +33,7 @@ export interface PutCommand extends SingleKeyWrite, Content {
 
 export const put: WriteType<PutCommand> = {
   number: COMMAND_NUMBER,
-  level: contentLevel,
+  requiredLevel: contentLevel,
   bytesMax: (request) =>
     keyWriteBytesMax(request.key, request.conditions) + contentBytesMax(request),
   encode(writer, request, level) {
@@ -79,7 +79,7 @@ export const put: WriteType<PutCommand> = {
   invalidReason: (command) => invalidKey(command.key) ?? invalidContent(command),
   apply(keyspace, command) {
     const { namespace, lease } = command;
-    const at = keyspace.touch(namespace, command.key);
+    const at = keyspace.loadForWrite(namespace, command.key);
     return (
       refusedByConditions(keyspace, command.conditions, at) ??
       refusedByChecks(keyspace, namespace, [{ at, lease, content: command }]) ??

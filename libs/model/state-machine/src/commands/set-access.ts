@@ -23,7 +23,7 @@ const NO_KEY = new Uint8Array(0);
 
 export const setAccess: WriteType<SetAccessCommand> = {
   number: 19,
-  level: () => 7,
+  requiredLevel: () => 7,
   bytesMax: ({ document }) => keyWriteBytesMax(NO_KEY, []) + document.length,
   encode: (writer, { replaces, document }) => void writer.u64(replaces).bytes32(document),
   decode: (reader, origin) => ({

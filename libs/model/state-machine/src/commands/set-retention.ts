@@ -17,7 +17,7 @@ const NO_KEY = new Uint8Array(0);
 
 export const setRetention: WriteType<SetRetentionCommand> = {
   number: 13,
-  level: () => 3,
+  requiredLevel: () => 3,
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, { ageMs, revisions }) => void writer.u64(ageMs).u64(revisions),
   decode: (reader, origin) => ({

@@ -29,7 +29,7 @@ export interface SetTtlCommand extends SingleKeyWrite {
 
 export const setTtl: WriteType<SetTtlCommand> = {
   number: COMMAND_NUMBER,
-  level: () => 2,
+  requiredLevel: () => 2,
   bytesMax: ({ key, conditions }) => keyWriteBytesMax(key, conditions),
   encode(writer, { key, idempotencyKey, conditions, ttlMs }) {
     writer.bytes16(key);
@@ -57,7 +57,7 @@ export const setTtl: WriteType<SetTtlCommand> = {
   },
   invalidReason: ({ key, ttlMs }) => invalidKey(key) ?? invalidTtl(ttlMs),
   apply(keyspace, command) {
-    const loadedKey = keyspace.touch(command.namespace, command.key);
+    const loadedKey = keyspace.loadForWrite(command.namespace, command.key);
     const refusal = refusedByConditions(keyspace, command.conditions, loadedKey);
     if (refusal !== undefined) return refusal;
     return (

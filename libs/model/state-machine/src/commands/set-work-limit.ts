@@ -27,7 +27,7 @@ const NO_KEY = new Uint8Array(0);
 
 export const setWorkLimit: WriteType<SetWorkLimitCommand> = {
   number: 33,
-  level: () => WORK_LIMIT_LEVEL,
+  requiredLevel: () => WORK_LIMIT_LEVEL,
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { limit, ifAutomatic }) {
     writeWorkLimit(writer, limit).u8(Number(ifAutomatic));

@@ -25,7 +25,7 @@ const NO_KEY = new Uint8Array(0);
 
 export const skipAhead: WriteType<SkipAheadCommand> = {
   number: 30,
-  level: () => ID_BASE_LEVEL,
+  requiredLevel: () => ID_BASE_LEVEL,
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision).u64(command.idBase),
   decode: (reader, origin) => ({

@@ -58,7 +58,7 @@ export interface TransactionCommand extends Write, FlatTransaction {
 
 export const transaction: WriteType<TransactionCommand> = {
   number: COMMAND_NUMBER,
-  level({ compares, success, failure }) {
+  requiredLevel({ compares, success, failure }) {
     let level = Math.max(levelOfOperations(success), levelOfOperations(failure));
     for (const each of compares) level = Math.max(level, compareLevel(each));
     return level;
@@ -116,10 +116,10 @@ export const transaction: WriteType<TransactionCommand> = {
       (uploads && invalidUploads(uploads))
     );
   },
-  // `interruptible` defers the transaction if its lookups spend too much work on removing expired
+  // `runInterruptibly` defers the transaction if its lookups spend too much work on removing expired
   // keys.
   apply: (keyspace, command) =>
-    keyspace.work.interruptible(() => runFlatTransaction(keyspace, command.namespace, command)),
+    keyspace.work.runInterruptibly(() => runFlatTransaction(keyspace, command.namespace, command)),
 };
 
 function invalidOperations(operations: readonly Operation[]): string | undefined {

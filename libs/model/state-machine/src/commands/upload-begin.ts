@@ -23,7 +23,7 @@ export interface UploadBeginCommand extends SingleKeyWrite {
 
 export const uploadBegin: WriteType<UploadBeginCommand> = {
   number: 14,
-  level: () => 5,
+  requiredLevel: () => 5,
   bytesMax: ({ key, conditions }) => keyWriteBytesMax(key, conditions),
   encode(writer, { key, conditions, bytes }) {
     writer.bytes16(key);
@@ -41,7 +41,7 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
     invalidKey(key) ??
     (bytes > UPLOAD_BYTES_MAX ? `a value has at most ${UPLOAD_BYTES_MAX} bytes` : undefined),
   apply(keyspace, { namespace, key, conditions, bytes }) {
-    const keyState = keyspace.touch(namespace, key);
+    const keyState = keyspace.loadForWrite(namespace, key);
     const refusal =
       refusedByConditions(keyspace, conditions, keyState) ??
       keyspace.features.refuseGrowth(namespace, growthOf(keyState, bytes), 0);

@@ -23,7 +23,7 @@ export interface UploadChunkCommand extends Write {
 
 export const uploadChunk: WriteType<UploadChunkCommand> = {
   number: 15,
-  level: () => 5,
+  requiredLevel: () => 5,
   bytesMax: ({ bytes }) => keyWriteBytesMax(NO_KEY, []) + bytes.length,
   encode(writer, { upload, n, bytes }) {
     writer.u64(upload).u32(n).bytes32(bytes);

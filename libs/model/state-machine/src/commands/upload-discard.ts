@@ -18,7 +18,7 @@ export interface UploadDiscardCommand extends Write {
 
 export const uploadDiscard: WriteType<UploadDiscardCommand> = {
   number: 17,
-  level: () => 5,
+  requiredLevel: () => 5,
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, { upload }) => void writer.u64(upload),
   decode(reader, { principal, namespace }) {

@@ -260,7 +260,7 @@ export function digestOf(
   { namespace, idempotencyKey, key = NONE }: Digested,
 ): number {
   if (idempotencyKey === undefined) return 0;
-  const request = reader.since(start);
+  const request = reader.bytesSince(start);
   const seed = (xxh32(encodeUtf8(namespace), kind) ^ xxh32(key, kind)) >>> 0;
   return (xxh32(request, ~seed) & 0x1f_ffff) * 0x1_0000_0000 + xxh32(request, seed);
 }

@@ -12,7 +12,7 @@ export interface WriteType<Command extends Write> {
   /** Number on the wire. Never reused for another kind. */
   readonly number: number;
   /** The lowest feature level that can express this request. */
-  level(request: Omit<Command, 'digest'>): number;
+  requiredLevel(request: Omit<Command, 'digest'>): number;
   /**
    * An upper bound on the encoded size of both the request and its outcome (rejections excluded).
    * Used to keep a batch, and its outcomes, within one frame.

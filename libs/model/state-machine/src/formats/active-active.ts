@@ -75,7 +75,7 @@ const FIELDS_MAX = new Uint8Array(320);
 
 export const activeActive: WriteType<ActiveActiveCommand> = {
   number: 27,
-  level: ({ action }) => (action.kind === 'offer' ? REGION_CHECKS_LEVEL : ACTIVE_LEVEL),
+  requiredLevel: ({ action }) => (action.kind === 'offer' ? REGION_CHECKS_LEVEL : ACTIVE_LEVEL),
   bytesMax: ({ action }) =>
     keyWriteBytesMax(FIELDS_MAX, []) +
     (action.kind === 'merge' ? action.part.length : PROBLEM_BYTES_MAX),

@@ -26,7 +26,7 @@ const LONGEST_KEY = new Uint8Array(1_024);
 
 export const mirrorApply: WriteType<MirrorApplyCommand> = {
   number: 21,
-  level: () => MIRRORS_LEVEL,
+  requiredLevel: () => MIRRORS_LEVEL,
   bytesMax: ({ items }) => keyWriteBytesMax(LONGEST_KEY, []) + items.length,
   encode: (writer, { turn, step, items }) => void writer.u64(turn).u64(step).bytes32(items),
   decode: (reader, origin) => ({

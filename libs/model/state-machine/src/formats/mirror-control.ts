@@ -87,7 +87,7 @@ const FIELDS_MAX = new Uint8Array(PREFIX_BYTES_MAX + 600);
 
 export const mirrorControl: WriteType<MirrorControlCommand> = {
   number: 22,
-  level: ({ action }) => (action.kind === 'advance' ? REGION_CHECKS_LEVEL : MIRRORS_LEVEL),
+  requiredLevel: ({ action }) => (action.kind === 'advance' ? REGION_CHECKS_LEVEL : MIRRORS_LEVEL),
   bytesMax: () => keyWriteBytesMax(FIELDS_MAX, []),
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({

@@ -230,12 +230,12 @@ test.each(SEEDS)('nested transactions do what the model does, seed %i', (seed) =
 
   const transact = (): void => {
     uploaded.clear();
-    const [root, before, staged] = [branch(1), model.keys, machine.machine.staged.uploads];
+    const [root, before, staged] = [branch(1), model.keys, machine.machine.stagedTotals.uploads];
     const outcome = machine.do(nested([], root));
     expect(outcome).toMatchObject(model.transact(root, uploaded));
     if (outcome.kind !== 'nested') return;
     expect(stateOf(machine, outcome.before)).toEqual(before);
-    expect(machine.machine.staged.uploads).toBe(staged - uploaded.size);
+    expect(machine.machine.stagedTotals.uploads).toBe(staged - uploaded.size);
   };
   const leased = (outcome: Outcome, ttlMs: number, id: bigint): void => {
     assert(outcome.kind === 'leased' && outcome.wide !== undefined, 'no lease');

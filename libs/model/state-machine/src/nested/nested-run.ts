@@ -114,7 +114,7 @@ export class NestedRun {
   }
 
   #refusalOfScanLimit(): Rejected | undefined {
-    if (!this.#spans.isSpent) return undefined;
+    if (!this.#spans.isLimitExceeded) return undefined;
     const detail = `the ranges of the transaction pass more than ${NestedLimits.looksMax} keys, with those that were deleted lately and every 4 KiB of a value`;
     return this.#rejected(RejectCode.tooManyKeys, detail);
   }
@@ -136,7 +136,7 @@ export class NestedRun {
   #preparePuts(puts: readonly NestedPut[]): Rejected | undefined {
     const [keyspace, namespace] = [this.#keyspace, this.#namespace];
     for (const { key, value, lease: id, keepsValue, keepsLease, uploaded } of puts) {
-      const at = keyspace.touch(namespace, key);
+      const at = keyspace.loadForWrite(namespace, key);
       if ((keepsValue || keepsLease) && at.live === undefined) {
         return this.#rejected(
           RejectCode.keyNotFound,
@@ -188,12 +188,12 @@ export class NestedRun {
 
   *#liveKeysOf(span: Span): Iterable<LoadedKey> {
     if (span.end === undefined) {
-      const at = this.#keyspace.touch(this.#namespace, span.key);
+      const at = this.#keyspace.loadForWrite(this.#namespace, span.key);
       if (at.live !== undefined) yield at;
       return;
     }
     for (const { key, record } of this.#spans.liveKeys(span)) {
-      yield this.#keyspace.withRecord(this.#namespace, key, record);
+      yield this.#keyspace.loadFromRecord(this.#namespace, key, record);
     }
   }
 
@@ -248,7 +248,7 @@ export class NestedRun {
         else keyspace.put(at, content);
       } else if (kind === 'delete') {
         for (const key of this.#deletes[deletes++] as DeleteStep) {
-          keyspace.delete(keyspace.touch(this.#namespace, key));
+          keyspace.delete(keyspace.loadForWrite(this.#namespace, key));
         }
       }
     }

@@ -39,7 +39,7 @@ export interface NestedTransactionCommand extends Write, Branch {
 
 export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   number: COMMAND_NUMBER,
-  level: () => NESTED_TRANSACTIONS_LEVEL,
+  requiredLevel: () => NESTED_TRANSACTIONS_LEVEL,
   bytesMax(request) {
     const { compares, leaves, branches } = partsOf(request);
     let bytes =
@@ -72,7 +72,7 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   invalidReason: invalidBranch,
   apply(keyspace, command) {
     const run = new NestedRun(keyspace, command.namespace, uploadsOf(partsOf(command).leaves));
-    return keyspace.work.interruptible(() => run.apply(command));
+    return keyspace.work.runInterruptibly(() => run.apply(command));
   },
 };
 

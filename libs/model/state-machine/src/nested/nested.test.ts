@@ -38,7 +38,7 @@ describe('a large value', () => {
       { ...span('k', 'l'), target: 'value', relation: 'greater', operand: encodeUtf8(`${HALF}x`) },
     ] as const;
     expect(machine.do(nested([], { compares }))).toMatchObject({ branches: [true] });
-    expect(machine.machine.staged).toEqual({ uploads: 0, bytes: 0, chunks: 2 });
+    expect(machine.machine.stagedTotals).toEqual({ uploads: 0, bytes: 0, chunks: 2 });
     checkStore(machine.store);
   });
 

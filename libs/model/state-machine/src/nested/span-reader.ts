@@ -33,7 +33,7 @@ export class SpanReader {
   }
 
   /** Whether the limit is exceeded. All later results are incomplete. */
-  get isSpent(): boolean {
+  get isLimitExceeded(): boolean {
     return this.#scanBudget < 0;
   }
 
@@ -43,7 +43,7 @@ export class SpanReader {
    */
   holds(compare: SpanCompare): boolean {
     if (compare.end === undefined) {
-      const loadedKey = this.#keyspace.touch(this.#namespace, compare.key);
+      const loadedKey = this.#keyspace.loadForWrite(this.#namespace, compare.key);
       const { live, stored } = loadedKey;
       const needsNoRecord = compare.target !== 'value' && compare.target !== 'lease';
       if (live === undefined || needsNoRecord) return spanCompareHolds(compare, live, () => EMPTY);
@@ -63,10 +63,10 @@ export class SpanReader {
   /** Yields the unexpired keys of a range. The store must not be written during the iteration. */
   *liveKeys({ key: from, end = EMPTY }: Span): Iterable<LiveKey> {
     const to = end.length === 0 ? undefined : end;
-    if (this.isSpent || (to !== undefined && compareBytes(from, to) >= 0)) return;
+    if (this.isLimitExceeded || (to !== undefined && compareBytes(from, to) >= 0)) return;
     for (const { key, isLive, record } of this.#keyspace.storedKeys(this.#namespace, from, to)) {
       this.#spend(record?.length ?? 0);
-      if (this.isSpent) return;
+      if (this.isLimitExceeded) return;
       if (isLive) yield { key, record: record as Uint8Array };
     }
   }
@@ -76,7 +76,7 @@ export class SpanReader {
     return spanCompareHolds(compare, record, (length) => {
       if (record.chunks === undefined) return record.value;
       // The value is stored in chunks. Read only those that hold its first `length` bytes.
-      const value = this.#keyspace.uploads.begins(record.chunks, length);
+      const value = this.#keyspace.uploads.readLeadingBytes(record.chunks, length);
       this.#spend(value.length);
       this.#keyspace.work.spend(readWork(value.length));
       return value;

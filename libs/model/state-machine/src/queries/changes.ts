@@ -174,7 +174,7 @@ export function runChanges(
       writer.bytes16(identity).bytes32(record);
       count += 1;
     }
-    slice.progress();
+    slice.recordProgress();
   }
   writer.patchU32(countAt, count);
   writePosition(writer, next);

@@ -81,19 +81,19 @@ export class CountCache {
         if (walk.isLive) count += 1;
         newest = Math.max(newest, revisionOf(walk.key, walk.keyLength));
       }
-      const { ahead } = walk;
-      if (ahead !== undefined) {
+      const { nextVersionKey } = walk;
+      if (nextVersionKey !== undefined) {
         // If keys remain although the block is not full, the work budget has run out.
-        if (keys < BLOCK_KEYS) return { count, ahead };
-        setRevision(ahead, ABOVE_ALL);
-        this.#splitAt(ahead);
+        if (keys < BLOCK_KEYS) return { count, ahead: nextVersionKey };
+        setRevision(nextVersionKey, ABOVE_ALL);
+        this.#splitAt(nextVersionKey);
       }
       // Cache the count only if the walk began at the block's start, and saw no write after
       // `revision`.
       if (bounds.from === block.from && newest <= revision) {
         // Split here, because the same upper bound is likely to be queried again. Skip empty
         // blocks, so that they do not pile up.
-        if (ahead === undefined && keys > 0) this.#splitAt(bounds.to);
+        if (nextVersionKey === undefined && keys > 0) this.#splitAt(bounds.to);
         const next = this.#blocks[this.#blockIndexOf(block.from) + 1];
         const isWhole = next !== undefined && compareBytes(next.from, bounds.to) <= 0;
         if (isWhole) [block.count, block.since] = [count, revision];

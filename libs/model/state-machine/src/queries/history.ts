@@ -110,7 +110,7 @@ export function runHistory(
     writer.bytes32(record);
     count += 1;
     slice.spend(1);
-    slice.progress();
+    slice.recordProgress();
   }
   writer.patchU32(countAt, count);
   writer.u64(resumeBelow);

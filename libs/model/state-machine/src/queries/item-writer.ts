@@ -35,14 +35,20 @@ export class ItemWriter {
    * Writes a key with only its mod revision and version. Both are copied from the record at offset
    * `from` of `bytes`, which must not be a tombstone.
    */
-  key(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number): void {
+  writeKey(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number): void {
     const at = this.#beginItem(ItemKind.key, key, keyLength, 16);
     this.#copy(bytes, from + MOD_REVISION_AT, at, 8);
     this.#copy(bytes, from + VERSION_AT, at + 8, 8);
   }
 
   /** Writes a key with its whole record: `length` bytes at offset `from` of `bytes`. */
-  entry(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number, length: number): void {
+  writeEntry(
+    key: Uint8Array,
+    keyLength: number,
+    bytes: Uint8Array,
+    from: number,
+    length: number,
+  ): void {
     const at = this.#beginItem(ItemKind.entry, key, keyLength, 4 + length);
     this.#targetView.setUint32(at, length);
     this.#copy(bytes, from, at + 4, length);

@@ -76,7 +76,7 @@ export class KeyWalk {
   }
 
   /** A copy of a version key of the next key, live or not. Undefined at the end. */
-  get ahead(): Uint8Array | undefined {
+  get nextVersionKey(): Uint8Array | undefined {
     return this.#lookahead?.key.slice(0, this.#lookahead.keyLength);
   }
 
@@ -94,7 +94,7 @@ export class KeyWalk {
     if (this.#lookahead === undefined || this.#slice.isSpent) return false;
     this.#setKey(this.#lookahead);
     this.#consumeVersions(this.#lookahead);
-    this.#slice.progress();
+    this.#slice.recordProgress();
     this.isLive = this.#isLive();
     return true;
   }
@@ -114,7 +114,7 @@ export class KeyWalk {
       if (canUseFastPath && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
         if (isValueRecord(pair.bytes, pair.valueAt)) count += 1;
         this.#step(versionPrefixLength(pair.key, pair.keyLength));
-        this.#slice.progress();
+        this.#slice.recordProgress();
       } else if (this.nextStored() && this.isLive) count += 1;
     }
     return count;

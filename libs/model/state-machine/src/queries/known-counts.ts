@@ -89,9 +89,9 @@ export function countFrom(
       bytes += userKeyLength(walk.key, walk.keyLength, keyOffset);
       bytes += readValueLength(walk.bytes, walk.recordAt);
     }
-    // `ahead` is the next version key that the walk would visit, or undefined at the end.
-    const { ahead } = walk;
-    const resumeAt = ahead && userKeyOf(ahead, keyOffset);
+    // `nextVersionKey` is the next version key that the walk would visit, or undefined at the end.
+    const { nextVersionKey } = walk;
+    const resumeAt = nextVersionKey && userKeyOf(nextVersionKey, keyOffset);
     return { count: { name, keys, bytes }, resumeAt };
   } finally {
     walk.close();

@@ -91,7 +91,7 @@ export function runLease(leases: LeaseTable, query: LeaseQuery, writer: ByteWrit
     writer.u8(0);
     return;
   }
-  writer.u8(1).u64(lease.ttlMs).u64(leases.endOf(lease));
+  writer.u8(1).u64(lease.ttlMs).u64(leases.expiryOf(lease));
   writeKeysAndOwner(writer, lease);
   const countAt = writer.length;
   writer.u32(0);

@@ -45,7 +45,7 @@ export function runLeases(
   const countAt = writer.length;
   writer.u32(0);
   let [count, next] = [0, 0];
-  for (const { id, namespace, wideId } of leases.from(query.from)) {
+  for (const { id, namespace, wideId } of leases.leasesFrom(query.from)) {
     if (slice.isSpent) {
       next = id;
       break;
@@ -57,7 +57,7 @@ export function runLeases(
     slice.spend(1);
     // A slice counts as spent only after some progress, so every page moves past at least one
     // lease.
-    slice.progress();
+    slice.recordProgress();
   }
   writer.patchU32(countAt, count);
   writer.u64(next);

@@ -396,7 +396,7 @@ export function runQuery(
     case 'retention':
       return writeRetained(writer, source.retention.retained);
     case 'compaction':
-      return void writer.u64(source.marks.oldest(query.namespace));
+      return void writer.u64(source.marks.oldestWatchableRevision(query.namespace));
     case 'chunk':
       return runChunk(source.uploads, query, writer);
     case 'index-changes':

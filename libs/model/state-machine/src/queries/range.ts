@@ -244,8 +244,8 @@ class RangePage {
         if (common > 0) this.#skipCommonPrefix(walk, this.#key.slice(0, common));
       }
     }
-    const { ahead } = walk;
-    return ahead && this.#resumeAt(userKeyOf(ahead, this.#keyOffset));
+    const { nextVersionKey } = walk;
+    return nextVersionKey && this.#resumeAt(userKeyOf(nextVersionKey, this.#keyOffset));
   }
 
   /**
@@ -281,11 +281,17 @@ class RangePage {
       this.#bytes += size;
       this.#items += 1;
       const items = this.#itemWriter;
-      if (hasRecord) items.entry(this.#key, keyLength, bytes, recordAt, recordLength);
+      if (hasRecord) items.writeEntry(this.#key, keyLength, bytes, recordAt, recordLength);
       else if (common > 0) items.prefix(this.#key, common);
       else if (recordWithoutContent !== NONE)
-        items.entry(this.#key, keyLength, recordWithoutContent, 0, recordWithoutContent.length);
-      else items.key(this.#key, keyLength, bytes, recordAt);
+        items.writeEntry(
+          this.#key,
+          keyLength,
+          recordWithoutContent,
+          0,
+          recordWithoutContent.length,
+        );
+      else items.writeKey(this.#key, keyLength, bytes, recordAt);
     }
     this.#count += 1;
     return true;
@@ -293,9 +299,9 @@ class RangePage {
 
   /** Skips the other keys that begin with `common`. */
   #skipCommonPrefix(walk: KeyWalk, common: Uint8Array): void {
-    const { ahead } = walk;
-    if (ahead === undefined) return;
-    const next = userKeyOf(ahead, this.#keyOffset);
+    const { nextVersionKey } = walk;
+    if (nextVersionKey === undefined) return;
+    const next = userKeyOf(nextVersionKey, this.#keyOffset);
     if (!sharesPrefix(next, common, common.length)) return;
     const { namespace, reverse } = this.#query;
     if (reverse) walk.skipTo(newestVersionKey(namespace, common));

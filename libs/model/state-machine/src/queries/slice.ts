@@ -26,7 +26,7 @@ export class Slice {
   }
 
   /** Records that the page has moved past a key, whether it was returned or not. */
-  progress(): void {
+  recordProgress(): void {
     this.#hasProgress = true;
   }
 

@@ -79,7 +79,7 @@ class RestoredRecords implements OrderedStore {
 
   get(key: Uint8Array): Uint8Array | undefined {
     const stored = this.#store.get(key);
-    return stored && this.value(key, stored);
+    return stored && this.adjustRecord(key, stored);
   }
 
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {
@@ -89,7 +89,7 @@ class RestoredRecords implements OrderedStore {
 
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     const stored = this.#store.newest(from, prefixLength);
-    return stored && this.value(from, stored);
+    return stored && this.adjustRecord(from, stored);
   }
 
   *scan(bounds: KeyBounds): Iterable<KeyValue> {
@@ -109,7 +109,7 @@ class RestoredRecords implements OrderedStore {
   }
 
   /** Whether `key` belongs to a version from before the restore. */
-  isOld(key: Uint8Array, length: number): boolean {
+  predatesRestore(key: Uint8Array, length: number): boolean {
     return key[0] === Space.versions && revisionOf(key, length) < this.#restore.revision;
   }
 
@@ -117,7 +117,7 @@ class RestoredRecords implements OrderedStore {
    * Returns `stored` as readers must see it: a value from before the restore gets the restore's
    * revision. Only the first byte of `key` is read, so a search key will do.
    */
-  value(key: Uint8Array, stored: Uint8Array): Uint8Array {
+  adjustRecord(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { revision: restoreRevision, reset } = this.#restore;
     const isOld = key[0] === Space.versions && readModRevision(stored) < restoreRevision;
     if (!isOld || !isValueRecord(stored)) return stored;
@@ -127,7 +127,9 @@ class RestoredRecords implements OrderedStore {
 
   #adjustPair(pair: KeyValue): KeyValue {
     const { key } = pair;
-    return this.isOld(key, key.length) ? { key, value: this.value(key, pair.value) } : pair;
+    return this.predatesRestore(key, key.length)
+      ? { key, value: this.adjustRecord(key, pair.value) }
+      : pair;
   }
 }
 
@@ -154,7 +156,7 @@ class RestoredCursor implements PairCursor, PairView {
 
   next(skipPrefixLength: number): PairView | undefined {
     const pair = (this.#stored = this.#cursor.next(skipPrefixLength));
-    if (pair === undefined || !this.#records.isOld(pair.key, pair.keyLength)) return pair;
+    if (pair === undefined || !this.#records.predatesRestore(pair.key, pair.keyLength)) return pair;
     this.#setCurrent(pair);
     return this;
   }
@@ -173,7 +175,7 @@ class RestoredCursor implements PairCursor, PairView {
     const stored = bytes.subarray(valueAt, valueAt + valueLength);
     this.key = key;
     this.keyLength = keyLength;
-    this.bytes = isSeparated ? stored : this.#records.value(key, stored);
+    this.bytes = isSeparated ? stored : this.#records.adjustRecord(key, stored);
     this.valueLength = valueLength;
     this.isSeparated = isSeparated;
   }

@@ -125,7 +125,7 @@ test("the state of the old cluster's clients is removed, and the counters are up
     revision: FIRST,
     leases: 0,
     statistics: { keys: 2, bytes: 16 },
-    staged: { uploads: 0, bytes: 0, chunks: 2 },
+    stagedTotals: { uploads: 0, bytes: 0, chunks: 2 },
   });
   expect(machine.machine.table(QuotaTable).all).toMatchObject([{ keys: 2, bytes: 16 }]);
   expect(definitionsOf(machine, ['sink']).definitions).toMatchObject([{ claim: undefined }]);

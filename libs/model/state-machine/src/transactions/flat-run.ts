@@ -64,7 +64,7 @@ function failedCompares(
 ): readonly FailedCompare[] {
   const failed: FailedCompare[] = [];
   for (const [place, compare] of compares.entries()) {
-    const at = keyspace.touch(namespace, compare.key);
+    const at = keyspace.loadForWrite(namespace, compare.key);
     if (comparisonHolds(compare, at.live, (length) => keyspace.valueUpTo(at, length))) continue;
     const { modRevision = 0 as Revision, version = 0 } = at.live ?? {};
     failed.push({ place, modRevision, version });
@@ -88,14 +88,14 @@ interface Step {
 }
 
 function stepOf(keyspace: Keyspace, namespace: string, operation: Operation): Step {
-  const at = keyspace.touch(namespace, operation.key);
+  const at = keyspace.loadForWrite(namespace, operation.key);
   let content: Content | undefined;
   if (operation.kind === 'put') {
     // With `isStamped`, the tags are replaced by one that records when the put was applied.
     content = operation.isStamped ? { ...operation, tags: stampTags(keyspace) } : operation;
   }
   const isRead = operation.kind === 'get';
-  const record = isRead ? keyspace.copyOf(at, RECORD_BYTES_MAX) : undefined;
+  const record = isRead ? keyspace.copyRecord(at, RECORD_BYTES_MAX) : undefined;
   return { operation, at, lease: content?.lease, isRead, record, content, sum: 0 };
 }
 

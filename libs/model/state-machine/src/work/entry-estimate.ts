@@ -38,7 +38,7 @@ export class EntryEstimate {
   }
 
   addExpiries(expiry: ExpiryIndex, logTime: number): void {
-    for (const { kind, id } of expiry.due(logTime, DUE_MAX)) {
+    for (const { kind, id } of expiry.dueItems(logTime, DUE_MAX)) {
       if (kind === ExpiryKind.key) this.#addChange(decodeIdentity(id));
       if (kind === ExpiryKind.lease) this.#addLease(this.#keyspace.leases.find(readU64(id, 0)));
     }

@@ -22,7 +22,7 @@ export const STEP_WORK = 4 * 1024 ** 2;
 export interface WorkObserver {
   readonly threshold: number;
   /** Called when the work of an entry reaches the threshold, and whenever it has doubled. */
-  onHeavy(work: number): void;
+  onHeavyWork(work: number): void;
 }
 
 class Interruption extends Error {}
@@ -33,7 +33,7 @@ export class WorkMeter {
   #limit: WorkLimit;
   #spent = 0;
   #spentBeforeStep = 0;
-  /** The work of removing expired keys within `interruptible`. Undefined outside of it. */
+  /** The work of removing expired keys within `runInterruptibly`. Undefined outside of it. */
   #expiryWork: number | undefined;
   #observer: WorkObserver | undefined;
   #nextReportThreshold = Infinity;
@@ -59,7 +59,7 @@ export class WorkMeter {
   }
 
   /** Whether further work has to wait for another entry. */
-  get isStepOver(): boolean {
+  get isStepBudgetSpent(): boolean {
     return this.#spent - this.#spentBeforeStep >= STEP_WORK && this.isEnforced;
   }
 
@@ -87,7 +87,7 @@ export class WorkMeter {
     this.#spent += work;
     if (this.#spent < this.#nextReportThreshold) return;
     this.#nextReportThreshold = 2 * this.#spent;
-    this.#observer?.onHeavy(this.#spent);
+    this.#observer?.onHeavyWork(this.#spent);
   }
 
   /**
@@ -104,7 +104,7 @@ export class WorkMeter {
    * key. Once these removals have cost `STEP_WORK`, the code is abandoned, and the result is a
    * deferral. The removals stay, so the next attempt gets further.
    */
-  interruptible<Result>(run: () => Result): Result | Rejected {
+  runInterruptibly<Result>(run: () => Result): Result | Rejected {
     if (this.#expiryWork !== undefined || !this.isEnforced) return run();
     this.#expiryWork = 0;
     try {
@@ -118,10 +118,10 @@ export class WorkMeter {
   }
 
   /**
-   * Records the work that a lookup spent on an expired key. Within `interruptible`, this may throw
+   * Records the work that a lookup spent on an expired key. Within `runInterruptibly`, this may throw
    * to abandon the run.
    */
-  expiredOnLookup(work: number): void {
+  recordExpiryWork(work: number): void {
     if (this.#expiryWork === undefined) return;
     this.#expiryWork += work;
     if (this.#expiryWork >= STEP_WORK) throw new Interruption();

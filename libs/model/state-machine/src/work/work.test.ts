@@ -49,8 +49,8 @@ describe('a batch', () => {
     const machine = indexed();
     const outcomes = machine.run(heavyPuts(9));
     expect(outcomes.findIndex(isDeferred)).toBe(7);
-    expect([keysOf(machine), machine.machine.lastWork]).toEqual([7, 4_210_850]);
-    expect(machine.entryBytesMax).toBeLessThan(machine.machine.lastWork);
+    expect([keysOf(machine), machine.machine.lastEntryWork]).toEqual([7, 4_210_850]);
+    expect(machine.entryBytesMax).toBeLessThan(machine.machine.lastEntryWork);
   });
 
   test('is applied as a whole at earlier levels', () => {
@@ -206,7 +206,7 @@ test.each<[string, (lease: number) => Command]>([
   const estimate = machine.machine.estimateWork({ stamp: undefined, batches });
   expect(machine.store.writes).toBe(writes);
   machine.entry(batches);
-  expect(estimate / machine.machine.lastWork).toBeCloseTo(1, 1);
+  expect(estimate / machine.machine.lastEntryWork).toBeCloseTo(1, 1);
 });
 
 test('the prediction for a delete counts the indexes that scan its value and find no term', () => {
@@ -218,7 +218,7 @@ test('the prediction for a delete counts the indexes that scan its value and fin
   ];
   const predicted = machine.machine.estimateWork({ stamp: undefined, batches });
   machine.entry(batches);
-  expect(predicted).toBeGreaterThanOrEqual(machine.machine.lastWork);
+  expect(predicted).toBeGreaterThanOrEqual(machine.machine.lastEntryWork);
 });
 
 test('an automatic limit does not replace that of an operator', () => {

@@ -66,7 +66,7 @@ export class AppRole {
   async logIn(): Promise<unknown> {
     const secretId = await this.#settings.readSecret();
     this.#expectUsable(secretId);
-    const answer = await this.#note.exclusively(this.#settings.timeoutMs, () => {
+    const answer = await this.#note.withLock(this.#settings.timeoutMs, () => {
       // Another process may have been refused meanwhile.
       this.#expectUsable(secretId);
       return this.#sendLogin(secretId);

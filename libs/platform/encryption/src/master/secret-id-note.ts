@@ -67,7 +67,7 @@ export class SecretIdNote {
    * `holdMsMax`, `work` runs without it. A lock older than `holdMsMax` counts as left by a killed
    * process, and is removed.
    */
-  async exclusively<Result>(holdMsMax: number, work: () => Promise<Result>): Promise<Result> {
+  async withLock<Result>(holdMsMax: number, work: () => Promise<Result>): Promise<Result> {
     if (this.path === undefined) return work();
     const lock = `${this.path}.lock`;
     const isHeld = await tryAcquireLock(lock, holdMsMax);

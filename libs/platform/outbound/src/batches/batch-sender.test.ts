@@ -21,7 +21,7 @@ test('a receiver gets every item, whatever its limit and however it declines mor
     };
     let left = 1_000;
     for (let attempts = 20 + (4 * left) / limit; left > 0 && attempts > 0; attempts--) {
-      const outcome = await sender.attempt(async (countMax, signal) => {
+      const outcome = await sender.sendBatch(async (countMax, signal) => {
         const count = Math.min(countMax, left);
         return { count, send: () => receive(count, signal) };
       });
@@ -37,7 +37,7 @@ test('pauses double, follow Retry-After up to a minute, and start over after a s
   const pauses: number[] = [];
   for (const error of [down, down, new BusyError('429', 3_600_000), undefined, down]) {
     const send = () => (error ? Promise.reject(error) : Promise.resolve());
-    const outcome = await sender.attempt(async () => ({ count: 1, send }));
+    const outcome = await sender.sendBatch(async () => ({ count: 1, send }));
     pauses.push(outcome.kind === 'failed' ? outcome.pauseMs : 0);
   }
   expect(pauses).toEqual([100, 200, 60_000, 0, 100]);

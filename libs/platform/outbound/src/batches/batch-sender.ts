@@ -62,7 +62,7 @@ export class BatchSender {
   }
 
   /** Sends one batch. Calls must not overlap. Never rejects. */
-  async attempt(makeBatch: MakeBatch, stopped?: AbortSignal): Promise<Outcome> {
+  async sendBatch(makeBatch: MakeBatch, stopped?: AbortSignal): Promise<Outcome> {
     const attempt = new AbortController();
     const abort = (): void => attempt.abort();
     const timeout = this.#timers.after(SEND_MS_MAX, abort);

@@ -7,7 +7,7 @@ export interface CertificateSource {
   /** Returns the reason why the files on disk could not be loaded, if any. */
   readonly fault?: () => string | undefined;
   /** Says why peers will refuse the certificate in use, apart from its dates. */
-  readonly mismatch?: () => string | undefined;
+  readonly mismatchReason?: () => string | undefined;
 }
 
 export interface CertificateReport {
@@ -66,7 +66,7 @@ export class CertificatesInUse {
       const fault = source.fault?.();
       const warnings = validities.flatMap((each) => expiryWarning(owner, each, nowMs) ?? []);
       if (fault !== undefined) warnings.push(`the files of ${owner} cannot be used: ${fault}`);
-      const mismatch = source.mismatch?.();
+      const mismatch = source.mismatchReason?.();
       if (mismatch !== undefined) warnings.push(mismatch);
       const isInvalid = validities.some((each) => whyInvalid(each, nowMs) !== undefined);
       return {

@@ -23,7 +23,7 @@ const openssl = (...words: readonly string[]): string =>
 
 withOpenssl('openssl verifies a server by each of its names, and a client as one alone', () => {
   const authority = open();
-  const { certFile } = authority.keep('server', server);
+  const { certFile } = authority.ensureCertificate('server', server);
   const strict = ['verify', '-x509_strict', '-CAfile', authority.caFile];
   const asServer = [...strict, '-purpose', 'sslserver'];
   expect(openssl(...asServer, '-verify_hostname', 'localhost', certFile)).toContain('OK');
@@ -34,7 +34,7 @@ withOpenssl('openssl verifies a server by each of its names, and a client as one
   // nats-servers are clients of each other.
   expect(openssl(...strict, '-purpose', 'sslclient', certFile)).toContain('OK');
 
-  const admin = authority.keep('client', client).certFile;
+  const admin = authority.ensureCertificate('client', client).certFile;
   expect(openssl(...strict, '-purpose', 'sslclient', admin)).toContain('OK');
   expect(() => openssl(...asServer, admin)).toThrow('purpose');
   expect(openssl('x509', '-in', admin, '-noout', '-subject')).toMatch(/CN ?= ?admin/);
@@ -61,10 +61,10 @@ test('the authority is created once and valid for ten years, and its certificate
 
 test('a certificate is kept until 30 days before it expires, or until it lacks a name', () => {
   const now = Date.now();
-  const files = open(now).keep('server', server);
+  const files = open(now).ensureCertificate('server', server);
   const kept = readFileSync(files.certFile, 'utf8');
   const after = (days: number, subject = server): string => {
-    const { certFile } = open(now + days * DAY_MS).keep('server', subject);
+    const { certFile } = open(now + days * DAY_MS).ensureCertificate('server', subject);
     return readFileSync(certFile, 'utf8');
   };
   expect(after(334)).toBe(kept);
@@ -82,7 +82,7 @@ test('a certificate is kept until 30 days before it expires, or until it lacks a
 });
 
 test('only the owner may read its files', () => {
-  open().keep('server', server);
+  open().ensureCertificate('server', server);
   const modes = readdirSync(folder.path).map((name) => statSync(join(folder.path, name)).mode);
   expect(modes.map((mode) => mode & 0o777)).toEqual([0o600, 0o600, 0o600, 0o600]);
 });

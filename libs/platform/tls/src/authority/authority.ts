@@ -82,7 +82,7 @@ export class Authority {
    * they cover the subject and are valid for another 30 days. `file` is the file name without its
    * extension.
    */
-  keep(file: string, subject: Subject): CertificateFiles {
+  ensureCertificate(file: string, subject: Subject): CertificateFiles {
     const files = filesIn(this.#folder, file);
     const [cert, key] = [contentOf(files.certFile), contentOf(files.keyFile)];
     const canReuse =

@@ -28,7 +28,7 @@ export class Deferrals {
   #lastFlow: Flow | undefined;
 
   /** Removes the deferred writes from an applied batch. The caller queues them again. */
-  take(
+  extractDeferred(
     { batchNo, waiting }: OutstandingBatch,
     outcomes: readonly Outcome[],
   ): readonly PendingWrite[] {

@@ -6,8 +6,8 @@ test('watchers of ranges are dismissed if a revision has too many matches, and w
   const namespace = 'default';
   const keys = Array.from({ length: 1_000 }, (_, n) => encodeUtf8(`k${n}`));
   const audience = new Audience();
-  const ofKey = { hear: jest.fn(), dismiss: jest.fn() };
-  const ofRanges = { hear: jest.fn(), dismiss: jest.fn() };
+  const ofKey = { onLiveRevision: jest.fn(), returnToCatchUp: jest.fn() };
+  const ofRanges = { onLiveRevision: jest.fn(), returnToCatchUp: jest.fn() };
   audience.add({ kind: 'key', namespace, key: encodeUtf8('k7') }, ofKey);
   for (let n = 0; n < 600; n++)
     audience.add({ kind: 'range', namespace, from: encodeUtf8(`a${n}`), to: undefined }, ofRanges);
@@ -15,8 +15,8 @@ test('watchers of ranges are dismissed if a revision has too many matches, and w
     revision(1),
     keys.map((key) => ({ namespace, key }) as Change),
   );
-  expect(ofKey.hear).toHaveBeenCalledTimes(1);
-  expect(ofRanges.hear).not.toHaveBeenCalled();
-  expect(ofRanges.dismiss).toHaveBeenCalledTimes(600);
+  expect(ofKey.onLiveRevision).toHaveBeenCalledTimes(1);
+  expect(ofRanges.onLiveRevision).not.toHaveBeenCalled();
+  expect(ofRanges.returnToCatchUp).toHaveBeenCalledTimes(600);
   expect(audience.size).toBe(1);
 });

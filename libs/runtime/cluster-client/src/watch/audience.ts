@@ -9,9 +9,9 @@ import { boundsOf, mapKeyOf, rangeName, type WatchRange } from './watch-range.ts
 import { WatchedRevision } from './watched-revision.ts';
 
 export interface Listener {
-  hear(revision: WatchedRevision): void;
+  onLiveRevision(revision: WatchedRevision): void;
   /** Ends the listener's notifications. It must then read further changes by itself. */
-  dismiss(): void;
+  returnToCatchUp(): void;
 }
 
 interface Group {
@@ -70,7 +70,7 @@ export class Audience {
       const watched = new WatchedRevision(revision, matched);
       delivered += group.listeners.size;
       // Iterate over a copy, because a listener may leave when it is notified.
-      for (const listener of Array.from(group.listeners)) listener.hear(watched);
+      for (const listener of Array.from(group.listeners)) listener.onLiveRevision(watched);
     }
     return delivered;
   }
@@ -122,7 +122,7 @@ export class Audience {
   #dismissGroups(groups: Iterable<Group>): void {
     for (const { listeners } of groups) {
       this.#size -= listeners.size;
-      for (const listener of listeners) listener.dismiss();
+      for (const listener of listeners) listener.returnToCatchUp();
     }
   }
 

@@ -9,7 +9,7 @@ export class Revisions {
   #partial: Change[] = [];
 
   /** Returns the revisions that are now complete, in order. */
-  take({ changes, next }: ChangesResult): (readonly Change[])[] {
+  assemble({ changes, next }: ChangesResult): (readonly Change[])[] {
     const complete: (readonly Change[])[] = [];
     for (const change of changes) {
       if (this.#partial[0] !== undefined && revisionOf(this.#partial[0]) !== revisionOf(change)) {

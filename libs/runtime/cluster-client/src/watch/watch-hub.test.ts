@@ -271,7 +271,7 @@ test('the changes of a revision are rendered once for all watchers of a range', 
   const seen: number[] = [];
   class Showing extends Sink {
     override deliver(revision: WatchedRevision): Delivered {
-      seen.push(revision.as(show));
+      seen.push(revision.renderCached(show));
       return super.deliver(revision);
     }
   }
@@ -451,7 +451,7 @@ test('a closed hub ends its watchers, and accepts no new ones', async () => {
   const sink = watch(prefix('a'));
   await eventually('it is open', isOpen(sink));
   hub.stop(failure('UNAVAILABLE', 'stopping'));
-  expect([sink.ended?.code, sink.endedAt, hub.watchers]).toEqual(['UNAVAILABLE', 0, 0]);
+  expect([sink.ended?.code, sink.endedAt, hub.watcherCount]).toEqual(['UNAVAILABLE', 0, 0]);
   const late = watch(prefix('a'));
   await eventually('it was refused', () => late.ended !== undefined);
 });

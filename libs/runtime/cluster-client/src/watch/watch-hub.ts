@@ -106,7 +106,7 @@ export class WatchHub {
     return this.#options.clock.monotonicMs();
   }
 
-  get watchers(): number {
+  get watcherCount(): number {
     return this.#watchers.size;
   }
 
@@ -138,7 +138,7 @@ export class WatchHub {
     this.#run(() => watcher.read());
   }
 
-  forget(watcher: Watcher): void {
+  removeWatcher(watcher: Watcher): void {
     if (this.#watchers.delete(watcher)) this.#watcherCount.add(-1);
     if (this.#watchers.size > 0) return;
     this.#sweeper?.cancel();
@@ -209,7 +209,7 @@ export class WatchHub {
       const next = await source.nextChanges(at, WAIT_MS);
       if (next.kind === 'changes') {
         laggingReplies = 0;
-        const complete = revisions.take(next.result);
+        const complete = revisions.assemble(next.result);
         const notifiedMax = await this.#deliverAll(complete);
         at = next.result.next;
         // `taken` counts the changes of `at.revision` that were already read, so 0 is a boundary

@@ -41,7 +41,7 @@ export class WatchedRevision {
   }
 
   /** Renders the revision with `render`, and caches the result for all watchers that use the same function. */
-  as<Rendered>(render: (revision: WatchedRevision) => Rendered): Rendered {
+  renderCached<Rendered>(render: (revision: WatchedRevision) => Rendered): Rendered {
     let rendered = this.#rendered.get(render) as Rendered | undefined;
     if (rendered === undefined) {
       rendered = render(this);

@@ -20,7 +20,7 @@ test('a watcher of a quiet range keeps its progress when the hub dismisses it', 
     join: () => true,
     leave: () => undefined,
     resume: () => undefined,
-    forget: () => undefined,
+    removeWatcher: () => undefined,
     pause: async () => undefined,
   };
   const sink: WatchSink = { open: () => undefined, deliver: () => true, end: () => undefined };
@@ -30,7 +30,7 @@ test('a watcher of a quiet range keeps its progress when the hub dismisses it', 
 
   heard = revision(9);
   expect(watcher.delivered).toBe(9);
-  watcher.dismiss();
+  watcher.returnToCatchUp();
   expect(watcher.delivered).toBe(9);
   await watcher.read();
   expect(readFrom).toEqual([4, 10]);

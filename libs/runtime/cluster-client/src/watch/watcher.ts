@@ -30,7 +30,7 @@ export interface WatcherHub {
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean;
   leave(range: WatchRange, listener: Listener): void;
   resume(watcher: Watcher): void;
-  forget(watcher: Watcher): void;
+  removeWatcher(watcher: Watcher): void;
   pause(ms?: number): Promise<void>;
 }
 
@@ -74,7 +74,7 @@ export class Watcher implements Watch, Listener {
   }
 
   /** Called when the hub stops feeding this watcher, which then goes back to reading by itself. */
-  dismiss(): void {
+  returnToCatchUp(): void {
     if (this.#state !== 'listening') return;
     // Keep the hub's position, which the getter includes while listening. The client may already
     // have been told that position, so `delivered` must not fall back.
@@ -86,7 +86,7 @@ export class Watcher implements Watch, Listener {
 
   close(): void {
     this.#leave('ended');
-    this.#hub.forget(this);
+    this.#hub.removeWatcher(this);
   }
 
   end(why: Failure): void {
@@ -101,7 +101,7 @@ export class Watcher implements Watch, Listener {
     return this.#state === 'resting' && nowMs - this.#pausedSinceMs >= ms;
   }
 
-  hear(revision: WatchedRevision): void {
+  onLiveRevision(revision: WatchedRevision): void {
     if (this.#state === 'listening') this.#deliver(revision);
   }
 
@@ -157,7 +157,7 @@ export class Watcher implements Watch, Listener {
     if (this.#delivered === undefined) this.#open(after ?? ((next.revision - 1) as Revision));
     // The sink may have closed the watch as it opened.
     if (this.#state !== 'reading') return undefined;
-    for (const whole of new Revisions().take(answer.result)) {
+    for (const whole of new Revisions().assemble(answer.result)) {
       const revision = whole[0]?.record.modRevision as Revision;
       if (!this.#deliver(new WatchedRevision(revision, whole)) || this.#state !== 'reading')
         return undefined;

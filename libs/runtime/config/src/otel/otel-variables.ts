@@ -62,12 +62,12 @@ export class OtelVariables {
     if (variable === undefined) return undefined;
     const value = type.read(variable.value);
     if (!(value instanceof Invalid)) return value;
-    this.reject([variable], value.reason, 'correct the value');
+    this.warnIgnored([variable], value.reason, 'correct the value');
     return undefined;
   }
 
   /** Adds one warning for those of `variables` that are set. */
-  reject(variables: readonly (Variable | undefined)[], cause: string, remedy: string): void {
+  warnIgnored(variables: readonly (Variable | undefined)[], cause: string, remedy: string): void {
     const names = variables.flatMap((variable) => variable?.name ?? []);
     if (names.length === 0) return;
     const message = `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no effect`;

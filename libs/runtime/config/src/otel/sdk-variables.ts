@@ -67,7 +67,7 @@ export function takeSdkVariables(
     const headers = takeHeaders(variables, name);
     if (headers.length > 0) accepted[name] = headers.join();
   }
-  variables.reject(
+  variables.warnIgnored(
     variables.takeRest().filter(({ name, value }) => HARMLESS_VALUES[name]?.test(value) !== true),
     'not supported: the store uses OpenTelemetry only to export traces by OTLP',
     `see ${manualPage('operate/monitoring')} for the supported variables`,
@@ -86,7 +86,7 @@ function takeTlsFiles(
   const isPlain = new URL(endpoint).protocol === 'http:';
   const insecure = variables.takeOtlp('INSECURE');
   if (insecure?.value.toLowerCase() !== String(isPlain)) {
-    variables.reject(
+    variables.warnIgnored(
       [insecure],
       'the scheme of the endpoint determines whether TLS is used',
       'change the scheme',
@@ -95,11 +95,19 @@ function takeTlsFiles(
   const authority = variables.takeOtlp('CERTIFICATE');
   const client = [variables.takeOtlp('CLIENT_CERTIFICATE'), variables.takeOtlp('CLIENT_KEY')];
   if (isPlain) {
-    variables.reject([authority, ...client], 'the endpoint has no TLS', 'use an https:// endpoint');
+    variables.warnIgnored(
+      [authority, ...client],
+      'the endpoint has no TLS',
+      'use an https:// endpoint',
+    );
     return [];
   }
   if (!client.includes(undefined)) return [authority, ...client];
-  variables.reject(client, 'a client certificate and its key must be set together', 'set both');
+  variables.warnIgnored(
+    client,
+    'a client certificate and its key must be set together',
+    'set both',
+  );
   return [authority];
 }
 

@@ -58,7 +58,7 @@ export function readOtelSettings(
   const receiver = hasEndpoint ? takeReceiver(variables, config, explicitOptions) : undefined;
   if (isDisabled) return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
   if (receiver?.tracingEndpoint === undefined) {
-    variables.reject(
+    variables.warnIgnored(
       variables.takeRest(),
       'tracing is off without an endpoint',
       'set tracing.endpoint or OTEL_EXPORTER_OTLP_ENDPOINT, or OTEL_SDK_DISABLED=true',
@@ -94,7 +94,7 @@ function selectsOtlp(variables: OtelVariables, explicitOptions: ReadonlySet<Conf
   if (value === 'otlp') return true;
   const variable = variables.take('OTEL_TRACES_EXPORTER');
   if (explicitOptions.has('tracingEndpoint')) {
-    variables.reject([variable], 'tracing.endpoint takes precedence', KEEP_ONE);
+    variables.warnIgnored([variable], 'tracing.endpoint takes precedence', KEEP_ONE);
     return true;
   }
   if (value === 'none') return false;
@@ -116,7 +116,7 @@ function takeReceiver(
   let { tracingEndpoint, tracingProtocol } = config;
   if (tracingEndpoint !== undefined && endpoint !== undefined) {
     // Ignore the protocol too, because it describes the receiver that is not used.
-    variables.reject([endpoint, protocol], 'tracing.endpoint takes precedence', KEEP_ONE);
+    variables.warnIgnored([endpoint, protocol], 'tracing.endpoint takes precedence', KEEP_ONE);
     if (variables.hasOtlp('HEADERS')) {
       // The headers are kept, because they are the only way to authenticate to tracing.endpoint.
       variables.warnings.push({
@@ -128,7 +128,7 @@ function takeReceiver(
     return { tracingEndpoint, tracingProtocol };
   }
   if (explicitOptions.has('tracingProtocol')) {
-    variables.reject([protocol], 'tracing.protocol takes precedence', KEEP_ONE);
+    variables.warnIgnored([protocol], 'tracing.protocol takes precedence', KEEP_ONE);
   } else {
     tracingProtocol = variables.parse(protocol, PROTOCOL) ?? tracingProtocol;
   }
@@ -164,7 +164,7 @@ function takeSampling(
   const argument = variables.take('OTEL_TRACES_SAMPLER_ARG');
   if (explicitOptions.has('tracingSampleRate') || explicitOptions.has('tracingParentBased')) {
     const cause = 'tracing.sample_rate and tracing.parent_based take precedence';
-    variables.reject([given, argument], cause, 'use either the options or the variables');
+    variables.warnIgnored([given, argument], cause, 'use either the options or the variables');
     return undefined;
   }
   // If only the argument is set, it is the rate of the store's default sampler,
@@ -173,7 +173,11 @@ function takeSampling(
   if (sampler === undefined) return undefined;
   const tracingParentBased = sampler.startsWith('parentbased_') ? 'true' : 'false';
   if (!sampler.endsWith('traceidratio')) {
-    variables.reject([argument], `the sampler ${sampler} does not accept an argument`, 'unset it');
+    variables.warnIgnored(
+      [argument],
+      `the sampler ${sampler} does not accept an argument`,
+      'unset it',
+    );
     return { tracingParentBased, tracingSampleRate: sampler.endsWith('_on') ? 1 : 0 };
   }
   // An invalid ratio does not fall back to the standard's 1, because a typo would then trace every

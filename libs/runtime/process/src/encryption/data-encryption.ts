@@ -33,7 +33,7 @@ export class DataEncryption {
    * Returns the encryption state. A `reseal` request also starts a reseal, which continues in the
    * background after the reply.
    */
-  answer(request: EncryptionRequest): EncryptionState {
+  handleRequest(request: EncryptionRequest): EncryptionState {
     const keyring = this.#keyring;
     if (request === 'reseal' && keyring && !this.#isResealing) this.#reseal(keyring).catch(crash);
     const key = keyring?.current().wrapped;
@@ -50,7 +50,7 @@ export class DataEncryption {
   }
 
   /** Without a keyring there are no metrics. */
-  observe(metrics: MetricRegistry): void {
+  registerMetrics(metrics: MetricRegistry): void {
     const keyring = this.#keyring;
     if (keyring === undefined) return;
     const labels = { part: this.#part };

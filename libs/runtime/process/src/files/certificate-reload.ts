@@ -51,8 +51,8 @@ export function followCertificates<Content>(options: Options<Content>): void {
       mismatch = options.mismatchOf?.(next);
       options.onChange(next);
     },
-    onInForce(next) {
-      options.onInForce?.(next);
+    onAppliedByAllThreads(next) {
+      options.onAppliedByAllThreads?.(next);
       const remedy =
         "restore this machine's certificate, or restart the process if the change is intended";
       if (mismatch !== undefined) log.event('warn', mismatch, { remedy });
@@ -61,7 +61,7 @@ export function followCertificates<Content>(options: Options<Content>): void {
   const remove = CertificatesInUse.of(log).add(owner, {
     current: () => inUse,
     fault,
-    mismatch: () => mismatch,
+    mismatchReason: () => mismatch,
   });
   shutdown.add('certificates', async () => remove());
 }

@@ -30,7 +30,7 @@ describe('the data directory', () => {
     const directory = await DataDirectory.open(disk, '/data', member);
     await directory.found('c1', { [member.node]: directory.identity.disk });
     expect(directory.identity.established).toBe(false);
-    await directory.establish();
+    await directory.markEstablished();
     const again = await identityOf(disk.killImage());
     expect(again).toMatchObject({
       established: true,
@@ -41,15 +41,15 @@ describe('the data directory', () => {
 
   test('of a storage remembers the cluster that it learned', async () => {
     const disk = new MemoryDisk();
-    await (await DataDirectory.open(disk, '/data', member)).learnCluster(77);
+    await (await DataDirectory.open(disk, '/data', member)).recordClusterTag(77);
     expect(await identityOf(disk.killImage())).toMatchObject({ clusterTag: 77 });
   });
 
-  test('can be opened by the earlier release until refuseRelease, which is permanent', async () => {
+  test('can be opened by the earlier release until lockOutFirstRelease, which is permanent', async () => {
     const disk = new MemoryDisk();
     const directory = await DataDirectory.open(disk, '/data', member);
     expect(await identityOf(disk.killImage())).toMatchObject({ format: 1 });
-    await Promise.all([directory.learnCluster(77), directory.refuseRelease()]);
+    await Promise.all([directory.recordClusterTag(77), directory.lockOutFirstRelease()]);
     await identityOf(disk);
     expect(await identityOf(disk)).toMatchObject({ format: 2, clusterTag: 77, incarnation: 3 });
   });
@@ -59,7 +59,7 @@ describe('the data directory', () => {
     const directory = await DataDirectory.open(disk, '/data', member);
     expect(directory.isEncrypted).toBe(false);
     await directory.markEncrypted();
-    await directory.refuseRelease();
+    await directory.lockOutFirstRelease();
     expect(await identityOf(disk)).toMatchObject({ format: 3 });
     expect((await DataDirectory.open(disk, '/data', member)).isEncrypted).toBe(true);
   });

@@ -145,14 +145,14 @@ export class DataDirectory {
   }
 
   /** Records that the member is about to participate. From now on, a missing log counts as damage. */
-  async establish(): Promise<void> {
+  async markEstablished(): Promise<void> {
     if (this.#identity.established) return;
     this.#identity = { ...this.#identity, established: true };
     await this.#write();
   }
 
   /** Records which cluster the stored data belongs to. */
-  async learnCluster(clusterTag: number): Promise<void> {
+  async recordClusterTag(clusterTag: number): Promise<void> {
     this.#identity = { ...this.#identity, clusterTag };
     await this.#write();
   }
@@ -161,7 +161,7 @@ export class DataDirectory {
    * Records that this empty store stops permanently, because an older cluster already had a member
    * with this node's name. `node` is a node of that older cluster.
    */
-  async yieldTo(node: NodeId): Promise<void> {
+  async recordYieldedTo(node: NodeId): Promise<void> {
     this.#identity = { ...this.#identity, yieldedTo: node };
     await this.#write();
   }
@@ -170,7 +170,7 @@ export class DataDirectory {
    * Makes the first release refuse this directory from now on, because it cannot read the data's
    * feature level.
    */
-  async refuseRelease(): Promise<void> {
+  async lockOutFirstRelease(): Promise<void> {
     if (this.#identity.format >= FORMAT_PLAIN) return;
     this.#identity = { ...this.#identity, format: FORMAT_PLAIN };
     await this.#write();

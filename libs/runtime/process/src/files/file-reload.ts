@@ -25,7 +25,7 @@ export interface FollowOptions<Content> {
   readonly isSame: (one: Content, other: Content) => boolean;
   readonly onChange: (content: Content) => void;
   /** Called on the main thread, after `onChange` has run on all threads. */
-  readonly onInForce?: (content: Content) => void;
+  readonly onAppliedByAllThreads?: (content: Content) => void;
   /** With several gateway threads, only the main one polls. The others get clones of its content. */
   readonly thread?: GatewayThread | undefined;
   /** The message logged when the files are invalid. */
@@ -47,7 +47,7 @@ export function reloadOnChange<Content>(options: FollowOptions<Content>): () => 
   const { shutdown, lookMs = POLL_MS } = options;
   const reloader = new FileReloader(options);
   if ((options.thread?.index ?? 0) > 0) {
-    reloader.catchUp();
+    reloader.requestMainThreadContent();
     return () => undefined;
   }
   const timer = setInterval(() => void reloader.check().catch(crash), lookMs).unref();
@@ -87,7 +87,7 @@ class FileReloader<Content> {
    * Requests the main thread's content, which may differ because the threads read the files at
    * different times.
    */
-  catchUp(): void {
+  requestMainThreadContent(): void {
     this.#threads?.post(0, undefined);
   }
 
@@ -110,7 +110,7 @@ class FileReloader<Content> {
       const content = await this.#options.read();
       if (this.#applyContent(content)) {
         await this.#threads?.askOthers(content);
-        this.#options.onInForce?.(content);
+        this.#options.onAppliedByAllThreads?.(content);
       }
       // Keep the bytes from before the read, so that the next poll detects any change since then.
       this.#bytes = bytes;

@@ -13,14 +13,14 @@ test('the peers that a node learns are remembered at its next start', async () =
   const peers = new MeshPeers('node-1');
   const own = { host: '0.0.0.0', port: 4_300 };
   persistPeers({ cluster: 'dev', peers, own }, disk, log);
-  peers.learn('node-2', endpoint);
-  peers.learn('node-3', { host: '::1', port: 1 });
+  peers.recordReached('node-2', endpoint);
+  peers.recordReached('node-3', { host: '::1', port: 1 });
   await eventually('both are kept', async () => (await nodes()).size === 3);
   expect(await readPeers(disk)).toEqual({
     cluster: 'dev',
     endpoints: new Map([['node-1', own], ...peers.endpoints]),
   });
-  peers.leave('node-3');
+  peers.markDeparted('node-3');
   await eventually('one has left', async () => (await nodes()).size === 2);
   expect(await nodes()).toEqual(
     new Map([

@@ -21,7 +21,7 @@ export function duplicateLines(
   // A hash table shared by all threads. Each slot packs, from the highest bits down: the line's
   // hash (32 bits), the owning thread (8 bits), and the uptime in seconds when it claimed the line
   // (24 bits).
-  const slots = new BigUint64Array(thread.shared('log-lines', SLOTS * 8));
+  const slots = new BigUint64Array(thread.sharedMemory('log-lines', SLOTS * 8));
   const threadIndex = BigInt(thread.index);
   return (message, fields) => {
     if (fields.request_id !== undefined || fields.err !== undefined) return false;

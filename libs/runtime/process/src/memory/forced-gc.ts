@@ -34,7 +34,7 @@ export function checkAfterScavenge(
     isBusy = true;
     const beganMs = clock.monotonicMs();
     await collect();
-    monitor.collected(beganMs, clock.monotonicMs());
+    monitor.recordCollection(beganMs, clock.monotonicMs());
     isBusy = false;
   };
   const start = (): void => {

@@ -11,7 +11,7 @@ function shareAt(bytesPerMs: number, isNearLimit: boolean): { share: number; mos
   for (let nowMs = 0; nowMs < RUN_MS; nowMs++) {
     mostBytes = Math.max(mostBytes, heldBytes);
     if (monitor.isDue(heldBytes, nowMs)) {
-      monitor.collected(nowMs, nowMs + COLLECTION_MS);
+      monitor.recordCollection(nowMs, nowMs + COLLECTION_MS);
       nowMs += COLLECTION_MS;
       collectingMs += COLLECTION_MS;
       heldBytes = 0;
@@ -35,7 +35,7 @@ test('near the memory limit, garbage is collected whatever it costs', () => {
 test('the cooldown ends when the process gets near its memory limit', () => {
   let isNearLimit = false;
   const monitor = new GcMonitor(GROWTH_BYTES, () => isNearLimit);
-  monitor.collected(0, COLLECTION_MS);
+  monitor.recordCollection(0, COLLECTION_MS);
   monitor.isDue(0, COLLECTION_MS);
   expect(monitor.isDue(GROWTH_BYTES, COLLECTION_MS)).toBe(false);
   isNearLimit = true;

@@ -31,7 +31,7 @@ export class GcMonitor {
     return nowMs >= this.#cooldownUntilMs || this.#isNearLimit();
   }
 
-  collected(beganMs: number, endedMs: number): void {
+  recordCollection(beganMs: number, endedMs: number): void {
     this.#leastBytes = Number.POSITIVE_INFINITY;
     this.#cooldownUntilMs = endedMs + (endedMs - beganMs) * COOLDOWN_FACTOR;
   }

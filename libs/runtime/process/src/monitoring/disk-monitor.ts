@@ -65,7 +65,7 @@ export function monitorDisk(options: DiskMonitorOptions): void {
   const timer = setInterval(() => {
     report.check(refusal());
     probe?.tick();
-    if (probe !== undefined) probeReport.check(probe);
+    if (probe !== undefined) probeReport.logIfChanged(probe);
     if (checks++ % MEASURE_EVERY === 0) space.measure();
   }, POLL_MS).unref();
   space.measure();

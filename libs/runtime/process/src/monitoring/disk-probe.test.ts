@@ -9,7 +9,7 @@ function probed() {
     isStopping: false,
   };
   const probe = new DiskProbe({
-    locate: async () => disk.place,
+    checkDirectory: async () => disk.place,
     write() {
       const write = Promise.withResolvers<void>();
       disk.writes.push(write);

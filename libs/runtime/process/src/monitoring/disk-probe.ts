@@ -13,7 +13,7 @@ import { crash, DiskError } from '@kvstore/std';
 
 export interface DiskProbeOptions {
   /** Checks that the data directory is still in place. Resolves to undefined if it is. */
-  readonly locate: () => Promise<DirectoryFault | undefined>;
+  readonly checkDirectory: () => Promise<DirectoryFault | undefined>;
   readonly write: () => Promise<void>;
   readonly isStopping: () => boolean;
 }
@@ -31,7 +31,7 @@ const DISK_ERROR_CODES: ReadonlySet<string | undefined> = new Set([
 export class DiskProbe {
   readonly #options: DiskProbeOptions;
   #ticks = 0;
-  /** The tick at which the pending `locate` or `write` call began. Undefined between rounds. */
+  /** The tick at which the pending `checkDirectory` or `write` call began. Undefined between rounds. */
   #calledAt: number | undefined;
   #isStalled = false;
   #error: string | undefined;
@@ -103,6 +103,6 @@ export class DiskProbe {
   }
 
   async #checkDirectory(): Promise<void> {
-    this.#directoryFault = await this.#options.locate();
+    this.#directoryFault = await this.#options.checkDirectory();
   }
 }

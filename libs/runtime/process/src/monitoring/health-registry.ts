@@ -61,7 +61,7 @@ export class HealthRegistry {
   }
 
   /** Adds a note that queries other processes, which may take about a second. */
-  addInquiry(name: string, failing: () => Promise<string | undefined>): void {
+  addAsyncNote(name: string, failing: () => Promise<string | undefined>): void {
     this.#inquiries.push({ name, failing });
   }
 
@@ -69,18 +69,18 @@ export class HealthRegistry {
    * Sets the inquiry that `/readyz?caught-up` waits for. If none is set, a ready process counts as
    * caught up.
    */
-  setCatchUp(failing: () => Promise<string | undefined>): void {
-    this.addInquiry(CAUGHT_UP, failing);
+  setCatchUpCheck(failing: () => Promise<string | undefined>): void {
+    this.addAsyncNote(CAUGHT_UP, failing);
   }
 
   /** Runs the catch-up inquiry as a readiness condition instead of a note. */
-  async catchUp(): Promise<readonly CheckResult[]> {
+  async checkCaughtUp(): Promise<readonly CheckResult[]> {
     const inquiry = this.#inquiries.find(({ name }) => name === CAUGHT_UP);
     if (inquiry === undefined) return [];
     return [{ name: CAUGHT_UP, failing: await inquiry.failing(), isNote: false }];
   }
 
-  inquire(): Promise<readonly CheckResult[]> {
+  runInquiries(): Promise<readonly CheckResult[]> {
     return Promise.all(
       this.#inquiries.map(async ({ name, failing }) => {
         return { name, failing: await failing(), isNote: true };
@@ -89,15 +89,15 @@ export class HealthRegistry {
   }
 
   /** Lets another thread's registry answer in place of this one. */
-  delegate(answer: HealthRegistry['answer']): void {
+  delegateTo(answer: HealthRegistry['answer']): void {
     this.#delegate = answer;
   }
 
   async answer(question: HealthQuery): Promise<readonly CheckResult[]> {
     if (this.#delegate !== undefined) return this.#delegate(question);
     if (question.kind === 'live') return this.liveness();
-    const inquired = question.inquires ? await this.inquire() : [];
-    const caughtUp = question.awaitsCatchUp ? await this.catchUp() : [];
+    const inquired = question.inquires ? await this.runInquiries() : [];
+    const caughtUp = question.awaitsCatchUp ? await this.checkCaughtUp() : [];
     return [...this.readiness(), ...inquired, ...caughtUp];
   }
 

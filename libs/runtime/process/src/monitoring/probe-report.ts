@@ -23,7 +23,7 @@ export class ProbeReport {
     this.#path = path;
   }
 
-  check({ fault, error }: Pick<DiskProbe, 'fault' | 'error'>): void {
+  logIfChanged({ fault, error }: Pick<DiskProbe, 'fault' | 'error'>): void {
     const before = this.#reported;
     if (fault === before) return;
     this.#reported = fault;

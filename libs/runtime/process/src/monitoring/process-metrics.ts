@@ -52,7 +52,7 @@ export async function serveMetrics(
   const probes = health && {
     notLive: () => reasonIn(health.liveness()),
     notReady: () => reasonIn(health.readiness()),
-    notCaughtUp: async () => reasonIn(await health.catchUp()),
+    notCaughtUp: async () => reasonIn(await health.checkCaughtUp()),
   };
   const server = new MetricsServer(metrics, probes);
   const port = await server.listen(host, metricsPort);

@@ -39,7 +39,7 @@ export function monitorRefusedFrames(options: RefusedFramesOptions): void {
   const onRefused = (): void => {
     timer ??= setTimeout(() => {
       timer = undefined;
-      if (report.check(sum(codecs), performance.now())) onRefused();
+      if (report.logIfDue(sum(codecs), performance.now())) onRefused();
     }, POLL_MS).unref();
   };
   for (const codec of codecs) codec.onRefused = onRefused;
@@ -57,7 +57,7 @@ export class RefusalReport {
   }
 
   /** Returns true if some refusals are still unlogged because of the rate limit. */
-  check(refused: Readonly<Record<string, number>>, nowMs: number): boolean {
+  logIfDue(refused: Readonly<Record<string, number>>, nowMs: number): boolean {
     const unlogged = Object.entries(refused)
       .map(([reason, count]) => [reason, count - (this.#logged[reason] ?? 0)] as const)
       // Do not log `archiveMac` refusals: they are this cluster's own entries, archived before its

@@ -8,7 +8,7 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RefusedFramesOptions } from './refused-frames.ts';
 
 export interface SecondSecretOptions extends Omit<RefusedFramesOptions, 'codecs'> {
-  readonly codecs: readonly Pick<FrameCodec, 'hasSecondSecret' | 'underSecondSecret'>[];
+  readonly codecs: readonly Pick<FrameCodec, 'hasSecondSecret' | 'secondSecretCounts'>[];
 }
 
 const POLL_MS = 1_000;
@@ -73,8 +73,8 @@ export class SecondSecretReport {
 
 function frameCountsBySender(codecs: SecondSecretOptions['codecs']): ReadonlyMap<string, number> {
   const total = new Map<string, number>();
-  for (const { underSecondSecret } of codecs) {
-    for (const [from, count] of underSecondSecret) total.set(from, (total.get(from) ?? 0) + count);
+  for (const { secondSecretCounts } of codecs) {
+    for (const [from, count] of secondSecretCounts) total.set(from, (total.get(from) ?? 0) + count);
   }
   return total;
 }

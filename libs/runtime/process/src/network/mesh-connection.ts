@@ -117,7 +117,7 @@ export async function connectToMesh(
       onStatus,
       onEvent: (event) => {
         logMeshEvent(log, lane, event);
-        if (event.kind === 'lost' && event.why === 'taken') nameConflicts.refused();
+        if (event.kind === 'lost' && event.why === 'taken') nameConflicts.recordRefusal();
         if (event.kind === 'failed' && event.why === 'secret') {
           const address = hostPort(event.endpoint.host, event.endpoint.port);
           alarm.raise(
@@ -167,7 +167,7 @@ class NameConflictMonitor {
    * Records that a peer has closed a link because this node's name is taken. Stops the process once
    * such refusals have continued for `NAME_CONFLICT_MS`.
    */
-  refused(): void {
+  recordRefusal(): void {
     const nowMs = performance.now();
     if (nowMs - this.#lastMs > NAME_CONFLICT_RESET_MS) this.#firstMs = nowMs;
     this.#lastMs = nowMs;

@@ -31,7 +31,10 @@ function parts() {
 
 test('without an authority there is no TLS, and incomplete options are an error', async () => {
   expect(await openNatsTls(none, parts())).toBeUndefined();
-  const { certFile, keyFile } = authority.keep('storage-1', { name: 'storage-1', hosts: [] });
+  const { certFile, keyFile } = authority.ensureCertificate('storage-1', {
+    name: 'storage-1',
+    hosts: [],
+  });
   const all = {
     natsTlsCaFile: authority.caFile,
     natsTlsCertFile: certFile,
@@ -55,7 +58,7 @@ test('without an authority there is no TLS, and incomplete options are an error'
 
 test('files that are replaced are read again, and those that cannot be used change nothing', async () => {
   const subject = { name: 'storage-1', hosts: [] };
-  const { certFile, keyFile } = authority.keep('storage-1', subject);
+  const { certFile, keyFile } = authority.ensureCertificate('storage-1', subject);
   const options = parts();
   const read = await openNatsTls(
     { natsTlsCaFile: authority.caFile, natsTlsCertFile: certFile, natsTlsKeyFile: keyFile },
@@ -67,14 +70,17 @@ test('files that are replaced are read again, and those that cannot be used chan
   await eventually('it is told', () => lines.some((line) => line.includes('cannot be used')));
   expect(read?.()).toEqual(before);
   rmSync(certFile);
-  authority.keep('storage-1', subject);
+  authority.ensureCertificate('storage-1', subject);
   await eventually('they are read', () => read?.().own?.cert !== before?.own?.cert);
   expect(lines.at(-1)).toContain('have changed');
   await options.shutdown.run('the test ends', 0);
 });
 
 test('a process that cannot speak with a nats-server because TLS is not configured says which option it lacks', async () => {
-  const { certFile, keyFile } = authority.keep('nats-1', { name: 'nats-1', hosts: ['127.0.0.1'] });
+  const { certFile, keyFile } = authority.ensureCertificate('nats-1', {
+    name: 'nats-1',
+    hosts: ['127.0.0.1'],
+  });
   const config = `tls { cert_file: "${certFile}", key_file: "${keyFile}" }`;
   const server = await NatsServer.start({ config });
   const options = {

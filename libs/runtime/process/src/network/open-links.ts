@@ -147,8 +147,8 @@ function linkedBus(lane: keyof Lanes, options: LinksOptions, listener: LinkListe
     behind: lanes[lane],
     listener,
     lane,
-    peerOf: subjects.nodeOf(OPERATIONS[lane]),
-    isOwn: (subject) => subject === ownSubject,
+    peerOf: subjects.nodeExtractorFor(OPERATIONS[lane]),
+    acceptsSubject: (subject) => subject === ownSubject,
     locate: (peer) => locate(peer, subjects, options),
     // The control lane carries Raft's heartbeats.
     hasBeats: lane === 'control',

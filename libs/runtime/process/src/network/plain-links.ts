@@ -40,7 +40,7 @@ export class PlainLinks {
    * unencrypted links and writes the marker file. If that write fails, as on a full disk, the next
    * call tries again. The data directory must be open.
    */
-  async learnLevel(featureLevel: number): Promise<void> {
+  async recordFeatureLevel(featureLevel: number): Promise<void> {
     if (this.#isMarkerWritten || featureLevel < ENCRYPTED_LINKS_LEVEL) return;
     this.#areRefused = this.#isMarkerWritten = true;
     try {

@@ -105,7 +105,7 @@ export class Compactor {
   }
 
   /** Compaction statistics since the engine was opened. */
-  get work(): CompactionWork {
+  get statistics(): CompactionWork {
     return {
       isRunning: this.#running !== undefined,
       count: this.#compactions,
@@ -120,7 +120,7 @@ export class Compactor {
   }
 
   /** From now on, files in plain text are rewritten. The segment store must encrypt new ones. */
-  rewritePlain(): void {
+  startRewritingPlaintext(): void {
     this.#rewritesPlain = true;
     this.wake();
   }
@@ -130,7 +130,7 @@ export class Compactor {
    * the manifest between compactions. If the caller did that itself, a concurrent compaction could
    * move a segment and write its old key back.
    */
-  rewrap(keys: RewrappedKeys): void {
+  queueRewrappedKeys(keys: RewrappedKeys): void {
     this.#rewrapped.add(keys);
     this.wake();
   }
@@ -220,7 +220,8 @@ export class Compactor {
     const readers = this.#readersOf(changed);
     const edit = { removed: [...byId.keys()], added: changed };
     await this.#commit(edit);
-    for (const reader of readers) reader.relist(byId.get(reader.metadata.id) as SegmentMetadata);
+    for (const reader of readers)
+      reader.updateMetadata(byId.get(reader.metadata.id) as SegmentMetadata);
     this.#options.onCompacted(readers, readers, edit);
   }
 
@@ -290,7 +291,7 @@ export class Compactor {
         const indexBytes = Math.max(INDEX_BYTES_MIN, config.indexCacheBytes / CACHED_INDEXES_MIN);
         const limits = { from: next, until, part, segmentBytes, indexBytes, valueFileBytes };
         const task = { runs, worn, ...limits, keys, watermark, isLowest, options };
-        if (urgency >= URGENT) segments.hurry();
+        if (urgency >= URGENT) segments.skipPauses();
         const result = await segments.merge(task);
         outputs.push(...(await this.#open(result.segments)));
         next = result.next;

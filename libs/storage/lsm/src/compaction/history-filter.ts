@@ -50,7 +50,7 @@ export class HistoryFilter {
    * Called for the newest entry of each key, in key order. `shared` is how many bytes the key has
    * in common with the one before.
    */
-  judge(entry: PlacedEntry, shared: number): Verdict {
+  classifyEntry(entry: PlacedEntry, shared: number): Verdict {
     if (shared < this.#versionShared) this.#versionShared = shared;
     const { key, keyLength, valueLength } = entry;
     const rules = this.#rules;

@@ -47,14 +47,14 @@ export class LevelMetadata {
   }
 
   /** Like `bytesOf`, plus the referenced values in value files, which a merge does not copy. */
-  dataOf(segments: Segments): number {
+  bytesWithValuesOf(segments: Segments): number {
     let sum = this.bytesOf(segments);
     for (const { values } of segments) for (const { bytes } of values) sum += bytes;
     return sum;
   }
 
   /** The next deeper non-empty level, or else the lowest level. */
-  nextInUse(level: number): number {
+  nextLevelInUse(level: number): number {
     let next = level + 1;
     while (next < LOWEST_LEVEL && this.#at(next).length === 0) next += 1;
     return next;
@@ -73,7 +73,7 @@ export class LevelMetadata {
    * Adjacent segments from `begin` that total at least `wanted` bytes if possible, extended to a
    * clean cut.
    */
-  run(level: number, begin: number, wanted: number): Segments {
+  runOfSize(level: number, begin: number, wanted: number): Segments {
     const segments = this.#at(level);
     let end = begin;
     for (let bytes = 0; end < segments.length && (end === begin || bytes < wanted); end++) {
@@ -105,7 +105,7 @@ export class LevelMetadata {
   }
 
   /** Whether the segments can be stored in `level` as they are. */
-  fit(level: number, segments: Segments): boolean {
+  canMoveUnchanged(level: number, segments: Segments): boolean {
     if (this.overlapped(level, segments).length > 0) return false;
     // Why: below level 0, change records must be in separate segments.
     if (segments.some((segment) => endsWithChanges(segment, this.#keys))) return false;

@@ -62,7 +62,7 @@ class File implements SegmentSource {
     const keep = (number: number, bytes: Uint8Array, checksum: number): void => {
       this.parts.set(number, { bytes, checksum });
     };
-    this.sink = { block: keep, part: keep };
+    this.sink = { addBlock: keep, addPart: keep };
   }
 
   block(number: number): ChecksummedBytes | undefined {
@@ -85,7 +85,7 @@ class File implements SegmentSource {
 
   /** Where a segment and its values go. */
   get sinks(): SegmentSinks {
-    return { segment: this.sink, values: () => (this.values = new File()).sink };
+    return { segment: this.sink, createValueWriter: () => (this.values = new File()).sink };
   }
 
   reader(): SegmentReader {
@@ -116,7 +116,7 @@ function entriesOf(files: readonly File[]): Entry[] {
     const entries: Entry[] = [];
     const cursor = file.reader().ascend(FIRST_KEY);
     for (; !cursor.done; cursor.next())
-      entries.push({ key: cursor.entry.copyKey(), value: cursor.entry.stored() });
+      entries.push({ key: cursor.entry.copyKey(), value: cursor.entry.loadedValue() });
     return entries;
   });
 }

@@ -82,7 +82,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
     if (until !== undefined && compareSlice(top.key, 0, top.keyLength, until) >= 0) break;
     const sharedWithPrevious = sharedOf(top.code);
     if (sharedWithPrevious < shared) shared = sharedWithPrevious;
-    const verdict = filter.judge(top, sharedWithPrevious);
+    const verdict = filter.classifyEntry(top, sharedWithPrevious);
     if (verdict === 'keep') {
       const { key, keyLength } = top;
       // Change-log records get segments of their own, so the current segment ends before the first
@@ -93,7 +93,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
       }
       hasChanges = isChange;
       const isOlder = writer.isOlderVersion(top, shared);
-      const entry = separator.separate(worn.restored(top), isOlder);
+      const entry = separator.separate(worn.withInlinedValue(top), isOlder);
       const blockEnded = writer.append(entry, shared, filterPrefixLength(key, keyLength));
       if (blockEnded)
         isFull = writer.storedBytes >= task.segmentBytes || writer.indexBytes >= indexBytes;

@@ -94,7 +94,7 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
     pickWornValues(levels, wear);
   if (choice?.kind !== 'merge') return choice && { ...choice, worn: [] };
   const inputs = [...choice.upper, ...choice.lower];
-  const worn = wear.filesOf(inputs, config.valueFileBytes);
+  const worn = wear.filesToRewrite(inputs, config.valueFileBytes);
   if (choice.from !== choice.to || state.rewritesPlain !== true) return { ...choice, worn };
   const referred = referencedBytes(inputs);
   const plain = state.valueFiles.filter((file) => isPlain(file) && referred.has(file.id));
@@ -161,7 +161,7 @@ function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: numbe
  * there is much larger than the input.
  */
 function levelBelowZero(levels: LevelMetadata, upper: Segments, config: LsmConfig): number {
-  const first = levels.nextInUse(0);
+  const first = levels.nextLevelInUse(0);
   const overlapped = levels.bytesOf(levels.overlapped(first, upper));
   const isOverlapLarge =
     overlapped > ratioOf(config) * levels.bytesOf(upper) &&
@@ -176,7 +176,7 @@ function* oversizedLevels(
 ): Generator<Choice> {
   for (let from = 1; from < LOWEST_LEVEL; from++) {
     const bytes = levels.bytesOf(levels.merged[from] ?? []);
-    const to = levels.nextInUse(from);
+    const to = levels.nextLevelInUse(from);
     const limit = levels.bytesOf(levels.merged[to] ?? []) / ratioOf(config);
     if (bytes <= limit) continue;
     // If the level's target size is this small, the level is not needed, so all of it counts as
@@ -201,7 +201,7 @@ function cheapestRun(
   let chosen: Segments = [];
   let leastCost = Infinity;
   for (let n = 0; n < count; n++) {
-    const run = levels.run(from, (begin + n) % count, wanted);
+    const run = levels.runOfSize(from, (begin + n) % count, wanted);
     const cost = levels.bytesOf(levels.overlapped(to, run)) / levels.bytesOf(run);
     if (cost >= leastCost) continue;
     chosen = run;
@@ -222,7 +222,7 @@ function descend(
   urgency: number,
   config: LsmConfig,
 ): Choice {
-  if (upper.every(hasHistoryMetadata) && levels.fit(to, upper)) {
+  if (upper.every(hasHistoryMetadata) && levels.canMoveUnchanged(to, upper)) {
     return { kind: 'move', from, to, upper, lower: [], isLowest: false, urgency };
   }
   const overlapped = levels.overlapped(to, upper);
@@ -275,7 +275,7 @@ function pickObsoleteHistory(
     const isWasteful = (segment: SegmentMetadata): boolean => {
       const { historyBytes, tombstones, entries } = segment;
       const removed = level === LOWEST_LEVEL ? tombstones / entries : 0;
-      const share = historyBytes / levels.dataOf([segment]) + removed;
+      const share = historyBytes / levels.bytesWithValuesOf([segment]) + removed;
       return isBelowWatermark(segment, watermark) && share >= WASTE_SHARE;
     };
     const segments = levels.merged[level] ?? [];
@@ -301,7 +301,7 @@ function pickHiddenByTombstones(
   config: LsmConfig,
 ): Choice | undefined {
   for (let from = 0; from < LOWEST_LEVEL; from++) {
-    const to = levels.nextInUse(from);
+    const to = levels.nextLevelInUse(from);
     const segments = levels.merged[from] ?? [];
     const choices =
       from === 0 ? [segments] : segments.map((_, n) => levels.cleanRun(from, n, n + 1));
@@ -310,7 +310,7 @@ function pickHiddenByTombstones(
       if (tombstones === 0 || !upper.every((segment) => isBelowWatermark(segment, watermark)))
         continue;
       const lower = levels.overlapped(to, upper);
-      const bytes = levels.dataOf(lower);
+      const bytes = levels.bytesWithValuesOf(lower);
       // Estimate that each tombstone hides one entry of average size.
       const hidden =
         (tombstones * bytes) /
@@ -318,7 +318,7 @@ function pickHiddenByTombstones(
           1,
           sumOf(lower, ({ entries }) => entries),
         );
-      if (hidden < WASTE_SHARE * (bytes + levels.dataOf(upper))) continue;
+      if (hidden < WASTE_SHARE * (bytes + levels.bytesWithValuesOf(upper))) continue;
       return descend(levels, from, to, upper, LOW_URGENCY, config);
     }
   }
@@ -332,7 +332,9 @@ function pickHiddenByTombstones(
 function pickWornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefined {
   for (let level = LOWEST_LEVEL; level > 0; level--) {
     const segments = levels.merged[level] ?? [];
-    const n = segments.findIndex((segment) => wear.wastedBy(segment) > levels.bytesOf([segment]));
+    const n = segments.findIndex(
+      (segment) => wear.reclaimableBytesOf(segment) > levels.bytesOf([segment]),
+    );
     if (n === -1) continue;
     const upper = levels.cleanRun(level, n, n + 1);
     const isLowest = levels.isLowest(level, upper);

@@ -74,7 +74,7 @@ export class ValueWear {
    * Chooses which value files referenced by `segments` to rewrite, up to a size limit: the most
    * worn first, then small files if there are many.
    */
-  filesOf(segments: Segments, valueFileBytes: number): Segments {
+  filesToRewrite(segments: Segments, valueFileBytes: number): Segments {
     const referenced = referencedBytes(segments);
     const worn = [...this.#worn.values()].map(({ file }) => file);
     const files: SegmentMetadata[] = [];
@@ -105,7 +105,7 @@ export class ValueWear {
    * Estimates the bytes freed by moving the values of `segment` out of worn files: its proportional
    * share of the garbage in those files.
    */
-  wastedBy(segment: SegmentMetadata): number {
+  reclaimableBytesOf(segment: SegmentMetadata): number {
     let wasted = 0;
     for (const { file: id, bytes } of segment.values) {
       const worn = this.#worn.get(id);

@@ -25,7 +25,7 @@ export class WornValues {
    * If the entry's value is in a worn file, returns the entry with the value inlined. Otherwise
    * returns the entry unchanged. The result is valid until the next call. Keys must ascend.
    */
-  restored(entry: PlacedEntry): PlacedEntry {
+  withInlinedValue(entry: PlacedEntry): PlacedEntry {
     if (!entry.isSeparated || this.#files.size === 0) return entry;
     const { key, keyLength } = entry;
     const { file, length } = readReference(entry.bytes, entry.valueAt, entry.valueLength);

@@ -5,7 +5,7 @@ import type { Cursor } from '../cursor.ts';
 /** The memtable operations that a cursor needs. Node 0 marks the end in both directions. */
 export interface MemtableNodes {
   /** Fills `entry` with the node's key and value. */
-  describe(node: number, entry: CursorEntry): void;
+  fillEntry(node: number, entry: CursorEntry): void;
   nextOf(node: number): number;
   previousOf(node: number): number;
   /** The next node that does not share the first `length` bytes of this node's `key`. */
@@ -42,6 +42,6 @@ export class MemtableCursor implements Cursor {
 
   #moveTo(node: number): void {
     this.#node = node;
-    if (node !== 0) this.#memtable.describe(node, this.entry);
+    if (node !== 0) this.#memtable.fillEntry(node, this.entry);
   }
 }

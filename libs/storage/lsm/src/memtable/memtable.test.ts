@@ -15,7 +15,7 @@ function hex(stored: Stored | undefined): string {
 function entries(cursor: Cursor, sharing = 0): string[] {
   const found: string[] = [];
   for (; !cursor.done; cursor.next(cursor.entry.keyLength < sharing ? 0 : sharing)) {
-    found.push(`${hex(cursor.entry.copyKey())}=${hex(cursor.entry.stored())}`);
+    found.push(`${hex(cursor.entry.copyKey())}=${hex(cursor.entry.loadedValue())}`);
   }
   return found;
 }

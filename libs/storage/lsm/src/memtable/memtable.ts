@@ -116,7 +116,7 @@ export class Memtable implements Layer {
   }
 
   /** Size of the values that have a newer version. */
-  get olderBytes(): number {
+  get supersededBytes(): number {
     return this.#supersededValueBytes;
   }
 
@@ -189,7 +189,7 @@ export class Memtable implements Layer {
     return previous === HEAD ? END : previous;
   }
 
-  describe(node: number, entry: CursorEntry): void {
+  fillEntry(node: number, entry: CursorEntry): void {
     const chunk = node >>> CHUNK_WORDS_LOG2;
     const words = this.#nodes.words[chunk] as Int32Array;
     const at = node & WORD_MASK;
@@ -234,7 +234,7 @@ export class Memtable implements Layer {
   #firstAtOrAfter(filterPrefix: number): number {
     if (filterPrefix === 0) return this.#seekAtOrAfter();
     const first = this.#firstOfPrefix(this.#hashOf(filterPrefix), filterPrefix);
-    if (first === END) return this.#index.complete ? END : this.#seekAtOrAfter();
+    if (first === END) return this.#index.isComplete ? END : this.#seekAtOrAfter();
     return this.#compare(first) <= 0 ? first : this.#seekAtOrAfter();
   }
 

@@ -8,9 +8,9 @@ test('prefixes with the same hash are distinguished, and nothing is added once t
   for (let node = 1; node <= 128; node++) {
     expect(index.find(hash, (candidate) => candidate === node)).toBe(node);
   }
-  expect(index.complete).toBe(true);
+  expect(index.isComplete).toBe(true);
   index.add(hash, 129);
-  expect(index.complete).toBe(false);
+  expect(index.isComplete).toBe(false);
   expect(index.find(hash, (candidate) => candidate === 129)).toBe(0);
   expect(index.find(hash, (candidate) => candidate === 128)).toBe(128);
   // A prefix that found no slot may have older nodes when it is added again.
@@ -22,7 +22,7 @@ test('with random hashes, every prefix finds a slot', () => {
   const random = new SeededRandom(3);
   const index = new PrefixIndex();
   for (let node = 1; node <= 200_000; node++) index.add(random.below(0x7fff_ffff), node);
-  expect(index.complete).toBe(true);
+  expect(index.isComplete).toBe(true);
 });
 
 test('the index grows, and finds the replacement of a replaced entry', () => {
@@ -34,5 +34,5 @@ test('the index grows, and finds the replacement of a replaced entry', () => {
     const expected = node % 2 === 1 ? node + 10_000 : node;
     expect(index.find(hashOf(node), (candidate) => candidate === expected)).toBe(expected);
   }
-  expect(index.complete).toBe(true);
+  expect(index.isComplete).toBe(true);
 });

@@ -5,7 +5,7 @@
  *
  * A probe visits at most 128 slots, so that crafted keys cannot make it slow. At a load factor of
  * 0.5, that limit is not reached by chance. A prefix that finds no free slot is left out, and
- * `complete` is false from then on.
+ * `isComplete` is false from then on.
  *
  * Invariant: an indexed prefix always maps to its first node. An incomplete index therefore accepts
  * no more prefixes: one that looks new may have been left out before, and have earlier nodes.
@@ -22,7 +22,7 @@ export class PrefixIndex {
   #complete = true;
 
   /** If true, a prefix that is not found has no node. */
-  get complete(): boolean {
+  get isComplete(): boolean {
     return this.#complete;
   }
 

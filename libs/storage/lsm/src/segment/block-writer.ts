@@ -36,7 +36,7 @@ export class BlockWriter {
   readonly #last = new Uint8Array(KEY_BYTES_MAX);
   #lastLength = -1;
 
-  get entries(): number {
+  get entryCount(): number {
     return this.#entries;
   }
 
@@ -55,7 +55,7 @@ export class BlockWriter {
   }
 
   /** How many bytes the key has in common with the last one that was added. */
-  sharedWith(key: Uint8Array, keyLength: number): number {
+  sharedPrefixLength(key: Uint8Array, keyLength: number): number {
     const common = Math.min(this.#lastLength, keyLength);
     let length = 0;
     while (length < common && this.#last[length] === key[length]) length++;
@@ -63,7 +63,7 @@ export class BlockWriter {
   }
 
   add(key: Uint8Array, value: Stored): void {
-    this.append(placedEntry(key, value), this.sharedWith(key, key.length));
+    this.append(placedEntry(key, value), this.sharedPrefixLength(key, key.length));
   }
 
   /**

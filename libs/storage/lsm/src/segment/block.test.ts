@@ -44,7 +44,7 @@ function build(entries: readonly Entry[]): Uint8Array {
   const writer = new BlockWriter();
   for (const { key: added, value: placed } of entries) {
     if (placed instanceof SeparatedValue)
-      writer.append(referring(added, placed), writer.sharedWith(added, added.length));
+      writer.append(referring(added, placed), writer.sharedPrefixLength(added, added.length));
     else writer.add(added, placed);
   }
   const size = writer.byteLength;
@@ -57,7 +57,7 @@ function read(cursor: Cursor, sharing = 0): Entry[] {
   const entries: Entry[] = [];
   for (; !cursor.done; cursor.next(cursor.entry.keyLength < sharing ? 0 : sharing)) {
     const at = cursor.entry.copyKey();
-    const stored = cursor.entry.placed();
+    const stored = cursor.entry.valueOrReference();
     entries.push({ key: at, value: stored instanceof Uint8Array ? stored.slice() : stored });
   }
   return entries;

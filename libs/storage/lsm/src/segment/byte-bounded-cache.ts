@@ -4,8 +4,8 @@
  * moves to the end instead. With exact LRU, every hit would have to move its entry, and hits are
  * far more frequent than evictions.
  *
- * Entries that are added within `transiently` have a small limit of their own, and are evicted in
- * FIFO order. A hit outside of `transiently` promotes such an entry to a regular entry.
+ * Entries that are added within `withTransientEntries` have a small limit of their own, and are evicted in
+ * FIFO order. A hit outside of `withTransientEntries` promotes such an entry to a regular entry.
  */
 
 /** Memory for the objects of an entry, besides its bytes. */
@@ -70,7 +70,7 @@ export class ByteBoundedCache<Value> {
   }
 
   /** Runs `read`. The entries that it adds are transient, because it needs them only briefly. */
-  transiently<Result>(read: () => Result): Result {
+  withTransientEntries<Result>(read: () => Result): Result {
     this.#isInTransientRead = true;
     try {
       return read();

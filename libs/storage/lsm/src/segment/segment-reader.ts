@@ -70,7 +70,7 @@ export class SegmentReader implements Layer {
    * Called when the manifest lists the segment on another level, or with a rewrapped key. The file
    * stays as it is.
    */
-  relist(metadata: SegmentMetadata): void {
+  updateMetadata(metadata: SegmentMetadata): void {
     assert(
       metadata.file === this.#metadata.file,
       'a segment must keep its file when its metadata changes',
@@ -104,7 +104,7 @@ export class SegmentReader implements Layer {
       const placed = this.block(block).find(key);
       return placed instanceof SeparatedValue ? this.valueOf(key, placed) : placed;
     } catch (error) {
-      throw this.corruption(error, `block ${block}`);
+      throw this.toCorruptionError(error, `block ${block}`);
     }
   }
 
@@ -117,9 +117,9 @@ export class SegmentReader implements Layer {
       const entry = this.block(block).first(from, prefixLength, firstEntry);
       if (entry === undefined) return undefined;
       entry.referrer = this;
-      return entry.stored();
+      return entry.loadedValue();
     } catch (error) {
-      throw this.corruption(error, `block ${block}`);
+      throw this.toCorruptionError(error, `block ${block}`);
     }
   }
 
@@ -175,7 +175,7 @@ export class SegmentReader implements Layer {
     try {
       return new Block(bytes);
     } catch (error) {
-      throw this.corruption(error, `block ${number}`);
+      throw this.toCorruptionError(error, `block ${number}`);
     }
   }
 
@@ -212,7 +212,7 @@ export class SegmentReader implements Layer {
       indexes.add(id, loaded, index.byteLength + filterBytes.length);
       return loaded;
     } catch (error) {
-      throw this.corruption(error, PART_NAMES.index);
+      throw this.toCorruptionError(error, PART_NAMES.index);
     }
   }
 
@@ -238,7 +238,7 @@ export class SegmentReader implements Layer {
         equalBytes(found.lastKey, metadata.lastKey);
       if (!same) throw new DecodeError('not the segment that the manifest lists');
     } catch (error) {
-      throw this.corruption(error, PART_NAMES.properties);
+      throw this.toCorruptionError(error, PART_NAMES.properties);
     }
   }
 
@@ -247,7 +247,7 @@ export class SegmentReader implements Layer {
   }
 
   /** Turns a `DecodeError` into SEGMENT_CORRUPT. Returns other errors unchanged. */
-  corruption(error: unknown, name: string): unknown {
+  toCorruptionError(error: unknown, name: string): unknown {
     return corruptionOf(this.metadata, error, name);
   }
 }
@@ -274,7 +274,7 @@ class SegmentCursor implements Cursor {
     try {
       this.#open(first, bound);
     } catch (error) {
-      throw segment.corruption(error, `block ${this.#blockNumber}`);
+      throw segment.toCorruptionError(error, `block ${this.#blockNumber}`);
     }
   }
 
@@ -295,7 +295,7 @@ class SegmentCursor implements Cursor {
       else if (skipPrefixLength === 0) this.#open(this.#blockNumber + 1, undefined);
       else this.#skipPrefix(skipPrefixLength);
     } catch (error) {
-      throw this.#segment.corruption(error, `block ${this.#blockNumber}`);
+      throw this.#segment.toCorruptionError(error, `block ${this.#blockNumber}`);
     }
   }
 

@@ -55,7 +55,7 @@ export interface SegmentStore {
    * Writes and merges normally pause to leave CPU time for requests. This turns the pauses off for
    * the current task or the next write, because something is waiting for it.
    */
-  hurry(): void;
+  skipPauses(): void;
   /** Cancels the current merge, if any. Its tasks reject soon. */
   abandonMerge(): void;
   /** Opens a segment. Rejects with `SegmentError` if it is missing or has the wrong size. */

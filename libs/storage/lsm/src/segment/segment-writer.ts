@@ -59,8 +59,8 @@ export interface SegmentOptions {
 export interface SegmentSink {
   /** The stored size of the blocks. Undefined if the sink stores them unchanged. */
   readonly storedBytes?: number | undefined;
-  block(number: number, bytes: Uint8Array, checksum: number): void;
-  part(part: SegmentPart, bytes: Uint8Array, checksum: number): void;
+  addBlock(number: number, bytes: Uint8Array, checksum: number): void;
+  addPart(part: SegmentPart, bytes: Uint8Array, checksum: number): void;
 }
 
 /**
@@ -106,8 +106,8 @@ export class SegmentWriter {
   }
 
   /** Length of the whole prefix that the key has in common with the last one. */
-  sharedWith({ key, keyLength }: PlacedEntry): number {
-    return this.#writer.sharedWith(key, keyLength);
+  sharedPrefixLength({ key, keyLength }: PlacedEntry): number {
+    return this.#writer.sharedPrefixLength(key, keyLength);
   }
 
   /**
@@ -149,7 +149,7 @@ export class SegmentWriter {
 
   /** There must be at least one entry. */
   finish(): SegmentProperties {
-    if (this.#writer.entries > 0) this.#closeBlock();
+    if (this.#writer.entryCount > 0) this.#closeBlock();
     const options = this.#options;
     const blocks = this.#blocks;
     const properties: SegmentProperties = {
@@ -213,16 +213,16 @@ export class SegmentWriter {
 
   #closeBlock(): void {
     const writer = this.#writer;
-    const { entries, firstKey, lastKey } = writer;
+    const { entryCount, firstKey, lastKey } = writer;
     const bytes = writer.finish();
     const number = this.#blocks.length;
-    this.#blocks.push({ bytes: bytes.length, entries, firstKey, lastKey });
+    this.#blocks.push({ bytes: bytes.length, entries: entryCount, firstKey, lastKey });
     this.#blockBytes += bytes.length;
     this.#indexedKeyBytes += firstKey.length + lastKey.length;
-    this.#sink.block(number, bytes, segmentChecksum(this.#options.id, number, bytes));
+    this.#sink.addBlock(number, bytes, segmentChecksum(this.#options.id, number, bytes));
   }
 
   #writePart(part: SegmentPart, bytes: Uint8Array): void {
-    this.#sink.part(part, bytes, segmentChecksum(this.#options.id, part, bytes));
+    this.#sink.addPart(part, bytes, segmentChecksum(this.#options.id, part, bytes));
   }
 }

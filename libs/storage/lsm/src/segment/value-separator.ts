@@ -19,7 +19,7 @@ import { REFERENCE_BYTES, writeReference } from './value-reference.ts';
 export interface SegmentSinks {
   readonly segment: SegmentSink;
   /** Creates the sink of the value file. Called at most once, when the first value is moved there. */
-  values(): SegmentSink;
+  createValueWriter(): SegmentSink;
 }
 
 export class ValueSeparator {
@@ -59,7 +59,7 @@ export class ValueSeparator {
     this.#count += 1;
     this.#writer ??= this.#createWriter(values);
     // The prefix length 0 keeps the key out of the value file's Bloom filter.
-    this.#writer.append(entry, this.#writer.sharedWith(entry), 0);
+    this.#writer.append(entry, this.#writer.sharedPrefixLength(entry), 0);
     writeReference(this.#reference, bytes[valueAt] as number, values.id, valueLength);
     return {
       key,
@@ -78,6 +78,6 @@ export class ValueSeparator {
 
   #createWriter({ id, compression }: ValueOptions): SegmentWriter {
     const options = { ...this.#options, id, compression, level: VALUE_LEVEL };
-    return new SegmentWriter(options, undefined, this.#sinks.values());
+    return new SegmentWriter(options, undefined, this.#sinks.createValueWriter());
   }
 }

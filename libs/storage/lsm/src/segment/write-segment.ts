@@ -23,8 +23,8 @@ export function writeSegment(
   const separator = new ValueSeparator(options, sinks);
   const entry = new CursorEntry();
   for (let node = memtable.firstNode(); node !== 0; node = memtable.nextOf(node)) {
-    memtable.describe(node, entry);
-    const shared = writer.sharedWith(entry);
+    memtable.fillEntry(node, entry);
+    const shared = writer.sharedPrefixLength(entry);
     const placed = separator.separate(entry, writer.isOlderVersion(entry, shared));
     writer.append(placed, shared, memtable.filterPrefixLengthOf(node));
   }

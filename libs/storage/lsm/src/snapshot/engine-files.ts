@@ -28,7 +28,7 @@ export interface EngineFiles {
    * Why this data must not be served: the reason that was given to `fence`, perhaps by an earlier
    * process. Valid after `open`.
    */
-  readonly fenced: string | undefined;
+  readonly fenceReason: string | undefined;
   /**
    * Marks the data as not to be served. The mark is durable when it resolves. No effect if the data
    * is fenced already.
@@ -46,7 +46,7 @@ export interface EngineFiles {
    * Like `setAside`, but copies the files and leaves them in place. Does nothing if a copy was
    * already made since `fence`. The data must be fenced, and no writes are allowed.
    */
-  keepAside(): Promise<void>;
+  copyAside(): Promise<void>;
   /** Ends all work in the background. All files must be closed. */
   close(): Promise<void>;
 }

@@ -45,7 +45,7 @@ export class LiveSegments {
   /** Whether the durable state allows encrypted segments. Set with `watermark`. */
   mayEncrypt = false;
   /** Called after obsolete files have been deleted. */
-  onRemoved: () => void = () => undefined;
+  onFilesRemoved: () => void = () => undefined;
   readonly #options: LiveSegmentsOptions;
   readonly #compactor: Compactor;
   readonly #holds: SegmentHolds;
@@ -73,7 +73,7 @@ export class LiveSegments {
       this.#removing = this.#removing.then(async () => {
         await removed;
         for (const file of files) this.#beingRemoved.delete(file);
-        this.onRemoved();
+        this.onFilesRemoved();
       });
     });
     this.#compactor = new Compactor({
@@ -104,11 +104,11 @@ export class LiveSegments {
   }
 
   /** Files that the manifest no longer lists, and that are still on the disk. */
-  get retired(): readonly SegmentMetadata[] {
+  get retiredFiles(): readonly SegmentMetadata[] {
     return [...Array.from(this.#holds.retired, ({ metadata }) => metadata), ...this.#beingRemoved];
   }
 
-  get compactor(): Pick<Compactor, 'rewritePlain' | 'rewrap'> {
+  get compactor(): Pick<Compactor, 'startRewritingPlaintext' | 'queueRewrappedKeys'> {
     return this.#compactor;
   }
 
@@ -127,7 +127,7 @@ export class LiveSegments {
   }
 
   get compactionWork(): CompactionWork {
-    return this.#compactor.work;
+    return this.#compactor.statistics;
   }
 
   /** Returns a segment id that has never been used. */
@@ -148,7 +148,7 @@ export class LiveSegments {
    * Called after the manifest has committed `edit`, which adds flushed segments or only moves the
    * position.
    */
-  flushed(segments: readonly SegmentReader[], edit: ManifestEdit): void {
+  recordFlush(segments: readonly SegmentReader[], edit: ManifestEdit): void {
     for (const { metadata } of segments) this.#flushedBytes += metadata.bytes;
     this.#applyChange(edit, new Set(), segments);
   }

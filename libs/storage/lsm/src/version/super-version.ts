@@ -31,7 +31,7 @@ export class SuperVersion {
   }
 
   /** Drops the oldest sealed memtable, whose content is now in `levels`. */
-  goLive(memtable: Memtable, levels: Levels): SuperVersion {
+  withFlushed(memtable: Memtable, levels: Levels): SuperVersion {
     assert(
       this.sealed.at(-1) === memtable,
       'memtables must be flushed in the order in which they were sealed',

@@ -60,7 +60,7 @@ async function* largeRowParts(
   { row, valueBytes, parts }: LargeRow,
 ): AsyncGenerator<Uint8Array> {
   writeKeyValue(sharedWriter.clear(), { ...row, lease: 0n });
-  const before = sharedWriter.bytesToFollow(5, valueBytes).finish();
+  const before = sharedWriter.bytesHeader(5, valueBytes).finish();
   const after = sharedWriter.clear().bigInt(6, row.lease).finish();
   yield Buffer.concat([fieldHead(number, before.length + valueBytes + after.length), before]);
   yield* parts;
@@ -87,11 +87,11 @@ function fieldHead(number: number, length: number): Buffer {
 function read(layout: Layout, reader: ProtoReader, limit: NestingLimit, depth: number): Message {
   limit.count(depth);
   const message = { ...layout.blank };
-  for (let number = reader.next(); number !== 0; number = reader.next()) {
+  for (let number = reader.nextField(); number !== 0; number = reader.nextField()) {
     const slot = layout.byNumber[number];
     if (slot === undefined) reader.skip();
     else if (slot.of !== undefined) {
-      if (!reader.is(WireType.bytes)) continue;
+      if (!reader.matchOrSkip(WireType.bytes)) continue;
       assign(message, layout, slot, read(slot.of, reader.message(), limit, depth + 1));
     } else if (slot.kind === 'enum' && slot.isList && reader.wireType === WireType.bytes) {
       const packed = reader.message();
@@ -106,9 +106,9 @@ function read(layout: Layout, reader: ProtoReader, limit: NestingLimit, depth: n
 
 /** Skips a field of the wrong wire type, and returns undefined for it. */
 function readScalar({ kind }: Slot, reader: ProtoReader): unknown {
-  if (kind === 'bytes') return reader.is(WireType.bytes) ? reader.bytes() : undefined;
-  if (kind === 'text') return reader.is(WireType.bytes) ? reader.text() : undefined;
-  if (!reader.is(WireType.varint)) return undefined;
+  if (kind === 'bytes') return reader.matchOrSkip(WireType.bytes) ? reader.bytes() : undefined;
+  if (kind === 'text') return reader.matchOrSkip(WireType.bytes) ? reader.text() : undefined;
+  if (!reader.matchOrSkip(WireType.varint)) return undefined;
   if (kind === 'bool') return reader.bool();
   return kind === 'id' ? reader.bigInt64() : reader.int64();
 }

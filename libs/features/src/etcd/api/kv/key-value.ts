@@ -28,5 +28,5 @@ export async function wholeValue(
   entry: KvEntry,
   { kv, timeoutMs }: OperationContext,
 ): Promise<Uint8Array> {
-  return orThrow(await kv.values.whole(entry, timeoutMs));
+  return orThrow(await kv.values.readWhole(entry, timeoutMs));
 }

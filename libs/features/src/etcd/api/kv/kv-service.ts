@@ -49,7 +49,7 @@ export class KvService {
   async #range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
     checkRange(request);
     const keyspace = this.#keyspace;
-    const options = request.serializable ? keyspace.serializable : LINEARIZABLE;
+    const options = request.serializable ? keyspace.serializableReadOptions : LINEARIZABLE;
     const revision = request.revision as Revision;
     const at = revision > 0 ? { revision, logTime: undefined } : undefined;
     const reads = this.#openReads(context, options);
@@ -112,7 +112,10 @@ export class KvService {
       reads.lateFailureOf = (why) => readFailedAfterCommit(revision, why);
     try {
       reads.follow(revision);
-      return await new TxnAnswer(decision, reads).to(request, this.#keyspace.header(revision));
+      return await new TxnAnswer(decision, reads).buildResponse(
+        request,
+        this.#keyspace.header(revision),
+      );
     } catch (error) {
       if (!(error instanceof FailureException) || revision === before.revision) throw error;
       throw new FailureException(readFailedAfterCommit(revision, error.failure));
@@ -140,13 +143,16 @@ export class KvService {
     context: OperationContext,
   ): Promise<m.TxnResponse> {
     const keyspace = this.#keyspace;
-    const options = isSerializable(request) ? keyspace.serializable : LINEARIZABLE;
+    const options = isSerializable(request) ? keyspace.serializableReadOptions : LINEARIZABLE;
     const reads = this.#openReads(context, options);
     try {
       const history = await historyOf(keyspace, context, options);
       reads.follow(history.present);
       const decision = await decide(root, history, reads);
-      return await new TxnAnswer(decision, reads).to(request, keyspace.header(history.present));
+      return await new TxnAnswer(decision, reads).buildResponse(
+        request,
+        keyspace.header(history.present),
+      );
     } finally {
       reads.close();
     }

@@ -63,7 +63,7 @@ export async function readRange(
   if ('rows' in found) return rangeResponse(request, found, header, reads);
   const isInKeyOrder = request.sort_target === SortTarget.KEY || span.end === undefined;
   const pagedInOrder = request.sort_target === SortTarget.VALUE ? pagedByValue : pagedByAttribute;
-  return reads.inTurn(() =>
+  return reads.runSerially(() =>
     (isInKeyOrder ? pagedByKey : pagedInOrder)(request, found, header, reads),
   );
 }
@@ -124,7 +124,7 @@ async function pagedByValue(
   await reads.reserve(passing.length * RANK_BYTES);
   async function* valuesOf(keys: readonly Row[]): AsyncGenerator<Uint8Array> {
     for await (const batch of reads.batches(keys, at)) {
-      for await (const { value } of reads.eachWhole(batch)) yield value;
+      for await (const { value } of reads.eachWithValue(batch)) yield value;
     }
   }
   const direction = request.sort_order === SortOrder.DESCEND ? -1 : 1;
@@ -150,7 +150,7 @@ export async function rangeResponse(
   const response = selectRows(request, sortable, header);
   const { kvs } = response;
   if (kvs === undefined || kvs.length === 0) return response;
-  if (!reads.admitWhole(kvs))
+  if (!reads.tryAdmitUnpaged(kvs))
     return { ...response, kvs: undefined, paged: await reads.paged(() => [kvs]) };
   return hasChunks ? { ...response, kvs: await reads.whole(kvs) } : response;
 }

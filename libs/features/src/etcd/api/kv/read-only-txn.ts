@@ -43,7 +43,7 @@ async function holds(compare: SpanCompare, at: Decision['before'], reads: Reads)
     limit: Infinity,
   })) {
     isEmpty &&= rows.length === 0;
-    for await (const row of give === 'entries' ? reads.eachWhole(rows) : rows) {
+    for await (const row of give === 'entries' ? reads.eachWithValue(rows) : rows) {
       if (!holdsFor(compare, row)) return false;
     }
   }

@@ -92,7 +92,7 @@ export class Reads {
   #options: QueryOptions;
   #pagedBytes = 0;
   /**
-   * Chunked values accepted by `admitWhole`. Counted separately, because their memory may not be
+   * Chunked values accepted by `tryAdmitUnpaged`. Counted separately, because their memory may not be
    * reserved yet.
    */
   #admittedChunkedBytes = 0;
@@ -120,8 +120,8 @@ export class Reads {
   }
 
   /** How many ranges of a Txn may be read concurrently. */
-  get rangesAtOnce(): number {
-    return this.#memory.budget.readsAtOnce(PAGE_BYTES_MAX, READ_CONCURRENCY_MAX);
+  get rangeConcurrency(): number {
+    return this.#memory.budget.maxConcurrentReads(PAGE_BYTES_MAX, READ_CONCURRENCY_MAX);
   }
 
   /** The memory limit for sorting values. */
@@ -171,7 +171,7 @@ export class Reads {
   }
 
   /** Whether these rows fit into the unpaged part of the response. If so, they count towards its size. */
-  admitWhole(rows: readonly Row[]): boolean {
+  tryAdmitUnpaged(rows: readonly Row[]): boolean {
     const chunkedBytes = this.#admittedChunkedBytes + chunkedBytesOf(rows);
     if (this.#memory.bytes + chunkedBytes > this.#smallBytesMax) return false;
     this.#admittedChunkedBytes = chunkedBytes;
@@ -179,7 +179,7 @@ export class Reads {
   }
 
   /** Runs the work for the large ranges of a request one at a time. */
-  inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+  runSerially<Result>(work: () => Promise<Result>): Promise<Result> {
     return (this.#largeRanges ??= new Semaphore(1)).run(work);
   }
 
@@ -215,7 +215,7 @@ export class Reads {
   }
 
   /** Yields each row with its value. A chunked value is released when the next row is asked for. */
-  async *eachWhole(rows: readonly Row[]): AsyncGenerator<Row> {
+  async *eachWithValue(rows: readonly Row[]): AsyncGenerator<Row> {
     for (const row of rows) {
       const whole = row.chunked === undefined ? [row] : await this.whole([row]);
       try {
@@ -247,7 +247,10 @@ export class Reads {
 
   /** Reads these keys in batches. A batch is released when the next one is asked for. */
   async *batches(keys: readonly Row[], at: ReadPoint): AsyncGenerator<readonly Row[]> {
-    const width = this.#memory.budget.readsAtOnce(Limits.inlineBytesMax, READ_CONCURRENCY_MAX);
+    const width = this.#memory.budget.maxConcurrentReads(
+      Limits.inlineBytesMax,
+      READ_CONCURRENCY_MAX,
+    );
     for (let start = 0; start < keys.length; start += width) {
       const pages = await Promise.all(
         keys.slice(start, start + width).map(({ key }) => this.#get(key, at)),
@@ -379,7 +382,7 @@ export class Reads {
   get #remainingMs(): number {
     const { call, timeoutMs } = this.#context;
     if (this.#isLarge) {
-      if (call.hasLeft()) throw new FailureException(TIMED_OUT);
+      if (call.hasDisconnected()) throw new FailureException(TIMED_OUT);
       // Wait as long as possible while sending, because a timeout would truncate the response.
       return this.#isSending ? Limits.timeoutMsMax : timeoutMs;
     }
@@ -426,9 +429,9 @@ export class Reads {
           // both the rows and the copy.
           const heldBytes = chunked ? 2 * Limits.inlineBytesMax : bytes;
           if (chunked) await this.reserve(heldBytes);
-          else this.#memory.add(heldBytes);
+          else this.#memory.forceReserve(heldBytes);
           // This response has stopped growing, so another one may get priority for memory.
-          this.#memory.settle();
+          this.#memory.finishGrowing();
           yield chunked
             ? { row, valueBytes: sizeOf(chunked), parts: this.#chunksOf(chunked) }
             : rows;

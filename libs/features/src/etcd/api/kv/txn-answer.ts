@@ -63,10 +63,12 @@ export class TxnAnswer {
   }
 
   /** Builds the response to `request`. Throws `FailureException`. */
-  async to(request: TxnRequest, header: ResponseHeader): Promise<TxnResponse> {
+  async buildResponse(request: TxnRequest, header: ResponseHeader): Promise<TxnResponse> {
     const response = this.#answerTxn(request, header);
     while (this.#pending.length > 0)
-      await Promise.all(this.#pending.splice(0, this.#reads.rangesAtOnce).map((read) => read()));
+      await Promise.all(
+        this.#pending.splice(0, this.#reads.rangeConcurrency).map((read) => read()),
+      );
     return response;
   }
 

@@ -36,14 +36,14 @@ export interface Recipient extends Pick<CreateRequest, 'id' | 'withPrevious' | '
 
 export interface OutboxOwner<Watch extends Recipient> {
   /** Called when there is room again after `addEvents` returned false. */
-  hasRoom(): void;
+  onRoomAvailable(): void;
   /**
    * Called if an event of `revision` cannot be sent. Must set `hasFailed`, and returns what to send
    * in its place.
    */
-  failed(to: Watch, why: Failure, revision: number): StreamResponse | undefined;
+  onWatchFailed(to: Watch, why: Failure, revision: number): StreamResponse | undefined;
   /** Called with an unexpected exception. */
-  threw(error: unknown): void;
+  onUnexpectedError(error: unknown): void;
 }
 
 export interface OutboxLimits {
@@ -135,7 +135,7 @@ export class Outbox<Watch extends Recipient> {
     this.#enqueue({ to, response });
   }
 
-  /** If this returns false, add no more events until `hasRoom` is called. */
+  /** If this returns false, add no more events until `onRoomAvailable` is called. */
   addEvents(to: Watch, revision: number, changes: readonly Change[]): boolean {
     const bytes = bytesOf(changes);
     const isSmall = bytes <= Math.min(SMALL_MESSAGE_BYTES, this.#limits.fragmentBytes);
@@ -162,7 +162,7 @@ export class Outbox<Watch extends Recipient> {
 
   /** Call when the output has room again. */
   resume(): void {
-    this.#source.memory.backlogs.drained(this.#output.connection);
+    this.#source.memory.backlogs.onDrained(this.#output.connection);
     this.#drained?.resolve();
     this.#drained = undefined;
   }
@@ -184,7 +184,7 @@ export class Outbox<Watch extends Recipient> {
     // Deferred, so that the revisions that arrive in this event loop turn form one batch.
     Promise.resolve()
       .then(() => this.#sendAll())
-      .catch((error: unknown) => this.#owner.threw(error));
+      .catch((error: unknown) => this.#owner.onUnexpectedError(error));
   }
 
   #addQueuedBytes(bytes: number): void {
@@ -196,7 +196,8 @@ export class Outbox<Watch extends Recipient> {
     while (this.#items.length > 0) {
       await this.#drained?.promise;
       if (!this.#isClosed) await this.#sendBatch();
-      if (!this.isFull && this.#queuedBytes <= this.#limits.waitingBytes / 2) this.#owner.hasRoom();
+      if (!this.isFull && this.#queuedBytes <= this.#limits.waitingBytes / 2)
+        this.#owner.onRoomAvailable();
     }
     this.#isSending = false;
   }
@@ -222,8 +223,8 @@ export class Outbox<Watch extends Recipient> {
       if ('response' in item) this.#send(item.response);
       else await this.#sendEvents(item, previous[at] ?? []);
     }
-    // `isWanted` means that other watches wait for the memory that this stream holds.
-    if (isFinal || this.#memory.isWanted) await this.#sendGathered();
+    // `hasWaiters` means that other watches wait for the memory that this stream holds.
+    if (isFinal || this.#memory.hasWaiters) await this.#sendGathered();
     if (this.#partialEvents.length === 0 && this.#gathered === undefined) this.#memory.release();
   }
 
@@ -251,7 +252,7 @@ export class Outbox<Watch extends Recipient> {
     if ('response' in item || item.to.hasFailed || this.#isClosed) return [];
     const read = async (change: Change): Promise<KvEntry | Failure | undefined> => {
       if (!needsPrevious(item.to, change)) return undefined;
-      const found = await this.#withRetries(() => this.#source.previous(change));
+      const found = await this.#withRetries(() => this.#source.readPrevious(change));
       if (found.kind === 'not-found') return historyGone();
       return found.kind === 'found' ? withCopiedValue(found.entry) : found;
     };
@@ -280,7 +281,7 @@ export class Outbox<Watch extends Recipient> {
       }
       if (!isLast) {
         const shouldFreeMemory =
-          to.allowsFragments && this.#memory.isWanted && this.#partialBytes > SMALL_MESSAGE_BYTES;
+          to.allowsFragments && this.#memory.hasWaiters && this.#partialBytes > SMALL_MESSAGE_BYTES;
         if (shouldFreeMemory) await this.#sendFragment(to, revision);
         return;
       }
@@ -290,7 +291,7 @@ export class Outbox<Watch extends Recipient> {
       if (!(error instanceof FailureException)) throw error;
       this.#takePartialEvents();
       await this.#sendGathered();
-      const response = this.#owner.failed(to, error.failure, revision);
+      const response = this.#owner.onWatchFailed(to, error.failure, revision);
       if (response !== undefined) this.#send(response);
     }
   }
@@ -356,7 +357,7 @@ export class Outbox<Watch extends Recipient> {
   #send(response: StreamResponse): void {
     if (this.#isClosed || this.#output.send(response)) return;
     this.#drained = Promise.withResolvers();
-    this.#source.memory.backlogs.wrote(this.#output.connection);
+    this.#source.memory.backlogs.recordWrite(this.#output.connection);
   }
 }
 

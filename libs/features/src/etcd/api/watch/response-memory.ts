@@ -19,7 +19,7 @@ export class ResponseMemory {
   }
 
   /** Whether other watches wait for the memory that this stream holds. */
-  get isWanted(): boolean {
+  get hasWaiters(): boolean {
     const { messages, largeMessages } = this.#memory;
     return (this.#large === undefined ? messages : largeMessages).hasWaiters;
   }
@@ -46,7 +46,7 @@ export class ResponseMemory {
     for (const hold of [this.#ordinary, this.#large]) {
       if (hold?.isGranted) {
         hold.resize(this.#connection.unsentBytes);
-        this.#memory.backlogs.wrote(this.#connection, hold);
+        this.#memory.backlogs.recordWrite(this.#connection, hold);
       } else hold?.release();
     }
     this.#ordinary = undefined;

@@ -45,7 +45,7 @@ export function storeSource(
       });
     },
 
-    async previous(change) {
+    async readPrevious(change) {
       const shared = previousReads.get(change);
       const found = shared && (await shared);
       // Share only a successful read, because a failure may be specific to the other caller.

@@ -33,7 +33,7 @@ export function serveWatch(registry: EtcdRegistry): void {
         else if (progress !== undefined) watches.receive({ kind: 'progress' });
       },
       // The stream's watches continue after the client has finished sending.
-      halfClosed: () => undefined,
+      onHalfClose: () => undefined,
     };
   });
 }

@@ -23,7 +23,7 @@ export interface WatchSource {
    */
   watch(range: WatchRange, after: Revision, output: WatchOutput): Watch | Failure;
   /** The key as it was before a change. */
-  previous(change: Change): Promise<GetResult>;
+  readPrevious(change: Change): Promise<GetResult>;
   /** Reads the value of an entry that is stored in chunks. */
   value(entry: KvEntry): Promise<Uint8Array | Failure>;
 }

@@ -119,7 +119,7 @@ class Store implements WatchSource {
     };
   };
 
-  previous: WatchSource['previous'] = ({ key, record: { modRevision: revision } }) => {
+  readPrevious: WatchSource['readPrevious'] = ({ key, record: { modRevision: revision } }) => {
     const entry = this.entryAt(text(key), revision - 1) as KvEntry;
     const gone = failure('REVISION_COMPACTED', '', { extra: { oldest: this.watermark } });
     return this.#late(revision <= this.watermark ? gone : { kind: 'found', entry, revision });
@@ -149,7 +149,7 @@ function opened(dice = new Dice(1), limits = LIMITS) {
     return !client.isFull;
   };
   const output = {
-    connection: { unsentBytes: 0, cut: jest.fn() },
+    connection: { unsentBytes: 0, disconnect: jest.fn() },
     send,
     end: (why: Failure) => void client.ends.push(why),
   };

@@ -83,9 +83,9 @@ export class WatchStream {
       source,
       output,
       {
-        hasRoom: () => this.#resumeWatches(),
-        failed: (watch, why, revision) => this.#onEventFailed(watch, why, revision),
-        threw: (error) => this.end(failureOf(error)),
+        onRoomAvailable: () => this.#resumeWatches(),
+        onWatchFailed: (watch, why, revision) => this.#onEventFailed(watch, why, revision),
+        onUnexpectedError: (error) => this.end(failureOf(error)),
       },
       limits,
     );
@@ -362,7 +362,7 @@ function filterChanges(
   watched: WatchedRevision,
 ): readonly Change[] {
   if (withPuts === withDeletes) return withPuts ? watched.changes : [];
-  return watched.as(withPuts ? putsOf : deletesOf);
+  return watched.renderCached(withPuts ? putsOf : deletesOf);
 }
 
 function putsOf({ changes }: WatchedRevision): readonly Change[] {

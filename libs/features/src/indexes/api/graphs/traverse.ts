@@ -64,7 +64,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
   }
 
   const read = async (page: IndexQuery): Promise<EdgePage | 'timed-out'> => {
-    if (run.isLate || call.hasLeft()) return 'timed-out';
+    if (run.isNearDeadline || call.hasDisconnected()) return 'timed-out';
     const found = await askIndex(run, page, memory);
     const { resumeAt } = found.page;
     const next = resumeAt && (() => read({ ...page, ...NEXT_PAGE, resumeAt }));
@@ -78,9 +78,9 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
       depth,
       nodes: nodesMax,
       bytes: Limits.answerBytesMax,
-      window: memory.budget.readsAtOnce(Limits.entryBytesMax, CONCURRENT_READS_MAX),
+      window: memory.budget.maxConcurrentReads(Limits.entryBytesMax, CONCURRENT_READS_MAX),
     },
-    (bytes) => memory.add(bytes),
+    (bytes) => memory.forceReserve(bytes),
   );
   const warnings = [warning, leftOutWarning(index, request)].filter((each) => each !== undefined);
   return {

@@ -75,7 +75,12 @@ class Page {
   readBacklog({ namespace, acknowledged, clock }: ActiveState): void {
     const { active, store } = this.#source;
     const after = Math.max(this.next.stamp, acknowledged);
-    for (const { key, stamp } of active.entries(namespace, after, clock, RESULT_MAX.writes + 1)) {
+    for (const { key, stamp } of active.backlogEntries(
+      namespace,
+      after,
+      clock,
+      RESULT_MAX.writes + 1,
+    )) {
       const probe = newestVersionKey(namespace, key);
       const record = store.newest(probe, versionPrefixLength(probe)) ?? NOTHING;
       this.more = !this.#add({ stamp, key, record });
@@ -105,7 +110,7 @@ class Page {
         if (!this.#add({ stamp: 0, key: userKeyOf(versionKey, keyAt), record }))
           resumeKey = versionKey;
       }
-      resumeKey ??= walk.ahead;
+      resumeKey ??= walk.nextVersionKey;
     } finally {
       walk.close();
     }

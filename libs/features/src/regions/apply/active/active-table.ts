@@ -119,7 +119,7 @@ export class ActiveTable {
   }
 
   /** Records that a client has written or deleted the key, even if the key did not exist. */
-  written(namespace: string, key: Uint8Array): void {
+  recordLocalWrite(namespace: string, key: Uint8Array): void {
     if (!this.isRunning(namespace) || this.#isReceiving) return;
     const state = this.#states.get(namespace) as Mutable;
     const before = this.#storedStamp(namespace, key);
@@ -134,7 +134,7 @@ export class ActiveTable {
   }
 
   /** Runs `write` for changes that come from the peer, so that they are not sent back. */
-  receive<Result>(write: () => Result): Result {
+  applyFromPeer<Result>(write: () => Result): Result {
     this.#isReceiving = true;
     const result = write();
     this.#isReceiving = false;
@@ -147,7 +147,7 @@ export class ActiveTable {
     return stamp !== undefined && stamp > acknowledged ? stamp : undefined;
   }
 
-  forget(namespace: string, { key, stamp }: BacklogEntry): void {
+  removeBacklogEntry(namespace: string, { key, stamp }: BacklogEntry): void {
     const state = this.#states.get(namespace) as Mutable;
     this.#store.delete(stampKey(namespace, key));
     this.#store.delete(backlogKey(namespace, stamp));
@@ -156,7 +156,7 @@ export class ActiveTable {
   }
 
   /** The first entries above `after`, up to `last`. */
-  entries(namespace: string, after: number, last: number, limit: number): BacklogEntry[] {
+  backlogEntries(namespace: string, after: number, last: number, limit: number): BacklogEntry[] {
     const entries: BacklogEntry[] = [];
     if (after >= last) return entries;
     const bounds = { from: backlogKey(namespace, after + 1), to: backlogKey(namespace, last + 1) };
@@ -193,8 +193,8 @@ export class ActiveTable {
   }
 
   #free({ namespace, freed, acknowledged }: ActiveState, limit: number): number {
-    const entries = this.entries(namespace, freed, acknowledged, limit);
-    for (const entry of entries) this.forget(namespace, entry);
+    const entries = this.backlogEntries(namespace, freed, acknowledged, limit);
+    for (const entry of entries) this.removeBacklogEntry(namespace, entry);
     this.update(namespace, { freed: entries[limit - 1]?.stamp ?? acknowledged });
     return entries.length;
   }

@@ -50,7 +50,7 @@ export function merge(
 
   const room = new ChangeRoom(keyspace, STEP_WORK);
   // `room` accepts the writes that fit the work budget of one step, and returns the rest.
-  const [firstOmitted] = room.take(part.items as readonly MirroredChange[]);
+  const [firstOmitted] = room.acceptWhileFitting(part.items as readonly MirroredChange[]);
   const writes = room.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
     const own = active.stampOf(state, change.key);
@@ -59,11 +59,11 @@ export function merge(
   });
   const winners = writes.filter(({ wins }) => wins);
   const changes = winners.map(({ change }) => change);
-  const invalid = active.receive(() => applyChanges(keyspace, changes, slot));
+  const invalid = active.applyFromPeer(() => applyChanges(keyspace, changes, slot));
   discardUpload(keyspace, slot);
   if (invalid !== undefined) return invalid;
   for (const { change, own } of winners) {
-    if (own !== undefined) active.forget(namespace, { key: change.key, stamp: own });
+    if (own !== undefined) active.removeBacklogEntry(namespace, { key: change.key, stamp: own });
   }
   const cursor = firstOmitted ? positionAfter(part, writes.length, firstOmitted) : part.next;
   active.update(namespace, {

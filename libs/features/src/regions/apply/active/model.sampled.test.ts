@@ -153,7 +153,7 @@ test.each(SEEDS)('both regions end with the last write of each key, seed %i', (s
   const ends = (side: Side) => KEYS.map((key) => Object(side.get(key)).expiresAt as unknown);
   expect(ends(a)).toEqual(ends(b));
   for (const side of [a, b]) {
-    expect([side.pairs, side.state.backlog, side.machine.staged.uploads]).toEqual([1, 0, 0]);
+    expect([side.pairs, side.state.backlog, side.machine.stagedTotals.uploads]).toEqual([1, 0, 0]);
     side.compareReplicas();
     checkStore(side.store);
   }

@@ -43,14 +43,14 @@ export function applyChanges(
   // own, which must not happen in the middle of this revision.
   const lookups: LoadedKey[] = [];
   for (const { namespace, key } of changes) {
-    const loadedKey = keyspace.touch(namespace, key);
+    const loadedKey = keyspace.loadForWrite(namespace, key);
     if (lookups.length < CACHED_LOOKUPS_MAX) lookups.push(loadedKey);
   }
   keyspace.atOnce(() => {
     for (const [n, change] of changes.entries())
       writeChange(
         keyspace,
-        lookups[n] ?? keyspace.touch(change.namespace, change.key),
+        lookups[n] ?? keyspace.loadForWrite(change.namespace, change.key),
         change,
         slot,
       );
@@ -91,7 +91,7 @@ export function attachChunks(
 export function discardIncomplete(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
   for (let part = 0; part < mirror.state.stagedParts; part++) {
-    for (const change of mirror.staged(part)) {
+    for (const change of mirror.stagedPart(part)) {
       const upload = change.kind === 'put-upload' && chunksOf(keyspace, change, mirror);
       if (upload) keyspace.uploads.discard(upload);
     }
@@ -142,7 +142,7 @@ function writeChange(
   } else if (change.kind === 'put') {
     keyspace.put(loadedKey, valueOf(change.content, ttlMs));
   } else {
-    const chunks = keyspace.uploads.take(chunksOf(keyspace, change, slot) as Upload);
+    const chunks = keyspace.uploads.complete(chunksOf(keyspace, change, slot) as Upload);
     keyspace.put(loadedKey, {
       ...valueOf(change.content, ttlMs),
       chunks,

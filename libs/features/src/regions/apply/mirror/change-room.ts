@@ -22,7 +22,7 @@ export class ChangeRoom {
   }
 
   /** Accepts the leading changes that fit, and returns the rest. */
-  take(offered: readonly MirroredChange[]): readonly MirroredChange[] {
+  acceptWhileFitting(offered: readonly MirroredChange[]): readonly MirroredChange[] {
     for (const [index, change] of offered.entries()) {
       if (!this.#fits(change)) return offered.slice(index);
       this.changes.push(change);
@@ -54,7 +54,7 @@ export class ChangeRoom {
     if (endsAt > keyspace.logTime) return changeWork(keyspace, loadedKey, content);
     // The old or the new value has expired. Count a removal plus a fresh write, because an expired
     // key loses all its index rows, even those that the new value adds back.
-    const removed = keyspace.withRecord(namespace, key, undefined);
+    const removed = keyspace.loadFromRecord(namespace, key, undefined);
     return changeWork(keyspace, loadedKey, undefined) + changeWork(keyspace, removed, content);
   }
 }

@@ -117,7 +117,8 @@ class Step {
   /** Stops at the first invalid item, and returns the reason. */
   #applyItems(items: readonly MirrorItem[]): string | undefined {
     for (const [place, item] of items.entries()) {
-      const stop = place > 0 && this.#keyspace.work.isStepOver ? UNFINISHED : this.#applyItem(item);
+      const stop =
+        place > 0 && this.#keyspace.work.isStepBudgetSpent ? UNFINISHED : this.#applyItem(item);
       if (stop === UNFINISHED) return this.#postpone(items.slice(place));
       if (stop !== undefined) return stop;
     }
@@ -223,13 +224,13 @@ class Step {
     const { copy, stagedParts } = mirror.state;
     const room = new ChangeRoom(keyspace, copy ? STEP_WORK : keyspace.work.limit.bytes);
     for (let part = 0; part < stagedParts; part++) {
-      // `take` adds the changes that fit the work limit to `room.changes`, and returns the others.
-      const rest = room.take(mirror.staged(part));
+      // `acceptWhileFitting` adds the changes that fit the work limit to `room.changes`, and returns the others.
+      const rest = room.acceptWhileFitting(mirror.stagedPart(part));
       mirror.replaceStaged(part, rest);
       if (rest.length > 0) return applyChanges(keyspace, room.changes) ?? UNFINISHED;
     }
     mirror.clearStaged();
-    this.#pending = [...room.take(this.#pending)];
+    this.#pending = [...room.acceptWhileFitting(this.#pending)];
     const invalid = applyChanges(keyspace, room.changes);
     return invalid ?? (this.#pending.length > 0 ? UNFINISHED : undefined);
   }

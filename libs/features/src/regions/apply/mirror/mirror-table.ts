@@ -105,7 +105,7 @@ export class MirrorTable {
   }
 
   /** A copy of one staged part. */
-  staged(part: number): readonly MirroredChange[] {
+  stagedPart(part: number): readonly MirroredChange[] {
     const stored = this.#store.get(mirrorPartKey(part)) as Uint8Array;
     return decodeMirrorItems(new Uint8Array(stored)) as readonly MirroredChange[];
   }

@@ -125,7 +125,7 @@ test('a revision has several large values, and no upload outlives it', () => {
   expect(store.machine.revision).toBe(BASE + 1);
   store.step(...large('c', 'never'), ...large('d', 'committed'));
   store.do(FORCE);
-  expect([store.text('c'), store.machine.staged.uploads]).toEqual(['not-found', 0]);
+  expect([store.text('c'), store.machine.stagedTotals.uploads]).toEqual(['not-found', 0]);
 });
 
 test('a revision with more parts than can be staged is written as several', () => {
@@ -205,7 +205,7 @@ test('expiry is absolute, chunks become one value, and a quota refuses nothing',
   store.step(chunk('cd'), large('b'), commit(2), chunk('abcd'), large('past', 1_000), commit(3));
   expect(store.get('a')).toMatchObject({ expiresAt: 3_000 });
   expect([store.text('b'), store.text('past')]).toEqual(['abcd', 'not-found']);
-  expect(store.machine.staged.uploads).toBe(0);
+  expect(store.machine.stagedTotals.uploads).toBe(0);
   // The key that had expired in transit is removed by the next entry.
   store.step();
   expect(store.machine.table(QuotaTable).all).toMatchObject([{ keys: 2 }]);

@@ -36,12 +36,12 @@ export class ClockSkew {
    */
   measure(askedAt: number, peerTime: number): void {
     const wasInSync = this.warning === undefined;
-    this.set(Math.max(peerTime - Date.now(), 0) + Math.min(peerTime - askedAt, 0));
+    this.recordSkew(Math.max(peerTime - Date.now(), 0) + Math.min(peerTime - askedAt, 0));
     const { warning } = this;
     if (wasInSync && warning !== undefined) this.#log.event('warn', warning);
   }
 
-  set(aheadMs: number): void {
+  recordSkew(aheadMs: number): void {
     this.#aheadMs = aheadMs;
     this.#measuredAtMs = performance.now();
   }

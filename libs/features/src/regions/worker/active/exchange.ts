@@ -133,7 +133,7 @@ export class Exchange {
   }
 
   /** Resolves when the pulls have ended. Abort the signal first. */
-  async stopped(): Promise<void> {
+  async waitUntilStopped(): Promise<void> {
     await Promise.all(this.#pulls.values());
   }
 

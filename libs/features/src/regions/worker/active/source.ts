@@ -76,7 +76,7 @@ export async function readActivePage(
     const last = writes.at(-1)?.record;
     const largeBytes = last?.kind === 'value' ? (last.chunks?.bytes ?? 0) : 0;
     const pageBytes = bytes + inlineBytesOf(writes) + largeBytes;
-    if (!room.fits(pageBytes)) await room.waitHolding(pageBytes);
+    if (!room.fits(pageBytes)) await room.reserveUnlessOverloaded(pageBytes);
     const chunks = await chunksOf(client, last);
     for (const part of encodeActiveParts(after, result, chunks)) {
       parts.push(Buffer.from(part.buffer, part.byteOffset, part.length).toString('base64'));

@@ -189,11 +189,11 @@ export class Follower {
    * Why the keys of this region cannot be relied on. Undefined if they are reliable, or if the role
    * has not been read yet.
    */
-  get notUsable(): string | undefined {
+  get unusableReason(): string | undefined {
     return this.#state && this.whyUnusable(this.#state);
   }
 
-  get notCopying(): string | undefined {
+  get notCopyingReason(): string | undefined {
     const isFailing = this.document?.state === 'failing';
     const role = this.#parts.link.edge === undefined ? 'standby' : 'edge';
     return isFailing ? `this ${role} cannot copy its source: see kvstore mirror status` : undefined;
@@ -212,7 +212,7 @@ export class Follower {
    * the other.
    */
   get alarm(): string | undefined {
-    return this.#state && this.monitor.alarm(this.#state);
+    return this.#state && this.monitor.currentAlarm(this.#state);
   }
 
   /**
@@ -243,7 +243,7 @@ export class Follower {
 
   /** Adds the alarm or problem that only this gateway knows to the state. */
   withProblem(state: MirrorState): MirrorState {
-    const problem = this.monitor.alarm(state) ?? this.#problem;
+    const problem = this.monitor.currentAlarm(state) ?? this.#problem;
     return problem === '' ? state : { ...state, problem };
   }
 
@@ -270,7 +270,7 @@ export class Follower {
     this.#parts.link.peer.close();
     await this.#polling;
     await this.#work;
-    await this.active.stopped();
+    await this.active.waitUntilStopped();
   }
 
   async #run(): Promise<void> {
@@ -333,7 +333,7 @@ export class Follower {
   ): Promise<void> {
     const { problem, skewMs } = await mainThread.ask(0, undefined);
     this.#problem = problem;
-    this.active.skew.set(skewMs);
+    this.active.skew.recordSkew(skewMs);
     if (this.#parts.link.edge === undefined && !isMirror(state)) await this.#checkPeer(state);
   }
 
@@ -361,7 +361,13 @@ export class Follower {
     const moveOn = async () =>
       link.edge !== undefined && moveEdge(client, link, state, this.#stop.signal);
     this.#turn = new Turn(
-      { client, peer: link.peer, log, onApplied: () => this.#setProblem(''), moveOn },
+      {
+        client,
+        peer: link.peer,
+        log,
+        onApplied: () => this.#setProblem(''),
+        trySwitchSource: moveOn,
+      },
       state,
     );
     const why = await this.#turn.run();

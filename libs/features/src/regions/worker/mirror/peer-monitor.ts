@@ -50,7 +50,7 @@ const ASK_PEER_MS = 2_000;
  * of the next.
  */
 const CONFIRMED_MS = 3 * ASK_PEER_MS;
-/** How long `beforeStatus` may delay a reply. Shorter than the timeout of the peer's status request. */
+/** How long `checkBeforeStatus` may delay a reply. Shorter than the timeout of the peer's status request. */
 const STATUS_WAIT_MS = 1_500;
 
 export class PeerMonitor {
@@ -74,7 +74,7 @@ export class PeerMonitor {
   }
 
   /** Says why neither region follows the other, as of the peer's last answer. */
-  alarm({ turn }: MirrorState): string | undefined {
+  currentAlarm({ turn }: MirrorState): string | undefined {
     return this.#alarm?.turn === turn ? this.#alarm.text : undefined;
   }
 
@@ -82,7 +82,7 @@ export class PeerMonitor {
    * Resolves when a new store has asked its peer, and has demoted itself if it has to. An
    * unreachable peer counts as asked.
    */
-  beforeFirstWrite(timeoutMs: number): Promise<Failure | undefined> {
+  checkBeforeFirstWrite(timeoutMs: number): Promise<Failure | undefined> {
     this.#newStoreCheck ??= catchFailure(() => this.#checkNewStore()).finally(
       () => (this.#newStoreCheck = undefined),
     );
@@ -110,7 +110,7 @@ export class PeerMonitor {
    * primary would be left. So it first checks whether it must step down itself. Returns whether the
    * peer was asked. Throws `FailureException`.
    */
-  async beforeStatus(state: MirrorState): Promise<boolean> {
+  async checkBeforeStatus(state: MirrorState): Promise<boolean> {
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
     // The record of a peer on an earlier release has an empty fingerprint.
     if ((await knownPeer(this.#parts.client, state))?.fingerprint !== '') return false;
@@ -198,7 +198,8 @@ export class PeerMonitor {
   }
 
   #setAlarm(text: string | undefined, state: MirrorState): void {
-    if (text !== undefined && text !== this.alarm(state)) this.#parts.log.event('error', text);
+    if (text !== undefined && text !== this.currentAlarm(state))
+      this.#parts.log.event('error', text);
     this.#alarm = text === undefined ? undefined : { turn: state.turn, text };
   }
 

@@ -10,7 +10,7 @@
  *   2. An earlier release lacks that rule: it yields whenever its former standby reports the
  *      primary role. To keep both from yielding, that standby normally stays the primary. It yields
  *      only if it has seen the other region demoted, which proves that region's promotion to be
- *      later. It then yields before it reports its own role (`PeerMonitor.beforeStatus`).
+ *      later. It then yields before it reports its own role (`PeerMonitor.checkBeforeStatus`).
  */
 import type { Status } from './status.ts';
 

@@ -51,7 +51,7 @@ export interface TurnParts {
   /** Called after each page. */
   readonly onApplied: () => void;
   /** Called after the source has failed. Resolves to true if the store now follows another source. */
-  readonly moveOn: () => Promise<boolean>;
+  readonly trySwitchSource: () => Promise<boolean>;
 }
 
 type Page = Partial<MirrorReadResponse> & { readonly askedAt: number };
@@ -142,7 +142,7 @@ export class Turn {
             ? 'The source has compacted changes that were not copied. All keys will be copied again.'
             : page.detail,
         });
-        if (await this.#parts.moveOn()) return;
+        if (await this.#parts.trySwitchSource()) return;
         continue;
       }
       position = page.next as string;

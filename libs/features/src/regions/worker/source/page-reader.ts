@@ -59,7 +59,7 @@ export class PageReader {
   }
 
   /** Begins a full copy of the keys as of `revision`. */
-  begin(revision: Revision): Position {
+  beginCopy(revision: Revision): Position {
     this.parts.add({ kind: 'copy', revision });
     return { revision, taken: 0, chunk: 0, place: placeOf(this.#namespace, NOTHING) };
   }
@@ -75,7 +75,7 @@ export class PageReader {
     const isDone = (): boolean => (isCopy ? at.place === END : at.revision >= present);
     if (at.place === END) return at;
     // A mirror that has caught up waits for a change without reserving memory.
-    if (!isDone()) await this.#room.waitFor(2 * STEP_BYTES);
+    if (!isDone()) await this.#room.reserve(2 * STEP_BYTES);
     do at = await (isCopy ? this.#readKeys(at) : this.#readChanges(at));
     while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
     this.#room.finish(this.parts.bytes);

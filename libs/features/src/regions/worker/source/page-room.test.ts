@@ -9,7 +9,7 @@ test('a page above the limit of an answer is not refused, and no other page grow
     new PageRoom(new AnswerMemory(budget), 1_000),
   ];
   expect(large.fits(5_000)).toBe(false);
-  await large.waitFor(5_000);
+  await large.reserve(5_000);
   large.finish(5_000);
   expect(other.fits(100)).toBe(false);
   memory.close();

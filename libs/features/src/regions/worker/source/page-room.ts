@@ -12,7 +12,7 @@ const COPIES = 2.5;
 /** The estimated size of a change's attributes, excluding tags. */
 const CHANGE_BYTES = 64;
 
-/** `waitHolding` fails instead of waiting if this many responses are already waiting for memory. */
+/** `reserveUnlessOverloaded` fails instead of waiting if this many responses are already waiting for memory. */
 const WAITING_MAX = 16;
 
 export class PageRoom {
@@ -34,18 +34,18 @@ export class PageRoom {
    * Waits until memory for a page of this size is reserved. The reservation is capped at the limit
    * for one response. Throws `FailureException`.
    */
-  async waitFor(pageBytes: number): Promise<void> {
+  async reserve(pageBytes: number): Promise<void> {
     const { budget, bytes } = this.#memory;
     const missing = Math.min(this.#unreservedBytes(pageBytes), budget.answerBytesMax - bytes);
     if (missing > 0) orThrow(await this.#memory.reserve(missing, this.#timeoutMs));
   }
 
   /**
-   * Like `waitFor`, for a caller that already holds a read result. That result takes unreserved
+   * Like `reserve`, for a caller that already holds a read result. That result takes unreserved
    * memory during the wait, so the call fails if too many responses are waiting.
    */
-  async waitHolding(pageBytes: number): Promise<void> {
-    if (this.#memory.budget.waiting < WAITING_MAX) return this.waitFor(pageBytes);
+  async reserveUnlessOverloaded(pageBytes: number): Promise<void> {
+    if (this.#memory.budget.waiting < WAITING_MAX) return this.reserve(pageBytes);
     const detail =
       'Too many responses are waiting for memory on this node. Try again, or raise its memory limit.';
     throw new FailureException(failure('OVERLOADED', detail, { retryAfterMs: 1_000 }));
@@ -53,8 +53,8 @@ export class PageRoom {
 
   /** Sets the final size. */
   finish(pageBytes: number): void {
-    this.#memory.add(this.#unreservedBytes(pageBytes));
-    this.#memory.settle();
+    this.#memory.forceReserve(this.#unreservedBytes(pageBytes));
+    this.#memory.finishGrowing();
   }
 
   #unreservedBytes(pageBytes: number): number {

@@ -71,7 +71,7 @@ export async function readPage(
   const reader = new PageReader(client, range, room);
   const isNew = request.position === START;
   const from = isNew
-    ? reader.begin(await startOfCopy(client, state, currentRevision))
+    ? reader.beginCopy(await startOfCopy(client, state, currentRevision))
     : parsePosition(request.position);
   const proof = await proofOfRollback(client, request, from.revision, currentRevision);
   if (proof !== undefined) {

@@ -58,7 +58,7 @@ export function compare(
     const [writer, reader] = direction === 'backward' ? [previous, next] : [next, previous];
     const wording = DIRECTIONS[direction];
     const comparison = new Comparison(writer.definitions, reader.definitions, wording.reader);
-    const loss = comparison.loss([writer.root], reader.root, '#');
+    const loss = comparison.findLoss([writer.root], reader.root, '#');
     if (loss !== undefined) return { loss, assumed: [] };
     for (const pointer of comparison.assumed)
       assumed.add(`At ${shortPointer(pointer)}, ${wording.risk}.`);
@@ -88,7 +88,7 @@ class Comparison {
   }
 
   /** Returns why `reader` may refuse a value that matches all of `writers`. */
-  loss(writers: readonly Subschema[], reader: Subschema, pointer: string): Loss {
+  findLoss(writers: readonly Subschema[], reader: Subschema, pointer: string): Loss {
     const allOf = [...new Set(writers)];
     const pair = JSON.stringify([allOf, reader]);
     if (this.#pairs.has(pair)) return undefined;
@@ -133,7 +133,7 @@ class Comparison {
         return this.#compareItems(writer, keywords, pointer);
       case 'propertyNames': {
         const names = ofKind(writer, kind).map((each) => each[kind] ?? true);
-        return this.loss(
+        return this.findLoss(
           [{ type: ['string'] }, ...names],
           keywords[kind] ?? true,
           below(pointer, kind),
@@ -203,13 +203,13 @@ class Comparison {
       const written = memberSchemas(writer, name);
       const isUnconstrainedByWriter =
         !required.includes(name) && groups.every((each) => allowsAnyValueFor(each, name));
-      const loss = this.#attempt(() => this.loss(written, read, place));
+      const loss = this.#attempt(() => this.findLoss(written, read, place));
       if (loss === undefined || !isUnconstrainedByWriter) return loss;
       this.assumed.push(place);
       return undefined;
     };
     const comparePart = (partOf: (group: Keywords) => Subschema | undefined, place: string): Loss =>
-      this.loss(
+      this.findLoss(
         samePatternGroups.map((each) => partOf(each) ?? true),
         partOf(reader) ?? true,
         place,
@@ -237,7 +237,7 @@ class Comparison {
       const itemOf = (each: Keywords): Subschema => each.prefixItems?.[index] ?? each.items ?? true;
       const place =
         index < tupleLength ? below(below(pointer, 'prefixItems'), index) : below(pointer, 'items');
-      return this.loss(groups.map(itemOf), itemOf(reader), place);
+      return this.findLoss(groups.map(itemOf), itemOf(reader), place);
     });
   }
 

@@ -54,8 +54,11 @@ export function connectionsOf(type: string) {
 /** Creates the certificate files of a server at 127.0.0.1, and the TLS options of its client. */
 export function certificatesIn(folder: string) {
   const authority = Authority.open(join(folder, 'tls'), 'test');
-  const server = authority.keep('server', { name: 'server', hosts: ['127.0.0.1'] });
-  const { certFile, keyFile } = authority.keep('client', { name: 'client', hosts: [] });
+  const server = authority.ensureCertificate('server', { name: 'server', hosts: ['127.0.0.1'] });
+  const { certFile, keyFile } = authority.ensureCertificate('client', {
+    name: 'client',
+    hosts: [],
+  });
   return { server, client: { ca_file: authority.caFile, cert_file: certFile, key_file: keyFile } };
 }
 

@@ -34,7 +34,7 @@ export async function configuredDestinations(
     if (name === 'pull') fields.refuse('the name pull is reserved for sinks without a destination');
     if (destinations.has(name)) fields.refuse(`an earlier entry has the name ${name}, too`);
     const siblings = entries.filter((each) => each !== fields && typeOf(each) === typeOf(fields));
-    destinations.set(name, type.make(fields, log, siblings));
+    destinations.set(name, type.create(fields, log, siblings));
   }
   return destinations;
 }

@@ -54,5 +54,5 @@ export interface DestinationType {
    * Validates the fields without connecting. Throws `StartError` via `fields.refuse`. `siblings`
    * are the other entries of this type.
    */
-  make(fields: Fields, log: ReloadLog, siblings: readonly Fields[]): Destination;
+  create(fields: Fields, log: ReloadLog, siblings: readonly Fields[]): Destination;
 }

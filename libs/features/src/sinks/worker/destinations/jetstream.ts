@@ -29,7 +29,7 @@ export const jetstream: DestinationType = {
     'credentials_file',
     ...TLS_FIELDS,
   ],
-  make(fields, log, siblings) {
+  create(fields, log, siblings) {
     // `place` is the servers' addresses as shown in messages. `isPlain` is true if traffic leaves
     // this machine unencrypted.
     const { hasTls, place, isPlain } = serversOf(fields, 'nats', DEFAULT_PORT);

@@ -35,7 +35,7 @@ const REFUSALS: Readonly<Record<string, RefusedError['code']>> = {
 
 export const kafka: DestinationType = {
   fields: ['url', 'topic', 'max_event_size', 'sasl', 'user', 'password', ...TLS_FIELDS],
-  make(fields, log) {
+  create(fields, log) {
     const { addresses, hasTls, place, isPlain } = serversOf(fields, 'kafka', 9092);
     const topic = fields.text('topic');
     if (!/^[\w.-]{1,249}$/.test(topic)) fields.refuse('topic does not match [A-Za-z0-9._-]{1,249}');

@@ -19,7 +19,7 @@ const RESERVED_HEADER = /^(content-type|webhook-(id|timestamp|signature))$/;
 
 export const webhook: DestinationType = {
   fields: ['url', 'secret', 'headers', 'max_event_size', ...TLS_FIELDS],
-  make(fields, log) {
+  create(fields, log) {
     const address = fields.text('url');
     const refusal = refusedAddress(address, ['https', 'http']);
     if (refusal !== undefined) fields.refuse(`url ${refusal}`);

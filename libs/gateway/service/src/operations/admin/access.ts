@@ -37,7 +37,7 @@ type Edit = (document: AccessDocument) => AccessDocument | Failure;
 
 export const accessHandlers = {
   WhoAmI: async (_request, { client }) => {
-    const standing = await client.standing();
+    const standing = await client.whoAmI();
     return isFailure(standing) ? standing : { ...standing, time: client.logTimeMs };
   },
   RoleList: async (_request, context) => {

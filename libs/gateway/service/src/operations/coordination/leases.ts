@@ -42,8 +42,8 @@ export const leaseHandlers = {
     const keys: string[] = [];
     for (let from: Uint8Array = new Uint8Array(0); ;) {
       const query = { kind: 'lease', namespace, lease, from } as const;
-      // `keep` runs the query, and reserves memory for its result until the reply is sent.
-      const { lease: found }: LeaseResult = await run.keep(query, memory, footprint);
+      // `askReservingMemory` runs the query, and reserves memory for its result until the reply is sent.
+      const { lease: found }: LeaseResult = await run.askReservingMemory(query, memory, footprint);
       if (found === undefined) return leaseNotFound(run.revision ?? 0);
       keys.push(...decodeKeys(found.keys));
       if (found.next === undefined) {

@@ -26,7 +26,7 @@ export const lockHandlers = {
     for (;;) {
       // A client that has disconnected must not get the lock: it would hold it without knowing, for
       // as long as it keeps its lease alive.
-      if (context.call.hasLeft())
+      if (context.call.hasDisconnected())
         return failure('DEADLINE_EXCEEDED', 'The client has disconnected.');
       const found = await takeLock({ ...context, time }, lock, { lease, value });
       if (isFailure(found)) return found;

@@ -44,8 +44,8 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
   const results = await Promise.all(
     entries.map(async (entry, n) => {
       const done = await kv.put(puts[n] as PutRequest, timeoutMs);
-      if (isFailure(done)) return summary.refused(entry.key, done);
-      summary.done(done.revision);
+      if (isFailure(done)) return summary.recordFailure(entry.key, done);
+      summary.recordSuccess(done.revision);
       return {
         key: entry.key,
         version: done.version,
@@ -116,8 +116,8 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
         partOf: summary,
       };
       const done = await kv.delete(command, timeoutMs);
-      if (isFailure(done)) return summary.refused(key, done);
-      summary.done(done.revision);
+      if (isFailure(done)) return summary.recordFailure(key, done);
+      summary.recordSuccess(done.revision);
       return { key, status: 'ok', existed: done.existed };
     }),
   );
@@ -136,8 +136,8 @@ export const batchGet: Handler<'BatchGet'> = async (request, context) => {
     const get = { namespace, key: bytesOf(key), consistency, minRevision, atRevision: undefined };
     const found = await reads.get(get);
     if (found === TOO_LARGE) throw new FailureException(TOO_LARGE);
-    if (isFailure(found)) return summary.refused(key, found);
-    summary.done(found.revision);
+    if (isFailure(found)) return summary.recordFailure(key, found);
+    summary.recordSuccess(found.revision);
     return { ...entryOf(namespace, key, found.entry), status: 'ok' };
   };
   const results: Awaited<ReturnType<typeof read>>[] = [];
@@ -167,7 +167,7 @@ class BatchSummary {
   /** A failure of the cluster and not of an item. The same request may succeed later. */
   #outage: Failure | undefined;
 
-  done(revision: Revision): void {
+  recordSuccess(revision: Revision): void {
     this.#hasAnySucceeded = true;
     this.#noteRevision(revision);
   }
@@ -179,7 +179,7 @@ class BatchSummary {
   }
 
   /** Records the result of an item that failed. */
-  refused(key: string, failed: Failure) {
+  recordFailure(key: string, failed: Failure) {
     const { code, detail, extra } = failed;
     this.#noteRevision(extra?.['revision']);
     if (errorRow(code).retryable) this.#outage ??= failed;

@@ -40,7 +40,7 @@ async function getIfChanged(
   context: OperationContext,
 ): Promise<Found | Failure> {
   const { kv, timeoutMs } = context;
-  const changed = await kv.hasChanged(read, known.revision, waitMs);
+  const changed = await kv.waitForChange(read, known.revision, waitMs);
   // `changed` is false if the wait timed out, or a `Failure` if the wait failed.
   if (changed !== true) return changed || known;
   const time = new TimeLeft(timeoutMs);

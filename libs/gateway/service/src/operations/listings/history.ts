@@ -27,10 +27,10 @@ export const history: Handler<'History'> = async (request, { client, memory, tim
   do {
     const { limit, bytesMax } = room;
     const query = { kind: 'history', namespace, key, below, limit, bytesMax } as const;
-    const page: HistoryResult = await run.keep(query, memory, footprint);
+    const page: HistoryResult = await run.askReservingMemory(query, memory, footprint);
     for (const version of page.versions) {
       const isValue = version.kind === 'value';
-      room.take(key, isValue ? version : undefined);
+      room.countEntry(key, isValue ? version : undefined);
       entries.push(
         isValue ? entryOf(namespace, request.key, version) : removal(request.key, version),
       );

@@ -26,7 +26,7 @@ export async function listAll(
   }
   const query = rangeOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  const first = await run.keep(query, memory, footprintOf);
+  const first = await run.askReservingMemory(query, memory, footprintOf);
   return {
     revision: first.at.revision,
     parts: (form) => partsOf(run, memory, query, first, { limit: request.limit, form }),
@@ -45,7 +45,7 @@ async function* partsOf(
   for (;;) {
     const { at, resumeAt } = part;
     // The answer has stopped growing for now, so another answer may get priority for memory.
-    memory.settle();
+    memory.finishGrowing();
     // Empty parts are yielded too, so that the reader can stop during a long run of deleted keys.
     yield* linesOf(query.namespace, part, left, form);
     left -= part.count;
@@ -53,7 +53,7 @@ async function* partsOf(
     memory.release(footprintOf(part));
     part.release();
     const read = () => {
-      run.extend();
+      run.restartTimeout();
       return run.ask({ ...query, at, resumeAt });
     };
     // Each later part waits for memory as long as possible, because giving up would abort a stream

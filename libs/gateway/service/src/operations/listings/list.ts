@@ -84,7 +84,7 @@ async function pageOf(
   let { at, resumeAt } = query;
   do {
     const { limit, bytesMax } = room;
-    const part: RangeResult = await run.keep(
+    const part: RangeResult = await run.askReservingMemory(
       { ...query, at, resumeAt, limit, bytesMax },
       memory,
       rangeFootprint,
@@ -93,10 +93,10 @@ async function pageOf(
     ({ at, resumeAt } = part);
     if (resumeAt === undefined || part.count >= limit) break;
     for (const items = new RangeItems(part.items); items.next();)
-      room.take(items.key, items.record);
+      room.countEntry(items.key, items.record);
     // Skipping many deleted keys can take long. Near the deadline, return a short page instead of
     // timing out.
-  } while (!room.isFull && !run.isLate);
+  } while (!room.isFull && !run.isNearDeadline);
   return new ListPage(query.namespace, parts, {
     next_cursor: resumeAt && encodeCursor(listing, writePosition(at, resumeAt)),
     revision: at.revision,

@@ -25,7 +25,7 @@ export class PageRoom {
   }
 
   /** `entry` is undefined if only the key is returned. */
-  take(key: Uint8Array, entry?: Pick<KvEntry, 'value' | 'contentType' | 'tags'>): void {
+  countEntry(key: Uint8Array, entry?: Pick<KvEntry, 'value' | 'contentType' | 'tags'>): void {
     this.limit -= 1;
     this.bytesMax -= ENTRY_BYTES + key.length;
     if (entry === undefined) return;

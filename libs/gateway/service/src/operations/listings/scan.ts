@@ -26,8 +26,8 @@ export class Scan {
   }
 
   /** Whether the deadline is near, so that a paginated answer should end now with a cursor. */
-  get isLate(): boolean {
-    return this.#run.isLate;
+  get isNearDeadline(): boolean {
+    return this.#run.isNearDeadline;
   }
 
   /**
@@ -35,7 +35,7 @@ export class Scan {
    * caller still holds.
    */
   retain(bytes: number): void {
-    this.#context.memory.add(bytes - this.#heldBytes);
+    this.#context.memory.forceReserve(bytes - this.#heldBytes);
     this.#heldBytes = bytes;
   }
 
@@ -43,16 +43,16 @@ export class Scan {
    * Reads one slice. To keep the slice beyond the current event-loop turn, pass `bytesOf`, which
    * gives the memory to reserve for it. Throws `FailureException`.
    */
-  async ask<Q extends Query>(
+  async readSlice<Q extends Query>(
     query: Q,
     bytesOf?: (slice: ResultOf<Q>) => number,
   ): Promise<ResultOf<Q>> {
     try {
-      if (this.#hasBegun && this.#context.call.hasLeft()) {
+      if (this.#hasBegun && this.#context.call.hasDisconnected()) {
         throw new FailureException(failure('UNAVAILABLE', 'The client has disconnected.'));
       }
       const result = await (bytesOf
-        ? this.#run.keep(query, this.#context.memory, bytesOf)
+        ? this.#run.askReservingMemory(query, this.#context.memory, bytesOf)
         : this.#run.ask(query));
       this.#heldBytes += bytesOf?.(result) ?? 0;
       this.#hasBegun = true;

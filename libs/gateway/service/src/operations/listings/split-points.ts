@@ -47,7 +47,7 @@ export async function splitPoints(
     // Either read the keys to skip and discard them, or read the next split point and keep it.
     const next = { ...query, at, resumeAt, limit: skip || 1 };
     const part: RangeResult = await (skip === 0
-      ? run.keep(next, memory, rangeFootprint)
+      ? run.askReservingMemory(next, memory, rangeFootprint)
       : run.ask(next));
     ({ at, resumeAt } = part);
     if (skip === 0 && part.count > 0) {
@@ -55,7 +55,7 @@ export async function splitPoints(
       skip = every;
     }
     skip -= part.count;
-  } while (resumeAt !== undefined && points.length < pointsMax && !run.isLate);
+  } while (resumeAt !== undefined && points.length < pointsMax && !run.isNearDeadline);
   return new ListPage(query.namespace, points, {
     next_cursor: resumeAt && encodeCursor(listing, writePosition({ at, skip, resumeAt })),
     revision: at.revision,

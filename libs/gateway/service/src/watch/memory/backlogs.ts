@@ -53,7 +53,7 @@ export class Backlogs {
   }
 
   /** Must be called after a write. Releases `hold` when the client has read the message. */
-  wrote(connection: WatchConnection, hold?: Pick<Hold, 'release'>): void {
+  recordWrite(connection: WatchConnection, hold?: Pick<Hold, 'release'>): void {
     const { unsentBytes } = connection;
     if (unsentBytes < BACKED_UP_BYTES) return hold?.release();
     const backlog = this.#backlogs.get(connection) ?? { holds: [], stalledMs: 0, unsentBytes };
@@ -64,7 +64,7 @@ export class Backlogs {
   }
 
   /** Called when the client has read enough for its watches to continue. */
-  drained(connection: WatchConnection): void {
+  onDrained(connection: WatchConnection): void {
     const backlog = this.#backlogs.get(connection);
     if (backlog === undefined) return;
     backlog.stalledMs = 0;
@@ -97,7 +97,7 @@ export class Backlogs {
       this.#stallTimeoutMs = Math.max(STALLED_MS_MIN, stallTimeoutMs / 2);
       this.#backlogs.delete(connection);
       this.disconnects += 1;
-      connection.cut();
+      connection.disconnect();
       release(backlog);
     }
   }

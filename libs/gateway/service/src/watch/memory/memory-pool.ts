@@ -16,7 +16,7 @@ export interface Hold<Value = unknown> {
   /** Resolves when the reservation is granted, or when all holders have released it. */
   readonly granted: Promise<void>;
   /** Returns the shared value that the memory was reserved for. Only the first caller's `make` runs. */
-  share(make: () => Value): Value;
+  getOrCreateValue(make: () => Value): Value;
   /** Sets the size, even if that exceeds the pool. */
   resize(bytes: number): void;
   /** May be called more than once. */
@@ -62,7 +62,7 @@ export class MemoryPool<Value = unknown> {
         return reservation.isGranted;
       },
       granted: reservation.grant.promise,
-      share: (make) => (reservation.value ??= make()),
+      getOrCreateValue: (make) => (reservation.value ??= make()),
       resize: (bytes) => this.#resize(reservation, bytes),
       release: () => {
         if (!isReleased && --reservation.holders === 0) this.#remove(reservation);
@@ -73,7 +73,7 @@ export class MemoryPool<Value = unknown> {
 
   /** Counts memory that is already allocated. A negative number releases memory. */
   add(bytes: number): void {
-    this.#memory.add(bytes);
+    this.#memory.forceReserve(bytes);
     if (bytes <= 0) this.#grant();
   }
 
@@ -108,7 +108,7 @@ export class MemoryPool<Value = unknown> {
       const freeBytes = Math.min(this.#bytesMax - heldBytes, budget.bytesMax - budget.heldBytes);
       if (heldBytes > 0 && reservation.bytes > freeBytes) return;
       this.#waiting.delete(reservation);
-      this.#memory.add(reservation.bytes);
+      this.#memory.forceReserve(reservation.bytes);
       reservation.isGranted = true;
       reservation.grant.resolve();
     }

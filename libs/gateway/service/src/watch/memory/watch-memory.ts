@@ -55,7 +55,7 @@ export class WatchMemory {
   countUnsent(connection: WatchConnection): void {
     const bytes = connection.unsentBytes;
     this.largeMessages.add(bytes);
-    this.backlogs.wrote(connection, { release: () => this.largeMessages.add(-bytes) });
+    this.backlogs.recordWrite(connection, { release: () => this.largeMessages.add(-bytes) });
   }
 
   holdMessage(bytes: number, key: string | undefined): Hold<SharedMessage> {

@@ -111,7 +111,7 @@ export class LiveQueries {
       const watched = new WatchedRevision(revision, events);
       delivered += listeners.size;
       // The events of a dismissed listener are incomplete, and it ignores them.
-      for (const listener of Array.from(listeners)) listener.hear(watched);
+      for (const listener of Array.from(listeners)) listener.onLiveRevision(watched);
     }
     return delivered;
   }
@@ -154,7 +154,7 @@ export class LiveQueries {
     if (audiences?.get(id) !== audience) return;
     audiences.delete(id);
     if (audiences.size === 0) this.#namespaces.delete(build.namespace);
-    for (const listener of audience.listeners) listener.dismiss();
+    for (const listener of audience.listeners) listener.returnToCatchUp();
   }
 
   /**
