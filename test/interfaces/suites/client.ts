@@ -193,6 +193,18 @@ export function testClient(store: Store): void {
     expect(await events.next()).toEqual({ value: undefined, done: true });
   });
 
+  test('a watch that resumes from the middle of a snapshot misses no key', async () => {
+    for (const key of ['w/3', 'w/2', 'w/1']) await kv.put(key, 'old');
+    await using interrupted = kv.watch('w/', { current: true });
+    await interrupted.next();
+    expect(interrupted.revision).toBe(0);
+
+    await using resumed = kv.watch('w/', { current: true, fromRevision: interrupted.revision });
+    const snapshotRevision = await resumed.ready;
+    expect(await firstOf(resumed, 3)).toEqual(['put w/1 old', 'put w/2 old', 'put w/3 old']);
+    expect(resumed.revision).toBeGreaterThanOrEqual(snapshotRevision);
+  });
+
   test('a lock has one holder at a time, and passes to the next when released', async () => {
     let holders = 0;
     const order: number[] = [];

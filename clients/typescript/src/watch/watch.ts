@@ -103,6 +103,12 @@ export class Watch<Value = unknown>
   #subscriptionId: number | undefined;
   #queue: WatchEvent<Value>[] = [];
   #nextEventIndex = 0;
+  /** The index in `#queue` after the last event of a snapshot, or 0. */
+  #snapshotEndIndex = 0;
+  /** The value of `revision` until the events before `#snapshotEndIndex` are delivered. */
+  #revisionBeforeSnapshot = 0;
+  /** The revision of the last change or whole snapshot that was queued. */
+  #queuedRevision: number;
   #error: unknown;
   #isDone = false;
   #isPaused = false;
@@ -114,6 +120,7 @@ export class Watch<Value = unknown>
     checkOptions(options, RULES);
     this.#source = source;
     this.#options = options;
+    this.#queuedRevision = options.fromRevision ?? 0;
     this.#knownKeys =
       options.current === true ? new KnownKeys(options.fromRevision ?? 0) : undefined;
     const liveQuery = liveQueryFields(options);
@@ -162,6 +169,8 @@ export class Watch<Value = unknown>
 
   /** All changes up to this revision have been delivered. */
   get revision(): number {
+    // A snapshot is not in revision order, so a part of one completes no revision.
+    if (this.#nextEventIndex < this.#snapshotEndIndex) return this.#revisionBeforeSnapshot;
     return this.#nextEventIndex < this.#queue.length
       ? (this.#queue[this.#nextEventIndex] as WatchEvent<Value>).revision - 1
       : (this.#subscription.from ?? 0);
@@ -287,6 +296,7 @@ export class Watch<Value = unknown>
   #resetQueueAndResume(): void {
     this.#queue = [];
     this.#nextEventIndex = 0;
+    this.#snapshotEndIndex = 0;
     this.#onQueueSpace?.();
     if (!this.#isPaused) return;
     this.#isPaused = false;
@@ -295,6 +305,7 @@ export class Watch<Value = unknown>
 
   #onChanges(revision: number, events: readonly JsonEvent[]): void {
     this.#lastRevision = revision;
+    this.#queuedRevision = revision;
     for (const event of events) this.#knownKeys?.changed(event, revision);
     this.#enqueue(events.map((event) => eventOf(event, revision)));
     this.#pauseIfFull(this.#queue.length - this.#nextEventIndex);
@@ -308,10 +319,11 @@ export class Watch<Value = unknown>
     const known = this.#knownKeys as KnownKeys;
     if (last && revision < this.#lastRevision) return this.#restartFromSnapshot();
     if (first) known.beginSnapshot();
-    this.#enqueue(known.takePage(events));
+    this.#enqueueSnapshot(known.takePage(events));
     if (last) {
       this.#lastRevision = revision;
-      this.#enqueue(known.endSnapshot(revision));
+      this.#enqueueSnapshot(known.endSnapshot(revision));
+      this.#queuedRevision = revision;
       this.#ready.resolve(revision);
     }
     this.#pauseIfFull(this.#queue.length - this.#nextEventIndex);
@@ -327,6 +339,12 @@ export class Watch<Value = unknown>
     this.#subscription.from = undefined;
     this.#subscription.store = undefined;
     this.#subscribe();
+  }
+
+  #enqueueSnapshot(events: readonly WatchEvent[]): void {
+    this.#revisionBeforeSnapshot = Math.min(this.revision, this.#queuedRevision);
+    this.#enqueue(events);
+    this.#snapshotEndIndex = this.#queue.length;
   }
 
   #enqueue(events: readonly WatchEvent[]): void {
@@ -403,7 +421,7 @@ export class Watch<Value = unknown>
     try {
       for await (const { revision, entries } of this.#source.list(this.#extraTimeoutMs)) {
         snapshotRevision = revision;
-        this.#enqueue(known.takePage(entries));
+        this.#enqueueSnapshot(known.takePage(entries));
         if (this.#queue.length >= EVENTS_MAX && !this.#isDone) {
           await new Promise<void>((resolve) => (this.#onQueueSpace = resolve));
         }
@@ -415,7 +433,8 @@ export class Watch<Value = unknown>
       return isTransient ? this.#listAgain() : this.#fail(thrown);
     }
     this.#extraTimeoutMs = 0;
-    this.#enqueue(known.endSnapshot(snapshotRevision));
+    this.#enqueueSnapshot(known.endSnapshot(snapshotRevision));
+    this.#queuedRevision = snapshotRevision;
     this.#subscription.from = snapshotRevision;
     this.#subscribe();
   }
