@@ -45,7 +45,7 @@ interface Node {
 
 """
 A key with its value and metadata. In \`history\`, an entry can also record a removal, which has no
-value, content type, version, or creation time and revision.
+value, content type, version, creation time or creation revision.
 """
 type Entry implements Node {
   """

@@ -36,7 +36,7 @@ type Subscription {
     index: String
     """
     The values that the leading index fields must equal, as text. If omitted, all indexed keys
-    match, so use a non-null variable to avoid omitting this argument by accident.
+    match. A variable without a value also counts as omitted, so declare yours as non-null.
     """
     eq: [String!]
     "Inclusive lower bound for the first index field that \`eq\` does not cover. Default: no bound."
