@@ -1,6 +1,7 @@
 /**
  * Backup errors for operators, each with a remedy. A target, or destination, is the folder or
- * bucket that stores backups. A history is one line of backups in it, with their archived log.
+ * bucket that stores backups. A history is a series of backups in a target that all come from one
+ * continuous log, together with the archive of that log.
  */
 
 export type BackupErrorCode =

@@ -3,7 +3,7 @@
  * that was committed when it began. The storage keeps serving, and only retains its files a while
  * longer.
  *
- * Runs one at a time, and never concurrently with `prune`.
+ * The caller must make one backup at a time, and never while `prune` is removing old ones.
  */
 import type { Keyring } from '@kvstore/encryption';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -144,8 +144,8 @@ export class BackupMaker {
 
 const NOTHING_APPLIED = logIndex(0);
 /**
- * How often all storages are tried. A storage must flush before it can send a snapshot, and answers
- * `behind` if that takes over five seconds, as on a busy disk.
+ * The maximum number of rounds, each of which tries all storages. A storage must flush before it
+ * can send a snapshot, and answers `behind` if that takes over five seconds, as on a busy disk.
  */
 const ROUNDS_MAX = 6;
 const SECOND_MS = 1_000;

@@ -26,8 +26,8 @@ export interface ClusterFeedOptions {
   /** The initial nodes. Later, the members are taken from marks. */
   readonly nodes: readonly NodeId[];
   /**
-   * The tag (the numeric cluster id in frames) of the cluster whose backups are already in the
-   * target. If undefined, the first mark decides.
+   * The tag (the numeric cluster id in frames) of the cluster whose backups are already at the
+   * destination. If undefined, the first mark decides.
    */
   readonly clusterTag?: number | undefined;
 }
@@ -38,8 +38,8 @@ export interface ClusterFeedOptions {
  */
 const NO_STORAGE = nodeId('backup');
 /**
- * Marks with a lower commit index are ignored as late for this long. If they keep coming, the
- * cluster was rolled back, and they are accepted.
+ * A mark whose commit index is below that of the last accepted mark is ignored as a late arrival.
+ * If only such marks arrive for this long, the cluster was rolled back, and they are accepted.
  */
 const REORDER_WINDOW_MS = 5_000;
 
@@ -86,7 +86,7 @@ export class ClusterFeed {
   #onMark(payload: Payload): void {
     const mark = this.#options.frames.receive(payload, FrameKind.mark, decodeMark)?.body;
     if (mark === undefined || !this.#acceptClusterTag(mark.clusterTag)) return;
-    // Why: the marks of two leaders may arrive out of order.
+    // The marks of an old and a new leader may arrive out of order.
     const nowMs = this.#options.clock.monotonicMs();
     const isNewer = mark.commitIndex >= (this.#mark?.commitIndex ?? 0);
     if (isNewer || nowMs - this.#lastMarkAtMs > REORDER_WINDOW_MS)

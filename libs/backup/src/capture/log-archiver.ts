@@ -3,8 +3,9 @@
  * every second or every 8 MiB. A committed entry can therefore be restored about a second later.
  * The next piece is read while the previous one uploads.
  *
- * Small pieces are merged into larger ones, because a target with a million objects is slow to
- * list. Until the small ones are removed, entries are in the archive twice, which readers expect.
+ * Small pieces are merged into larger ones, because a target (a folder or bucket) with a million
+ * objects is slow to list. Until the small ones are removed, entries are in the archive twice,
+ * which readers expect.
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { LogIndex, Timer, Timers } from '@kvstore/std';
@@ -51,7 +52,10 @@ export class LogArchiver {
     this.#options = options;
   }
 
-  /** Resolves when the tail was stopped, and everything it has read is in the target. */
+  /**
+   * Resolves once `tail`, the reader of the committed log, has been stopped, and all entries that
+   * it has read are in the target.
+   */
   async run(): Promise<void> {
     try {
       await this.#archive();

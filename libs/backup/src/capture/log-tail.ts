@@ -1,6 +1,7 @@
 /**
  * Tails the committed log from a given entry. Like a storage, it reads from the consensus process
- * of any member, and from the archive in JetStream for entries that the members have truncated.
+ * of any member, and from the archive in JetStream for entries that the members have compacted
+ * away.
  *
  * Invariant: entries come in order, without gaps, and each continues the hash chain of the one
  * before.
@@ -37,8 +38,8 @@ const PULL_BYTES = 1024 * 1024;
 /** Poll interval for the mark, and the delay after a round without answers. */
 const PAUSE_MS = 100;
 /**
- * A gap is reported once the next entry was found truncated, and missing from the archive, this
- * many times. Once is not enough, because a member may be lagging.
+ * A gap is reported after this many rounds in which the next entry was both compacted away at a
+ * member and missing from the archive. One round is not enough, because a member may be lagging.
  */
 const GAP_ROUNDS = 3;
 /** The maximum number of pulls after `stop`. More would delay the shutdown. */
@@ -100,7 +101,7 @@ export class LogTail {
 
   /**
    * Pulls entries from the first member that has `from`. If none has it, returns 'gone' if some
-   * member has truncated it, and otherwise an empty list.
+   * member has compacted it away, and otherwise an empty list.
    */
   async #pullFromMembers(from: LogIndex): Promise<readonly LogEntry[] | 'gone'> {
     const { pulls } = this.#options;

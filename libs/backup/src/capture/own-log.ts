@@ -7,7 +7,7 @@ import { BackupError } from '../backup-error.ts';
 import type { LogTailOptions } from './log-tail.ts';
 
 /**
- * `unknown` means that the members have already truncated the entry from their logs, or that the
+ * `unknown` means that the members have already compacted the entry out of their logs, or that the
  * archived entry is unreadable.
  */
 export type Ancestry = 'own' | 'foreign' | 'unknown';
@@ -45,7 +45,10 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
   );
 }
 
-/** Returns undefined if no responding member has committed the entry. */
+/**
+ * Compares the archived entry with the members' logs. Returns undefined if no responding member has
+ * committed an entry at that index.
+ */
 async function compare(
   { index, chain }: ArchivedEntry,
   { pulls, marked }: OwnLogOptions,
@@ -58,8 +61,10 @@ async function compare(
     if (reply === undefined) continue;
     const [memberEntry] = reply.entries;
     if (memberEntry?.index === index) return verdict(memberEntry.chain === chain);
-    // The member's log starts right after the entry. The entry's chain can still be checked:
-    // against a mark at that index, or by deriving the next entry's chain from it.
+    // The member has compacted its log exactly up to the archived entry. The archived chain can
+    // still be checked in two ways. The leader's latest mark may have the chain at that index.
+    // Otherwise, the archived chain and the member's next entry must hash to that next entry's
+    // chain.
     if (reply.firstIndex === index + 1 && chain !== undefined) {
       const mark = marked();
       if (mark?.commitIndex === index) return verdict(mark.chain === chain);

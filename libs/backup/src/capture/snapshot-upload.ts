@@ -1,7 +1,7 @@
 /**
  * Uploads a snapshot into a backup repository. `SnapshotReceiver` fetches the snapshot from a
- * storage, and writes it to this class as if to a store. Files that the repository already has are
- * not fetched again.
+ * storage, and normally writes it to a `ReplicaStore`. This class takes the place of that store.
+ * Files that the repository already has are not fetched again.
  */
 import { createHash } from 'node:crypto';
 import type { Keyring } from '@kvstore/encryption';
@@ -70,8 +70,9 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   async receive(received: Uint8Array): Promise<IncomingSnapshot> {
     const manifest = await backupManifest(received, this.#keyring, this.#repository.folder.keys);
     const { segments, position, historyFrom } = decodeSnapshotManifest(manifest);
-    // The last change may be a deletion that was compacted away, and so is in no segment.
-    // `historyFrom`, the start of the retained history, covers that case.
+    // The last change may be a deletion that was compacted away, and so is in no segment. Such a
+    // deletion is no newer than `historyFrom`, the start of the retained history, so that revision
+    // is included in the maximum.
     const revisions = segments.map(({ newestRevision }) => newestRevision);
     const newest = revision(Math.max(historyFrom, ...revisions));
     const id = backupIdOf(this.#timeMs, newest);

@@ -9,7 +9,8 @@
  * Invariants
  *   1. An object is never removed from the copy just because it is missing from the source.
  *   2. A history in the copy never mixes two logs. The copier refuses a copy whose last entry is
- *      from another log. Otherwise it takes the claim, which makes it the only writer.
+ *      from another log. Otherwise it takes the copy's `WriterClaim`, which keeps other writers
+ *      out.
  *   3. Unless verification is off, retention runs only while the newest backup of the copy is
  *      proven restorable. Damaged objects in the copy are copied again.
  */
@@ -48,7 +49,10 @@ export interface BackupCopierOptions extends CopySettings, OwnLogOptions {
   /** Host and data directory of this service. */
   readonly location: string;
   readonly clock: Clock;
-  /** Default: `clock`, without jumps. */
+  /**
+   * The time for retention, with the known jumps of the wall clock. By default, `clock` is used and
+   * no jumps are assumed.
+   */
   readonly retentionClock?: RetentionClock | undefined;
   readonly onNotice: (notice: BackupNotice) => void;
   readonly onFatal: (error: unknown) => void;
@@ -58,7 +62,7 @@ export interface CopySource extends Pick<History, 'repository' | 'claim'> {
   readonly newest: BackupRecord;
   /**
    * The last log index that this history may share with a history forked from it, or -1. Retention
-   * takes it into account: see `prune`.
+   * keeps the backups and the log that such a fork needs: see `prune`.
    */
   readonly sharedTo: number;
   /** Id of the backup that has passed verification. Undefined if the source is not restorable now. */
@@ -213,7 +217,8 @@ export class BackupCopier {
   async #copyAll(source: CopySource, isVerification: boolean): Promise<Progress> {
     const { clock, health, onNotice } = this.#options;
     const { repository, sharedTo } = source;
-    // Why: a service that was replaced must not take the copy back from its successor.
+    // Check first that this service is still the writer of the source. If another service has
+    // replaced it, it must not take the copy's claim away from that successor.
     await source.claim.check();
     const { copy, claim } = await this.#claim(source);
     await health?.load(copy);
@@ -230,6 +235,7 @@ export class BackupCopier {
     // round.
     const kept = retainedBackups([...stored, ...missing], rule, nowMs, sharedTo);
     const [newest, ...older] = missing.filter((backup) => kept.has(backup));
+    // Without `sharedTo`, the backups that are kept only for a forked history are left out.
     const keptByRule = retainedBackups([...kept], rule, nowMs);
     const isUnneeded = unneededObjects([...kept], new Set(), sharedTo, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
@@ -238,9 +244,9 @@ export class BackupCopier {
     const from = await transfer.copyLog(0, isWanted);
     for (const backup of older) await transfer.copyBackup(backup, clock.wallMs());
     await this.#checkAndRepair(copy, transfer, isVerification);
-    // Checking the copy shows that a backup is readable, but not that it matches the cluster. Only
-    // the source is compared with the cluster. So prune only if both checks have passed for the
-    // same backup.
+    // Prune only if one and the same backup has passed two checks. The check of the copy
+    // (`health.state.point`) shows that it is readable there. The check of the source
+    // (`source.proven`) shows that it matches the cluster.
     const isProven = health === undefined || source.proven === health.state.point?.backup;
     const pruned = isProven ? await this.#prune(copy, sharedTo) : NOTHING_PRUNED;
     const remaining = (await copy.backups.list()).backups;
@@ -298,8 +304,9 @@ export class BackupCopier {
     const { clusterId: history, keys } = repository.folder;
     const found = new Repository(target, history, keys);
     const writer = await readWriter(found.folder);
-    // An equal writer token means that the copy is the source itself. Comparing names would miss
-    // that, because links, mounts and endpoints give one location many names.
+    // Each claim has a random token. If both targets hold the same one, they are the same location.
+    // Comparing names would miss that, because links, mounts and endpoints give one location many
+    // names.
     if (writer?.token && writer.token === (await readWriter(repository.folder))?.token) {
       throw new BackupError(
         'TARGET_INVALID',

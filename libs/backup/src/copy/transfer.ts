@@ -17,7 +17,8 @@ import { fileName } from '../repository/stored-files.ts';
 
 /**
  * The archiver keeps merging recent small pieces of the source into larger ones. To find those,
- * each call of `log` lists this many pieces again, which is more than one merge covers.
+ * each call of `copyLog` lists this many of the newest pieces again, which is more than one merge
+ * covers.
  */
 const RECENT_PIECES = 128;
 const UNREADABLE = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);
@@ -36,7 +37,10 @@ export class Transfer {
     this.#copy = copy;
   }
 
-  /** Throws `BackupError` if a target fails. */
+  /**
+   * Copies a backup's files, then its record. Throws `BackupError` if the target (the folder or
+   * bucket) of either repository fails.
+   */
   async copyBackup(record: BackupRecord, nowMs: number): Promise<void> {
     const { backups, files, folder } = this.#copy;
     const sizes = new Map(record.files.map(({ sha256, bytes }) => [sha256, bytes]));
@@ -57,14 +61,15 @@ export class Transfer {
   }
 
   /**
-   * Copies the wanted pieces that begin at `from` or later. Returns the `from` of the next call.
-   * Throws `BackupError` if a target fails.
+   * Copies the wanted pieces that begin at the log index `from` or later. Returns the `from` of the
+   * next call. Throws `BackupError` if a target fails.
    */
   async copyLog(from: number, isWanted: (piece: LogPiece) => boolean): Promise<number> {
     const { log, folder } = this.#copy;
     const stored = await log.list(from);
     let pieces = await this.#source.log.list(from);
-    // Why: a listing taken during a merge may miss both the merged piece and some of its inputs.
+    // List again, because a listing taken during a merge may miss both the merged piece and some of
+    // its inputs.
     if (hasGap(outermost([...stored, ...pieces]))) pieces = await this.#source.log.list(from);
     const alreadyCopied = new Set(stored);
     for (const piece of outermost([...stored, ...pieces.filter(isWanted)])) {
@@ -74,7 +79,8 @@ export class Transfer {
         await folder.confirm(pieceName(piece));
         stored.push(piece);
       } catch (error) {
-        // The piece was merged. Later pieces wait for the merged one, so that the copy has no gap.
+        // The source has merged this piece into a larger one since the listing. Stop here, so that
+        // the copy has no gap. The next call finds the larger piece.
         if (isNotFound(error)) return from;
         this.#skip(error);
       }
@@ -97,8 +103,9 @@ export class Transfer {
   }
 
   /**
-   * Copies the stored bytes unchanged. They are also decoded with `open`, only to verify them
-   * before they are passed on.
+   * Copies the stored bytes unchanged. `open` decodes them only to verify their checksums, and its
+   * output is discarded. The raw parts wait in `pendingParts` until `open` has produced its next
+   * output.
    */
   async #copyObject(name: string, bytes?: number): Promise<void> {
     const { target, keys } = this.#source.folder;

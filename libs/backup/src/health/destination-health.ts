@@ -1,7 +1,7 @@
 /**
- * Tracks whether one destination can be restored from. It runs one check at a time, stores the
- * result in the destination, and tells the repository which files are damaged, so that new backups
- * upload them again.
+ * Tracks whether one backup destination can be restored from. Checks run one at a time, and each
+ * result is stored in the destination as a `HealthRecord`. The damaged files are passed on to the
+ * `Repository` (the cluster's backups in that destination), so that new backups upload them again.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '@kvstore/std';
@@ -48,6 +48,7 @@ export class DestinationHealth {
   }
 
   get state(): HealthState {
+    // `point` is the newest point that a check has proven restorable.
     const { fault, point } = this.#record;
     const error = this.#outage ?? (fault && errorOf(fault));
     const isChecked = error !== undefined || point !== undefined;
@@ -71,7 +72,7 @@ export class DestinationHealth {
     if (repository !== this.#repository) await this.#enqueue(() => this.#load(repository));
   }
 
-  /** Throws `BackupError` if the target cannot be read. */
+  /** Checks the destination, and saves the result. Throws `BackupError` if the destination cannot be read. */
   check(repository: Repository, options: CheckOptions = {}): Promise<void> {
     const { clock } = this.#options;
     return this.#enqueue(async () => {
@@ -112,8 +113,9 @@ export class DestinationHealth {
       await writeHealth(folder, this.#record);
       this.#savedRecord = this.#record;
     } catch (error) {
-      // Ignore a failed write. A full destination must still pass the check, because only then does
-      // retention free space. The next check tries the write again.
+      // Ignore a failed write. A full destination must still pass the check, because old backups
+      // are removed to free space only after a successful check. The next check tries the write
+      // again.
       if (!(error instanceof BackupError)) throw error;
     }
   }

@@ -1,6 +1,7 @@
 /**
- * The result of the last check of a destination, in its `health.json`. It is stored there and not in
- * a data directory, so that it also outlives the node that made the backups.
+ * The result of the last health check of a backup destination. The record is stored in the
+ * destination's `health.json`, not in a data directory, so that it outlives the node that made the
+ * backups.
  */
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
@@ -31,8 +32,8 @@ const pointSchema = z.object({
   position: positionSchema,
   timeMs: z.number(),
   /**
-   * The first index of the log file that holds the entry after the backup. Later checks list the
-   * archived log from there.
+   * The log index at which later checks start listing the archived log files. It is where the file
+   * begins that holds the first entry after the backup.
    */
   listFrom: z.number(),
 });
@@ -40,7 +41,7 @@ const pointSchema = z.object({
 const recordSchema = z.object({
   /** When the files of the newest backup were last read. */
   verifiedAtMs: z.number().optional(),
-  /** Ids of the backup keys that the check used. The result is valid only for these keys. */
+  /** Ids of the encryption keys that the check used. The result is valid only for these keys. */
   keyIds: z.array(z.string()),
   /** The newest point that is proven restorable. */
   point: pointSchema.optional(),
@@ -67,7 +68,10 @@ export type HealthRecord = z.infer<typeof recordSchema>;
 
 export const UNCHECKED: HealthRecord = { keyIds: [], damage: {}, damagedBackups: [] };
 
-/** Returns `UNCHECKED` if the record is missing or damaged. Throws `BackupError` if the target fails. */
+/**
+ * Returns `UNCHECKED` if the record is missing or damaged. Throws `BackupError` if the destination
+ * as a whole fails.
+ */
 export async function readHealth(folder: ClusterFolder): Promise<HealthRecord> {
   try {
     return await folder.readJson(NAME, recordSchema);
@@ -91,7 +95,10 @@ export function faultOf(error: unknown): Fault {
   return { code: error.code, message: error.message };
 }
 
-/** Whether the fault may come from the service's key or version rather than from a damaged object. */
+/**
+ * Whether the fault may come from the backup service's encryption key or software version rather
+ * than from a damaged object.
+ */
 export function isSetupFault({ code }: Fault): boolean {
   return code === 'WRONG_KEY' || code === 'NEWER_FORMAT';
 }

@@ -3,8 +3,8 @@
  * backup and the log after it. The check is read-only.
  *
  * Invariants
- *   1. A restore point is reported only if its files and log were read with the current keys, and
- *      are still listed.
+ *   1. A restore point is reported only if its files and log were read with the current encryption
+ *      keys, and are still listed at the destination.
  *   2. A file counts as damaged until it is read intact, or until no backup needs it.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -16,7 +16,7 @@ import { type Fault, faultOf, type HealthRecord, isSetupFault } from './health-r
 import { type LogProof, proveLog } from './prove-log.ts';
 
 export interface CheckOptions {
-  /** Reads the newest backup and its log again, including parts that are already proven. */
+  /** Reads the newest backup and its log again, including parts that an earlier check has verified. */
   readonly isFull?: boolean;
   /** The log must reach this entry. */
   readonly archived?: number | undefined;
@@ -53,7 +53,10 @@ export class Inspection {
     this.#damage = new Map(Object.entries(this.#previous.damage));
   }
 
-  /** Throws `BackupError` if the target fails. */
+  /**
+   * Runs the check, and returns the new health record. Throws `BackupError` if access to the
+   * destination fails.
+   */
   async run(
     { isFull = false, archived = 0, trial }: CheckOptions,
     nowMs: number,
@@ -147,7 +150,10 @@ export class Inspection {
   }
 }
 
-/** The keys of `HealthRecord.damage` that concern a backup. */
+/**
+ * The ids under which `HealthRecord.damage` may list a backup's faults: the backup's id, and the
+ * SHA-256 of each of its files.
+ */
 function damageKeysOf(backup: BackupRecord): readonly string[] {
   return [backup.id, ...filesOf(backup)];
 }

@@ -1,7 +1,7 @@
 /**
- * Proves that the archived log continues a backup: it has no gap, the keys decrypt it, and each
- * entry continues the hash chain. The log is stored in files called pieces. A piece that an earlier
- * proof has read is not read again, but must still exist.
+ * Proves that the archived log continues a backup: the log has no gap, it can be decrypted, and
+ * each entry continues the hash chain. The log is stored in files called pieces. A piece that an
+ * earlier proof has read is not read again, but must still exist.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import { logIndex, nextChain } from '@kvstore/std';
@@ -32,6 +32,7 @@ export async function proveLog(
   known?: ProvenPoint,
 ): Promise<LogProof> {
   const { id, position, time } = backup;
+  // Pieces that begin before the log index `listFrom` need not be listed.
   let point = known ?? { backup: id, position, timeMs: Date.parse(time), listFrom: 0 };
   const first = logIndex(position.index + 1);
   for (let attempt = 1; ; attempt++) {

@@ -1,7 +1,7 @@
 /**
- * Checks the primary destination regularly, and repairs it from the cluster. A gap in the log is
- * archived again. Any other fault, or a gap that persists, triggers a new backup, which uploads the
- * damaged files again.
+ * Checks the primary backup destination regularly, and repairs it from the cluster. If the archived
+ * log has a gap (the fault `OUT_OF_RANGE`), the missing entries are archived again. Any other
+ * fault, or a gap that persists, triggers a new backup, which uploads the damaged files again.
  *
  * A fault caused by a wrong encryption key is not repaired. Backups share files, so a new backup
  * would overwrite the files of older ones, encrypted with that wrong key.
@@ -24,7 +24,10 @@ export interface RepairerOptions {
 
 /** Limits repair backups, so that they do not fill a destination that corrupts every write. */
 const BACKUPS_MAX = 3;
-/** How long to wait for a refill. The archiver buffers entries for one second before it writes them. */
+/**
+ * How long to wait for the archiver to fill a gap. The archiver buffers entries for one second
+ * before it writes them.
+ */
 const REFILL_MS = 3_000;
 
 export class Repairer {
@@ -62,6 +65,7 @@ export class Repairer {
 
   get #shouldRepair(): boolean {
     const { fault } = this.#options.health.state;
+    // A setup fault may come from this service's encryption key or version, not from damage.
     if (fault === undefined || isSetupFault(fault)) return false;
     return this.#backupCount < BACKUPS_MAX && !this.#isStopped;
   }

@@ -18,7 +18,10 @@ export interface GuardOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
 
-/** Backoff for writes to the registry. A demoted store refuses writes until it is promoted. */
+/**
+ * Backoff for writes to the registry. The writes can fail for a long time: a region that is no
+ * longer the primary refuses them until it is promoted again.
+ */
 const RETRY = { pauseMsMin: 1_000, pauseMsMax: 600_000 };
 
 export class DestinationGuard {
@@ -36,7 +39,10 @@ export class DestinationGuard {
     this.#options = options;
   }
 
-  /** Throws `BackupError`: TARGET_INVALID if this is not the cluster's destination. */
+  /**
+   * Throws `BackupError` TARGET_INVALID if the destination is not the one that the registry has
+   * under its name.
+   */
   async verifyDestination(): Promise<void> {
     const { registry, location } = this.#options;
     const { name } = this.#target;
@@ -48,9 +54,9 @@ export class DestinationGuard {
       this.#registryRecord &&
       (await recognize(this.#target, this.#registryRecord, location)) === 'emptied'
     ) {
-      // The destination was emptied, so forget its record now. Otherwise an interrupted first
-      // backup would leave a folder that is no longer empty and lacks the recorded backup, and
-      // could be refused.
+      // The destination was emptied, and backups may start over, so delete its record now. If the
+      // first new backup is interrupted, it leaves a folder that is not empty and lacks the
+      // recorded backup. With the old record, the next verification could refuse that folder.
       await registry.delete(name).catch(ignoreBackupError);
       this.#registryRecord = undefined;
     }
@@ -77,6 +83,8 @@ export class DestinationGuard {
   async #store(backup: string): Promise<void> {
     const { registry, clusterId, location: writer } = this.#options;
     const target = this.#target;
+    // Only a destination that is a folder has `folderFacts`. Its `identity` lets a later check tell
+    // whether the directory is physically the same.
     const facts = await target.folderFacts?.(clusterId);
     // Check that the destination still has the backup, because the folder may have been replaced
     // since the backup was made.

@@ -29,7 +29,7 @@ const knownSchema = z.object({
 
 export type KnownDestination = z.infer<typeof knownSchema>;
 
-/** The methods throw `BackupError` NO_SOURCE. */
+/** The methods throw a `BackupError` with the code NO_SOURCE if the cluster cannot serve the request. */
 export interface DestinationRegistry {
   list(): Promise<readonly KnownDestination[]>;
   set(destination: KnownDestination): Promise<void>;
@@ -69,7 +69,11 @@ export function clusterRegistry(client: RegistryClient, clusterId: string): Dest
   };
 }
 
-/** True during an upgrade from 0.1, and in a new cluster until each of its processes has started once. */
+/**
+ * Whether the cluster is serving, but some of its processes (`upgradePending`) keep the feature
+ * level too low for definitions. No destination can have been recorded then. This happens during an
+ * upgrade from 0.1, and in a new cluster until each of its processes has started once.
+ */
 function areDefinitionsUnsupported(client: RegistryClient): boolean {
   const { definitionKinds, featureLevel, upgradePending, notReady } = client;
   const isLevelTooLow = featureLevel < definitionKinds.of(KIND).level(undefined);

@@ -11,13 +11,14 @@ import type { BackupTarget } from '../target/backup-target.ts';
 import type { KnownDestination } from './destination-registry.ts';
 
 /**
- * Returns `same` if the target has the backup that the cluster remembers, or a newer one.
+ * Returns `same` if the target has the backup that the cluster remembers, or a newer one. An older
+ * one is enough if the calling service wrote here last. `writer` identifies that service by its
+ * host and data directory.
  *
- * Returns `emptied` if that backup is gone but backups may start over: either the directory is
- * physically the same, or the operator has created an empty folder for the cluster.
+ * Returns `emptied` if the remembered backup is gone but backups may start over: either the
+ * directory is physically the same, or the operator has created an empty folder for the cluster.
  *
- * Otherwise throws `BackupError` TARGET_INVALID. `writer` is the host and data directory of the
- * calling service.
+ * Otherwise throws `BackupError` TARGET_INVALID.
  */
 export async function recognize(
   target: BackupTarget,
@@ -66,7 +67,7 @@ export async function checkKeys(
     // Errors are ignored: either the backup is in another history, or it is damaged, which the
     // service reports.
     const record = await backups.read(known.backup).catch(ignoreBackupError);
-    // `findMatchingKey` is called only because it throws if no key has this id.
+    // `keyOf` is called only because it throws if no key has this id.
     if (record?.keyId !== undefined) keyOf(`the backup ${record.id}`, record.keyId, keys);
   }
 }
@@ -80,7 +81,7 @@ async function historiesIn(target: BackupTarget, clusterId: string): Promise<Rep
   return [clusterId, ...forks.map(({ id }) => id)].map((id) => new Repository(target, id, []));
 }
 
-/** Compares backup ids by their revision suffix, then by time. */
+/** Compares backup ids, which look like `20261223T020000Z-<revision>`: first by revision, then by time. */
 function isOlder(id: string, other: string): boolean {
   const difference = Number(id.split('-')[1]) - Number(other.split('-')[1]);
   return difference === 0 ? id < other : difference < 0;

@@ -43,8 +43,9 @@ export async function readExpectation({
   const registry = clusterRegistry(client, clusterId);
   try {
     const known = await registry.list();
-    // Ask the active service for its destination. Its list of backups is needed only if the
-    // registry is empty.
+    // Ask the active service for its destination, which both requests return as `target`.
+    // `restore-state` is the cheap one, because it lists no backups. That list is needed only if
+    // the registry is empty.
     const report = await client.backups(
       { kind: known.length === 0 ? 'list' : 'restore-state' },
       REPLY_TIMEOUT_MS,
@@ -54,8 +55,9 @@ export async function readExpectation({
     if (newest === undefined)
       return { known, inUse: known.find(({ place }) => place === report.target) };
     const inUse = { clusterId, place: report.target, backup: newest.id };
-    // A report without `ranges` comes from a 0.3.0 service, which does not record its destination.
-    // Record it here, before that service is stopped for its upgrade.
+    // The field `ranges` only serves to tell the version: a 0.3.0 service omits it. Such a service
+    // does not record its destination in the registry. Record it here, before that service is
+    // stopped for its upgrade.
     if (report.ranges === undefined) await registry.set(inUse);
     return { known, inUse };
   } catch (error) {
@@ -120,6 +122,9 @@ export class DestinationProbe {
       // There is no record to compare with, so only test that the target can be listed.
       await backupIdsIn(target, clusterId);
     } else if ((await recognize(target, expected)) === 'same') {
+      // The target has the backup that the cluster remembers, or a newer one, so it is the
+      // cluster's. (`recognize` throws for a foreign target.) Check this node's encryption keys
+      // against it.
       await checkKeys(target, expected, destinationOf(config, isEncrypted)?.keys ?? []);
       if (!shouldTestWrite) return;
       const path = `${clusterId}/standby-probe`;

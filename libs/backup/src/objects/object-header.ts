@@ -1,11 +1,11 @@
 /**
- * The first bytes of a sealed (encrypted or checksummed) backup object:
+ * The first bytes of a sealed (encrypted or checksummed) backup object, in this order:
  *
- *   `KVBACKUP` · u8 version · u8 compression · u8 encryption · u8 length · key id · 32 bytes salt
+ *   `KVBACKUP` · u8 version · u8 compression · u8 encryption · u8 id length · key id · salt
  *
- * The salt starts with 16 random bytes. Its other 16 bytes come from the SHA-256 of those bytes and
- * the object's path. So an object at the wrong path can be told from one with damaged content, even
- * without a key.
+ * The salt has 32 bytes. Its first half is random. Its second half comes from the SHA-256 of the
+ * first half and the object's path. So an object at the wrong path can be told from one with
+ * damaged content, even without a key.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { ByteReader, ByteWriter, equalBytes } from '@kvstore/std';

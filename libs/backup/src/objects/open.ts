@@ -1,7 +1,8 @@
 /**
- * Reads a sealed (encrypted or checksummed) object. Each frame is verified to belong at its
- * position in this object before it is yielded. Throws `BackupError` before the stream ends if data
- * is missing or was added.
+ * Reads a sealed (encrypted or checksummed) object from a backup target. An object is a header
+ * followed by numbered chunks, called frames. Each frame is verified to belong at its position in
+ * this object before it is yielded. Throws `BackupError` before the stream ends if data is missing
+ * or was added.
  */
 import { BackupError } from '../backup-error.ts';
 import { type BackupKey, keyOf } from './backup-key.ts';

@@ -4,7 +4,7 @@
  * that were found damaged before.
  *
  * Invariant: either end of a range is a valid target time for a restore, unless the two ends are
- * equal.
+ * equal, as for a backup with no log after it.
  */
 import { decodeEntryHeader, type RestoreRange } from '@kvstore/contract';
 import { type HealthRecord, isFault } from '../health/health-record.ts';
@@ -17,11 +17,17 @@ import { type LogSpan, logSpans } from './log-spans.ts';
 
 export type KnownDamage = Pick<HealthRecord, 'damagedBackups' | 'damagedEntries'>;
 
-/** Each pass skips the pieces that the previous pass found unreadable. */
+/**
+ * The ranges are computed again whenever a pass finds more unreadable pieces, up to this many
+ * passes in all.
+ */
 const PASSES_MAX = 8;
 
 export class RangeReader {
-  /** Caches of log times by piece and entry, for the current call and the previous one. */
+  /**
+   * Caches entry timestamps by piece name and log index, for the current `read`. `#earlierStamps`
+   * is the cache of the previous `read`.
+   */
   #stamps = new Map<string, number>();
   #earlierStamps = new Map<string, number>();
   readonly #unreadable = new Set<string>();

@@ -1,5 +1,6 @@
 /**
- * Keeps the restorable ranges of one destination up to date, and reports each gap once.
+ * Tracks the ranges of log time that can be restored from one backup destination. Reports each gap,
+ * where archived log is missing after a range, once.
  *
  * A survey (a scan of the destination) can be slow, because a year of log has hundreds of thousands
  * of files. So the pause between surveys grows with their duration.
@@ -14,7 +15,10 @@ export interface SurveyOptions {
   /** Throws `BackupError`. */
   readonly repository: () => Promise<Repository>;
   readonly damage: () => KnownDamage | undefined;
-  /** `isNew` is true if the gap has appeared since an earlier survey by this process. */
+  /**
+   * Reports a gap. `toMs` is undefined if no range follows the gap. `isNew` is true if the gap has
+   * appeared since an earlier survey by this process.
+   */
   readonly onGap: (fromMs: number, toMs: number | undefined, isNew: boolean) => void;
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
@@ -35,7 +39,7 @@ export class RangeSurvey {
   #endedAtMs = -Infinity;
   /**
    * Durations of the last two surveys. The shorter is used, because one survey may have waited for
-   * a hung target.
+   * a hung destination.
    */
   #durationsMs: readonly [number, number] = [0, 0];
 
@@ -75,8 +79,8 @@ export class RangeSurvey {
     const { clock } = this.#options;
     const beganMs = clock.monotonicMs();
     let ranges = await this.#read().catch(ignoreBackupError);
-    // Read again to confirm, because a listing during a merge or a removal may show a gap that does
-    // not exist.
+    // Confirm a new gap with a second read, because a listing taken while files are merged or
+    // removed may show a gap that does not exist.
     if (ranges?.some((range) => this.#isUnreported(range))) {
       ranges = await this.#read().catch(ignoreBackupError);
     }

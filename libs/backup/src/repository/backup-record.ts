@@ -9,9 +9,9 @@ import { BACKUP_ID } from '@kvstore/contract';
 import { chain, type LogPosition, logIndex, revision, type Revision, term } from '@kvstore/std';
 
 export interface BackupFile {
-  /** Hash of the plain content, and the file's name in the target. */
+  /** The hash of the unencrypted content. It is also the file's name in the backup destination. */
   readonly sha256: string;
-  /** Size of the plain content. */
+  /** The size of the unencrypted content. */
   readonly bytes: number;
 }
 
@@ -41,7 +41,10 @@ export interface BackupRecord {
   readonly manifest: string;
   /** The segments, in the order of the manifest. */
   readonly files: readonly BackupFile[];
-  /** Id of the backup key, set by the repository. Undefined if the backup is not encrypted. */
+  /**
+   * Id of the key that encrypts the backup, set by the repository. Undefined if the backup is not
+   * encrypted.
+   */
   readonly keyId?: string | undefined;
   readonly verified?: Verification | undefined;
 }

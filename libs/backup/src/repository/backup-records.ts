@@ -3,7 +3,8 @@
  * written last.
  *
  * Before the first file is sent, `unfinished/<id>.json` names all files that the backup will need,
- * including those already in the target, so that no process removes them meanwhile.
+ * including those already in the target (the backup destination), so that no process removes them
+ * meanwhile.
  */
 import * as z from 'zod';
 import { assert } from '@kvstore/std';
@@ -123,7 +124,7 @@ export class BackupRecords {
     await this.#folder.remove(ids.map(recordName));
   }
 
-  /** The files needed by backups in progress. */
+  /** The files needed by backups in progress. Also removes the markers of abandoned backups. */
   async filesOfUnfinished(nowMs: number): Promise<ReadonlySet<string>> {
     const files = new Set<string>();
     await forEachConcurrently(await this.#ids('unfinished/'), async (id) => {

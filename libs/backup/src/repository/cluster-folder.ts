@@ -11,7 +11,10 @@ import type { BackupTarget, StoredObject } from '../target/backup-target.ts';
 import { forEachConcurrently } from './concurrent-requests.ts';
 import { checkedFields, decodeCheckedJson, encodeCheckedJson } from './checked-json.ts';
 
-/** The record of a backup with 100,000 files is about 10 MiB. */
+/**
+ * The limit for reading a JSON object. For scale, the record that describes a backup of 100,000
+ * files is about 10 MiB.
+ */
 const JSON_BYTES_MAX = 32 << 20;
 
 /**

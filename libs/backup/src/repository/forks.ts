@@ -1,8 +1,10 @@
 /**
- * An index of a cluster's forks, in `histories/<cluster id>/<history id>.json`. A history is one
- * line of backups with their archived log. A fork is a new history, started because the previous
- * one could not be continued. The index avoids listing the whole target. An entry is ignored if an
- * operator has removed its history.
+ * A history is one sequence of backups with their archived log. A fork is a new history, started
+ * because the previous one could not be continued.
+ *
+ * Each fork of a cluster is recorded in a file `histories/<cluster id>/<history id>.json`, so that
+ * forks can be found without listing the whole backup target. Such a file is ignored if an operator
+ * has removed the history that it names.
  */
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
@@ -52,6 +54,7 @@ export class Forks {
     const forks: Fork[] = [];
     for await (const { path } of this.#target.list(this.#prefix)) {
       const id = path.slice(this.#prefix.length).replace(/[.]json$/, '');
+      // A history id has the form of a cluster id, and names the history's `ClusterFolder`.
       if (!isClusterId(id)) continue;
       const writer = await readWriter(new ClusterFolder(this.#target, id, this.#keys));
       if (writer !== undefined) forks.push({ id, ...(await this.#read(path)) });
@@ -64,8 +67,8 @@ export class Forks {
       return await readJson(this.#target, path, forkSchema, this.#keys);
     } catch (error) {
       if (!(error instanceof BackupError && error.code === 'DAMAGED')) throw error;
-      // An unreadable entry is tolerated: its name is enough to find the history, and backups must
-      // continue.
+      // A damaged file is tolerated, and its fields get placeholder values: the file's name is
+      // enough to find the history, and backups must continue.
       return { parent: '', parentEnd: 0, sinceMs: 0 };
     }
   }

@@ -1,5 +1,6 @@
 /**
- * One backup history of a cluster, as laid out in a target. Sealed means encrypted or checksummed.
+ * One history of a cluster (a series of backups and their archived log), as laid out in a target (a
+ * folder or bucket). Sealed means encrypted or checksummed.
  *
  *   about.json              which cluster it is
  *   writer.json             which service writes to it
@@ -58,8 +59,8 @@ export class Repository {
 }
 
 /**
- * Ids of the clusters, and of their later histories, that have a folder in the target. Lists every
- * object in the target.
+ * Returns the ids of the histories that have a folder in the target. A cluster's first history has
+ * the cluster's id. Lists every object in the target.
  */
 export async function clustersIn(target: BackupTarget): Promise<readonly string[]> {
   const ids = new Set<string>();

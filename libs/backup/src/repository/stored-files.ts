@@ -86,8 +86,8 @@ export class StoredFiles {
   }
 
   /**
-   * Reads a segment from byte offset `from`, verifying only the frame checksums. The receiving
-   * store checks the SHA-256 of the file on disk, in another thread.
+   * Reads a segment from byte offset `from`, verifying only the checksum of each stored chunk
+   * (frame). The receiving store checks the SHA-256 of the file on disk, in another thread.
    *
    * Two buffers alternate, so a yielded part is overwritten by the second part after it. Buffers
    * are reused because allocating one per part causes page faults and full garbage collections.

@@ -3,10 +3,10 @@
  * holds the token of one running service. Writing the file claims the history, taking it over from
  * the previous writer.
  *
- * Targets have no locks, so the claim is read before every change, and again after writing each log
- * piece or backup record. A new writer claims first and reads the end of the history second. So if
- * two writers race, at least one notices: either the new writer sees the object just written, or
- * the old writer finds its claim gone and removes the object.
+ * Targets (folders and S3 buckets) have no locks, so the claim is read before every change, and
+ * again after writing each log piece or backup record. A new writer claims first and reads the end
+ * of the history second. So if two writers race, at least one notices: either the new writer sees
+ * the object just written, or the old writer finds its claim gone and removes the object.
  */
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
@@ -24,8 +24,8 @@ const writerSchema = z.object({ token: z.string(), location: z.string() });
 const UNKNOWN_WRITER: Writer = { token: '', location: 'an unknown location' };
 
 /**
- * Returns undefined if the history is empty, or version 0.1 wrote it. Throws `BackupError` if the
- * target fails.
+ * Returns undefined if there is no `writer.json`: the history is empty, or was written by release
+ * 0.1. Throws `BackupError` if the target fails.
  */
 export async function readWriter(folder: ClusterFolder): Promise<Writer | undefined> {
   try {
@@ -71,8 +71,9 @@ export class WriterClaim implements WriteGuard {
     if (found?.token === this.#writer.token) return;
     if (found !== undefined) {
       await this.#folder.remove([name]);
-      // The object just removed may have overwritten one of the other writer's. Invalidate that
-      // writer's claim, so that it checks the history again.
+      // The object just removed may have overwritten an object of the same name from the other
+      // writer, which is now missing. Invalidate that writer's claim, so that it checks the history
+      // again.
       await this.#folder.writeJson(
         WRITER,
         { ...found, token: UNKNOWN_WRITER.token },

@@ -1,4 +1,9 @@
-/** A `RestoreTarget` backed by a running cluster. */
+/**
+ * A `RestoreTarget` backed by a running cluster.
+ *
+ * The last argument of `write` and `writeIf`, such as 'retained', is the kind of outcome that the
+ * command is expected to have. `writeIf` resolves to undefined if the command's condition fails.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions, type KvEntry } from '@kvstore/cluster-client';
 import { ETCD_PORT_NAMESPACE, isFailure } from '@kvstore/contract';
@@ -158,8 +163,8 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   /**
-   * Returns false, without effect, if the cluster's feature level is too low for the `skip-ahead`
-   * command.
+   * Raises the cluster's revision to `to`, and the base of its ids to `idBase`. Returns false,
+   * without effect, if the cluster's feature level is too low for the `skip-ahead` command.
    */
   skipAhead(to: Revision, idBase: number): Promise<boolean> {
     const request = { kind: 'skip-ahead', ...STORE_ORIGIN, revision: to, idBase } as const;
@@ -272,9 +277,9 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   /**
-   * Pauses a definition, such as a sink. Returns when the claim of the gateway that runs it
-   * expires, or 0. That gateway also writes its progress to the definition, so a version conflict
-   * is retried.
+   * Pauses a definition, such as a sink. Returns the expiry time of the claim of the gateway that
+   * runs it, or 0 if there is no claim. That gateway also writes its progress to the definition, so
+   * a version conflict is retried.
    */
   #pause(id: DefinitionId, pause: RestorePause): Promise<number> {
     return this.#retrier.run(async () => {

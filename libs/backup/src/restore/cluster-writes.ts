@@ -1,4 +1,7 @@
-/** The individual writes of a restore. Failures are thrown as `BackupError`. */
+/**
+ * The individual writes of a restore. Failures are thrown as `BackupError`. The code NO_SOURCE
+ * marks a failure as temporary, so that the write can be retried.
+ */
 import {
   type GetRequest,
   type KvClient,
@@ -38,7 +41,10 @@ type OutcomeOfKind<Kind extends OutcomeKind> = Extract<Outcome, { kind: Kind }>;
 const PRINCIPAL = 'restore';
 export const TIMEOUT_MS = 10_000;
 const CHUNK_CONCURRENCY = 4;
-/** A chunked value is uploaded again if its upload has expired meanwhile. */
+/**
+ * Rejections of an upload that a retry can overcome. For example, a chunked value is uploaded again
+ * if its upload has expired meanwhile.
+ */
 const TRANSIENT_CODES: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
 const VERSION_REMEDY =
   'Check that all cluster processes run the same version of kvstore as the restore.';
@@ -119,8 +125,8 @@ export async function entryOf(
 
 /**
  * Removes the keys that have no lease, and returns their number. The transaction itself checks the
- * leases, so a lock acquired concurrently is kept too. A batch that exceeds the work limit is split
- * in half.
+ * leases, so a lock acquired concurrently is kept too. If the transaction exceeds the work limit,
+ * each half of the keys is removed separately.
  */
 export async function removeUnleased(
   client: ClusterCalls,
@@ -153,7 +159,7 @@ export async function removeUnleased(
   return keys.length;
 }
 
-/** Returns false if the cluster has keys. */
+/** Raises the cluster's revision to `to`. Returns false if that is refused because the cluster has keys. */
 export async function advance(client: ClusterCalls, to: Revision): Promise<boolean> {
   const done = await client.advanceRevision(to, TIMEOUT_MS);
   if (isFailure(done) && done.code !== 'CONDITION_FAILED') throw unavailable(done);
@@ -200,8 +206,9 @@ export async function uploadValue(
   const send = async (n: number, piece: Uint8Array): Promise<void> => {
     const chunk = { kind: 'upload-chunk', ...origin, upload, n, bytes: piece } as const;
     const { chunks } = await write(client, chunk, 'upload');
-    // `chunks` is the number of chunks that the cluster has accepted. It excludes this one if an
-    // earlier chunk was late, e.g. after a leader change. The retry sends the whole value again.
+    // `chunks` is the number of chunks that the cluster has accepted. The cluster accepts chunks
+    // only in order. So the number excludes this chunk if an earlier one was late, e.g. after a
+    // leader change. The retry sends the whole value again.
     if (chunks <= n) {
       const reason = 'the cluster received the chunks of a value out of order';
       throw new BackupError('NO_SOURCE', reason, 'Restore again.');
@@ -214,7 +221,7 @@ export async function uploadValue(
       for (let at = 0; at < part.length; at += CHUNK_BYTES_MAX) {
         if (inFlight.length === CHUNK_CONCURRENCY) await inFlight.shift();
         const done = send(n, part.subarray(at, at + CHUNK_BYTES_MAX));
-        // Why: the promise may reject before it is awaited.
+        // Avoid an unhandled rejection if the promise rejects before it is awaited.
         done.catch(() => undefined);
         inFlight.push(done);
         n += 1;

@@ -41,6 +41,7 @@ export async function lastIssued(
   const recorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
   // A backup records the revision of its last write, and so misses a jump after that write.
   // Therefore scan the log from the newest backup whose revision is below `recorded`.
+  // `source.backups` is sorted newest first.
   const earlier = source.backups.find((each) => each.revision < recorded);
   const index = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
   const start = { ...backup, position: { ...backup.position, index } };
@@ -60,6 +61,7 @@ export async function lastIssued(
 function revisionSkippedTo(command: Command): number {
   if (command.kind === 'skip-ahead') return command.revision;
   if (command.kind === 'advance-revision') return command.to;
+  // 'follow' makes the store a mirror, whose revisions continue above `base`.
   const isFollow = command.kind === 'mirror-control' && command.action.kind === 'follow';
   return isFollow ? command.action.base : 0;
 }

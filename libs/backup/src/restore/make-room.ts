@@ -17,7 +17,10 @@ import type { RestoreTarget } from './restore-target.ts';
 
 export interface PrepareOptions {
   readonly cluster: RestoreTarget;
-  /** Id of the target cluster's current history. */
+  /**
+   * The id under which the target cluster's own backups are currently kept. Such a line of backups
+   * is called a history.
+   */
   readonly clusterId: string;
   readonly progress: RestoreProgress;
 }
@@ -41,13 +44,14 @@ export async function makeRoom(
   const current = await cluster.revision();
   const oldClusterRevision = foreign?.revision ?? current;
   // The revision jumps ahead only in a full restore or a new cluster. A partial restore into a
-  // cluster in use keeps its revisions and its history.
+  // cluster in use keeps its revisions and the past versions of its keys.
   const startsOver = isFullRestore || (await cluster.isNew());
   const firstRevision = startsOver
     ? firstRevisionAfter(Math.max(oldClusterRevision, current))
     : undefined;
-  // `note` is the checkpoint, whose values a resumed restore reuses. `base` is the revision to jump
-  // to, and `undo` is the point to restore in order to undo this restore.
+  // `progress.note` is the saved checkpoint, so a resumed restore reuses these two values. `base`
+  // is the revision to jump to, if any. `undo` names the cluster's state before this restore, which
+  // an operator can restore to undo it.
   const { base = firstRevision, undo = { history: clusterId, revision: current } } = progress.note;
   await progress.save({ isChanging: true, undo, base });
   // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and
@@ -62,6 +66,8 @@ export async function makeRoom(
   const isForeign = foreign !== undefined;
   if (isForeign || base !== undefined) {
     const idBase = isForeign ? idBaseAfter(foreign.lastId, randomInt) : 0;
+    // `skipAhead` raises the revision and the id counter to at least these values, so 0 changes
+    // nothing. It returns false if the cluster's feature level is too low.
     if (!(await cluster.skipAhead(revision(base ?? 0), idBase))) {
       if (base !== undefined) await advanceWhenEmpty(options, range, revision(base));
       if (isForeign) warnings.push(IDS_WARNING);

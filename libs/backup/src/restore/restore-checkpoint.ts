@@ -16,11 +16,14 @@ export interface RestoreCheckpoint {
   /** True once the restore may have modified the cluster. */
   readonly isChanging?: boolean;
   /**
-   * The revision that the cluster jumps to before the keys are written. It is saved first, so that
-   * a resumed restore uses the same one.
+   * The revision that the cluster jumps to before the keys are written. The revision is saved
+   * before the jump, so that a resumed restore uses the same one.
    */
   readonly base?: number | undefined;
-  /** The range has been emptied, so it holds only keys written by this restore. */
+  /**
+   * True once the existing keys were removed from the key range that is being restored. That range
+   * then holds only keys written by this restore.
+   */
   readonly isEmptied?: boolean;
   /**
    * Keys of the backup that were not written, because a key of the same name was attached to a live
@@ -29,7 +32,10 @@ export interface RestoreCheckpoint {
   readonly held?: readonly string[];
   /** The number of keys that the cluster has refused, and the first of them with its error. */
   readonly refused?: RefusedKeys | undefined;
-  /** The point in the cluster's own backups to restore in order to undo this restore. */
+  /**
+   * Restoring this revision from the cluster's own backups undoes this restore. `history` is the id
+   * of the sequence of backups that has the revision.
+   */
   readonly undo?: { readonly history: string; readonly revision: number };
   /** Time of the last save, on the wall clock. */
   readonly savedMs: number;

@@ -33,6 +33,8 @@ export async function planDefinitions(
   const kinds = scratch.definitionKinds;
   const outcomes: Record<string, SettingOutcome> = {};
   for (const { name: kind, restore } of kinds.all) {
+    // `setting` names the field that has this kind's outcome in the restore's report. Some kinds
+    // are not reported.
     if (restore.setting === undefined) continue;
     const existing = byId(await cluster.definitions(kind), kinds);
     const backedUp = [...pagesOf(scratch, [kind])].flat();
@@ -63,6 +65,7 @@ export async function copyDefinitions(
   const outcomes: Record<string, SettingOutcome> = {};
   const differing: FoundDefinition[] = [];
   for (const { name: kind, restore } of kinds.all) {
+    // Skip the kinds that users do not define, which have no `isEquivalent`.
     if (restore.isEquivalent === undefined) continue;
     const present = byId(await cluster.definitions(kind), kinds);
     let same = 0;
@@ -85,7 +88,7 @@ export async function copyDefinitions(
   return { warnings, outcomes };
 }
 
-/** Returns the definitions that the cluster refuses. */
+/** Adds all of the backup's definitions, and returns those that the cluster refuses. */
 async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
   const refused: { readonly id: DefinitionId; readonly why: string }[] = [];
   for (const page of pagesOf(scratch, [])) {
@@ -136,6 +139,10 @@ function asRestored(found: FoundDefinition, kinds: DefinitionKinds): FoundDefini
   return pause === undefined ? found : { ...found, body: pause.pausedBody(found.body) };
 }
 
+/**
+ * Yields the backup's definitions in pages. `prefix` is `[kind]` for those of one kind, or empty
+ * for all.
+ */
 function* pagesOf(
   scratch: ScratchStore,
   prefix: readonly string[],

@@ -49,6 +49,8 @@ const EMPTY_CLUSTER_SETTINGS: Settings = {
 /** Rejects with `BackupError`. */
 export async function restoreFiles(options: RestoreFilesOptions): Promise<RestoredFiles> {
   const { target, keys, request, progress, store } = options;
+  // The cluster that is restored into does not exist yet, so it has no id and no backups of its
+  // own.
   const newCluster = { clusterId: '', isNew: true, prefersOwn: false };
   const source = await sourceCluster({ target, keys, from: request.from, ...newCluster });
   const lastRevision = request.revision;
@@ -58,8 +60,8 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const rebuilt = await rebuild(scratch, { source, request, progress, signal });
     const { backup, revision: at } = rebuilt;
     expectNoWriteAfter(scratch, at);
-    // The new cluster has no definitions yet. Here and in the next call, `true` selects a full
-    // restore.
+    // The new cluster has no definitions yet. For `planDefinitions` and `planSettings`, `true`
+    // selects a full restore.
     const definitions = await planDefinitions(scratch, { definitions: async () => [] }, true);
     const { outcome } = planSettings(settingsOf(scratch), EMPTY_CLUSTER_SETTINGS, true);
     const settings = { ...outcome, ...definitions };
@@ -101,6 +103,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
 function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
   const { revision: last } = scratch.machine;
   if (last === at) return;
+  // Read the first change of revision `last`. The empty namespace and bounds select all keys.
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   const { changes } = scratch.ask({ kind: 'changes', ...all, at: { revision: last, taken: 0 } });
   const record = changes[0]?.record;

@@ -2,9 +2,9 @@
  * Checks, before anything is changed, whether the cluster's definitions (such as quotas and
  * schemas) would refuse the writes of a restore. Definitions stay in force during the restore.
  *
- * Each rule is checked against the state after the restore: the keys that it writes, and those that
- * stay because they are outside its range or belong to a lease. A refusal names no key, because a
- * user with permission to restore may not have permission to read.
+ * Each definition is checked against the state after the restore: the keys that it writes, and
+ * those that stay because they are outside its range or belong to a lease. A refusal names no key,
+ * because a user with permission to restore may not have permission to read.
  */
 import type { PreviewedKey, RestorePreview } from '@kvstore/state-machine';
 import { type Revision, sharesPrefix } from '@kvstore/std';
@@ -29,6 +29,7 @@ const EMPTY = new Uint8Array(0);
 /** Throws `BackupError` REFUSED. */
 export async function expectWithinRules(plan: PlannedRestore): Promise<void> {
   const { cluster, range } = plan;
+  // A range without a namespace covers all namespaces.
   const isRestored = (namespace: string): boolean => (range.namespace ?? namespace) === namespace;
   for (const { name, restore } of plan.scratch.definitionKinds.all) {
     if (restore.check === undefined) continue;

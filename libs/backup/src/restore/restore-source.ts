@@ -14,13 +14,16 @@ import type { BackupTarget } from '../target/backup-target.ts';
 export interface SourceOptions {
   readonly target: BackupTarget;
   readonly keys: readonly BackupKey[];
-  /** Id of the current history of the cluster that is restored into. */
+  /** The id of the current history of the destination: the cluster that receives the restored data. */
   readonly clusterId: string;
-  /** No user has written to the cluster, so its own backups have nothing to restore. */
+  /** True if no user has written to the destination cluster, so its own backups have nothing to restore. */
   readonly isNew: boolean;
-  /** If the cluster has its own backups, they are used without checking for others. */
+  /**
+   * If true and the destination cluster has its own backups, they are used without looking for
+   * those of other clusters.
+   */
   readonly prefersOwn: boolean;
-  /** Id or name of the wanted cluster. */
+  /** Id or name of the source cluster that the user asked for. */
   readonly from: string | undefined;
 }
 
@@ -29,13 +32,14 @@ export interface SourceCluster {
   readonly id: string;
   readonly name: string;
   /**
-   * Host and data directory of the service that wrote last. They distinguish a store from its copy.
+   * Host and data directory of the backup service that last wrote to this history. They help the
+   * user to tell a store from a copy of that store.
    */
   readonly writer?: string | undefined;
   readonly repository: Repository;
   /** The history's backups, newest first. Never empty. */
   readonly backups: readonly BackupRecord[];
-  /** Records that are damaged, or that a later version wrote. */
+  /** The errors of backup records that are damaged, or that a later version of KVStore wrote. */
   readonly unreadable: readonly BackupError[];
   /** Warnings about histories that have branched from this one. */
   readonly warnings?: readonly string[];

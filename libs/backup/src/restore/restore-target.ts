@@ -33,7 +33,7 @@ export interface RestoreTarget {
   count(range: KeySelection): Promise<number>;
   /**
    * Removes the keys in the range, except those attached to live leases. Returns the number of keys
-   * kept. `onFilesRemoved` receives the number removed by each batch.
+   * kept. `onRemoved` receives the number removed by each batch.
    */
   remove(range: KeySelection, onRemoved: (keys: number) => void): Promise<number>;
   /**
@@ -42,12 +42,15 @@ export interface RestoreTarget {
    */
   skipAhead(to: Revision, idBase: number): Promise<boolean>;
   /**
-   * The fallback for `skipAhead` while processes of an older version run. Returns false if the
-   * cluster has any key that is not attached to a lease.
+   * Advances the revision to at least `to`. This is the fallback for `skipAhead` while processes of
+   * an older version run. Returns false if the cluster has any key that is not attached to a lease.
    */
   advanceRevision(to: Revision): Promise<boolean>;
   settings(): Promise<Settings>;
-  /** Replaces the access rules of revision `replaces`. Returns false if they have changed since. */
+  /**
+   * Stores new access rules, if the current ones still have the revision `replaces`. Returns false
+   * otherwise.
+   */
   setAccess(document: Uint8Array, replaces: number): Promise<boolean>;
   setRetention(rule: RetentionRule): Promise<void>;
   definitions(kind: string): Promise<readonly FoundDefinition[]>;
@@ -59,8 +62,8 @@ export interface RestoreTarget {
   /** Detaches the cluster's standbys and edges. They keep their data, but copy no later changes. */
   detachMirrors(): Promise<void>;
   /**
-   * Pauses the definitions whose kind has a `pause`, such as sinks, and resolves once no gateway is
-   * running any of them.
+   * Pauses the definitions that gateways run and that can be paused, such as sinks. Resolves once
+   * no gateway is running any of them.
    */
   pauseDefinitions(): Promise<void>;
   /**
@@ -69,7 +72,10 @@ export interface RestoreTarget {
    * key breaks a rule.
    */
   put(key: LiveKey): Promise<boolean>;
-  /** True if older processes forced `put` to write a key without its original version and timestamps. */
+  /**
+   * True if processes of an older version forced `put` to write a key without its original version
+   * and timestamps.
+   */
   readonly hasResetMetadata: boolean;
   /** Reads the key's current value. */
   read(key: LiveKey): Promise<KeptValue | undefined>;

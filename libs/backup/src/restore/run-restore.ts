@@ -40,8 +40,8 @@ const METADATA_WARNING =
 /** Rejects with `BackupError`, or with the reason of the signal. */
 export async function runRestore(options: RestoreOptions): Promise<void> {
   const { progress, scratch: scratchOptions } = options;
-  // `note` is the checkpoint. `isChanging` means that an earlier attempt may have modified the
-  // cluster, and `isEmptied` that it has already cleared the range.
+  // `progress.note` is the checkpoint. `isChanging` means that an earlier attempt may have modified
+  // the cluster, and `isEmptied` that it has already cleared the range.
   const { request, isEmptied, state } = progress.note;
   const isUntouched = progress.note.isChanging !== true && isEmptied !== true;
   const range = rangeOf(request);
@@ -51,9 +51,9 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const isRollback = state.source === undefined && looksLikeRollback(request);
   const source = await sourceOf(options, isRollback);
   /**
-   * A rollback assumes the cluster's own backups. If they have nothing to restore, the user may
-   * have meant another cluster's. Choosing again without that assumption throws SEVERAL_CLUSTERS if
-   * there are any.
+   * Called when the chosen backups have nothing to restore. A rollback chooses this cluster's own
+   * backups, but the user may have meant another cluster's. So choose again without that
+   * preference, which throws SEVERAL_CLUSTERS if other clusters have backups there too.
    */
   const expectNoOtherSource = async (): Promise<void> => {
     if (isRollback) await sourceOf(options, false);
@@ -81,7 +81,8 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
     // The last revision and id that the backup's cluster issued, which this cluster must skip. Not
-    // needed for its own backups, because a cluster never reuses its own revisions and ids.
+    // needed if the backup is this cluster's own, because a cluster never reuses its own revisions
+    // and ids.
     const issuedBySource =
       isEmptied === true || id === options.clusterId
         ? undefined
@@ -95,7 +96,8 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       const restored = new LiveKeys(scratch, at, range);
       await saveReplacedVersions(scratchOptions.folder, restored, options.cluster, range);
     }
-    // Restore settings before keys, so that keys that were protected by users are never exposed.
+    // Restore users and roles before keys, so that keys that need credentials are never readable
+    // without them. The other settings are restored with them.
     if (isEmptied !== true || state.settings === undefined) {
       const planned = await planDefinitions(
         scratch,
@@ -218,7 +220,8 @@ async function copy(
 function expectNoneRefused(progress: RestoreProgress, warnings: readonly string[]): void {
   const { refused, state } = progress.note;
   if (refused === undefined) return;
-  // The gateway appends the key to the message, for users who may see it.
+  // The refused key is stored separately, as `changedKey`. The gateway adds it to the error message
+  // only for users who may see that key.
   progress.update({
     changedKey: refused.first,
     warnings: warningsOf(progress.note).concat(warnings),

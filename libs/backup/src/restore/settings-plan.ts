@@ -1,5 +1,6 @@
 /**
- * Decides what a restore does with users, roles, limits and the retention of history.
+ * Decides what a restore does with users, roles, limits and the retention of history. Users, roles
+ * and the limits of namespaces are stored together in one document, the access rules.
  *
  * Invariants
  *   1. After a full restore, a cluster has users if the backup had any.
@@ -29,7 +30,10 @@ export interface SettingsPlan {
   readonly retention: RetentionRule | undefined;
 }
 
-/** Only gateways understand the rest of the document. It is carried over as it is. */
+/**
+ * The parts of the access rules that a restore merges. All other fields are carried over unchanged,
+ * because only gateways understand them.
+ */
 const rulesSchema = z.looseObject({
   users: z.array(z.unknown()),
   roles: z.array(z.looseObject({ name: z.string() })),
@@ -45,8 +49,8 @@ export function planSettings(
 ): SettingsPlan {
   const [fromBackup, fromCluster] = [rulesOf(backup, 'backup'), rulesOf(cluster, 'cluster')];
   const restoresRules = isFullRestore && fromCluster.users.length === 0;
-  // If both have a role of the same name, the backup's wins, because restored users must keep their
-  // permissions.
+  // If the backup and the cluster both have a role of the same name, the backup's wins, because
+  // restored users must keep their permissions.
   const keptRoles = fromCluster.roles.filter(
     ({ name }) => !fromBackup.roles.some((role) => role.name === name),
   );

@@ -1,7 +1,8 @@
 /**
  * Removes the backups that a rule does not keep, then the objects that only they needed.
  *
- * Records are removed first, which keeps every remaining backup complete. If the process dies,
+ * Each backup has a record, which lists its files. Records are removed before objects (files and
+ * pieces of the log), so every backup that still has a record is complete. If the process dies,
  * objects are left that nothing needs, and the next run removes them.
  */
 import type { BackupError } from '../backup-error.ts';
@@ -35,9 +36,9 @@ const BATCH = 1_000;
 const RECENT_MS = 24 * 3_600_000;
 
 /**
- * Nothing up to the log index `sharedTo` is removed, because a line of backups that has forked from
- * this one (another history) shares that part. -1 means that there is no fork. Throws `BackupError`
- * if the target fails.
+ * Prunes one history, which is a line of backups. Another history may have forked from this one at
+ * the log index `sharedTo`. That fork shares everything up to this index, so that part is kept. -1
+ * means that there is no fork. Throws `BackupError` if the backup destination fails.
  */
 export async function prune(
   repository: Repository,

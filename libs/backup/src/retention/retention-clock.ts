@@ -88,7 +88,7 @@ export class RetentionClock {
 
   /**
    * Returns the baseline for the first reading: the latest time known to have been reached before
-   * the service started. Returns undefined if the target does not respond.
+   * the service started. Returns undefined if the backups are needed for this and cannot be listed.
    */
   async #readBaseline(): Promise<RetentionTime | undefined> {
     const { clock, notePath, isSingleNode, backups } = this.#options;

@@ -11,6 +11,7 @@ import type { ScratchStore } from './scratch-store.ts';
 
 export interface ComparisonOptions {
   readonly revision: Revision;
+  /** Restricts which keys are read from the scratch store. */
   readonly choice?: KeySelection;
   /** Fraction of the keys that is compared, from 0 to 1. */
   readonly rate: number;
@@ -37,8 +38,8 @@ export interface Comparison {
   /** The first 100 differences. */
   readonly differences: readonly Difference[];
   /**
-   * True if keys were read but not compared, because the other source no longer has the revision or
-   * `rate` is 0.
+   * True if some or all of the comparison was skipped, so that only the backup's own files were
+   * fully checked. That happens if the other source no longer has the revision, or if `rate` is 0.
    */
   readonly isFilesOnly?: boolean;
 }

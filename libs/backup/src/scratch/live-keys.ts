@@ -3,8 +3,8 @@
  * revision, with all the attributes that a restore preserves. They are read page by page, and large
  * values chunk by chunk, so memory is bounded.
  *
- * As in every read at a revision, only removals hide a key. So a key that had expired but was not
- * removed yet is included.
+ * As in every read at a given revision, expiry times are not checked. So a key that had expired but
+ * was not removed yet is included.
  */
 import { setImmediate } from 'node:timers/promises';
 import type { RangeQuery, Tag, ValueRecord } from '@kvstore/state-machine';
@@ -12,7 +12,7 @@ import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { ScratchStore } from './scratch-store.ts';
 import { storedNamespaces } from './stored-namespaces.ts';
 
-/** A value and its attributes. */
+/** A value, with the attributes that a restore keeps. */
 export interface KeptValue {
   /**
    * Large values come in chunks of at most 256 KiB. They can be read until the store is closed.
@@ -53,7 +53,7 @@ export interface LeftOut {
 
 const EMPTY = new Uint8Array(0);
 const PAGE_KEYS = 1_000;
-/** Above the size limit that range queries apply themselves, so that pages are as large as possible. */
+/** Range queries have their own size limit. This one is higher, so that pages are as large as they allow. */
 const PAGE_BYTES = 1024 * 1024;
 
 /** The live keys in order of namespace and key. Can be read once. */

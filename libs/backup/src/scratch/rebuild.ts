@@ -60,9 +60,9 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
         error instanceof BackupError && BACKUP_SPECIFIC_CODES.includes(error.code);
       if (!isBackupSpecific) throw error;
       failure ??= error;
-      // `OUT_OF_RANGE` means that the backup is intact but newer than the point, so it gets no
-      // warning. Such a backup is a candidate only because its record shows too low a revision.
-      // That happens if the revision of an empty cluster had jumped ahead.
+      // `OUT_OF_RANGE` means that the backup is intact but newer than the restore point, so it gets
+      // no warning. It was tried only because its record shows a lower revision than its data has.
+      // The two differ if the cluster's revision had jumped ahead while the cluster was empty.
       if (error.code !== 'OUT_OF_RANGE') skipped.push({ backup, error });
       continue;
     }
@@ -109,7 +109,7 @@ function pointOf({ time, revision: at }: RebuildOptions['request']): RestorePoin
   return at === undefined ? { kind: 'end' } : { kind: 'revision', revision: revision(at) };
 }
 
-/** Returns the backups from which the point can be reached. Never empty. */
+/** Returns the backups from which the point can be reached, newest first. Never empty. */
 async function backupsBefore(
   { repository, backups }: SourceCluster,
   { backup, time }: RebuildOptions['request'],

@@ -46,6 +46,7 @@ export async function replay(
   entries: AsyncIterable<LogEntry>,
   point: RestorePoint,
 ): Promise<Replayed> {
+  // Refuse a point that is older than the backup.
   expectNotBefore(scratch, point);
   let revision = alreadyReached(scratch, point);
   revision ??= await applyUpTo(scratch, entries, point).catch((error: unknown) => {
@@ -73,6 +74,7 @@ async function applyUpTo(
     const { revision: before } = machine;
     await apply(scratch, entry);
     if (point.kind === 'revision' && machine.revision >= point.revision) {
+      // Refuse a revision that never existed, because an earlier restore jumped over it.
       expectNotSkipped(scratch, before, point.revision);
       return point.revision;
     }
@@ -90,7 +92,10 @@ function withLastIntactRevision(error: unknown, { machine }: ScratchStore): unkn
   return new BackupError(error.code, error.message, remedy, error);
 }
 
-/** The revision of the point, if the store has passed it in an earlier attempt. */
+/**
+ * Returns the revision of the restore point if the store has already reached that point, as after
+ * an interrupted replay.
+ */
 function alreadyReached(scratch: ScratchStore, point: RestorePoint): Revision | undefined {
   const { revision, logTime } = scratch.machine;
   if (point.kind === 'revision' && point.revision <= revision) return point.revision;
@@ -115,7 +120,10 @@ async function apply(scratch: ScratchStore, entry: LogEntry): Promise<void> {
   }
 }
 
-/** Checks the chain of the entry that ends a replay without being applied. */
+/**
+ * Checks that `entry` continues the chain. This is for the first entry past the requested time,
+ * which ends the replay but is never applied, so `apply` does not check it.
+ */
 function expectChained({ applied }: ScratchStore, entry: LogEntry): void {
   const { index, term, kind, body, chain } = entry;
   if (nextChain(applied.chain, index, term, kind, body) !== chain) throw foreignLogError(index);

@@ -1,4 +1,8 @@
-/** The points that a restore can end at, and the mapping from a time to a revision. */
+/**
+ * The points that a restore can end at, and the mapping from a time to a revision. A restore loads
+ * a backup's snapshot into a temporary (scratch) store, and replays the archived log on it. The
+ * store's `origin` is the position of that snapshot.
+ */
 import { writtenAt } from '@kvstore/state-machine';
 import type { LogTimeMs, Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -46,8 +50,9 @@ export function expectNotSkipped(
 }
 
 /**
- * The error for a point after the end of the log. The cluster may have been idle since, or its
- * writes may be lost, so the operator must explicitly choose the last state.
+ * The error for a point after the end of the log. The restore cannot tell whether the cluster was
+ * idle after that end, or made writes that were never archived. So the operator must explicitly
+ * choose the last archived state.
  */
 export function pastEndError(
   { machine }: ScratchStore,
@@ -92,8 +97,8 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
  * without changing keys, so a page of changes may be empty.
  */
 function changeTime(scratch: ScratchStore, revision: Revision): number {
-  // Query all namespaces. With `bytesMax: 0`, a page holds at most one change. In a position,
-  // `taken` counts the changes of its revision that were already read.
+  // The empty namespace selects all namespaces. With `bytesMax: 0`, a page holds at most one
+  // change. In a position, `taken` counts the changes of its revision that were already read.
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   for (let at = { revision, taken: 0 }; at.revision <= scratch.machine.revision;) {
     const { changes, next } = scratch.ask({ kind: 'changes', ...all, at });

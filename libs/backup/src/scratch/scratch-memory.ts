@@ -18,8 +18,9 @@ const SIZE_MAX = 32 * MIB;
 const SIZE_MIN = 2 * MIB;
 const MEMORY_DIVISOR = 128;
 /**
- * The work limit caps the bytes that applying a command may take, and leaves room for caches and
- * requests. An entry that takes this multiple of the limit would run the process out of memory.
+ * A process's work limit caps the bytes that applying a command may take. The limit is derived from
+ * the process's memory, and leaves room for caches and requests. An entry that takes this multiple
+ * of the limit would run the process out of memory.
  */
 const FATAL_LIMIT_FACTOR = 3;
 
@@ -58,8 +59,9 @@ export function replayMemoryGuard(
       // True would request an estimate of the entry's work before it is applied.
       return false;
     },
-    // Called when an entry's work exceeds `threshold`. The entry still passes if the cluster that
-    // wrote it had a work limit no higher than this process's.
+    // Called when an entry's work exceeds `threshold`. `machine.workLimit` is the limit of the
+    // cluster that wrote the entry. If that limit is no higher than this process's, the entry is
+    // applied anyway.
     onHeavyWork() {
       if ((machine.workLimit?.bytes ?? Infinity) <= ownLimit) return;
       throw new BackupError(

@@ -222,8 +222,9 @@ export class ScratchStore {
     await this.#guarded(() => removeOrigin(this.#disk));
     this.#content = undefined;
     const steps = startOver(store, this.#options.features, start);
-    // Each step is recorded as a synthetic log entry with this body. The new revision is random, so
-    // two restores of one backup get different chains, and cannot be mistaken for each other.
+    // Each step is recorded as a synthetic log entry with this body. The new cluster's first
+    // revision, `start.revision`, is random, so two restores of one backup get different chains,
+    // and cannot be mistaken for each other.
     const body = encodeUtf8(`restored at ${start.revision}`);
     try {
       let step = steps.next();
@@ -255,6 +256,7 @@ export class ScratchStore {
     const { machine } = this.#installed;
     try {
       const result = decodeResult<Asked>(query.kind, machine.query(query, isTimeUp));
+      // Only an `Unreadable` result has a `kind`. It leads to the OUT_OF_RANGE error below.
       if (!('kind' in result)) return result;
     } catch (error) {
       throw scratchFailure(this.#options.folder, error);

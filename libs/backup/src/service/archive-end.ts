@@ -90,6 +90,10 @@ async function lastContiguousPiece(
   return last;
 }
 
+/**
+ * Reads a piece to find its last entry. The `false` passed to `log.read` means that the piece need
+ * not be encrypted.
+ */
 async function endOf({ log }: Repository, piece: LogPiece): Promise<LogPosition> {
   let end: LogPosition | undefined;
   const name = pieceName(piece);

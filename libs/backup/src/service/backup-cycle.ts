@@ -21,12 +21,15 @@ import type { Jobs } from './jobs.ts';
 
 export interface CycleSettings {
   readonly maker: Pick<BackupMaker, 'make'>;
-  /** Shared with restores from the same target. */
+  /** The job queue, which is shared with restores from the same backup target. */
   readonly jobs: Jobs;
   /** If undefined, only the first backup is automatic, and later ones are made on request. */
   readonly schedule: Schedule | undefined;
   readonly retention: RetentionRule;
-  /** Default: `clock`, without jumps. */
+  /**
+   * The clock by which backups age, which discounts sudden jumps of time. If absent,
+   * `CycleOptions.clock` is used, and nothing is discounted.
+   */
   readonly retentionClock?: RetentionClock | undefined;
   readonly onNotice: (notice: BackupNotice) => void;
 }
@@ -103,7 +106,10 @@ export class BackupCycle {
     return this.#queued;
   }
 
-  /** Forgets the last backup, because the service has switched to another history (line of backups). */
+  /**
+   * Forgets the last backup, because the service has switched to another history (a series of
+   * backups with their archived log).
+   */
   reset(): void {
     this.last = undefined;
     this.#unverified = undefined;
@@ -139,7 +145,7 @@ export class BackupCycle {
     return record;
   }
 
-  /** Runs in the background; failures are already reported. */
+  /** Runs in the background. Errors are swallowed here, because the jobs have already reported them. */
   async #verifyAndPrune(backup: BackupRecord, failures = 0): Promise<void> {
     if (this.#options.health !== undefined) {
       await this.#options.tryRestore(backup.id).catch((error: unknown) => {
@@ -159,7 +165,8 @@ export class BackupCycle {
     await this.#options.updateHealth();
     if (health?.state.isRestorable === false) return;
     const { id, repository } = await histories.verifiedCurrent();
-    // Histories forked from this one share its log up to this index, so that part must be kept.
+    // A copied or rolled-back cluster forks a new history. Such forks share this history's log up
+    // to this index, so that part must be kept.
     const sharedTo = sharedEnd(await histories.readForks(), id);
     const { nowMs = clock.wallMs(), jumps = [] } = (await retentionClock?.read()) ?? {};
     const pruned = await prune(repository, { ...retention, jumps }, () => nowMs, sharedTo);

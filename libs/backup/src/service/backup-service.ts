@@ -3,9 +3,9 @@
  * In parallel it archives the log continuously, and copies the backups and the log to a second
  * target.
  *
- * A target, or destination, is a folder or bucket. A history is one line of backups in it, with
- * their archived log. A cluster whose data was cloned or rolled back starts a new history, called a
- * fork.
+ * A target, or destination, is a folder or bucket. A history is a series of backups in a target,
+ * with their archived log. A cluster whose data was cloned or rolled back starts a new history,
+ * called a fork.
  *
  * `clock.wallMs` returns log time (the cluster's clock).
  */
@@ -53,7 +53,10 @@ const TICK_MS = 250;
  * are used.
  */
 const SURVEY_TIMEOUT_MS = 1_500;
-/** Timeout for stopping the service. It leaves the rest of the process time to stop. */
+/**
+ * How long `stop` waits for the archive. The wait is short, so that the rest of the process has
+ * time to stop.
+ */
 const STOP_MS = 3_000;
 const STOP_COPY_MS = 1_000;
 /** Interval between scans for histories that clones of the cluster have begun. */
@@ -86,8 +89,9 @@ export class BackupService {
     this.#jobs = options.jobs;
     this.#runner = new JobRunner({
       ...options,
-      // A failed first backup is retried as early as possible, whatever the schedule: the archive
-      // needs it as a base, and requests it again.
+      // `#cycle.last` is the last backup. Until there is one, a failed backup is retried as early
+      // as possible, whatever the schedule. Why: the archived log needs a backup to start from, so
+      // the archive keeps requesting one.
       nextTryAtMs: (earliestMs) => (this.#cycle.last ? this.#cycle.nextAtMs : earliestMs),
     });
     this.#progress = new ArchiveProgress({
@@ -157,6 +161,7 @@ export class BackupService {
         timers: options.timers,
         check: () => this.#checkHealth(),
         rearchiveFromGap: () => this.#archive.restart(),
+        // `followUp` is the verification and retention that run after a backup.
         backUp: () => this.make().then(() => this.#cycle.followUp),
       });
     this.#copier =
@@ -258,7 +263,7 @@ export class BackupService {
     return (await this.#histories.lastUsed()).folder.clusterId;
   }
 
-  /** Whether another service has run for the cluster since this one last did. */
+  /** Whether another backup service has served this cluster since this service last ran. */
   async wasTakenOver(): Promise<boolean> {
     await this.ownHistoryId();
     return this.#histories.wasTakenOver === true;

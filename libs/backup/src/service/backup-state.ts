@@ -23,10 +23,11 @@ export interface BackupState {
   readonly nextAtMs: number | undefined;
   /** The newest backup that has not failed verification. */
   readonly newest: BackupRecord | undefined;
-  /** Everything up to this entry is in the target. */
+  /** The log is archived up to this entry in the target (the backup destination). */
   readonly archived: LogIndex | undefined;
   /** Why the log is not archived: the last attempt has failed, or the target hangs. */
   readonly archiveError: BackupError | undefined;
+  /** The committed entries that are not archived yet: their number, and the age of the oldest. */
   readonly lag: { readonly entries: number; readonly ms: number };
   /** Number of backups made since the service started. */
   readonly made: number;
@@ -44,6 +45,6 @@ export interface BackupState {
   readonly ranges: readonly RestoreRange[] | undefined;
   /** True while `verifyAll` is running. */
   readonly isVerifyingAll: boolean;
-  /** Undefined if there is no second target. */
+  /** The state of copying the backups to a second target. Undefined if there is none. */
   readonly copy: (CopyState & Pick<BackupState, 'ranges'>) | undefined;
 }

@@ -1,11 +1,11 @@
 /**
- * Keeps the archive of the log up to date. A hold asks the cluster to retain entries until they are
- * archived.
+ * Continuously copies the cluster's log to the archive in the backup target. A `LogTail` reads the
+ * committed entries, and a `LogHold` asks the cluster to retain them until they are archived.
  *
  * Archiving runs in rounds, each until a failure or a `restart`. A round continues the history (a
- * line of backups and their log) that `Histories` has chosen. It starts where the archive ends,
- * even if a newer backup exists. If the cluster no longer has the next entry, the round starts from
- * a backup after that entry, which is made if needed.
+ * line of backups and their log) that `Histories` has chosen. The round starts where the archive
+ * ends, even if a newer backup exists. If the cluster no longer has the next entry, the round
+ * starts from a backup that includes that entry. Such a backup is made if there is none.
  */
 import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -34,8 +34,9 @@ interface Monitor {
 
 const CHECK_MS = 5_000;
 /**
- * If the archive's end is still unknown after this time, the log is held without a position. That
- * is not done at once, because it makes members of earlier releases log a spurious gap.
+ * If the archive's end is still unknown after this time, a hold is requested that names no first
+ * entry. Such a hold is not requested at once, because members of earlier releases then report a
+ * gap that does not exist.
  */
 const SLOW_START_MS = 20_000;
 
@@ -44,7 +45,7 @@ export class ContinuousArchive {
   readonly #hold: LogHold;
   #tail: LogTail | undefined;
   #checkTimer: Timer | undefined;
-  /** Holds the log if the target neither answers nor fails. */
+  /** Requests the hold after `SLOW_START_MS`, in case the backup target neither answers nor fails. */
   #slowStartTimer: Timer | undefined;
   /** The last entry that could not be read from the cluster, and whether a backup has it. */
   #lost: { history: string; index: number; isBackedUp: boolean } | undefined;
@@ -74,6 +75,8 @@ export class ContinuousArchive {
         const againInMs = backoffMs(JOB_RETRY, this.#failures++);
         this.#options.onFailure(error, againInMs);
         await this.#pause(againInMs);
+        // After a gap or a broken chain, archiving can resume only from a backup that includes the
+        // unreadable entry.
         if (!(error instanceof BackupError) && !this.#lost?.isBackedUp)
           await this.#backUpAfterGap();
       }
@@ -89,7 +92,10 @@ export class ContinuousArchive {
     this.#endPause();
   }
 
-  /** Starts a new round at the first gap, switching to the next history if the current one was lost. */
+  /**
+   * Ends the current round. The next round starts at the first gap in the archive, in the next
+   * history if the current one was lost.
+   */
   restart(): void {
     this.#tail?.stop();
   }
@@ -139,6 +145,7 @@ export class ContinuousArchive {
     let isChecking = false;
     const check = async (): Promise<void> => {
       const { index } = tail.position;
+      // Throws if this service has lost its claim to be the history's writer.
       await history.claim.check();
       this.#failures = 0;
       // A commit index below the entries already read means that the cluster was rolled back while

@@ -55,8 +55,8 @@ interface Candidate {
   readonly id: string;
   readonly writer: Writer | undefined;
   /**
-   * The history's last entry, and whether it is from this cluster's log. Undefined if the history
-   * is empty.
+   * The history's last entry, and whether it is from this cluster's log: 'own', 'foreign', or
+   * 'unknown' if that cannot be checked. Undefined if the history is empty.
    */
   readonly end: { readonly index: number; readonly ancestry: Ancestry } | undefined;
 }
@@ -95,7 +95,7 @@ export class Histories {
     this.#forkIndex = new Forks(options.target, options.clusterId, options.keys);
   }
 
-  /** The result of the last `readForks`. */
+  /** The cluster's histories other than the first, as found by the last `readForks`. */
   get forks(): readonly Fork[] {
     return this.#forks;
   }
@@ -138,7 +138,9 @@ export class Histories {
 
   async #choose(): Promise<History> {
     const { clusterId, target, notePath } = this.#options;
-    // Why: a node that is cut off from its cluster must not take the history back from its successor.
+    // After another service has taken the claim, choose again only if a leader confirms a commit
+    // index. A node that is cut off from its cluster must not take the history back from its
+    // successor.
     const wasTaken = this.#lostClaimError?.code === 'SECOND_WRITER';
     if (wasTaken && (await this.#options.confirmedCommit()) === undefined)
       throw this.#lostClaimError;
@@ -262,7 +264,10 @@ export class Histories {
   }
 }
 
-/** Prefers the history that this data directory last wrote to, if it is still there. */
+/**
+ * Chooses the history that a new one is recorded as forking from. Prefers the history that this
+ * data directory last wrote to, if it is still there.
+ */
 function parentAmong(candidates: readonly Candidate[], previous: Candidate | undefined): Candidate {
   if (previous?.writer !== undefined) return previous;
   return candidates.find(({ end }) => end) ?? (candidates[0] as Candidate);

@@ -30,16 +30,16 @@ export interface RestoreServiceOptions {
   readonly keys: readonly BackupKey[];
   /** The cluster that is restored into. */
   readonly clusterId: string;
-  /** Id of the history that holds this cluster's own backups. */
+  /** Id of the history (a series of backups with their archived log) that this cluster writes to. */
   readonly ownHistory: () => Promise<string>;
-  /** Whether another service has run for the cluster since this one last did. */
+  /** Whether another node's backup service has run for the cluster since this one last did. */
   readonly wasTakenOver: () => Promise<boolean>;
   readonly client: ClusterCalls;
   /** The features of the state machine, as the cluster's storages have them. */
   readonly features: readonly ApplyFeature[];
   /** Whether the cluster encrypts its data at rest. */
   readonly isEncrypted: boolean;
-  /** Shared with the backups of the same target. */
+  /** The queue that runs one job at a time. Shared with the backups of the same target. */
   readonly jobs: Jobs;
   /** Absolute path of the folder for restore checkpoints and scratch stores. */
   readonly folder: string;
@@ -69,7 +69,7 @@ const READ_ONLY_PHASES: readonly RestorePhase[] = ['waiting', 'choosing', 'readi
 export class RestoreService {
   readonly #options: RestoreServiceOptions;
   readonly #stopping = new AbortController();
-  /** The running or last restore. `note` is its current checkpoint. */
+  /** The running or last restore. `RestoreProgress.note` is its current checkpoint. */
   #progress: RestoreProgress | undefined;
   /** The restore that was interrupted when the previous process exited. */
   #resumed: RestoreProgress | undefined;
@@ -194,6 +194,7 @@ export class RestoreService {
       });
       await runRestore({
         ...this.#options,
+        // `runRestore` expects the id of the cluster's current history in this field.
         clusterId: await this.#options.ownHistory(),
         cluster: new ClusterTarget({ client, clock: logClock, retrier }),
         progress,

@@ -20,16 +20,25 @@ import type { Jobs } from './jobs.ts';
 import { withTimeout } from './with-timeout.ts';
 
 export interface VerifierOptions {
+  /**
+   * The primary destination. `target.stall` is an error that is set while a call to the destination
+   * hangs.
+   */
   readonly target: BackupTarget;
+  /** The second destination, if any, to which `copier` copies the backups. */
   readonly copy: DestinationMonitor | undefined;
   readonly copier: BackupCopier | undefined;
   readonly jobs: Jobs;
   readonly archive: {
-    /** The last entry that is in the target. */
+    /** The index of the last log entry that is archived in `target`. */
     end(): number;
     error(): BackupError | undefined;
     retryNow(): void;
   };
+  /**
+   * Returns a commit index that covers every entry committed before the call, or undefined if no
+   * leader confirms one.
+   */
   readonly confirmedCommit: () => Promise<number | undefined>;
   /** Restores the newest backup, reads the log after it, and repairs both. */
   readonly runTrialRestore: () => Promise<void>;
@@ -104,7 +113,10 @@ export class Verifier {
     if (this.#blockingError !== undefined) this.#retryAtMs = -Infinity;
   }
 
-  /** Called when the service switches to another line of backups, whose log may end before `#requiredIndex`. */
+  /**
+   * Called when the service switches to another history (a series of backups with their archived
+   * log). That log may end before `#requiredIndex`.
+   */
   resetRequiredIndex(): void {
     this.#requiredIndex = 0;
   }
@@ -151,8 +163,8 @@ export class Verifier {
     if (copy && copier) {
       await this.#unlessStalled([target, copy.target], async () => {
         await copier.verify();
-        // A second round may be needed, because a round stops at pieces of the log that are being
-        // merged.
+        // The copier may need a second pass, because a pass stops at pieces of the archived log
+        // that are being merged.
         const { health, error } = copier.state;
         if (health && !error && lastVerifiedIndex(health) < (requiredIndex ?? 0))
           await copier.verify();

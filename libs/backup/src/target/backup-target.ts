@@ -9,7 +9,7 @@ export interface StoredObject {
 export interface FolderFacts {
   /** Identifies the directory. Differs for another directory at the same path, and on another machine. */
   readonly identity: string;
-  /** True if the requested `child` directory exists and is empty. */
+  /** True if the subdirectory named in the call of `folderFacts` exists and is empty. */
   readonly hasEmptyChild: boolean;
 }
 
@@ -32,7 +32,10 @@ export interface BackupTarget {
   list(prefix: string, after?: string): AsyncIterable<StoredObject>;
   /** No error if there is no such object. */
   remove(path: string): Promise<void>;
-  /** Absent if the target is not a folder. `child` is the name of a directory in it. */
+  /**
+   * Describes the target's folder and its subdirectory `child`. This method is absent if the target
+   * is not a folder.
+   */
   readonly folderFacts?: ((child: string) => Promise<FolderFacts>) | undefined;
   close(): Promise<void>;
 }

@@ -4,11 +4,12 @@
  * Invariants
  *   1. A file under its final name is whole and durable: it is written elsewhere, synced and
  *      renamed, then the directories above it are synced.
- *   2. Nothing is read, written or removed outside of the folder: paths are checked, and links
- *      inside of it are not followed.
+ *   2. Nothing is read, written or removed outside of the folder: paths are checked, and symbolic
+ *      links inside of it are not followed.
  *   3. The folder itself is never created. If it were, backups for an unmounted network drive would
  *      fill the underlying disk. For the same reason `MountGuard` refuses a bare mount point.
- *   4. A file system that hangs blocks one thread of the process: all calls go through `FileCalls`.
+ *   4. A file system that hangs blocks at most one thread of the process, because all calls go
+ *      through `FileCalls`, which runs one at a time.
  */
 import { constants } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, rename, stat, unlink } from 'node:fs/promises';
@@ -107,6 +108,10 @@ export class FolderTarget implements BackupTarget {
     await this.#sync(dirname(absolute));
   }
 
+  /**
+   * Returns an identity of the physical folder, and whether its subdirectory `child` exists and is
+   * empty.
+   */
   async folderFacts(child: string): Promise<FolderFacts> {
     checkObjectPath(child);
     const names = (await this.#hasDirectory(child))
@@ -124,8 +129,8 @@ export class FolderTarget implements BackupTarget {
   async close(): Promise<void> {}
 
   /**
-   * Recursively lists the entries of `directory` whose names begin with `namePrefix`. `directory` is
-   * empty or ends with a slash.
+   * Recursively lists the entries of `directory` whose names begin with `namePrefix`. `directory`
+   * is '' or ends with a slash. Only files whose path sorts after `after` are listed.
    */
   async *#list(directory: string, namePrefix: string, after: string): AsyncGenerator<StoredObject> {
     const absolute = join(this.#root, directory);
@@ -198,7 +203,10 @@ export class FolderTarget implements BackupTarget {
     return true;
   }
 
-  /** Returns the directories in sync order: from the deepest up to the folder itself. */
+  /**
+   * Creates `directory` and its missing parents. Returns the directories to sync, from the deepest
+   * up to the backup folder itself.
+   */
   async #makeDirectories(directory: string): Promise<readonly string[]> {
     const paths = this.#directoriesTo(directory);
     for (const path of paths) {

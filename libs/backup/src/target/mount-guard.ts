@@ -15,7 +15,7 @@ import { readStateFile, writeStateFile } from '../state-file.ts';
 import { isClusterId } from '../repository/cluster-folder.ts';
 
 export interface MountGuardOptions {
-  /** A file in the data directory. */
+  /** The path of the state file, in the data directory. */
   readonly notePath: string;
   readonly clusterId: string;
 }
@@ -50,6 +50,7 @@ export class MountGuard {
     // A mounted directory is on a different device than its parent.
     const isMounted = (await stat(dirname(await realpath(this.#root)))).dev !== found.dev;
     const isSuspect = !isMounted && (wasMounted || this.#inUse !== undefined);
+    // Backups are kept in folders that are named by a cluster id.
     if (isSuspect && !(await readdir(this.#root)).some(isClusterId)) {
       throw new BackupError(
         'TARGET_INVALID',

@@ -75,7 +75,8 @@ export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<
     ...(credentials && { credentials }),
     // Non-AWS servers seldom have a host name for each bucket, and refuse newer checksums.
     ...(isNonAws && { forcePathStyle: true, requestChecksumCalculation: 'WHEN_REQUIRED' }),
-    // Objects have checksums of their own, which also cover resumed downloads.
+    // The SDK need not validate responses: the backup format has its own checksums, which also
+    // cover resumed downloads.
     responseChecksumValidation: 'WHEN_REQUIRED',
     maxAttempts: limits.attempts,
     customUserAgent,

@@ -114,7 +114,7 @@ const DIAGNOSES: ReadonlyMap<string, Diagnosis> = new Map([
   ['BadDigest', UNREACHABLE],
   ['OperationAborted', UNREACHABLE],
   ['NoSuchUpload', UNREACHABLE],
-  // Ceph, MinIO and Swift.
+  // The codes that Ceph, MinIO and Swift use for a full disk or an exceeded quota.
   ['QuotaExceeded', FULL],
   ['XMinioStorageFull', FULL],
   ['XMinioAdminBucketQuotaExceeded', FULL],

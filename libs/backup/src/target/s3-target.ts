@@ -64,6 +64,7 @@ class S3Target implements BackupTarget {
     this.name = `s3://${[bucket, ...folders].join('/')}`;
   }
 
+  /** `bytes` is the estimated size of the object, from which the size of the upload's parts is chosen. */
   async put(path: string, parts: AsyncIterable<Uint8Array>, bytes = 0): Promise<void> {
     checkObjectPath(path);
     const [folder, ...names] = path.split('/');
@@ -173,7 +174,10 @@ class S3Target implements BackupTarget {
     }
   }
 
-  /** A bad listing is an error, because the files of a backup missing from it would be pruned. */
+  /**
+   * A bad listing is an error, because it may omit a backup. Pruning would then take that backup's
+   * files for unused, and delete them.
+   */
   #badListingError(reason: string): BackupError {
     const remedy = 'Use a general purpose bucket, and a server that lists as S3 does.';
     return new BackupError('TARGET_INVALID', `${this.name}: ${reason}`, remedy);
