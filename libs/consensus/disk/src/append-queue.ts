@@ -10,8 +10,8 @@ import type { Entry } from '@kvstore/raft';
 import { recordBytes } from './log-record.ts';
 
 /**
- * One call of `add`. `acknowledged` is the highest index that the replica had acknowledged by then,
- * and is stored with each record.
+ * One call of `add`. `acknowledged` is the highest log index that this Raft member had acknowledged
+ * by then, and is stored with each record.
  */
 interface Append {
   readonly entries: readonly Entry[];

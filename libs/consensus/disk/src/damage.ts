@@ -9,15 +9,15 @@ import type { LogIndex } from '@kvstore/std';
 
 export interface DamageHandlers {
   /**
-   * Called before anything is written if data that had been durable cannot be read. When it
-   * resolves, the log continues with what comes before the damage. Without this handler, opening a
+   * Called if data that had been durable cannot be read, before the log is modified. If the promise
+   * resolves, the log continues with the entries before the damage. Without this handler, opening a
    * damaged log fails.
    */
   readonly onDamage?: (error: LogError) => Promise<void>;
   /**
-   * Called before an unreadable end of the log is truncated, with the highest index that it could
-   * hold. The tail may be a write that never completed. It may also be an acknowledged write that
-   * was damaged later, and the two cannot be told apart.
+   * Called before an unreadable end of the log is truncated, with the highest index that this tail
+   * could hold. The tail may be a write that never completed. It may also be an acknowledged write
+   * that was damaged later, and the two cannot be told apart.
    */
   readonly onTornTail?: (lastIndex: LogIndex) => Promise<void>;
 }
@@ -45,7 +45,10 @@ export class Damage {
     this.#error = error;
   }
 
-  /** Resolves when the tail may be cut off. */
+  /**
+   * Resolves when the tail may be truncated. `onTornTail` is skipped if `onDamage` has already
+   * accepted a loss.
+   */
   async acceptTornTail(lastIndex: LogIndex): Promise<void> {
     if (this.#error === undefined) await this.#handlers.onTornTail?.(lastIndex);
   }

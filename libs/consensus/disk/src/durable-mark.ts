@@ -1,14 +1,16 @@
 /**
- * The durable mark is the sequence number of a log record that is known to be durable. It is stored
- * in a file of its own with two slots (`slot-file.ts`). Recovery uses it to judge an unreadable
- * record at the end of the log: up to the mark it is damage, and beyond the mark it may be a torn
- * write (`DESIGN.md`, "Crash points").
+ * The durable mark is the sequence number of a log record that is known to be durable. It is
+ * unrelated to the leader's marks. Its file has two slots (`slot-file.ts`), of which the one with
+ * the higher generation is current.
+ *
+ * Recovery uses the mark to judge an unreadable record at the end of the log. A record up to the
+ * mark is damaged, and one beyond the mark may be a torn write (`DESIGN.md`, "Crash points").
  *
  * Invariants
- *   1. The mark may lag behind the log. It is never ahead of it.
+ *   1. The mark may lag behind the log, but is never ahead.
  *   2. Saves alternate between the two slots, so a torn save leaves the previous mark intact.
- *   3. Opening writes the newest slot again, with the same bytes, before the other one may be
- *      overwritten: what was read may have been only in the page cache.
+ *   3. Opening rewrites the newest slot with the same bytes. That slot may have been only in the
+ *      page cache, and must be durable before the other one is overwritten.
  */
 import { ByteReader, ByteWriter } from '@kvstore/std';
 import type { Disk } from '@kvstore/std';

@@ -1,16 +1,15 @@
 /**
- * The durable note is a file with the sequence number of the last durable log record. Recovery uses
- * it to tell damage from a torn write: an unreadable record at or below that number was damaged.
+ * The durable note is a file with the sequence number of the last durable log record, as a u64
+ * followed by its CRC-32C. Recovery uses that number to tell damage from a torn write: a record at
+ * or below the number was written completely, so if it is unreadable, it was damaged later.
  *
- * The note is not synced, so it can be written more often than its synced counterpart, the durable
- * mark (`durable-mark.ts`). It survives a killed process in the page cache. After a power cut it
- * may be missing, old or torn; recovery then relies on the mark.
+ * Despite its name, the note itself is not synced. So it can be written more often than its synced
+ * counterpart (`durable-mark.ts`). If the process is killed, the note survives in the page cache.
+ * After a power cut the note may be missing, old or torn, and recovery relies on the counterpart.
  *
- * A note is written after the sync of its record, so it is never ahead of the log. It is written at
- * most every 20 ms, because it costs half as much as a synced write to the log. Records from the
- * last 20 ms may therefore not be covered.
- *
- *   u64 sequence · u32 CRC-32C of it
+ * A note is written after the sync of its record, so it is never ahead of the log. Even an unsynced
+ * write costs half as much as a synced write to the log, so the note is written at most every 20
+ * ms. Records from the last 20 ms may therefore not be covered.
  */
 import { ByteReader, ByteWriter, crc32c, DecodeError, DiskError } from '@kvstore/std';
 import type { Disk, DiskFile, Timer, Timers } from '@kvstore/std';
@@ -21,7 +20,7 @@ const NOTE_BYTES = 12;
 const PERIOD_MS = 20;
 
 export class DurableNote {
-  /** The sequence that was found at open. 0: none. */
+  /** The sequence number that the file held when it was opened, or 0 if it was missing or damaged. */
   readonly found: number;
   readonly #file: DiskFile | undefined;
   readonly #timers: Timers;
@@ -74,8 +73,8 @@ export class DurableNote {
   }
 
   /**
-   * Lowers the note, after the log was truncated below its durable end. Called before any `write`;
-   * durable when it resolves.
+   * Lowers the note to `sequence`, after durable records were truncated from the log. Must be
+   * called before any `write`. Unlike `write`, this method syncs the file.
    */
   async reset(sequence: number): Promise<void> {
     await this.#file?.write(0, encodeNote(sequence));

@@ -1,6 +1,6 @@
 /**
- * A sparse index of the log in memory: one place (a record's file location) per 64 KiB of records,
- * the terms, and the last position.
+ * A sparse index of the log in memory: one "place" (a record's file location) per 64 KiB of
+ * records. The index also holds the terms of the entries, and the log's last position.
  *
  * Invariants
  *   1. Places are sorted by strictly increasing log index. The records from one place up to the
@@ -72,8 +72,8 @@ export class EntryIndex {
   }
 
   /**
-   * Counts how often entries were removed, at either end of the log. A read restarts if this
-   * changes while it runs.
+   * Counts how often entries were removed, by compaction at the start of the log or by truncation
+   * at its end. A read restarts if this count changes while the read runs.
    */
   get cutCount(): number {
     return this.#cuts;
@@ -122,8 +122,8 @@ export class EntryIndex {
   }
 
   /**
-   * Drops the start of the log. `base` becomes the new base, and `first` is the segment that begins
-   * right after it.
+   * Drops the start of the log, for compaction. `base` becomes the new base, and `first` is the
+   * segment that begins right after it.
    */
   cut(base: LogPosition, first: LogSegment): void {
     assert(

@@ -15,7 +15,7 @@ const CHUNK_BYTES_MAX = 1 << 20;
 
 /**
  * Reads entries `from` to `to`, in order. The first entry is always returned, and `maxBytes` limits
- * the total body size of the others. `index.cuts` counts truncations of the log: if it changes
+ * the total body size of the others. `index.cutCount` counts truncations of the log: if it changes
  * during the read, the caller must discard the result. The bodies belong to the caller.
  */
 export async function readEntries(

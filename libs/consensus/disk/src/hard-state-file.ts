@@ -13,7 +13,7 @@
  *      is either a torn save, which never completed, or damage after a completed save. In both
  *      cases slot 1 has the last completed save. If slot 1 is bad, slot 0 is never older.
  *   3. Opening rewrites the recovered state to both slots before it resolves, because that state
- *      may have been only in the page cache. The slot that was read is rewritten first, with
+ *      may have been only in the page cache. The slot with that state is rewritten first, with
  *      identical bytes. If those bytes are already on disk, the write cannot tear them. If not, the
  *      other slot is intact and has the last completed save.
  *   4. The term never decreases, and a vote does not change within its term.
@@ -118,8 +118,8 @@ export class HardStateFile implements HardStateStore {
   }
 
   /**
-   * Called before a damaged or rolled-back log is repaired. Enters the first term above both the
-   * current term and `above`, and stores it as `repairTerm`.
+   * Called before a damaged or rolled-back log is repaired. Advances to the term `max(current term,
+   * above) + 1`, and clears the vote. The new term is also stored as `repairTerm`.
    */
   async beginRepair(above = this.#state.term): Promise<void> {
     assert(this.#state === this.#recovered.state, 'a repair must begin before any state is saved');
@@ -137,8 +137,9 @@ export class HardStateFile implements HardStateStore {
   }
 
   /**
-   * Called before an unreadable end of the log is truncated. Records that it may have reached
-   * `index` in the current term, and enters the next term.
+   * Called before a torn tail (an unreadable end of the log) is truncated. The tail may have held
+   * acknowledged entries, so its highest possible position is recorded: `index`, in the current
+   * term. Then advances to the next term.
    */
   async recordTornTail(index: LogIndex): Promise<void> {
     assert(
@@ -165,7 +166,10 @@ export class HardStateFile implements HardStateStore {
     );
   }
 
-  /** Writes the recovered state into both slots, first into the one that it was read from. */
+  /**
+   * Writes the recovered state into both slots, beginning with `source`, the slot that it was read
+   * from (invariant 3). Unrelated to the repair of the log in `beginRepair`.
+   */
   repair(source: 0 | 1): Promise<void> {
     const payload = this.#payloadOf(this.#state);
     const extension = encodeTornTail(this.tornTail);
@@ -219,15 +223,18 @@ export interface Stored {
   readonly tornTail?: LogEnd;
 }
 
-/** u64 term · u8 length · vote (empty: none) · u64 repair term. */
+/**
+ * Encodes, in this order: u64 term, u8 length of the vote, the vote (empty if there is none), u64
+ * repair term.
+ */
 export function encodeStored({ state, repairTerm }: Stored): Uint8Array {
   const vote = encodeUtf8(state.vote ?? '');
   return new ByteWriter(64).u64(state.term).bytes8(vote).u64(repairTerm).finish();
 }
 
 /**
- * The torn tail goes into the slot's extension, an optional field after the payload: u64 index ·
- * u64 term, or empty.
+ * The torn tail goes into the slot's extension, an optional field after the payload: u64 index,
+ * then u64 term. The extension is empty if there is no torn tail.
  */
 function encodeTornTail(end: LogEnd | undefined): Uint8Array {
   const writer = new ByteWriter(16);

@@ -1,18 +1,18 @@
 /**
  * Stores the log's base (the position up to which it has been compacted, or cut) and the sequence
- * number of its first record, as two checksummed copies in one file (`slot-file.ts`). The file is
- * created with the log, so that cutting the log needs no space.
+ * number of its first record. The file has two slots, each with a checksummed copy
+ * (`slot-file.ts`). It is created with the log, so that cutting the log needs no space.
  *
  * Invariants
  *   1. A save writes slot 0, syncs it, writes slot 1, syncs it, and only then resolves. Entries
  *      below the new base are deleted after that. So one damaged copy never leads back to a base
  *      whose entries are gone.
- *   2. Opening writes what it found into both slots before it resolves, first into the one that it
- *      was read from: the data may have been only in the page cache.
+ *   2. `openLogBase` writes the newest copy into both slots before it resolves, because that copy
+ *      may have been only in the page cache. The slot that held the copy is written first.
  *
- * Payload: u64 first sequence · the base (`encodeLogBase`). Empty for a log that was never cut.
- * If the base's chain hash is encrypted, a seal (the wrapped data key and the encrypted hash)
- * follows (`log-cipher.ts`).
+ * The payload is the first sequence number (u64), followed by the base (`encodeLogBase`). If the
+ * base's chain hash is encrypted, a seal follows: the wrapped data key and the encrypted hash
+ * (`log-cipher.ts`). The payload of a log that was never cut is empty.
  */
 import type { DataKey } from '@kvstore/encryption';
 import { assert, ByteReader, ByteWriter, LOG_START } from '@kvstore/std';

@@ -1,7 +1,10 @@
 /**
  * Encryption of one file of the log. Both the entry bodies and the chains (running hashes of the
  * log) are encrypted, because an unkeyed hash would let an attacker confirm a guessed body. The
- * plain chain fields are then zero.
+ * unencrypted chain fields in the headers are then zero.
+ *
+ * The seal is the encryption metadata of a file. Below, `·` means "followed by", and sizes are in
+ * bytes.
  *
  *   seal of a file:  u16 length · wrapped data key · salt (16) · encrypted starting chain (8) · tag (16)
  *   body of a record: nonce (12) · encrypted body and chain · tag (16)
@@ -32,6 +35,7 @@ const SALT_BYTES = 16;
 const CHAIN_BYTES = 8;
 const COUNTER_AT = 8;
 const PURPOSE = 'log';
+/** All zeros. No record has this nonce, because their counter starts at 1. */
 const SEAL_NONCE = new Uint8Array(NONCE_BYTES);
 
 /** Stored in place of an encrypted chain. */

@@ -7,7 +7,7 @@
  *   12  body CRC-32C    4   over body and padding, with the same seed
  *   16  sequence        8   number of the record, without a gap over all segments
  *   24  synced          8   highest sequence that was durable when this record was written
- *   32  acknowledged    8   highest index that the replica had acknowledged when it was written
+ *   32  acknowledged    8   highest index that this member had acknowledged at that time
  *   40  index           8
  *   48  term            8
  *   56  chain           8   running hash of the log after this entry
@@ -72,6 +72,7 @@ export function recordBytes(bodyBytes: number): number {
   return Math.ceil((RECORD_HEADER_BYTES + bodyBytes) / RECORD_ALIGNMENT) * RECORD_ALIGNMENT;
 }
 
+/** The header fields that do not come from the entry. They are unrelated to the leader's marks. */
 export interface RecordMarks {
   readonly sequence: number;
   readonly synced: number;

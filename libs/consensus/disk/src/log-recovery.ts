@@ -1,26 +1,31 @@
 /**
- * Reads all segments and records when a log is opened, in the order in which they were written.
+ * Reads all segments and records when a log is opened, in the order in which they were written. A
+ * record holds one entry, and three numbers:
+ *   - `sequence` numbers the records, without gaps.
+ *   - `synced` is the highest sequence that was durable when the record was written.
+ *   - `acknowledged` is the highest index that the replica had acknowledged at that time.
  *
- * A record is accepted only if its checksums match, and its sequence, index, term and chain
- * continue the log. The first rejected record is either a torn write, which is truncated, or damage
- * (LOG_CORRUPT). It is damage if the record had been durable, which any of these proves:
+ * First, segments that precede the log's base are removed. They are left over from a compaction
+ * that a crash interrupted.
+ *
+ * Then each record is accepted if its checksums match, and its sequence, index, term and chain
+ * continue the log. The first rejected record is either a torn write or damage. It is damage if the
+ * record had been durable, which any of these proves:
  *   - A later segment exists. A segment is started only when everything before it is durable.
- *   - A later record header in the file has `synced` at or above the record. Records from the same
- *     write prove nothing, because the blocks of one write reach the disk in any order.
- *   - A saved durable sequence (`durable-mark.ts`, `durable-note.ts`), or the newest record's
- *     acknowledged index, is at or above the record.
+ *   - A later header in the file has a `synced` at or above the rejected record's sequence. Records
+ *     from the same write prove nothing, because the blocks of one write reach the disk in any
+ *     order.
+ *   - A saved durable sequence (`durable-mark.ts`, `durable-note.ts`) covers the rejected record.
+ *   - The last accepted record has an `acknowledged` above its own index.
  *
- * Without such proof it may be either. Before the tail is truncated, the highest index that it
- * might contain is then reported to the caller.
+ * Damage makes the open fail with LOG_CORRUPT, unless the caller accepts the loss (`damage.ts`).
+ * Then everything after the last good record is truncated.
  *
- * Segments that precede the log's base are left over from a compaction that a crash interrupted.
- * They are removed first.
+ * Without such proof, the tail is truncated as a torn write. It might still be damage, so the
+ * highest index that it could contain is first reported to the caller.
  *
- * Damage makes the open fail, unless the caller accepts the loss (`damage.ts`). Then everything
- * after the last good record is truncated.
- *
- * Recovered data is rewritten and synced before it is reported. It may have been only in the page
- * cache, and after a failed sync the kernel may treat such pages as clean.
+ * Finally, the last records are rewritten and synced. They may have been only in the page cache. A
+ * sync alone is not enough, because after a failed sync the kernel may treat such pages as clean.
  */
 import { logIndex, nextChain } from '@kvstore/std';
 import type { Disk, DiskFile, LogIndex, LogPosition } from '@kvstore/std';
@@ -46,6 +51,7 @@ import { joinPath } from './slot-file.ts';
 
 const SCAN_CHUNK_BYTES = 4 << 20;
 const REWRITE_CHUNK_BYTES = 1 << 20;
+/** `EntryIndex` remembers the file position of one record in about every this many bytes. */
 export const PLACE_SPACING_BYTES = 64 << 10;
 
 export interface RecoveredSegments {
@@ -108,8 +114,9 @@ class LogRecovery {
   #nextSequence: number;
   #acknowledged = 0;
   /**
-   * `#synced` is the `synced` field of the last accepted record. Records written together (a group)
-   * share that value, so `#groupOffset`, where it last changed, is the start of the last group.
+   * `#synced` is the `synced` field of the last accepted record. A group is the records of one
+   * write, which all have the same `synced`. `#groupOffset` is the offset at which that value last
+   * changed, that is, the start of the last group.
    */
   #synced = 0;
   #groupOffset = 0;
@@ -217,6 +224,8 @@ class LogRecovery {
         0,
       );
     }
+    // Only an encrypted segment has a `seal`. The chain of `previous` is then stored in the seal,
+    // not in the plain header.
     const cipher = header.seal && LogCipher.open(this.#keys, header.seal, path);
     const previous = { ...header.previous, ...(cipher && { chain: cipher.chain }) };
     if (!samePosition(previous, this.#index.last)) {
@@ -226,7 +235,10 @@ class LogRecovery {
     return { path, firstSequence, previous, fingerprint, cipher, bytes, lowestIndex: Infinity };
   }
 
-  /** Accepts records up to the first one that cannot be decoded. Returns what was found there. */
+  /**
+   * Accepts records up to the sequence `until` (exclusive), or up to the first one that cannot be
+   * decoded. Returns what was found after the last accepted record.
+   */
   async #readRecords(
     segment: LogSegment,
     window: RecordWindow,
@@ -237,8 +249,8 @@ class LogRecovery {
       const decoded = window.peek(this.#offset) ?? (await window.load(this.#offset));
       if (decoded.kind !== 'record') return decoded;
       const entry = entryOf(decoded.record, segment);
-      // This must be damage: the key has decrypted the header, and a torn record would have failed
-      // its checksum.
+      // This must be damage: the key is right, because it has decrypted the segment's header, and a
+      // torn record would have failed its checksum.
       if (entry === undefined) throw this.#corrupt(segment.path, 'the record cannot be decrypted');
       const record = entry === decoded.record.entry ? decoded.record : { ...decoded.record, entry };
       const follows = entry.index === this.#index.last.index + 1;
@@ -320,7 +332,9 @@ class LogRecovery {
     await this.#rewriteLastGroup(file);
     const bytes = usedEnd - this.#offset;
     if (bytes > 0) {
-      // Bytes after the last readable header may be further records, each at least a header long.
+      // Compute how many more entries the tail could hold. The bytes after the last record with a
+      // readable header, up to the last non-zero byte (`usedEnd`), may be further records, each at
+      // least a header long.
       const unknown = Math.ceil(Math.max(0, usedEnd - lastReadable.end) / RECORD_HEADER_BYTES);
       await this.#damage.acceptTornTail(logIndex(lastReadable.index + unknown));
       this.#cut = { file: segment.path, offset: this.#offset, bytes };

@@ -1,4 +1,11 @@
-/** Starts new segment files, and finds the segment boundaries at which the log can be compacted. */
+/**
+ * Starts new segment files of the Raft log, and finds the segment boundaries at which the log can
+ * be compacted.
+ *
+ * The log is append-only: after a Raft conflict, a new record replaces an entry by repeating its
+ * index. So records also have a sequence number, which never repeats, and a segment is named after
+ * that of its first record.
+ */
 import type { DataKey } from '@kvstore/encryption';
 import type { Disk, DiskFile, LogPosition } from '@kvstore/std';
 import { LogCipher } from './log-cipher.ts';
@@ -10,15 +17,15 @@ export interface LogSegment {
   readonly firstSequence: number;
   /** The last entry before the segment at the time when the segment was begun. */
   readonly previous: LogPosition;
-  /** Seed for the checksums of its records. */
+  /** The seed for the checksums of the segment's records. */
   readonly fingerprint: number;
   /** Absent if the segment is plain text. */
   readonly cipher?: LogCipher | undefined;
   /** Size of the file, header included. */
   readonly bytes: number;
   /**
-   * The lowest index among its records. If this is at or below `previous.index`, the segment
-   * replaces entries of earlier segments.
+   * The lowest entry index among the segment's records, or Infinity while it has none. If this
+   * index is at or below `previous.index`, the segment replaces entries of earlier segments.
    */
   lowestIndex: number;
 }
@@ -31,9 +38,9 @@ export interface SpareFile {
 }
 
 /**
- * Turns a spare into the segment that follows `previous`: header, sync, rename, sync of the
- * directory. So a file with a segment's name always has a whole header. A crash before the rename
- * leaves a spare. An empty segment of the same name is replaced.
+ * Turns a spare into the segment that follows `previous`. Writes the header, syncs the file,
+ * renames it, and syncs the directory. So a file with a segment's name always has a whole header. A
+ * crash before the rename leaves a spare. An empty segment of the same name is replaced.
  *
  * `retryOnNoSpace` retries an operation that failed for lack of space or resources.
  */
@@ -54,6 +61,8 @@ export async function beginSegment(
   const cipher = key && LogCipher.create(key, previous.chain);
   const path = joinPath(directory, segmentName(firstSequence));
   const seal = cipher?.seal;
+  // `label` names the cluster and group that own the log. `seal` is the part of the header that
+  // only an encrypted segment has.
   const header = encodeHeader({ label, firstSequence, previous, segmentBytes: bytes, seal });
   await retryOnNoSpace(async () => {
     await spare.file.write(0, header.bytes);
@@ -100,9 +109,9 @@ export function firstToKeep(
 }
 
 /**
- * Returns the oldest segment, from `segments[from]` on, that meets the third condition of
- * `firstToKeep`, or undefined. The segments before it can be deleted once their entries are
- * committed.
+ * Returns the oldest segment, from `segments[from]` on, such that neither it nor a later segment
+ * overwrites an entry from before it. Returns undefined if there is none. The segments before it
+ * can be deleted once their entries are committed.
  */
 export function firstCuttable(
   segments: readonly LogSegment[],

@@ -5,8 +5,8 @@
  *   node-1/consensus/{identity.json, g0}, node-1/storage/{identity.json, g0}
  *
  * Invariant: there is always exactly one copy of the data, which either the standalone node or the
- * member serves. One rename moves it. The earlier steps do not affect the standalone node, so an
- * interrupted move can be repeated.
+ * member serves. `moveMember` moves the data with one rename. `prepareMember` runs before that, and
+ * does not affect the standalone node, so an interrupted conversion can be repeated.
  */
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';

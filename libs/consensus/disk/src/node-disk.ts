@@ -261,7 +261,11 @@ class NodeFile implements DiskFile {
     }
   }
 
-  /** One system call, for the bytes from `done` on. */
+  /**
+   * Makes one system call for the rest of `bytes`, of which `done` bytes are already transferred.
+   * `offset` is the file position of `bytes[0]`. Resolves with the number of bytes that this call
+   * transferred.
+   */
   #transfer(
     name: 'read' | 'write',
     descriptor: number,

@@ -41,11 +41,12 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
   let fail: (error: unknown) => void = () => undefined;
   try {
     // Open the durable mark first. It holds the last record number known to be durable, and so
-    // tells a log that has lost its segments from a new log.
+    // distinguishes a log that has lost its segments from a new log.
     const mark = await openMark(options, names, damage);
     openFiles.push(mark);
     const base = await openBase(options, names, keys, damage);
     openFiles.push(base);
+    // The note is a counterpart of the durable mark that is written without fsync.
     const note = await DurableNote.open(disk, directory, options.timers, (error) => fail(error));
     openFiles.push(note);
     const log = await recover({ ...options, segmentBytes }, { mark, base, note }, keys, damage);
@@ -70,8 +71,8 @@ async function recover(
   const recovered = await recoverSegments({ ...options, keys }, durable, base.stored, damage);
   if (damage.error !== undefined) {
     // The mark and the note (its unsynced counterpart) say how far the log was durable. Lower them
-    // only after the damage is cut off: after a crash in between, the next open then still detects
-    // the loss.
+    // only now that the damaged records are truncated. If they were lowered first, a crash in
+    // between could hide the loss from the next open.
     await note.reset(recovered.nextSequence - 1);
     await mark.reset(recovered.nextSequence - 1);
   }

@@ -1,6 +1,10 @@
 /**
  * The files of a log: its segments, oldest first, and its base (the position up to which the log
- * has been compacted, or cut). Segments before the base are deleted only after the base is durable.
+ * has been compacted). To "cut" the log means to compact it. Segments before the base are deleted
+ * only after the base is durable.
+ *
+ * Records have sequence numbers, in write order, and a segment is named after its first one. An
+ * encrypted file has a `seal`, which holds its data key, wrapped by a master key.
  */
 import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
 import { assert } from '@kvstore/std';
@@ -94,8 +98,8 @@ export class SegmentFiles {
   }
 
   /**
-   * A segment with the same name as the newest segment replaces it. The replaced segment must be
-   * empty (its `lowestIndex` is Infinity).
+   * Appends a segment. If the newest segment is empty (its `lowestIndex` is Infinity) and has the
+   * same first sequence number, the new segment replaces it.
    */
   add(segment: LogSegment): void {
     const { newest } = this;
@@ -141,8 +145,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Replaces the whole log by `base`. Records are numbered in write order, and `nextSequence` is
-   * the next unused number. `onDurable` gets the number at which the new log starts.
+   * Replaces the whole log by `base`. `nextSequence` is the next unused sequence number.
+   * `onDurable` gets the number at which the new log starts.
    */
   async install(
     base: LogBase,

@@ -1,5 +1,6 @@
 /**
- * The first 4 KiB of a segment file. They are written and synced before the file gets its name.
+ * The first 4 KiB of a segment file. They are written and synced before the file gets its final
+ * name. The fields, in order, with their sizes in bytes:
  *
  *   magic (8) · version (2) · label (1 + n) · segment bytes (8) · first sequence (8) ·
  *   index, term and chain of the log's last entry when the segment was begun (24) ·
@@ -37,7 +38,10 @@ export interface SegmentHeader {
   readonly firstSequence: number;
   /** The last entry before the segment at the time when the segment was begun. */
   readonly previous: LogPosition;
-  /** Set if the segment is encrypted. The chain of `previous` is then stored only here. */
+  /**
+   * The encryption metadata, if the segment is encrypted. The file then stores `previous.chain`
+   * only inside the seal, encrypted, and has `NO_CHAIN` in the plain field.
+   */
   readonly seal?: Seal | undefined;
 }
 

@@ -1,6 +1,8 @@
 /**
  * The production `LogStore`: a durable Raft log on append-only segment files. Records are written
- * and synced in batches, called groups.
+ * and synced in batches, called groups. A cut is a compaction: it removes the oldest entries, up to
+ * a new base. An installation replaces the whole log by a base. The spare is the next segment file,
+ * allocated in advance.
  *
  * Invariants
  *   1. No record is overwritten. Records that replace a conflicting suffix are written after it. Of
@@ -47,7 +49,7 @@ export interface SegmentedLogOptions extends DamageHandlers {
   readonly disk: Disk;
   /** Created if it does not exist. Holds nothing else. */
   readonly directory: string;
-  /** Cluster and group. Files with another label are refused. At most 255 bytes. */
+  /** Names the cluster and the Raft group. Files with another label are refused. At most 255 bytes. */
   readonly label: string;
   readonly timers: Timers;
   /** Size of new segment files, a multiple of 4,096. Default 16 MiB. */
@@ -63,8 +65,8 @@ const MARK_DELAY_MS = 200;
 
 /**
  * The small files beside the segments. `mark` and `note` both hold the number of the last durable
- * record, by which recovery tells damage from a torn write. The mark is synced. The note is not,
- * and is written more often.
+ * record, by which recovery tells damage from a torn write. This mark, which is unrelated to the
+ * leader's marks, is synced. The note is not, and is written more often.
  */
 export interface SideFiles {
   readonly mark: DurableMark;
@@ -90,8 +92,8 @@ export class SegmentedLog implements LogStore {
   readonly #queue: AppendQueue;
   readonly #group = new GroupBuffer();
   /**
-   * The terms with all waiting appends included. Kept so that an append with a lower term is
-   * refused before it is written.
+   * The Raft terms of the log's entries, including those still queued. Kept so that an append with
+   * a lower term is refused before it is written.
    */
   readonly #terms: TermSpans;
   #lastIndex: LogIndex;
@@ -138,6 +140,7 @@ export class SegmentedLog implements LogStore {
       last: recovered.index.last,
       spans: [...recovered.index.spans],
       configurations: [...recovered.index.configurations],
+      // Unlike elsewhere in this file, `cut` here is the torn tail that recovery truncated.
       cut: recovered.cut,
       damage,
     };
@@ -189,7 +192,7 @@ export class SegmentedLog implements LogStore {
     return this.#isEncrypting;
   }
 
-  /** Sizes of the files that hold entries or a chain, by master key. */
+  /** The sizes of the segment files and the base file, by the master key that encrypts them. */
   get usage(): Omit<SealedUsage, 'plainLeftovers'> {
     return this.#files.usage;
   }

@@ -2,7 +2,11 @@
  * A small durable value in two checksummed copies. Each copy has its own slot in the file, 4 KiB by
  * default, and is written in place. So a write needs no space and changes no metadata.
  *
- * Slot: magic (8) · label (1 + n) · generation (8) · payload (2 + n) · extension (2 + n) · zeros ·
+ * A slot has these fields, in order, with sizes in bytes. `2 + n` is a two-byte length followed by
+ * that many bytes. The copy with the higher generation is the newer one, and the extension is an
+ * optional second payload.
+ *
+ * magic (8) · label (1 + n) · generation (8) · payload (2 + n) · extension (2 + n) · zeros ·
  * CRC-32C (4) over all before it. Versions before 0.2.0 skip the extension and write an empty one.
  *
  * The file is written under another name and renamed when it is complete, so both slots start out
@@ -102,7 +106,7 @@ export class SlotFile {
 /**
  * Opens the file and calls `use` with its newest intact copy. If anything fails, the file is
  * closed. A payload for which `decode` throws `DecodeError` counts as damaged. Rejects with
- * LOG_FOREIGN.
+ * `LogError` LOG_FOREIGN if a slot has another magic or label.
  */
 export async function openSlotFile<Value, Opened>(
   disk: Disk,

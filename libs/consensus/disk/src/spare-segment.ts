@@ -1,7 +1,7 @@
 /**
- * The next segment, prepared in advance: a file of real zeros, written and synced. The file system
- * has then allocated its blocks, so an append needs no space and changes no metadata. (`truncate`
- * would only make a hole.)
+ * The log's next segment file, prepared in advance: a file of real zeros, written and synced. The
+ * file system has then allocated its blocks, so an append needs no space and changes no metadata.
+ * (`truncate` would only make a hole.)
  *
  * The file is called `spare.tmp` until it is complete, then `spare`. So a `spare` that is found at
  * startup can be used at once.
@@ -43,7 +43,10 @@ export class SpareSegment {
     return this.#ready?.bytes ?? 0;
   }
 
-  /** Uses the file of an earlier run, if there is one. Called once, before anything else. */
+  /**
+   * Adopts the `spare` that an earlier process left, if it has the configured size, and deletes
+   * other leftovers. Called once, before any other method.
+   */
   async adoptExisting(): Promise<void> {
     const { disk, directory, segmentBytes } = this.#options;
     const names = await disk.list(directory);

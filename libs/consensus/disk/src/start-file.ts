@@ -1,7 +1,8 @@
 /**
  * Records the process starts of this member and of the others, so that a rolled-back disk can be
  * detected (`disk-starts.ts` in the sequencer). Each start is identified by a mark: a counter
- * (`at`) and a random token. The file holds two checksummed copies.
+ * (`at`) and a random token. These marks are unrelated to the leader's marks. The file holds two
+ * checksummed copies.
  *
  * A member announces its mark at each start. If another member remembers a mark that the disk does
  * not know, the disk was rolled back. If the file's newest copy is damaged, the previous copy is
@@ -47,11 +48,14 @@ const NODES_MAX = 64;
 
 export interface StoredStarts {
   readonly mark: StartMark;
-  /** The previous mark. */
+  /** The mark that this disk had before `mark`. */
   readonly after: StartMark | undefined;
   /** Whether this start has taken part in Raft. If not, the next start reuses its mark. */
   readonly tookPart: boolean;
-  /** Whether other evidence has shown that the log lacks entries that this member acknowledged. */
+  /**
+   * Whether the running member has discovered that its log lacks entries that it had acknowledged
+   * (LOG_OUTDATED). The next start then repairs the log.
+   */
   readonly isDoubted: boolean;
   readonly others: ReadonlyMap<NodeId, StartMark>;
 }
@@ -137,7 +141,7 @@ class StartFile implements StartStore {
   recordMark(node: NodeId, mark: StartMark): Promise<void> {
     const others = new Map(this.#stored.others);
     others.delete(node);
-    // Keep the most recently updated nodes, leaving room for this one.
+    // Keep the most recently updated nodes, leaving room for `node`.
     const kept = [...others].slice(1 - NODES_MAX);
     return this.save({ others: new Map([...kept, [node, mark]]) });
   }
@@ -186,8 +190,12 @@ class StartFile implements StartStore {
 }
 
 /**
- * Layout: u8 flags (1: `tookPart`, 2: `isDoubted`) · `mark` · u8 1 and `after`, or u8 0 · u8 count
- * · that many pairs of node and mark.
+ * Layout, in order:
+ *
+ *   u8 flags (1: `tookPart`, 2: `isDoubted`)
+ *   `mark`
+ *   u8 1 followed by `after`, or u8 0 if `after` is undefined
+ *   u8 count, and that many pairs of node and mark
  *
  * A mark is a u64 counter and a token. Tokens and nodes have a u8 length prefix.
  */

@@ -1,7 +1,7 @@
 /**
- * A replica that campaigns (thesis 3.4, 9.6). As a pre-candidate it asks, still in its old term,
- * which voters would vote for it. As a candidate it requests their votes in the next term. A transfer skips
- * the pre-vote.
+ * A Raft node that campaigns for leadership (Raft thesis 3.4, 9.6). As a pre-candidate it asks,
+ * still in its old term, which voters would vote for it. As a candidate it requests their votes in
+ * the next term. A transfer skips the pre-vote.
  *
  * Invariants
  *   1. The candidate's own vote counts once it is durable, and only then are the others asked.
@@ -14,7 +14,10 @@ import { addressTo, otherVotersOf, type ReplicaState } from './replica-state.ts'
 export class Candidate {
   readonly kind: 'pre-candidate' | 'candidate';
   readonly #state: ReplicaState;
-  /** True if the leader asked for this election, so that voters must not ignore it as disruptive. */
+  /**
+   * True if the leader asked for this election, to transfer its leadership. Voters must then not
+   * ignore the election as disruptive.
+   */
   readonly #forced: boolean;
   readonly #votes = new Map<NodeId, boolean>();
   #hasRequestedVotes = false;
@@ -25,11 +28,12 @@ export class Candidate {
     this.#forced = forced;
   }
 
+  /** Returns the internal state, for diagnosis and for model checkers. */
   inspect(): readonly unknown[] {
     return [this.#forced, this.#hasRequestedVotes, ...[...this.#votes].sort()];
   }
 
-  /** Asks whether the others would vote for this replica in the term after its own. */
+  /** Asks whether the others would vote for this node in the term after its own. */
   startPreVote(): VoteResult {
     requestPreVotes(this.#state, otherVotersOf(this.#state));
     return this.recordVote(this.#state.config.id, true);
@@ -56,9 +60,10 @@ export class Candidate {
 }
 
 /**
- * Sends pre-vote requests, but only once this replica's term is durable. A voter that has lost the
- * end of its log (`torn-tail.ts`) takes the request as proof that the sender accepts no more
- * entries from earlier terms. A crash must not undo that.
+ * Sends pre-vote requests, but only once this node's term is durable. A voter that has lost the end
+ * of its log (`torn-tail.ts`) takes the request as proof that the sender accepts no more entries
+ * from earlier terms. If the term were not durable, the sender could crash, restart in an earlier
+ * term, and accept such entries again.
  */
 export function requestPreVotes(state: ReplicaState, voters: Iterable<NodeId>): void {
   if (!state.hardState.isTermDurable) return;

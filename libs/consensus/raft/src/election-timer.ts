@@ -1,10 +1,12 @@
 /**
- * The election timer, in ticks (thesis 3.4, 4.2.3, 6.4).
+ * The election timer, in ticks (Ongaro's Raft thesis, sections 3.4, 4.2.3 and 6.4).
  *
- * `#elapsed` counts ticks since the last leader message, granted vote or change of role. It decides
- * when to campaign. `#sinceLeader` counts ticks since the last message from a leader, or since
- * startup, because such a message may have arrived just before a restart. Until that count reaches
- * the minimum election timeout, this replica ignores candidates.
+ * `#elapsed` decides when to campaign. It counts ticks since the last leader message, granted vote
+ * or change of role.
+ *
+ * `#sinceLeader` counts ticks since the last message from a leader. Until that count reaches the
+ * minimum election timeout, this replica ignores candidates. Startup counts as such a message,
+ * because one may have arrived just before a restart.
  */
 import type { Random } from '@kvstore/std';
 

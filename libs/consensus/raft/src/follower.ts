@@ -64,8 +64,8 @@ export class Follower {
   }
 
   /**
-   * Replaces the log by the leader's base. If this log already has the entry at the base, it is
-   * kept and only committed up to there.
+   * Replaces the log by the leader's base. If this log already has the entry at the base, the log
+   * is kept, and only the commit index advances to that entry.
    */
   onBaseRequest({ from, base }: BaseRequest): void {
     const { log } = this.#state;
@@ -84,8 +84,8 @@ export class Follower {
   }
 
   onHeartbeatRequest(request: HeartbeatRequest): void {
-    // The leader never sends a commit index above what this replica has acknowledged. So a shorter
-    // log has lost entries, and `commitTo` throws.
+    // The leader never sends a commit index above what this replica has acknowledged. So if this
+    // log ends before that index, it has lost entries, and `commitTo` throws.
     this.#state.log.commitTo(request.commitIndex);
     answerHeartbeat(this.#state, request.from, request.round);
   }

@@ -6,43 +6,52 @@
  *
  * ## Duties of the caller (the driver)
  *
- * 1. Build a `RaftNode` from what is durable on disk: the hard state, the base of the log, the position of
- *    the last entry, the term spans, and the configurations in the log. The base of a new log is LOG_START
- *    with the founding configuration, or with NO_CONFIGURATION if the replica waits to be admitted.
- * 2. Call `tick()` regularly with the time of a monotonic clock. Two ticks are never closer together than
- *    `tickMs`: the lease of another replica depends on it. Do not make up for missed ticks.
- *    Pass every message to `step()`, however late, duplicated or out of order. Drain the inbox before a tick.
- *    While a leader `isQuiescent`, its next tick may be delayed, if its followers know for how long and delay
- *    their own ticks for longer.
- * 3. After any call, while `hasReady()`, take `ready()` and carry out all of it, in this order:
+ * 1. Build a `RaftNode` from what is durable on disk: the hard state, the base of the log, the
+ *    position of the last entry, the term spans (the first index of each term), and the
+ *    configurations in the log. The base of a new log is LOG_START with the founding configuration,
+ *    or with NO_CONFIGURATION if the replica waits to be admitted.
+ * 2. Call `tick()` regularly with the time of a monotonic clock. Two ticks are never closer
+ *    together than `tickMs`: the lease of another replica depends on it. Do not make up for missed
+ *    ticks. Pass every message to `step()`, however late, duplicated or out of order. Drain the
+ *    inbox before a tick. An idle leader (`isQuiescent`) may delay its next tick. Its followers
+ *    must then know the delay, and delay their own ticks by more.
+ * 3. After any call, while `hasReady()`, take `ready()` and carry out all of it. Many calls may
+ *    share one `ready()`: the proposals of one turn become one append per follower. First publish
+ *    any change of `lease` to its readers. The old lease must be out of use before a message names
+ *    a new commit index, or asks another replica to lead. Then handle the fields of `ready()` in
+ *    this order:
+ *
  *    a. Save `hardState`. When it is durable, call `reportHardStatePersisted`.
- *    b. After that save, replace the whole log by `install`. When it is durable, call `persisted` with its
- *       index and term. The storage of this node needs a snapshot of another storage.
- *    c. After both, write `append`. If its first index is not above the log's last, cut the log there first.
- *       When it is durable, call `persisted` with the index and term of the last entry. Writes become
+ *    b. `install` is a new base from the leader. After step a, replace the whole log by that
+ *       base. When the base is durable, call `reportLogPersisted` with its index and term. The storage
+ *       of this node then needs a snapshot of another storage.
+ *    c. After steps a and b, write `append`. If the log already has an entry at the first index
+ *       of `append`, first truncate the log from that entry on.
+ *       When it is durable, call `reportLogPersisted` with the index and term of the last entry. Writes become
  *       durable in the order in which they were handed out, and each one is reported.
  *    d. Send `messages` at once, without waiting for a to c: the core holds back every message that depends
  *       on them. A leader's appends leave while its own disk still writes (thesis 10.2.1).
  *    e. Remember `commitIndex` and pass on `committed`.
  *    f. Answer `reads` once their index is applied, and fail `abandonedReads`.
- *    g. For each of `loads`, read the entries and the position before them (for the first entry: the base's),
- *       and call `loaded`. If the log no longer reaches back to that position, do nothing.
+ *    g. For each of `loads`, read the requested entries and the position before them, and call
+ *       `provideLoadedEntries`. The position before the log's first entry is that of the base. If the log no
+ *       longer reaches back to the needed position, do nothing.
  *    h. Connect to new members of `configuration`.
- *    Many calls may share one `ready()`: the proposals of one turn become one append per follower.
- *    Before any of this, publish changes of `lease` to its readers: a message may name a new commit
- *    index, or ask another replica to lead.
- * 4. On every replica, report with `storageDurable` what the storages of the members hold. Whichever replica
+ *
+ * 4. On every replica, report with `reportStorageDurable` what the storages of the members hold. Whichever replica
  *    leads needs this for the cut point (`status().cutPoint`), for changes of voters, and for promotions
  *    (`changePoint`).
- * 5. Cut the log only above its base, and not above any of these: a cut point that a leader has reported,
- *    `durableIndex`, and a `commitIndex` that was already handed out. Call `cutLog` first, make its result
- *    durable next, and delete files last.
+ * 5. Compact the log only up to an index that is above its base, and not above any of these: a cut
+ *    point that a leader has reported, `durableIndex`, and a `commitIndex` that was already handed
+ *    out. Call `cutLog` first, make its result durable next, and delete files last.
  * 6. Never reuse an id: it names one disk. A member that lost its disk comes back under another id.
- *    A member that lost only log entries at the end, or all of them, but still has its hard state, keeps its
- *    id. First make the next term durable, without a vote, as hard state and as `repairTerm`; then make the
- *    rest of the log durable. Store `repairTerm` forever. The replica takes part in elections again once a
- *    leader of that term or a later one has sent it an entry. Before a torn tail is truncated, make the next
- *    term durable in the same way, together with `tornTail`.
+ *    A member that lost only log entries at the end, or all of them, but still has its hard state,
+ *    keeps its id. To repair such a member, first raise the term in its hard state by one, clear
+ *    the vote, and record the new term as `repairTerm`. Make all that durable, and only then the
+ *    remaining log. Store `repairTerm` forever. The replica takes part in elections again once a
+ *    leader of that term or a later one has sent it an entry. Before truncating a torn tail (a
+ *    partly written end of the log), likewise raise the term and clear the vote. Make that durable
+ *    together with `tornTail`, which says how far the tail may have reached.
  * 7. When a write or a load fails, stop the process. There is no way to report it to the core.
  * 8. Never change a body, an entry or a message that went in or came out: they are shared.
  * 9. Let an `InvariantError` end the process. It means that replicas diverged or that there is a bug. A `LostEntriesError`
@@ -51,10 +60,10 @@
  * ## Surprising behavior
  *
  * - A committed entry may not be durable here yet: the majority consists of other replicas.
- * - After a restart `commitIndex` is that of the base until a leader reports more. `committed` lists only
- *   entries that are in memory: load those before them, or all up to `commitIndex`, from the log.
+ * - After a restart `commitIndex` is that of the base until a leader reports more. `committed`
+ *   lists only entries that are in memory. Load any other entries up to `commitIndex` from the log.
  * - Until it is committed, an entry in `append` may be replaced by a later `append` of the same index.
- * - An acceptance may name less than the append covered, if only that much is durable yet.
+ * - A follower may acknowledge only the first part of an append, if the rest is not durable yet.
  * - `propose` answers 'overloaded' also when this replica's own disk is too slow, and 'transferring' while
  *   leadership is handed over. In both cases nothing was appended.
  * - A configuration is in effect as soon as it is in the log, committed or not, and disappears with its entry.
@@ -63,9 +72,10 @@
  *
  * ## Where it differs from the thesis, and why
  *
- * - Pre-vote and check-quorum are always on (9.6, 6.2). A replica that comes back disturbs no leader, and a
- *   leader without a majority stops claiming to lead. Vote requests are ignored for one minimum election
- *   timeout after hearing a leader *and after the start*, when the replica may have forgotten one.
+ * - Pre-vote and check-quorum are always on (9.6, 6.2). A replica that comes back disturbs no
+ *   leader, and a leader without a majority stops claiming to lead. Vote requests are ignored for
+ *   one minimum election timeout after hearing a leader *and after the start*, because the replica
+ *   may have heard a leader just before it restarted.
  * - A follower that refuses an append names the highest entry that may still agree, by term, and
  *   the leader skips its own terms too. That takes one probe per term, not one per entry (4.2.3
  *   sketches half of it).
@@ -76,8 +86,8 @@
  *   left after the request, and a lease is measured from the time of sending.
  * - Every change of voters is joint, even of a single one (4.3). A learner is promoted when its log *and* its
  *   storage have caught up.
- * - The base of a cut log is a position and a configuration. Chapter 5 ships the state as well; here state
- *   goes from storage to storage.
+ * - The base of a compacted log is a position and a configuration. Chapter 5 ships the state as
+ *   well; here state goes from storage to storage.
  * - A replica may lose the end of its log (not in the thesis): see `repairTerm`. The replica enters
  *   a higher term, which deposes any leader that still relies on the lost entries. It then votes
  *   only for candidates whose log has reached that term.

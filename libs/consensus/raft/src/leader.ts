@@ -91,6 +91,7 @@ export class Leader {
   propose(body: Uint8Array): Proposed {
     if (this.#transfer !== undefined) return { kind: 'transferring', to: this.#transfer.to };
     const { config, log } = this.#state;
+    // An entry is unsettled until it is both committed and durable on this leader's disk.
     const held = log.unsettledBytes;
     if (held > 0 && held + body.length + ENTRY_OVERHEAD_BYTES > config.uncommittedBytesMax) {
       return { kind: 'overloaded' };
@@ -205,8 +206,9 @@ export class Leader {
     if (progress === undefined) return false;
     const { log } = this.#state;
     if (result.kind === 'rejected') {
-      // The hint is the follower's last entry that may match. This leader's entries with a higher
-      // term than the hint's cannot match, so skip them all at once.
+      // The hint is the follower's last entry that may match. Up to that index, the follower has no
+      // term above `hintTerm`. So this leader's entries with a higher term cannot match, and are
+      // all skipped at once.
       const agreed = log.lastIndexWithTermAtMost(result.hintIndex, result.hintTerm);
       progress.rejected(result.rejectedIndex, agreed);
     } else if (
@@ -241,7 +243,10 @@ export class Leader {
     this.#replication.onLogCompacted();
   }
 
-  /** Whether there is an append to send, a load to request or a read round to start. */
+  /**
+   * Whether there is an append to send, a read round to start, or a load to request. A load reads
+   * entries from disk for a follower.
+   */
   get hasWork(): boolean {
     return this.#replication.hasWork || this.#canStartReads;
   }

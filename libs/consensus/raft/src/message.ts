@@ -48,7 +48,10 @@ export interface AppendRequest extends Addressed {
   readonly kind: 'append-request';
   readonly previousIndex: LogIndex;
   readonly previousTerm: Term;
-  /** Chain of the entry at `previousIndex`: equal on both sides, or the logs have diverged. */
+  /**
+   * Chain of the entry at `previousIndex`. If the follower has an entry with that index and term
+   * but another chain, the logs have diverged.
+   */
   readonly previousChain: Chain;
   /** Contiguous from `previousIndex + 1`; empty for a probe. */
   readonly entries: readonly Entry[];
@@ -86,7 +89,10 @@ export interface TimeoutNow extends Addressed {
   readonly kind: 'timeout-now';
 }
 
-/** Sent every heartbeat interval, and at once when a read round starts. */
+/**
+ * Sent every heartbeat interval, and at once when linearizable reads need a majority to confirm the
+ * leader.
+ */
 export interface HeartbeatRequest extends Addressed {
   readonly kind: 'heartbeat-request';
   /** The lower of the leader's commit index and this follower's match index. */

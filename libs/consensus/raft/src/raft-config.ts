@@ -53,23 +53,24 @@ export interface RaftConfig {
 }
 
 /**
- * The state that was read from disk. The `base` of a log that was never cut is LOG_START with the
- * founding configuration, or with NO_CONFIGURATION if the replica waits to be admitted. An empty
- * log has `last` at the base, no spans and no configurations.
+ * The state that was read from disk. The `base` of a log that was never compacted is LOG_START with
+ * the founding configuration, or with NO_CONFIGURATION if the replica waits to be admitted. An
+ * empty log has `last` at the base, no spans and no configurations.
  */
 export interface RestoredState {
   readonly hardState: HardState;
   /**
    * The term that this replica entered when it truncated a damaged end of its log. Entries that it
-   * acknowledged in earlier terms may be gone. Until its own log has an entry of this term or a
-   * later one, it does not campaign, and votes only for a candidate whose log has one. 0: nothing
-   * was lost.
+   * acknowledged in earlier terms may be gone. So the replica is restricted until its log has an
+   * entry with a term of at least `repairTerm`: it does not campaign, and votes only for a
+   * candidate whose log has such an entry. 0: nothing was lost.
    */
   readonly repairTerm: Term;
   /**
    * A torn tail is an unreadable end of the log, which may have held acknowledged entries
-   * (`torn-tail.ts`). This is how far the last one may have reached: its highest possible index,
-   * and the replica's term when it was cut off. Undefined if there never was one.
+   * (`torn-tail.ts`). This field describes the most recent torn tail: the highest index that it may
+   * have held, and the replica's term when the tail was truncated. Undefined if the log was never
+   * torn.
    */
   readonly tornTail?: LogEnd | undefined;
   readonly base: LogBase;

@@ -1,6 +1,7 @@
 /**
- * One replica of one group: the Raft state machine (Ongaro's thesis, chapters 3, 4, 6.4, 9.6) as its caller
- * sees it. The caller's manual is the header of `index.ts`; terms and changes of role are in `roles.ts`.
+ * One replica of one group: the Raft state machine (Ongaro's thesis, chapters 3, 4, 6.4, 9.6) as
+ * its caller, the driver, sees it. The caller's manual is the header of `index.ts`; terms and
+ * changes of role are in `roles.ts`.
  *
  * Invariants
  *   1. Term and commit index never go down. There is one vote per term.
@@ -81,7 +82,10 @@ export class RaftNode {
     return this.#roles.leaderRole?.propose(body) ?? this.#notLeader;
   }
 
-  /** Proposes the next configuration. The core leaves joint ones and promotes learners by itself. */
+  /**
+   * Proposes the next configuration. The core itself ends the joint consensus phase, and promotes
+   * learners.
+   */
   changeMembers(changes: readonly Change[]): ChangeProposed {
     return this.#roles.leaderRole?.changeMembers(changes) ?? this.#notLeader;
   }
@@ -169,9 +173,9 @@ export class RaftNode {
   }
 
   /**
-   * Reports that the leader of `leaderTerm` has committed its entry at `index` of `term`. It works
-   * like an empty append that is not answered. Returns false, without effect, unless this replica
-   * is in that term and holds that entry.
+   * Reports that the leader of `leaderTerm` has committed the entry with this `index` and `term`.
+   * The call works like an empty append that is not answered. Returns false, without effect, if
+   * this replica leads, is not in `leaderTerm`, or lacks that entry.
    */
   learnCommitted(leaderTerm: Term, index: LogIndex, term: Term): boolean {
     const { hardState, log } = this.#state;
@@ -187,10 +191,11 @@ export class RaftNode {
   }
 
   /**
-   * Called before the driver compacts its log up to `position`. The position has to be above the
-   * base, and not above the cut point of the group, `durableIndex` or a `commitIndex` that was
-   * already handed out. Make the result durable before anything is deleted. `note` is opaque to the
-   * core.
+   * Called before the driver compacts its log up to `position`. Returns the new base, which must be
+   * durable before anything is deleted. `note` is opaque to the core.
+   *
+   * `position` must be above the current base, and must not exceed any of these: the group's cut
+   * point, `durableIndex`, and the last `Ready.commitIndex`.
    */
   cutLog(position: LogPosition, note: Uint8Array): LogBase {
     const base = this.#state.log.cut(position, note);
@@ -214,8 +219,9 @@ export class RaftNode {
   }
 
   /**
-   * True if this replica leads and nothing is in progress. The caller may then delay its next tick,
-   * if the followers know for how long and delay theirs for longer.
+   * True if this replica leads and nothing is in progress. The caller may then delay its next tick.
+   * The followers must know that delay and postpone their own ticks for longer, or they would start
+   * an election.
    */
   get isQuiescent(): boolean {
     return this.#roles.leaderRole?.isQuiescent ?? false;

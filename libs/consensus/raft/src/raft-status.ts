@@ -1,4 +1,7 @@
-/** The return types of calls to the core. The work that it asks the driver to do is in `ready.ts`. */
+/**
+ * The return types of calls to the Raft core. The work that the core asks its caller to do is in
+ * `ready.ts`.
+ */
 import type { LogIndex, NodeId, Term } from '@kvstore/std';
 import type { ConfigurationAt } from './membership/configuration.ts';
 import type { Role } from './ready.ts';
@@ -31,7 +34,7 @@ export interface ChangeRefused {
 export type ChangeRefusal =
   /** This leader has not committed an entry of its own term yet. */
   | 'not-ready'
-  /** The newest configuration is not committed yet, or is joint. */
+  /** The newest configuration is not committed yet, or is a joint configuration of old and new voters. */
   | 'pending'
   /** The change does not fit the configuration, changes nothing, or brings back an id that was removed. */
   | 'invalid'
@@ -66,7 +69,8 @@ export interface MemberStatus {
   readonly isReluctant: boolean;
   /**
    * How many ticks the voter has kept up with this leader. After `yieldTicks`, leadership may move
-   * to it by priority. Undefined for a lagging voter, for learners and for the leader.
+   * to the voter if its priority is higher than the leader's. Undefined for a lagging voter, for
+   * learners and for the leader.
    */
   readonly keptUpTicks: number | undefined;
 }
@@ -95,19 +99,20 @@ export interface RaftStatus {
   readonly durableIndex: LogIndex;
   /** The log was damaged, and entries that this replica may have acknowledged are not back yet. */
   readonly isUnderRepair: boolean;
-  /** Entries in memory that are not yet committed or not yet durable on this replica. */
+  /** The size of the entries in memory that are not yet committed or not yet durable on this replica. */
   readonly uncommittedBytes: number;
   /** The configuration in effect on this replica. It is committed once its index is. */
   readonly configuration: ConfigurationAt;
   /**
-   * Logs may be compacted up to this index, because a quorum of storages has reported it with
-   * `storageDurable`. Never above the commit index. A leader publishes its cut point in its commit
-   * announcements ("marks").
+   * Logs may be compacted up to this index, because a quorum of storages has everything up to it on
+   * disk, as reported with `reportStorageDurable`. Never above the commit index. A leader publishes its
+   * cut point in its commit announcements ("marks").
    */
   readonly cutPoint: LogIndex;
   /**
-   * On a leader: a quorum of storages must hold everything up to here before voters change, and so must the storage of
-   * a learner before it votes. At or above the cut point of every leader so far.
+   * The change point, on a leader. Before voters change, a quorum of storages must hold everything
+   * up to this index. A learner's storage must also hold that much before the learner votes. The
+   * change point is at or above the cut point of every leader so far.
    */
   readonly changePoint: LogIndex;
   readonly transferringTo: NodeId | undefined;

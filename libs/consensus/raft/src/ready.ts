@@ -1,6 +1,7 @@
 /**
- * The work that the core asks for, in the order in which the driver must do it. A `Ready` is handed
- * out once: the driver owns it and has to carry out all of it.
+ * A `Ready` is the work that the Raft core asks of its driver, the code that does the IO. The
+ * numbers on its fields give the order. Each `Ready` is returned only once, so the driver has to
+ * carry out all of it.
  */
 import type { LogIndex, NodeId, Term } from '@kvstore/std';
 import type { Entry } from './entry.ts';
@@ -27,13 +28,16 @@ export interface SoftState {
   readonly leader: NodeId | undefined;
 }
 
-/** A linearizable read that may be served by a replica which has applied `index`. */
+/**
+ * A linearizable read that may be served by a replica which has applied `index`. `context` is the
+ * id that the driver passed to `requestRead`.
+ */
 export interface ReadGrant {
   readonly context: number;
   readonly index: LogIndex;
 }
 
-/** Entries for a slow follower that are no longer in memory: load them, then call `loaded`. */
+/** Entries for a slow follower that are no longer in memory: load them, then call `provideLoadedEntries`. */
 export interface LoadRequest {
   readonly to: NodeId;
   /** First index wanted; the entry before it is needed too, for its term and chain. */
@@ -46,23 +50,29 @@ export interface Ready {
   readonly hardState: HardState | undefined;
   /**
    * 2. This replica is behind the base of its leader's log. Make this base durable in place of the whole log,
-   * then call `persisted` with its index and term. The storage of this node needs a snapshot too.
+   * then call `reportLogPersisted` with its index and term. The storage of this node needs a
+   * snapshot too.
    */
   readonly install: LogBase | undefined;
   /**
-   * 3. Contiguous entries to make durable. If the first index is not above the log's last, cut the log there
-   * first: the rest conflicts. Then call `persisted` with the last entry's index and term, once for every
-   * `Ready` with entries, in order.
+   * 3. Contiguous entries to make durable. If the log already has the first entry's index, first
+   *    remove the stored entries from that index on, because they conflict. Then call
+   *    `reportLogPersisted` with the last entry's index and term, once for every `Ready` with
+   *    entries, in order.
    */
   readonly append: readonly Entry[];
-  /** 4. Send now. The core has held back every message that depends on a write above. */
+  /**
+   * 4. Messages to send now, without waiting for steps 1 to 3. The core holds back every message
+   *    that depends on those writes.
+   */
   readonly messages: readonly Message[];
   /** 5. The new commit index, if it moved. */
   readonly commitIndex: LogIndex | undefined;
   /** Newly committed entries that are still in memory, in order, ending at `commitIndex`. */
   readonly committed: readonly Entry[];
-  /** 6. Reads whose round is complete; and those that never will be, because leadership was lost. */
+  /** 6. Reads for which a majority has confirmed this leader. */
   readonly reads: readonly ReadGrant[];
+  /** The contexts of reads that will never be confirmed, because leadership was lost. */
   readonly abandonedReads: readonly number[];
   readonly loads: readonly LoadRequest[];
   /** The new configuration in effect, if it changed. It may not be committed yet. */

@@ -1,14 +1,16 @@
 /**
- * The replica's current role, and all role transitions: terms, elections, and which messages are
- * accepted (thesis 3.3, 3.4, 4.2.3, 9.6). What a role does is in `follower.ts`, `candidate.ts` and
- * `leader.ts`; responses to candidates are in `voter.ts`.
+ * The current role of this replica (Raft member), and all role transitions: terms, elections, and
+ * which messages are accepted (Raft thesis 3.3, 3.4, 4.2.3, 9.6). The behavior of each role is in
+ * `follower.ts`, `candidate.ts` and `leader.ts`; responses to candidates are in `voter.ts`.
  *
  * Invariants
- *   1. The term never goes down. A later term is entered when a leader, a response or an accepted vote request
- *      names it; not for pre-vote requests, granted pre-votes or ignored vote requests.
- *   2. A leader steps down only for a later term, without a majority, when its driver says so, or when it
- *      is no longer a voter. It never follows another leader in its own term.
- *   3. A voter that may still have a leader ignores candidates, unless that leader wants the election.
+ *   1. The term never goes down. A later term is entered when a leader, a response or an accepted
+ *      vote request names it. Pre-vote requests, granted pre-votes and ignored vote requests do not
+ *      change the term.
+ *   2. A leader steps down only if it sees a later term, loses its majority, is no longer a voter,
+ *      or `stepDown` is called. It never follows another leader in its own term.
+ *   3. A voter that may still have a leader ignores candidates, unless the election is "forced",
+ *      which means that the leader has asked for it.
  *   4. A replica does not campaign while its log is under repair, or may be missing acknowledged
  *      entries from a torn tail (see `torn-tail.ts`).
  */
@@ -119,7 +121,10 @@ export class Roles {
     this.#state.timer.deferCampaign();
   }
 
-  /** A reluctant node leads only if no other replica can, for example because its disk is full. */
+  /**
+   * A node is reluctant if, for example, its disk is full. Such a node leads only if no other
+   * replica can.
+   */
   setReluctant(node: NodeId, isReluctant: boolean): void {
     const { config, reluctant, timer } = this.#state;
     if (isReluctant) reluctant.add(node);
@@ -147,7 +152,8 @@ export class Roles {
 
   /**
    * Called when a term and vote have become durable, though perhaps not the current ones. Sends the
-   * responses that were waiting for the disk (the owed ones).
+   * responses that were waiting for the disk. `pendingAcceptance` is the log index that a follower
+   * has yet to acknowledge.
    */
   onHardStateDurable(): void {
     const { hardState, log } = this.#state;
@@ -188,7 +194,7 @@ export class Roles {
 
   /**
    * A torn tail is an unreadable end of the log that was cut off at startup. True if there was
-   * none, or if the log provably has every committed entry that it may have held.
+   * none, or if the log provably has every committed entry that the tail may have held.
    */
   get #coversTornTail(): boolean {
     const { log, tornTail } = this.#state;

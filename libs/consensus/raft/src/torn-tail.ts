@@ -5,10 +5,11 @@
  * "A torn tail").
  *
  * Invariant: a candidate's log is accepted only if it holds every entry that was committed with
- * this replica's acknowledgement. Either of these proves that:
- *   1. The log reaches at least as far as the torn tail may have.
- *   2. Every other voter has reported its log end in a term after the tail's, and the log reaches
- *      at least as far as all of them.
+ * this replica's acknowledgement. Either of two conditions proves that:
+ *   1. The candidate's log reaches at least as far as the torn tail may have reached.
+ *   2. Every other voter has reported its log end in a term after the tail's, and the candidate's
+ *      log reaches at least as far as all those ends. That suffices, because a committed entry is
+ *      also in the log of one of those voters.
  */
 import type { LogIndex, NodeId, Term } from '@kvstore/std';
 

@@ -64,8 +64,8 @@ export class Voter {
     const hasNoVoteOrLeader = hardState.vote === undefined && leader === undefined;
     if (term === hardState.term && hardState.vote !== from && !hasNoVoteOrLeader) return false;
     if (!log.isUpToDate(lastIndex, lastTerm)) return false;
-    // A torn tail that was truncated from this log may have held acknowledged entries, so the
-    // candidate's log is checked against that tail too.
+    // If a torn write was truncated from the end of this log, it may have held acknowledged
+    // entries. The candidate's log must contain all of those that may have been committed.
     return tornTail.isCoveredBy({ index: lastIndex, term: lastTerm }, otherVotersOf(this.#state));
   }
 }

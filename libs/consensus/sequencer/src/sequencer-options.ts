@@ -18,7 +18,7 @@ export interface SequencerOptions {
   readonly group: string;
   readonly incarnation: number;
   readonly secret: FrameSecret;
-  /** See `FrameIdentity`. */
+  /** A value that frames carry instead of a MAC while they stay within this process. See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
   /**
    * The members that founded the cluster. Empty if this node joined later: it then learns the
@@ -29,8 +29,8 @@ export interface SequencerOptions {
   readonly log: LogStore;
   readonly hardStates: HardStateStore;
   /**
-   * Persists whether a backup service needs the log retained (a "hold"). Without it, a restart ends
-   * the hold.
+   * Persists whether a backup service needs the log retained (a "hold"). Without this store, a
+   * restart ends the hold.
    */
   readonly backupHold?: BackupHoldStore;
   /** The findings of test writes to the disk of the log. */
@@ -72,9 +72,15 @@ export interface SequencerConfig {
    * collection of the whole heap.
    */
   readonly tailBytesMax: number;
-  /** Number of entries by which the median voting storage may lag behind the commit index. */
+  /**
+   * The number of entries by which the storages of the voters may lag behind the commit index. The
+   * median of their lags counts.
+   */
   readonly unappliedEntriesMax: number;
-  /** Bytes of entries in the answer to a pull. */
+  /**
+   * The maximum bytes of entries in the answer to a pull, which is a reader's request for committed
+   * entries.
+   */
   readonly pullBytesMax: number;
   /** Bytes of log files that are always kept, for readers that lag a little. */
   readonly logReserveBytes: number;
@@ -91,16 +97,17 @@ export interface SequencerConfig {
   readonly expectsBackups: boolean;
   /**
    * The maximum size of all log files. Above it, proposals are refused. The log grows this large
-   * when a majority of storages prevents a cut.
+   * when a majority of storages lags, and so prevents compaction.
    */
   readonly logBytesMax: number;
-  /** Interval of checks whether the log can be cut. */
+  /** How often to check whether the log can be compacted. */
   readonly cutPeriodMs: number;
 }
 
 /**
- * Heartbeat 100 ms, election timeout 300–600 ms. Ticks are this long so that an idle node uses little CPU. Nodes tick at
- * different moments, so they rarely campaign at the same time although timeouts are whole ticks.
+ * Heartbeat 100 ms, election timeout 300–600 ms. Ticks are this long so that an idle node uses
+ * little CPU. A timeout is a whole number of ticks, so two nodes often draw the same one. They
+ * still rarely campaign at the same time, because they tick at different moments.
  */
 export const defaultSequencerConfig: SequencerConfig = {
   tickMs: 100,

@@ -15,7 +15,7 @@ export interface SequencerCounters {
   resignations: number;
   /** Compactions of the log. */
   logCuts: number;
-  /** Followers, storages and archives that still needed entries which were cut off. */
+  /** Followers, storages and archives that still needed entries which were compacted away. */
   readersOvertaken: number;
   /**
    * Times that this replica fell behind the start (base) of the leader's log, and had to replace
@@ -35,7 +35,7 @@ export interface SequencerCounters {
 export type ClockNotice =
   /**
    * A majority's clocks are ahead of log time. If `isFollowed`, log time jumps forward to match
-   * them. Otherwise there were too many jumps recently, and it catches up slowly.
+   * them. Otherwise there were too many jumps recently, and log time catches up slowly.
    */
   | { readonly kind: 'clocks-ahead'; readonly aheadMs: number; readonly isFollowed: boolean }
   /** A majority's clocks were set back. Log time runs slower until they have caught up. */
@@ -48,7 +48,10 @@ export type MemberPart = 'consensus' | 'storage';
 
 export interface MemberChange {
   readonly node: NodeId;
-  /** 'joins' means that the member was added but does not vote yet. */
+  /**
+   * 'joins' means that the member was added but does not vote yet. 'votes' means that it has become
+   * a voter.
+   */
   readonly change: 'joins' | 'votes' | 'removed' | { readonly priority: number };
 }
 
@@ -100,17 +103,17 @@ export type SequencerNotice =
       readonly index: number;
     }
   | { readonly kind: 'advances-again'; readonly node: NodeId; readonly part: MemberPart }
-  /** A process with this member's name belongs to a cluster that was founded separately. */
+  /** A process that uses the name of the member `node` belongs to a cluster that was founded separately. */
   | { readonly kind: 'foreign-member'; readonly node: string }
-  /** Entries did not get through although heartbeats did. */
+  /** Entries did not reach the followers although heartbeats did. `action` is how this leader reacts. */
   | { readonly kind: 'commit-stalled'; readonly action: 'reconnect' | 'resign' }
   /** The disk of this leader made no progress for two election timeouts. It has given up leadership. */
   | { readonly kind: 'disk-stalled' }
   /** This leader's disk is full, so it hands leadership over to `to`, whose disk is not known to be full. */
   | { readonly kind: 'disk-full-hands-over'; readonly to: NodeId }
   /**
-   * This leader has priority `own`. A voter of higher priority is keeping up, and takes over after
-   * `inMs`.
+   * This leader has priority `own`. The voter `to` has the higher `priority`, is keeping up with
+   * the log, and takes over after `inMs`.
    */
   | {
       readonly kind: 'leadership-goes';
@@ -130,7 +133,10 @@ export type SequencerNotice =
       readonly priority: number;
       readonly own: number;
     }
-  /** A reader of the log lags so far that the entries it needs next were cut off. */
+  /**
+   * A reader of the log lags so far that the entries it needs next were compacted away. The reader
+   * needs entry `needs`, but the log begins at `beginsAt`.
+   */
   | {
       readonly kind: 'overtaken';
       /** 'snapshot' means a storage that is receiving a snapshot. */
@@ -140,11 +146,14 @@ export type SequencerNotice =
       readonly beginsAt: LogIndex;
     }
   /**
-   * The log has reached its limit and cannot be cut, because a majority of storages has not flushed
-   * enough entries yet.
+   * The log has reached its limit and cannot be compacted, because a majority of storages has not
+   * flushed enough entries yet.
    */
   | { readonly kind: 'log-full'; readonly bytes: number; readonly cutPoint: LogIndex }
   /** The entries that a damaged log may have lost have been recovered. This replica votes as before. */
   | { readonly kind: 'log-repaired' }
-  /** This replica was behind the base of its leader's log. The base has replaced its own log. */
+  /**
+   * The leader had compacted away the entries that this replica needed next. So this replica has
+   * discarded its log, and continues from the leader's base at `index`.
+   */
   | { readonly kind: 'base-installed'; readonly index: LogIndex };

@@ -4,8 +4,9 @@
  * It proposes the batches of gateways (`proposer.ts`) and executes the core's effects in their
  * order. Committed entries are broadcast to the storages (the "live lane"), and their proposers are
  * answered. The leader announces its commit index in periodic "marks". Storages pull the entries
- * that they missed, and report their state in "beacons". All frames go through `wire.ts`, where
- * 'near' addresses the storage of this process and 'far' those of other processes.
+ * that they missed, and report their state in "beacons". To "cut" the log is to compact it, by
+ * removing its oldest entries. All frames go through `wire.ts`, where 'near' addresses the storage
+ * of this process and 'far' those of other processes.
  *
  * Invariants
  *   1. Nothing is published, answered or served above this replica's commit index. That index is
@@ -132,7 +133,7 @@ export class Sequencer {
   #ticks = 0;
   #softState: SoftState;
   #commitIndex: LogIndex = logIndex(0);
-  /** Marks ask the storages to flush up to this index. */
+  /** Marks ask the storages to flush their memtables up to this index. */
   #flushTo: LogIndex = logIndex(0);
   /** Callback of the archiver while it waits for new entries. */
   #onCommit: (() => void) | undefined;
@@ -153,9 +154,10 @@ export class Sequencer {
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
     this.#reads = new ReadRequests(this.#raft);
     this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
-      // The barrier holds read-index requests so that they share a round. `onReadIndexRequest` flushes the live
-      // lane, so that storages get the entries that the reads wait for. Call it now, not when a
-      // request arrives, because more entries may be committed while the request is held.
+      // The barrier holds back read-index requests, so that several share one ReadIndex round.
+      // Storages need the entries that these reads will wait for, so `onReadIndexRequest` flushes
+      // the live lane. That is done on release and not on arrival, because more entries may be
+      // committed while a request is held.
       for (const { gateway } of requests) this.#liveLane?.onReadIndexRequest(gateway);
       this.#requestReads(requests.map(({ answer }) => answer));
     });
@@ -710,7 +712,8 @@ export class Sequencer {
     const { archiveFrom } = this.#cutter;
     this.#cutter.recordMark(cutPoint, archiveFrom);
     const flushForMemberChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
-    // Flush first, or storages would pull the entries that the mark announces.
+    // Send the live lane's buffered entries first, or storages would pull the entries that the mark
+    // announces.
     this.#liveLane?.flush();
     this.#wire.mark({
       commitIndex: this.#commitIndex,
@@ -789,7 +792,8 @@ export class Sequencer {
       },
       readIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
       pull: (pull, { role, name }, reply) => {
-        // A pull from index 0 asks for no entries: with it, a storage reports that it has readers.
+        // A pull from index 0 asks for no entries: with it, a storage reports that it is serving
+        // reads.
         if (role === SenderRole.storage && pull.from === 0) this.#liveLane?.onReadersReported(name);
         // With a pull of 0 bytes, a backup service reports its position.
         if (role === SenderRole.backup && pull.maxBytes === 0) {
@@ -807,8 +811,8 @@ export class Sequencer {
       // change only if a majority of their storages holds every earlier cut point.
       mark: ({ cutPoint, archiveFrom }) => this.#cutter.recordMark(cutPoint, archiveFrom),
       raft: (message, { wallMs, restMs, disk, feedsStorage }) => {
-        // Record the clock first: this vote may make the node leader, which stamps its opening
-        // entry at once.
+        // Record the sender's wall clock first. If the message is a vote, it may make this node
+        // leader, and a new leader stamps its opening entry at once.
         this.#storages.recordWallClock(message.from, wallMs, clock.monotonicMs());
         this.#clusterMonitor.recordMessage(message.from, clock.monotonicMs());
         if (disk !== undefined) this.#disks.set(message.from, disk);
@@ -848,9 +852,10 @@ export class Sequencer {
   }
 
   /**
-   * Called when another member suspects that the leader is down, because a gateway got no answer
-   * from it. The data lane may be dead while heartbeats still pass on the control lane. An idle
-   * leader would not notice that, so the data lane is probed.
+   * Called on another member's pre-vote request. That member suspects that the leader is down,
+   * because a gateway got no answer from the leader. The data lane may be dead while heartbeats
+   * still pass on the control lane. An idle leader would not notice that, so the data lane is
+   * probed.
    */
   #missed(): void {
     this.#ticker.wake();
@@ -883,7 +888,10 @@ export class Sequencer {
     }
   }
 
-  /** Called for a process of another cluster. Warns once for each that has a member's name. */
+  /**
+   * Called when the process `node` turns out to belong to another cluster. If that is also the name
+   * of a member here, warns once per name.
+   */
   reportForeign(node: string): void {
     this.#options.onOtherStore?.(node);
     if (this.#reportedForeign.has(node) || !this.#members.all.some((each) => each === node)) return;

@@ -35,7 +35,7 @@ export class Ticker {
   /** Consecutive idle ticks as leader. */
   #idleTicks = 0;
   #restMs = 0;
-  /** 0 when not resting. */
+  /** The time at which the rest ends, or 0 when not resting. */
   #restsUntilMs = 0;
   /** True while a tick is running or is scheduled for the end of the event-loop turn. */
   #isTicking = false;
@@ -112,7 +112,8 @@ export class Ticker {
 
   /**
    * Defers the tick to the end of the event-loop turn. After a stall, received messages must be
-   * processed before the election timeout is checked, because one of them may postpone this tick.
+   * processed before the tick checks the election timeout. If one of them announces a rest, it sets
+   * `#restsUntilMs` again, which postpones the tick.
    */
   #onAlarm(): void {
     this.#isTicking = true;

@@ -1,12 +1,17 @@
 /**
- * A follower's side of AppendEntries (thesis 3.5, figure 3.1): makes the log continue the leader's, or says where the
- * two may still agree. The request is well formed and of the current term.
+ * A follower's side of AppendEntries (thesis 3.5, figure 3.1): appends the leader's entries, or
+ * reports the last index at which the two logs may still agree. The request must be well formed and
+ * of the current term.
  *
  * Entries at or below the base of this log are committed, so they equal the leader's although they
- * are no longer here. Entries that the log already holds stay. Only a real conflict truncates: a
- * delayed request may end before entries that were acknowledged after it. Equal index and term with
- * different chains, or a conflict at a committed entry, mean that replicas have diverged.
- * Divergence fails an assertion instead of producing a response.
+ * are compacted away.
+ *
+ * The log is truncated only at a conflict: an entry whose term differs from the leader's. Otherwise
+ * all entries stay, even those beyond the end of the request. The request may have been delayed,
+ * and this follower may have acknowledged those entries meanwhile.
+ *
+ * Equal index and term with different chains, or a conflict at a committed entry, mean that
+ * replicas have diverged. Divergence fails an assertion instead of producing a response.
  */
 import { assert, logIndex, nextChain, type LogIndex, type LogPosition } from '@kvstore/std';
 import { positionOf, type Entry } from '../entry.ts';
@@ -19,7 +24,10 @@ export type AppendOutcome =
   /** The log equals the leader's up to `matchIndex`. It may not be durable yet. */
   | { readonly kind: 'matched'; readonly matchIndex: LogIndex }
   | Rejected
-  /** The chains do not continue each other, or a configuration cannot be read. Nothing changed. */
+  /**
+   * An entry's chain does not follow from the previous entry's, or a configuration entry cannot be
+   * decoded. The log is unchanged.
+   */
   | { readonly kind: 'corrupt' };
 
 export function appendEntries(log: RaftLog, request: AppendRequest): AppendOutcome {

@@ -1,5 +1,6 @@
 /**
- * Appends that were handed to the driver and not yet reported durable, oldest first.
+ * Appends that were handed to the driver (the code that does the Raft core's I/O) and not yet
+ * reported durable, oldest first.
  *
  * The driver reports a write by the index and term of its last entry. Finding that entry in the log
  * does not prove it durable. Suppose write 1 appends entry E, write 2 overwrites E for another
@@ -21,7 +22,7 @@ interface Write {
 export class PendingWrites {
   readonly #writes: Write[] = [];
 
-  /** Records that entries up to `index`, of `term`, were handed out. */
+  /** Records a write that was handed to the driver. `index` and `term` are those of its last entry. */
   add(index: LogIndex, term: Term): void {
     this.#writes.push({ index, term, proves: index });
   }
@@ -32,8 +33,9 @@ export class PendingWrites {
   }
 
   /**
-   * The write that ends at `index` of `term` is durable, and with it every older one. Returns up to which index that
-   * proves the log durable; undefined when no such write is pending.
+   * Records that the write ending at `index` and `term` is durable, and with it every older write.
+   * Returns the index up to which the log is now proven durable, or undefined if no such write is
+   * pending.
    */
   complete(index: LogIndex, term: Term): LogIndex | undefined {
     const at = this.#writes.findIndex((write) => write.index === index && write.term === term);

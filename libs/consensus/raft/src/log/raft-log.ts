@@ -1,21 +1,23 @@
 /**
- * The log of one replica (thesis 3.5). It holds the terms of all entries, the bodies of the newest ones, and the base
- * before the first entry.
+ * The log of one Raft node (thesis 3.5). It holds the base, the terms of all later entries, and the
+ * newest entries in full (the tail). `cut` drops the oldest entries, and `truncate` the newest.
  *
- *   base | base+1 ........ before | before+1 ......... settled ......... last
- *        | terms only             | in memory, kept     | in memory, needed
+ * `before` is the position just before the tail. An entry is "settled" once it is both durable and
+ * committed. It then stays in memory only as a cache for followers. An entry is "handed out" once a
+ * `take` method has returned it to the driver, which does the IO.
+ *
+ *   base | base+1 .. before | before+1 .. settled | settled+1 .. last
+ *        | terms only       | in memory, as cache | in memory, needed
  *
  * Invariants
  *   1. base ≤ committed ≤ last, durable ≤ last, handed out ≤ last. The commit index never goes down.
- *   2. Entries above `before` are in memory. No entry above `settled` = min(durable, committed) is dropped.
+ *   2. Entries above `before` are in memory. Only settled entries are evicted from memory.
  *   3. Nothing at or below the commit index is ever truncated.
- *   4. The chain of an entry continues that of the entry before it; callers of `append` have checked that.
+ *   4. The chain of an entry continues that of the entry before it; callers of `append` have
+ *      checked that.
  *   5. After `trim`, settled entries in memory take at most `tailBytesMax`.
  *   6. `configurations` has the base's configuration, plus one per configuration entry still in the
  *      log.
- *
- * "Handed out" means returned to the driver by a `take` method. Settled entries stay in memory only
- * as a cache for followers.
  *
  * After a restart no entry is in memory, and the commit index is that of the base until a leader reports more.
  */
@@ -37,7 +39,7 @@ import { LostEntriesError } from './lost-entries.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { TermSpans } from './term-spans.ts';
 
-/** How many dropped slots may accumulate at the front of the array before it is compacted. */
+/** How many emptied slots may accumulate at the front of `#tail` before the array is copied without them. */
 const SLACK_ENTRIES_MAX = 1024;
 
 export interface LogOptions {
@@ -206,7 +208,7 @@ export class RaftLog {
     this.#unsettledBytes += entryBytes(entry);
   }
 
-  /** Cuts off everything above `last`, a position of this log. */
+  /** Removes the entries after `last`, which must be a position of this log. */
   truncate(last: LogPosition): void {
     assert(last.index < this.#last.index, 'a truncation must remove at least one entry');
     assert(last.index >= this.#commitIndex, 'a truncation must not remove a committed entry');
@@ -286,8 +288,8 @@ export class RaftLog {
   }
 
   /**
-   * Records that a write that was handed out is durable. Returns whether that makes more of the log
-   * durable.
+   * Records that the driver has finished the disk write that ends at this index and term. Returns
+   * whether the durable index has advanced.
    */
   markPersisted(index: LogIndex, term: Term): boolean {
     const proven = this.#writes.complete(index, term);
@@ -326,7 +328,10 @@ export class RaftLog {
     return from < this.#commitIndex ? this.#slice(from, this.#commitIndex) : [];
   }
 
-  /** Drops the oldest settled entries above the byte bound, once they have been handed out. */
+  /**
+   * Evicts the oldest settled entries from memory, until the rest fit in `tailBytesMax`. An entry
+   * stays until it has been handed out as committed.
+   */
   trim(): void {
     const { tailBytesMax } = this.#options;
     while (this.#settledBytes > tailBytesMax && this.#before.index < this.#settledIndex) {

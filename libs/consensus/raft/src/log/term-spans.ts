@@ -50,7 +50,10 @@ export class TermSpans {
     }
   }
 
-  /** Forgets every entry at or below `base`, which the log holds. */
+  /**
+   * Forgets every entry at or below `base`, after the log was compacted up to it. `base` must be an
+   * entry of the log.
+   */
   cut(base: TermBase): void {
     const at = this.#findSpanPosition(base.index);
     const rest = this.#spans.slice(Math.max(at, 0));
@@ -85,7 +88,10 @@ export class TermSpans {
     return end;
   }
 
-  /** Position of the span that holds `index`, -1 before the first. */
+  /**
+   * Returns the position in `#spans` of the span that holds log index `index`, or -1 if `index` is
+   * before the first span.
+   */
   #findSpanPosition(index: LogIndex): number {
     let low = 0;
     let high = this.#spans.length - 1;

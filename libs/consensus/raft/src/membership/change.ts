@@ -1,7 +1,9 @@
 /**
- * Computes the next configuration from the current one (thesis 4.3). Pure. Whenever the set of
- * voters changes, even by one, the result is joint, and the leader moves on to the final
- * configuration once the joint one is committed. Other changes need no second majority.
+ * Computes the next configuration from the current one, with pure functions (Ongaro's Raft thesis,
+ * 4.3). Whenever the set of voters changes, even by one, the result is a joint configuration:
+ * `voters` lists the new voters, `outgoing` lists all the old ones, and a decision needs a majority
+ * of each. The leader moves on to the final configuration once the joint one is committed. Other
+ * changes need no joint configuration.
  */
 import type { NodeId } from '@kvstore/std';
 import {
@@ -20,7 +22,10 @@ export type Change =
    * learner already.
    */
   | { readonly kind: 'add-voter'; readonly node: NodeId; readonly disk?: string }
-  /** A learner, joining or not, becomes a voter now. Refused while it has not caught up. */
+  /**
+   * A learner, joining or not, becomes a voter now. The leader refuses this change until the
+   * learner has caught up; this file does not check that.
+   */
   | { readonly kind: 'promote'; readonly node: NodeId }
   /** The node becomes a learner that is not promoted automatically, whatever it was before. */
   | { readonly kind: 'add-learner'; readonly node: NodeId }

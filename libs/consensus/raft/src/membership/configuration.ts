@@ -7,7 +7,7 @@
  *   2. A removed id never becomes a voter or learner again. An id names one disk; a member that lost its disk comes back
  *      under another id.
  *   3. A configuration has voters, except that of a replica which waits to be admitted.
- *   4. The disk of a member never changes. It is dropped together with the member.
+ *   4. The disk of a member never changes. Its record in `disks` is dropped when the member leaves.
  */
 import { isCount, isNodeId, type LogIndex, type LogPosition, type NodeId } from '@kvstore/std';
 
@@ -28,7 +28,10 @@ export interface MemberDisk {
 
 export interface Configuration {
   readonly voters: readonly NodeId[];
-  /** The voters of the previous configuration, while both majorities decide; else empty. */
+  /**
+   * In a joint configuration, all voters of the previous one, including those that stay. Decisions
+   * then need a majority of these and a majority of `voters`. Otherwise empty.
+   */
   readonly outgoing: readonly NodeId[];
   /** Learners receive the log, never count towards a quorum, and are not promoted without a request. */
   readonly learners: readonly NodeId[];
@@ -47,8 +50,9 @@ export interface ConfigurationAt {
 }
 
 /**
- * The state before the first entry of a log: the position of the last entry that was cut off, the
- * configuration there, and a note from the driver, which is opaque to the core.
+ * The state before the first entry of a log: the position of the last entry that compaction
+ * removed, the configuration there, and a note from the driver (the code that runs the core). The
+ * note is opaque to the core.
  */
 export interface LogBase {
   readonly position: LogPosition;
@@ -112,6 +116,7 @@ export function isValidConfiguration(configuration: Configuration): boolean {
   for (const list of [current, outgoing, removed, prioritised, admitted]) {
     if (!list?.every(isNodeId) || new Set(list).size !== list.length) return false;
   }
+  // Twice the maximum, because a joint configuration also keeps the disks of its outgoing voters.
   if (disks.length > 2 * MEMBERS_MAX || !disks.every(({ disk }) => isDiskName(disk))) return false;
   if (current.some((node) => removed.includes(node))) return false;
   return priorities.every(({ priority }) => isCount(priority) && priority <= PRIORITY_MAX);

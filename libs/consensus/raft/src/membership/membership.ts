@@ -2,8 +2,9 @@
  * Tracks the group's members according to this replica's log, and the durable index of each
  * member's storage as reported through `recordStorageDurable`.
  *
- * The cut point is the highest index up to which logs may be compacted. The change point is the
- * index that a quorum of storages must have reached after a change of voters.
+ * The cut point is the highest index up to which logs may be compacted. Voters may change only once
+ * a quorum of the new voters' storages has reached another index, the change point. "Thesis" is
+ * Ongaro's dissertation on Raft.
  *
  * Invariants
  *   1. The newest configuration of the log is in effect, committed or not (thesis 4.1).

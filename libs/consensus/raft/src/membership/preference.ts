@@ -68,7 +68,8 @@ export class Preference {
       return undefined;
     const eligible = membership.configuration.voters.filter((node) => {
       const progress = this.#tracker.of(node);
-      // Require an answered heartbeat, because the response says whether the voter is reluctant.
+      // Require an answered heartbeat (`confirmedRound` above 0), because the response says whether
+      // the voter is reluctant.
       if (progress === undefined || progress.confirmedRound === 0 || reluctant.has(node))
         return false;
       return progress.matchIndex >= log.commitIndex && this.#tracker.isActive(node, tick);

@@ -1,12 +1,15 @@
 /**
- * Decides when a learner is ready to vote, once per tick of the leader. Joining learners are promoted by the leader
- * then; other learners only on request.
+ * Decides, on each tick of the leader, whether a learner is ready to vote. A learner in the
+ * configuration's `joining` list is promoted as soon as it is ready. Other learners are promoted
+ * only on request. Both the learner's log and its storage must have caught up.
  *
- * Catching up is measured in rounds (thesis 4.2.1). A round ends when the learner has acknowledged
- * everything that the leader had at its start. The learner's log has caught up if a round is short:
- * under one election timeout. Its storage has caught up when it durably holds the change point (see
- * `membership.ts`). Otherwise a majority of storages could end up missing entries that the logs no
- * longer hold.
+ * The log's progress is measured in rounds (Raft thesis 4.2.1). A round ends when the learner has
+ * acknowledged all entries that the leader had when the round began. The log has caught up if a
+ * round is short: under one election timeout.
+ *
+ * The storage has caught up when it durably holds everything up to the change point (see
+ * `membership.ts`). Without this condition, a majority of storages could end up missing entries
+ * that the logs no longer hold.
  */
 import type { LogIndex, NodeId } from '@kvstore/std';
 import type { ReplicaState } from '../replica-state.ts';

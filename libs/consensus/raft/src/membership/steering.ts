@@ -6,8 +6,8 @@
  *   2. One change at a time: the next waits until the newest configuration is committed and not
  *      joint.
  *   3. The leader leaves a joint configuration as soon as it is committed, even if an earlier leader proposed it.
- *   4. Voters change only if a quorum of storages then holds the change point (see
- *      `membership.ts`); otherwise the change is refused.
+ *   4. Voters change only if a majority of the new voters' storages holds everything up to the
+ *      change point (see `membership.ts`); otherwise the change is refused.
  */
 import { logIndex, type Term } from '@kvstore/std';
 import { EntryKind } from '../entry.ts';
@@ -32,6 +32,10 @@ export class Steering {
     this.#promotion = new Promotion(state, tracker);
   }
 
+  /**
+   * Proposes to make voters of the joining learners that have caught up. `tick` is the current tick
+   * count.
+   */
   tick(tick: number): void {
     this.#tick = tick;
     const ready = this.#promotion.findPromotable(tick);

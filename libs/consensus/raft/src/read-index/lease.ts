@@ -10,7 +10,7 @@
  *   1. The lease is measured on the leader's monotonic clock, starting no later than when the
  *      heartbeats were sent.
  *   2. The lease is given up before the leader asks another replica to take over. It is not renewed
- *      for the rest of this leadership, because that message may still be in flight.
+ *      for the rest of this leadership, because the request to take over may still be in flight.
  */
 import type { LogIndex } from '@kvstore/std';
 
@@ -34,7 +34,7 @@ export interface LeaseTime {
 }
 
 export interface HeldLease extends LeaseTime {
-  /** The commit index. It grows while the lease lasts. */
+  /** The leader's commit index, which may grow while the lease lasts. */
   readonly index: LogIndex;
 }
 
@@ -45,8 +45,9 @@ export class Lease {
   #isGivenUp = false;
 
   /**
-   * The duration leaves out one tick, because a follower counts whole ticks, and the first one may
-   * come right after the leader's heartbeat.
+   * The duration leaves out one tick, because a follower counts its election timeout in whole
+   * ticks. The first tick may come right after the leader's heartbeat, so the timeout may end
+   * almost a tick early.
    */
   constructor(electionTicks: number, tickMs: number) {
     this.#durationMs = LEASE_SHARE * (electionTicks - 1) * tickMs;

@@ -1,17 +1,19 @@
 /**
- * Linearizable reads during one leader's term (ReadIndex: thesis 6.4).
+ * Linearizable reads during one leader's term (ReadIndex: Raft thesis 6.4).
  *
- * Reads wait until a round starts. The round notes the commit index and confirms by heartbeats that a majority still
- * follows this leader. Then it answers its reads with that index. Heartbeats are numbered: a follower that answers
- * number n still followed this leader after n was sent.
+ * There are two kinds of round. A heartbeat round is one broadcast of heartbeats, and has a number.
+ * A follower that answers number n still followed this leader after n was sent.
+ *
+ * A read round takes all waiting reads, and notes the commit index. Once a heartbeat round confirms
+ * that a majority still follows this leader, the reads are answered with that index.
  *
  * Invariants
- *   1. A round answers only reads that arrived before it started.
- *   2. A round is confirmed only by responses to heartbeats sent after it started. Each round of
- *      heartbeats has a number of its own (etcd#20418).
- *   3. One read round is in progress at a time. Every later round of heartbeats can confirm it too.
- *   4. A read round starts only after the leader has committed an entry of its own term (etcd#7331). The caller ensures
- *      this, because only it sees the log.
+ *   1. A read round answers only reads that arrived before it started.
+ *   2. A read round is confirmed only by responses to heartbeats sent after it started. Each
+ *      heartbeat round has a number of its own (etcd#20418).
+ *   3. One read round is in progress at a time. Any later heartbeat round can confirm it too.
+ *   4. A read round starts only after the leader has committed an entry of its own term
+ *      (etcd#7331). The caller ensures this, because this class does not see the log.
  */
 import { assert, type LogIndex } from '@kvstore/std';
 import type { ReadGrant } from '../ready.ts';
@@ -68,7 +70,7 @@ export class ReadRounds {
     return round.contexts.map((context) => ({ context, index: round.index }));
   }
 
-  /** Contexts of all waiting reads, which will never be granted. */
+  /** Drops all pending reads, which will never be granted, and returns their contexts. */
   abandon(): readonly number[] {
     const abandoned = [...(this.#round?.contexts ?? []), ...this.#waiting];
     this.#round = undefined;

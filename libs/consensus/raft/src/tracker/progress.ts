@@ -1,9 +1,13 @@
 /**
- * A follower as its leader sees it (thesis 3.5, 10.2.1; etcd's `tracker.Progress`).
+ * A follower as its leader sees it (thesis 3.5, 10.2.1; etcd's `tracker.Progress`). `match` is the
+ * highest index known to be durable on the follower, and `next` is the next index to send. There
+ * are two modes:
  *
- *   probe      it is not known where the logs agree: one append at a time, and answers move `next`
- *   replicate  it is known: appends are pipelined, and `next` runs ahead of the answers
- *   loading    in either mode, while the driver loads entries: no appends are sent
+ *   probe      the point where the logs agree is unknown: one append at a time, and answers move `next`
+ *   replicate  that point is known: appends are pipelined, and `next` runs ahead of the answers
+ *
+ * In either mode, no appends are sent while the caller of the Raft core loads older entries from
+ * disk for this follower.
  *
  * Invariants
  *   1. match < next. match never goes down within a leadership.
@@ -116,8 +120,9 @@ export class Progress {
   }
 
   /**
-   * The append after `rejectedIndex` was refused. The logs agree at `agreedIndex` at most. A refusal of anything but the
-   * current attempt is stale and ignored.
+   * Records that the follower refused the append whose entries follow `rejectedIndex`.
+   * `agreedIndex` is the highest index at which the logs may still agree. A refusal of anything but
+   * the current attempt is stale and ignored.
    */
   rejected(rejectedIndex: LogIndex, agreedIndex: LogIndex): void {
     if (rejectedIndex <= this.#matchIndex || rejectedIndex >= this.#nextIndex) return;
@@ -139,7 +144,10 @@ export class Progress {
     this.#isAppendDue = true;
   }
 
-  /** Records that the base was sent. The follower answers it like a probe at that index. */
+  /**
+   * Records that the log's base was sent, in place of entries that are compacted away. The follower
+   * answers it like a probe at that index.
+   */
   recordBaseSent(base: LogIndex): void {
     this.#becomeProbe(logIndex(base + 1));
     this.#isAppendDue = false;

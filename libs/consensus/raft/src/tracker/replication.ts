@@ -38,8 +38,8 @@ export class Replication {
   onLoaded(to: NodeId, previous: LogPosition, entries: readonly Entry[]): void {
     const progress = this.#tracker.of(to);
     if (progress === undefined || !progress.finishLoading(logIndex(previous.index + 1))) return;
-    // An earlier leadership may have requested these entries, and the log may have been overwritten
-    // since.
+    // This node may have requested these entries as the leader of an earlier term, and its log may
+    // have been overwritten since.
     if (!this.#isInLog(previous) || !entries.every((entry) => this.#isInLog(entry))) return;
     this.#sendAppend(
       progress,
@@ -64,6 +64,8 @@ export class Replication {
       }
       const previous = progress.previous ?? log.positionAt(logIndex(next - 1));
       const wantsEntries = next <= log.last.index && progress.hasRoom;
+      // The entry at `next`, or the one before it, is no longer in memory. The driver loads them,
+      // and `onLoaded` sends the append.
       if (previous === undefined || (wantsEntries && log.entryAt(next) === undefined)) {
         const from = progress.startLoading();
         outbox.load({ to: progress.node, from, maxBytes: config.appendBytesMax });

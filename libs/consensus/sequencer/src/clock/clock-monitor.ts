@@ -1,9 +1,9 @@
 /**
  * Makes log time (the timestamps of entries) follow wall clocks that jumped ahead, because machines
- * slept, were paused or moved, or had their clocks set. Log time steps only when a leader is
- * elected (`cluster-clock.ts`). So this leader campaigns for the next term before it accepts more
- * writes. TTLs written afterwards start from the new time, and the opening entry extends all
- * sessions.
+ * slept, were paused or moved, or had their clocks set. Log time can jump ("step") only when a
+ * leader is elected (`cluster-clock.ts`). So this leader campaigns for the next term before it
+ * accepts more writes. TTLs written afterwards start from the new time, and the opening entry
+ * extends all sessions.
  *
  * Invariants
  *   1. After this leader's own clock has jumped ahead, no write is accepted until a majority has
@@ -31,6 +31,7 @@ const UNCHECKED_MS_MAX = 2_000;
 
 export interface MonitoredClocks {
   readonly raft: Pick<RaftNode, 'campaignForNextTerm'>;
+  /** Provides log time. `clusterClock.aheadMs` is how far the majority's time is ahead of log time. */
   readonly clusterClock: ClusterClock;
   readonly clock: Clock;
   /** How far the wall clock of each member is ahead of the majority's time. */
@@ -56,9 +57,9 @@ export class ClockMonitor {
   #offsetMs = 0;
   /**
    * How far the local wall clock is already known to be ahead of log time. Only a jump beyond this
-   * value makes the leader ask the other voters. If the clock is set back, the value follows it
-   * down, even below 0. So the next forward jump is still checked, since all clocks may have jumped
-   * with it.
+   * value makes the leader ask the other voters. If the local clock is set back, the value falls
+   * too, even below 0. A later forward jump is then still checked, because the other clocks may
+   * have made the same jump.
    */
   #knownAheadMs = 0;
   /** A token bucket that enforces invariant 3. */
@@ -119,6 +120,10 @@ export class ClockMonitor {
     return time;
   }
 
+  /**
+   * `ClusterTime.aheadMs` is how far log time is ahead of the majority's time: the opposite of
+   * `clusterClock.aheadMs`.
+   */
   get time(): ClusterTime {
     const { clusterClock } = this.#options;
     return { logTimeMs: clusterClock.now(), aheadMs: -clusterClock.aheadMs };
@@ -167,9 +172,9 @@ export class ClockMonitor {
    * known.
    *
    * If the first majority to answer confirms the jump, that is enough. Otherwise the remaining
-   * voters are awaited until the timeout, because one that answered may have been set back, as in a
-   * machine without a battery. Of three clocks, only the third then shows which is right.
-   * `clusterClock.now()` is called only to refresh `clusterClock.aheadMs`.
+   * voters are awaited until the timeout, because the clock of a voter that answered may have been
+   * set back, as in a machine without a clock battery. With three voters, only the third clock can
+   * then break the tie. `clusterClock.now()` is called only to refresh `clusterClock.aheadMs`.
    */
   #awaitsAnswers(): boolean {
     if (this.#timeRequest === undefined) return false;

@@ -1,6 +1,7 @@
 /**
- * Detects processes whose wall clock differs from the majority's by more than a minute. One skewed
- * clock has no effect, but a second one might form a majority, so the skew is reported.
+ * Detects processes whose wall clock differs from the majority's by more than a minute. Log time
+ * follows the majority, so one skewed clock has no effect. The skew is reported because a second
+ * skewed clock might form a majority with the first.
  *
  * Invariant: a member is reported once while its clock is off, and at most every ten minutes.
  */

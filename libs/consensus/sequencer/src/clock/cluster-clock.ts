@@ -1,18 +1,19 @@
 /**
  * Log time: the timestamps ("stamps") that a leader writes into entries.
  *
- * The reference is the latest time that the wall clocks of a majority of the voters have reached,
- * so one wrong clock has no effect. With one voter it is that voter's wall clock.
+ * Log time follows a reference time: the latest time that the wall clocks of a majority of the
+ * voters have reached. With three voters that is the middle clock, so one wrong clock has no
+ * effect. With one voter it is that voter's wall clock.
  *
  * Invariants
  *   1. Stamps never decrease, even across leaders: a new leader starts at or above the last stamp
  *      in its log.
- *   2. While one leader leads, log time runs on its monotonic clock and is slewed by at most 10 %
- *      towards the reference. So a wall clock that jumps has no sudden effect.
+ *   2. Log time runs on the leader's monotonic clock, up to 10 % faster or slower ("slew") to
+ *      approach the reference. So a wall clock that jumps has no sudden effect.
  *   3. Between two reads of the clock, log time moves by at most 33 s (`GAP_MS_MAX` plus 10 %),
  *      however long the process stalled.
- *   4. Log time steps only when a leader is elected, once and only forward. `clock-monitor.ts`
- *      calls elections for that.
+ *   4. Log time jumps only when a leader is elected, once and only forward. So `clock-monitor.ts`
+ *      starts an election when the wall clocks have jumped ahead.
  */
 import { type Clock, logTimeMs, type LogTimeMs } from '@kvstore/std';
 
@@ -39,7 +40,10 @@ export class ClusterClock {
     this.#referenceMs = referenceMs;
   }
 
-  /** Records a stamp in the log, of this or another leader. */
+  /**
+   * Takes note of a stamp that is already in the log, from this or another leader, so that no later
+   * stamp is lower.
+   */
   observeStamp(stamp: LogTimeMs): void {
     if (stamp > this.#lastStamp) this.#lastStamp = stamp;
   }

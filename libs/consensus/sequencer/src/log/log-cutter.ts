@@ -1,20 +1,22 @@
 /**
- * Compacts the log by cutting off its oldest entries.
+ * Compacts ("cuts") the log by dropping its oldest entries.
+ *
+ * A reader is anything that may still need old entries: a lagging follower, a storage, the receiver
+ * of a snapshot, the archiver or a backup service. Every node decides for itself where to cut. The
+ * leader knows the positions of its followers and of the archiver, and publishes the archiver's in
+ * its marks. All nodes learn the storages' positions from beacons.
  *
  * Invariants
- *   1. Nothing is cut off above the cut point that a leader has published, nor above what is committed or durable here.
- *   2. The log retains the entries that a lagging follower, a storage, the receiver of a snapshot,
- *      the archiver or a backup service still needs, up to `logLagBytesMax`. Beyond that the reader
- *      is overtaken (loses entries that it needs), which is reported.
- *   3. The core is cut first, then the base is made durable, then files are deleted. Every replica
- *      decides for itself, with what it knows. The leader knows its followers and the archiver,
- *      whose position it publishes in its marks (commit announcements). All replicas learn the
- *      storages' positions from their beacons (status messages).
+ *   1. No entry is dropped above the cut point that a leader has published, nor above this node's
+ *      commit index or durable index.
+ *   2. The log retains the entries that a reader needs, up to `logLagBytesMax`. Beyond that the
+ *      reader is overtaken, which is reported.
+ *   3. The Raft core is cut first, then the new base is made durable, then files are deleted.
  *   4. The newest `logReserveBytes` (the "reserve") are kept, except for entries up to the index
  *      passed to `cutWithoutReserve`.
- *   5. While a backup service is absent (it may exist, but does not report), `cutWithoutReserve`
- *      has no effect, and the reserve grows to `logLagBytesMax` unless the log nears `logBytesMax`.
- *      That lasts until the service is certainly overtaken.
+ *   5. A backup service is "absent" if it may exist, but does not report. Until such a service is
+ *      certainly overtaken, `cutWithoutReserve` has no effect. The reserve also grows to
+ *      `logLagBytesMax`, unless the log nears `logBytesMax`.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
@@ -67,8 +69,8 @@ export class LogCutter {
   constructor(options: LogCutterOptions, nowMs: number) {
     this.#options = options;
     const { backupHold, config } = options;
-    // Whether a backup service held the log before this start. Undefined if that was never stored,
-    // in which case a service may exist.
+    // Whether entries were being retained (a "hold") for a backup service before this process
+    // started. Undefined if that was never stored, in which case a service may exist.
     const wasHeld = backupHold === undefined ? false : backupHold.wasHeld;
     if (config.expectsBackups || wasHeld === true) this.#backups.holdEverything(nowMs);
     else if (wasHeld === undefined) this.#backups.beginAbsent();
@@ -118,7 +120,10 @@ export class LogCutter {
     this.#archiveFrom = archiveFrom;
   }
 
-  /** Checks once per `cutPeriodMs` whether the log can be cut. `commitIndex` was handed out by the core. */
+  /**
+   * Checks once per `cutPeriodMs` whether the log can be cut. `commitIndex` is the last index that
+   * the Raft core has reported as committed.
+   */
   tick(nowMs: number, commitIndex: LogIndex): void {
     if (this.#isCutting || nowMs < this.#nextAtMs) return;
     const { config, log, raft } = this.#options;
@@ -153,7 +158,10 @@ export class LogCutter {
     if (raft.status().baseIndex > this.#absentAfter) this.#backups.release();
   }
 
-  /** Called on each tick, so a save that failed on a full disk is retried. */
+  /**
+   * Stores whether entries are retained for a backup service. Called on each tick, so a save that
+   * failed on a full disk is retried.
+   */
   #saveBackupHold(nowMs: number): void {
     if (this.#backups.isAbsent(nowMs)) return;
     const { backupHold, onError } = this.#options;
@@ -221,6 +229,7 @@ export class LogCutter {
     const isStale = index <= raft.status().baseIndex || index > raft.durableIndex;
     if (entry === undefined || entry.index !== index || isStale) return;
     const { term, chain } = entry;
+    // The note preserves the entry's log time and epoch in the base.
     const note = encodeBaseNote(decodeEntryHeader(entry.body));
     await log.cut(raft.cutLog({ index, term, chain }, note));
     counters.logCuts += 1;

@@ -3,9 +3,9 @@
  * an accepted entry can always be written.
  *
  * The log knows how many bytes certainly fit. Some of them are reserved, so that the entries that
- * open a term or advance the clock always fit. While the next log segment is still being created, a
- * bounded queue waits for it instead of being refused. A log at `logBytesMax` refuses proposals
- * until it is compacted.
+ * open a term or advance the clock always fit. While the next log segment is still being created,
+ * queued proposals wait for that segment instead of being refused, within limits of size and time.
+ * A log at `logBytesMax` refuses proposals until it is compacted.
  */
 import { RefusalReason } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
@@ -13,7 +13,10 @@ import type { LogStore } from './log-store.ts';
 
 const RESERVED_BYTES = 64 * 1024;
 export const RECORD_OVERHEAD_BYTES = 256;
-/** A larger queue does not wait for room. Its entries are proposed or refused one by one. */
+/**
+ * If the queued proposals need this much room or more, they do not wait for the next segment. They
+ * are proposed or refused entry by entry.
+ */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 const WAIT_MS_MAX = 1_000;
 
@@ -29,7 +32,10 @@ export class LogRoom {
     this.#logBytesMax = logBytesMax;
   }
 
-  /** Whether the next segment is still being created and the queue may wait for it. */
+  /**
+   * Whether the queued proposals, `queueBytes` in all, should wait for the next segment. A log that
+   * lacks room but has no `spaceError` is still creating that segment.
+   */
   shouldWaitForSpace(queueBytes: number): boolean {
     const needed = queueBytes + RECORD_OVERHEAD_BYTES + RESERVED_BYTES;
     const mayWait = this.#log.spaceError === undefined && needed < WAITING_BYTES_MAX;

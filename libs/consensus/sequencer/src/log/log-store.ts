@@ -6,17 +6,20 @@ import type { Chain, LogIndex, LogPosition, Term } from '@kvstore/std';
 import type { Entry, HardState, LogBase, LogEnd, TermSpan } from '@kvstore/raft';
 
 export interface RecoveredLog {
-  /** The base that precedes the first entry. Undefined for a log that was never cut. */
+  /** The base that precedes the first entry. Undefined for a log that was never compacted. */
   readonly base: LogBase | undefined;
   /** The last entry; the base's position for an empty log. */
   readonly last: LogPosition;
   readonly spans: readonly TermSpan[];
   /** The configuration entries, in order. */
   readonly configurations: readonly Entry[];
-  /** The torn tail that was truncated while opening, if any. The caller must log it. */
+  /**
+   * The torn (partly written) tail that was truncated while opening, if any. The caller must report
+   * it to the operator. Unrelated to `LogStore.cut`, which compacts.
+   */
   readonly cut:
     { readonly file: string; readonly offset: number; readonly bytes: number } | undefined;
-  /** Describes the damage, if entries that had been durable were cut off. */
+  /** Describes the damage, if entries that had been durable were truncated. */
   readonly damage: string | undefined;
 }
 
@@ -49,9 +52,10 @@ export interface LogStore {
     index: LogIndex,
   ): Promise<{ readonly term: Entry['term']; readonly chain: Chain } | undefined>;
   /**
-   * Returns the highest index, at or below `limit`, at which a cut frees disk space and leaves at
-   * least `keptBytes` of files. Returns undefined if there is none. The result stays valid unless
-   * entries at or below it are truncated, and the core never truncates committed entries.
+   * Returns the highest index, at or below `limit`, up to which compaction (`cut`) frees disk space
+   * and leaves at least `keptBytes` of files. Returns undefined if there is none. The result stays
+   * valid unless entries at or below it are truncated, and the core never truncates committed
+   * entries.
    */
   findCutIndex(limit: LogIndex, keptBytes: number): LogIndex | undefined;
   /**
@@ -79,10 +83,10 @@ export interface HardStateStore {
    */
   readonly repairTerm: Term;
   /**
-   * Begins the repair of a log that is damaged or an older copy. Advances to the first term above
-   * both the current term and `above`, without a vote, and makes it the repair term; `recovered`
-   * and `repairTerm` change with it. Called before anything is cut off the log, and before `save`.
-   * Resolves when durable.
+   * Begins the repair of a log that is damaged, or was replaced by an older copy. The term becomes
+   * max(current term, `above`) + 1, and the vote is cleared. `recovered` and `repairTerm` then show
+   * the new term. Must be called before the log is truncated, and before `save`. Resolves when
+   * durable.
    */
   beginRepair(above?: Term): Promise<void>;
   /**
@@ -91,9 +95,9 @@ export interface HardStateStore {
    */
   readonly tornTail: LogEnd | undefined;
   /**
-   * Records, with the current term, that a torn tail which may reach up to `index` is about to be
-   * truncated. Advances to the next term without a vote; `recovered` and `tornTail` change with it.
-   * Called before `save`. Resolves when durable.
+   * Records that a torn tail is about to be truncated. `tornTail` gets the current term and
+   * `index`, the highest index that the tail may have held. The term then rises by one and the vote
+   * is cleared, which `recovered` shows. Must be called before `save`. Resolves when durable.
    */
   recordTornTail(index: LogIndex): Promise<void>;
   save(state: HardState): Promise<void>;

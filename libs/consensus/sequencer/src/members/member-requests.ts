@@ -12,8 +12,9 @@
  *      joint, and as requested.
  *   3. After a change was proposed the answer is never a refusal: it is success or "unsettled"
  *      (outcome unknown).
- *   4. A member is added only with the disk id that its node reports, only if that disk was never
- *      used, and only after that node has checked the master key.
+ *   4. A new member is added under the disk id that its node reports. That disk must never have
+ *      been used in a cluster, and the node must have checked the master key for encryption at
+ *      rest.
  *   5. No change leaves a configuration whose majority does not answer (`member-steps.ts`).
  */
 import {
@@ -124,7 +125,7 @@ export class MemberRequests {
     let timeoutFailure = busy('Another membership change is in progress.');
     for (;;) {
       const step = this.#nextStep(request, disk);
-      // 'so' means that the requested state is reached.
+      // The kind 'so' ("it is already so") means that the requested state is reached.
       if (step.kind === 'so') return this.#list();
       // This check must follow the success check above: a removed leader no longer leads once its
       // removal is committed.
@@ -208,6 +209,7 @@ export class MemberRequests {
       );
     }
     if (hello.isStarting === true) return undefined;
+    // A disk without a cluster id has never been part of a cluster.
     if (hello.clusterId === undefined) return hello.disk;
     return failure(
       'INVALID_ARGUMENT',

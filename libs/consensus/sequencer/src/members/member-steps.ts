@@ -2,7 +2,8 @@
  * Decides the next step of a membership request, or refuses it. Pure functions of the leader's
  * status.
  *
- * Invariant: no step leads to a configuration whose majority does not answer.
+ * Invariant: no step leads to a configuration in which the voters that answer the leader are too
+ * few for a majority.
  */
 import {
   type Failure,
@@ -106,7 +107,10 @@ function checkMajority(
   );
 }
 
-/** Returns undefined if `to` may become leader. */
+/**
+ * Returns why leadership cannot be transferred to `to`, or undefined if it can. `canStore` is
+ * whether `to` can write its log.
+ */
 export function refusalToTransfer(
   to: NodeId,
   { progress, configuration, leader }: RaftStatus,
@@ -149,8 +153,12 @@ export function storagesBehind({ changePoint }: RaftStatus): Failure {
 }
 
 /**
- * Translates the core's refusal of a change. 'later' and 'storages-behind' are transient: the
+ * Translates the Raft core's refusal of a change. 'later' and 'storages-behind' are transient: the
  * caller should wait and retry.
+ *
+ * Two reasons look alike. 'storages-behind' means that too few of the voters' storages have reached
+ * the change point. 'storage-behind' means that the storage of `node`, a learner to be promoted,
+ * has not caught up.
  */
 export function refusalOf(
   reason: ChangeRefusal,

@@ -72,7 +72,10 @@ export class ClusterMonitor {
     this.#options.onNotice?.({ kind: 'leader-changed', leader, before, term });
   }
 
-  /** Called when a new configuration may have been committed. */
+  /**
+   * Called when a new configuration may have been committed. Only settled configurations, which are
+   * committed and not joint, are compared.
+   */
   reportMemberChanges(): void {
     const { settled } = this.#options.members;
     if (settled === undefined || settled.configuration === this.#lastSettledConfiguration) return;
@@ -95,8 +98,8 @@ export class ClusterMonitor {
     const { node, members, onNotice } = this.#options;
     const isResponsive = (other: NodeId): boolean =>
       other === node || nowMs - (this.#lastSeenMs.get(other) ?? -SILENT_MS) < SILENT_MS;
-    // Each voter scores 1 or 0, so a result of 0 means that the responsive voters are not a
-    // majority.
+    // `reachedByMajority` returns the highest score that a majority of the voters has. A responsive
+    // voter scores 1 and a silent one 0, so a result of 0 means that the majority is lost.
     if (members.reachedByMajority((voter) => Number(isResponsive(voter))) !== 0) return;
     const { voters, outgoing } = members.inForce;
     const silent = [...new Set([...voters, ...outgoing])]

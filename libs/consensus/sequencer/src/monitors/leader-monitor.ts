@@ -68,8 +68,8 @@ export class LeaderMonitor {
     // `isReluctant` marks a member whose disk is full or faulty.
     if (!progress.some((each) => each.isReluctant)) return false;
     const withRoom = new Map(progress.map((each) => [each.node, each.isReluctant ? 0 : 1]));
-    // `reachedByMajority` returns the highest value that a majority has reached. So 0 means that no
-    // majority has room.
+    // Each voter counts as 1 if its disk has room, and as 0 otherwise. `reachedByMajority` returns
+    // the highest value that a majority has reached, so 0 means that no majority has room.
     return this.#members.reachedByMajority((voter) => withRoom.get(voter)) === 0;
   }
 

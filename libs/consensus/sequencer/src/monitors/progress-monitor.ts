@@ -6,8 +6,8 @@
  * Invariants
  *   1. A log or storage is stuck only if it has lacked committed entries at every check and has not
  *      advanced. Slow progress does not count.
- *   2. The monitor counts checks, at most one a second, instead of elapsed time. So a stall of this
- *      process does not count.
+ *   2. The monitor counts checks, at most one a second, instead of elapsed time. So a pause of this
+ *      process cannot make others look stuck.
  *   3. Each standstill is reported once, and so is the progress that ends it.
  */
 import type { NodeId } from '@kvstore/std';
@@ -32,7 +32,10 @@ interface Standstill {
   readonly looks: number;
 }
 
-/** The minimum interval between checks: a little less than the tick interval of an idle leader. */
+/**
+ * The minimum interval between checks: a little less than the tick interval of an idle leader, so
+ * that each of its ticks runs a check.
+ */
 const CHECK_MS = 950;
 /**
  * Checks without progress before a part counts as stuck. A storage gets more, because it may pause

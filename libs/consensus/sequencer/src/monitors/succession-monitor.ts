@@ -1,7 +1,7 @@
 /**
  * Runs on the leader, and reports when leadership will move to a member of higher priority, or why
- * it will not. Each state is reported once, after it has held for a moment. Reports about a member
- * that keeps falling behind back off.
+ * it will not. Each state is reported once, after it has held for a moment. If a member's state
+ * keeps changing, the pauses between its reports grow.
  */
 import { type Configuration, priorityOf, type RaftStatus } from '@kvstore/raft';
 import { backoffMs, type NodeId } from '@kvstore/std';
@@ -9,8 +9,8 @@ import type { SequencerNotice } from '../sequencer-report.ts';
 import { type Prospect, prospects, type YieldTime } from '../members/succession.ts';
 
 /**
- * How long a state must hold before it is reported. Longer than a new leader takes to find out who
- * answers.
+ * How long a state must hold before it is reported. Longer than a new leader takes to find out
+ * which members are reachable.
  */
 const SETTLED_MS = 500;
 const REPORT_BACKOFF = { pauseMsMin: 10_000, pauseMsMax: 600_000 };
@@ -32,6 +32,7 @@ interface ReportedState {
 }
 
 export class SuccessionMonitor {
+  /** The timing settings from which `prospects` predicts when the leader will yield to another member. */
   readonly #time: YieldTime;
   readonly #onNotice: ((notice: SequencerNotice) => void) | undefined;
   readonly #seen = new Map<NodeId, ObservedState>();

@@ -99,7 +99,10 @@ export function answerAll(proposals: readonly Proposal[], reply: ProposeReply): 
   for (const proposal of proposals) proposal.answer(reply);
 }
 
-/** During a leadership transfer the proposer is referred to the next leader, which leads a moment later. */
+/**
+ * Converts a refusal by the Raft core to a reply. During a leadership transfer, the gateway is
+ * referred to the transfer's target, which is about to lead.
+ */
 export function refusalOf(proposed: Exclude<Proposed, { kind: 'appended' }>): ProposeReply {
   switch (proposed.kind) {
     case 'overloaded':

@@ -65,7 +65,7 @@ export class Proposer {
   readonly #of: ProposingSequencer;
   readonly #room: LogRoom;
   readonly #proposals: Proposals;
-  /** When the first batch of the queue came. */
+  /** When the oldest batch in the queue arrived. */
   #queuedAtMs = 0;
   #lastClockEntry: LogIndex = logIndex(0);
   #lastClockEntryAtMs = 0;
@@ -110,8 +110,8 @@ export class Proposer {
   }
 
   /**
-   * Called when this node becomes leader. A clock entry of an earlier leadership may never have
-   * been committed.
+   * Called when this node becomes leader. Forgets the last clock entry: an entry from an earlier
+   * term may never commit, and `tick` must not wait for it.
    */
   onBecameLeader(): void {
     this.#lastClockEntry = logIndex(0);
@@ -136,6 +136,7 @@ export class Proposer {
     const { clock, clusterClock, storages } = this.#of;
     const nowMs = clock.monotonicMs();
     const commitIndex = this.#of.commitIndex();
+    // At most one clock entry is uncommitted at a time.
     if (commitIndex < this.#lastClockEntry || commitIndex === 0) return;
     const expiry = storages.expiryStatus(clusterClock.now(), this.#lastClockEntry, nowMs);
     if (expiry === 'idle') return;

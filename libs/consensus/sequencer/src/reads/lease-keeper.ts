@@ -2,7 +2,7 @@
  * Publishes the leader's lease and commit index on this process's `LeaseBoard`, which lets a local
  * gateway serve reads without asking the consensus service.
  *
- * Invariant: `publish` is called before any effect of the core leaves the process. So a commit
+ * Invariant: `publish` is called before any output of the Raft core leaves the process. So a commit
  * index is on the board before any storage, gateway or member can learn of it, and a lease that the
  * core gave up is withdrawn before another member is asked to lead.
  */
@@ -19,8 +19,8 @@ export class LeaseKeeper {
   readonly #raft: Pick<RaftNode, 'lease'>;
   readonly #ticksMax: number;
   /**
-   * The most recent ticks. A lease runs from the tick whose heartbeats a majority has answered, so
-   * a lease from an older tick has expired.
+   * The most recent ticks. A lease starts at the tick whose heartbeats a majority has answered. If
+   * that tick is no longer in this list, the lease has expired.
    */
   readonly #ticks: Tick[] = [];
   #given: HeldLease | undefined;
@@ -30,14 +30,14 @@ export class LeaseKeeper {
     this.#board = board;
     this.#raft = raft;
     this.#ticksMax = electionTicks + 1;
-    // Clears the lease of an earlier consensus in this process.
+    // Clears any lease left by an earlier instance of the consensus service in this process.
     board.withdraw();
   }
 
   /**
-   * Records the time of a tick. Called just before the core ticks and sends its heartbeats. The
-   * wall clock is recorded here to detect a machine that is suspended between the heartbeats and
-   * their responses.
+   * Records the time of a tick. Called just before the core ticks and sends its heartbeats.
+   * `board.now()` includes the wall clock, because the monotonic clock may stop if the machine is
+   * suspended between the heartbeats and their responses.
    */
   recordTick(tickedAtMs: number): void {
     this.#ticks.push({ tickedAtMs, ...this.#board.now() });

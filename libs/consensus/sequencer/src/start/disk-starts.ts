@@ -3,9 +3,10 @@
  * Like an empty disk (`founding.ts`) it has forgotten the votes and acknowledgements given since,
  * but it does not look empty.
  *
- * Each start of a member has an id, called its mark. Before taking part in Raft, the member
- * announces the mark to the others, which store it durably. If another member remembers a mark that
- * this disk does not know, the disk is an older copy.
+ * Each start of a member has an id, called its start mark. In this file "mark" always means that
+ * id, not the leader's announcement. Before taking part in Raft, the member announces the mark to
+ * the others, which store it durably. If another member remembers a mark that this disk does not
+ * know, the disk is an older copy.
  *
  * Invariants
  *   1. A start in which the disk took part in Raft was announced to at least half of the other
@@ -24,7 +25,10 @@ import type { NodeId } from '@kvstore/std';
 export interface StartStore {
   /** The marks that this disk announces for the current start. */
   readonly ownStart: OwnStart;
-  /** Whether other evidence has shown that the log lacks entries that this replica has acknowledged. */
+  /**
+   * Whether this disk is known to lack log entries that the member has acknowledged, from evidence
+   * other than start marks.
+   */
   readonly isDoubted: boolean;
   /** The last start that a member has announced. */
   of(node: NodeId): StartMark | undefined;
@@ -62,7 +66,8 @@ export async function answerStart(
 
 /**
  * Whether the announcing disk has forgotten `known`, the start that this member remembers of it.
- * `mark` is that disk's current start, and `after` its previous one. Marks are ordered by `at`.
+ * `mark` is that disk's current start, and `after` its previous one. A mark's `at` increases with
+ * each start on the same disk.
  */
 function isForgotten(known: StartMark, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;

@@ -16,9 +16,9 @@
  * Any other disk waits until the missing answers arrive, or until it is added as a member.
  *
  * A disk that has taken part rejoins without asking, because every decision that it accepts needs a
- * majority of its own cluster. There is one exception (`decideRejoin`). If its cluster was founded
- * by other nodes than those configured, it may have been started alone by mistake, and would be its
- * own majority.
+ * majority of its own cluster. There is one exception (`decideRejoin`). A founder asks first if its
+ * cluster's founders differ from the configured nodes. That node may once have been started alone
+ * by mistake, and would then be the majority of its own one-node cluster.
  */
 import type { MemberHello } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
@@ -36,17 +36,21 @@ export type Founding =
   | { readonly kind: 'admitted'; readonly founders: Founders }
   /** Nodes have not answered yet. */
   | { readonly kind: 'wait'; readonly missing: readonly NodeId[] }
-  /** All nodes are empty, and `kvstore init` is not running. */
+  /** All disks are empty, but `wait_for_init` is set and `kvstore init` is not running. */
   | { readonly kind: 'needs-init' }
   /** The cluster exists and has no member of this name. The node can be added. */
   | { readonly kind: 'not-a-member'; readonly reporter: NodeId }
-  /** The cluster knows another disk under this name, or has removed it. The name cannot be used again. */
+  /**
+   * The cluster has bound this node's name to another disk, or has removed the member of this name
+   * (`isRemoved`). The name cannot be used again.
+   */
   | { readonly kind: 'name-is-taken'; readonly reporter: NodeId; readonly isRemoved?: true };
 
 /**
- * Only the nodes in `initial` can found a cluster. They do so if `mayFound` is set and all nodes in
- * `required`, a superset of `initial`, have answered. A disk that an existing member lists as a
- * founder does not need `mayFound`.
+ * Decides for the empty `disk` of the node `self`. Only the configured nodes, `initial`, can found
+ * a cluster. They do so once all nodes in `required` (`initial` and any other known nodes) have
+ * answered. `mayFound` is false while founding has to wait for `kvstore init`. A disk that an
+ * existing member lists as a founder does not wait for that.
  */
 export function decideFounding(
   self: NodeId,
@@ -114,8 +118,8 @@ export function decideRejoin(
   const others = initial.filter((node) => node !== self);
   const isAsConfigured =
     Object.keys(founders).length === others.length + 1 && others.every((node) => node in founders);
-  // A disk that was admitted by the log is configured with the members at the time of its
-  // admission, not with the founders.
+  // A disk that is no founder was admitted later, and is not checked. Its `initial` lists the
+  // members at the time of its admission, which need not be the founders.
   if (isAsConfigured || founders[self] !== disk) return { kind: 'ours' };
   const fromMembers = [...answers].filter(([, hello]) => hello.clusterId !== undefined);
   if (fromMembers.some(([, hello]) => hello.clusterId === clusterId)) return { kind: 'ours' };

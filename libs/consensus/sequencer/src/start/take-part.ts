@@ -2,11 +2,11 @@
  * The startup handshake. Before its replica votes or acknowledges anything, a member announces the
  * start to the others, and learns from them whether its disk is an older copy (`disk-starts.ts`).
  *
- * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). The copy has
- * forgotten the votes and acknowledgements that the member gave after it was made, so the repair
- * must move to a term above all of theirs. They were given together with a majority, so some other
- * member has reached the highest of those terms. Which member is unknown, so every other member has
- * to answer.
+ * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). The member may
+ * have voted and acknowledged entries after the copy was made, and has forgotten that. So the
+ * repair must move to a term above every term in which it did so. The member acted as part of a
+ * majority, so some other member has reached the highest such term. It is unknown which member, so
+ * a repair needs an answer from all of them.
  */
 import {
   type Bus,
@@ -50,8 +50,9 @@ export type StartNotice =
   /** Fewer than half of the other voters have answered, for some seconds. */
   | { readonly kind: 'start-waits'; readonly missing: readonly NodeId[] }
   /**
-   * `reporter` remembers a later start of this disk. If `reporter` is undefined, this log lacks
-   * entries that a leader knows it had.
+   * This disk is an older copy. `reporter` is the member that remembers a later start of it. If
+   * `reporter` is undefined, the evidence is instead that this log lacks entries that this member
+   * had acknowledged to a leader.
    */
   | { readonly kind: 'older-copy'; readonly reporter: NodeId | undefined }
   /** The `missing` members have to answer before the older copy can be repaired. */
@@ -63,8 +64,9 @@ const PAUSE_MS = 100;
 const REPORT_AFTER_MS = 3_000;
 
 /**
- * Renews the start mark (see `disk-starts.ts`) of a running replica and announces it. Members that
- * miss it learn of the next one.
+ * Gives a running replica a new start id (a `StartMark`, unrelated to the leader's marks), and
+ * announces it. So a copy of the disk that was made during this run is detected too (see
+ * `disk-starts.ts`). Members that miss the announcement learn of the next one.
  */
 export async function renewStart(
   options: Pick<
@@ -112,7 +114,7 @@ export async function takePart(options: TakePartOptions): Promise<void> {
 }
 
 interface Answer {
-  /** Undefined if the member runs an earlier version. */
+  /** The member's term. Undefined if the member runs an earlier version, which does not report it. */
   readonly term: number | undefined;
   /** A start of this node that the member remembers but this disk does not. */
   readonly forgotten: StartMark | undefined;

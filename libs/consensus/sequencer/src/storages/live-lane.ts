@@ -5,14 +5,15 @@
  * storage from its own log (`storage-feed.ts`). While some follower cannot do that, the entries
  * themselves are published on the `live` subject.
  *
- * Entries are batched for a few milliseconds: every message wakes two threads at a follower, which
- * takes longer than applying one entry. The pause is short while a storage reports that it is being
- * read, and longer otherwise.
+ * Entries are buffered for a pause of a few milliseconds: every message wakes two threads at a
+ * follower, which takes longer than applying one entry. The pause is short while a storage reports
+ * that it is being read, and longer otherwise.
  *
  * Invariants
- *   1. An entry is delayed only while no gateway waits for it. A gateway waits if it gets its write
- *      outcomes from that follower (its "home"), or has requested a read index.
- *   2. A notice goes only to a follower that has said that it feeds its storage, and that was sent the entries.
+ *   1. An entry is held back from a follower only while no gateway waits for it there. A gateway
+ *      waits if the entry has its writes and the follower's storage is its home, or if it has
+ *      requested a read index.
+ *   2. A notice goes only to a follower that was sent the entries, and reports feeding its storage.
  */
 import type { CommitNotice, LogEntry, OutcomeRoute } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
@@ -141,8 +142,8 @@ export class LiveLane {
       firstIndex: first.entry.index,
       lastIndex: last.entry.index,
       lastTerm: last.entry.term,
-      // A route says where a batch's outcomes go. Earlier entries need none here, because `publish`
-      // notified their homes at once.
+      // A route says where a batch's outcomes go. Only the last entry's routes are needed:
+      // `publish` has already sent those of each earlier entry to the homes that they name.
       routes: last.routes,
     });
   }

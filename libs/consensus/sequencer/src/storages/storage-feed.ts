@@ -1,7 +1,7 @@
 /**
- * Handles the leader's commit notices on a follower, by passing the committed entries from the
- * local log to this process's storage. The entries need not be durable here, because a majority has
- * them on disk.
+ * Handles commit notices on a follower. A notice is the leader's message that a range of entries is
+ * committed. The follower then passes these entries from its own log to this process's storage. The
+ * entries need not be durable here, because a majority has them on disk.
  *
  * Invariant: an entry is passed only when the core has committed it. A notice that does not match this log has no effect,
  * like a lost one: the storage pulls what it misses.
@@ -37,7 +37,10 @@ export class StorageFeed {
     if (next <= notice.lastIndex && this.#loads < LOADS_MAX) this.#load(notice, next).catch(crash);
   }
 
-  /** Returns the first index that was not passed. */
+  /**
+   * Delivers the notice's entries from `from` on, as long as the Raft core has them in memory.
+   * Returns the first index that was not delivered.
+   */
   #deliverFromMemory(notice: CommitNotice, from: number): number {
     for (let index = from; index <= notice.lastIndex; index++) {
       const entry = this.#options.raft.entryAt(logIndex(index));

@@ -2,8 +2,10 @@
  * Tracks the last beacon (periodic status message) of each member's storage. The beacons tell the
  * leader when the next clock entry (an empty entry that triggers expirations) is due, and whether
  * storages lag so far that proposals must wait. This class also keeps the wall clock of each node,
- * which both its processes send, and computes the time of a majority. The durable indexes of the
- * storages go to the core, which knows the quorums.
+ * as reported by its consensus and its storage, and computes the time that a majority has reached.
+ * How much a quorum of storages holds durably is computed by the Raft core, not here.
+ *
+ * `nowMs` is always monotonic time.
  */
 import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { logIndex, type LogIndex, type LogTimeMs, type NodeId } from '@kvstore/std';
@@ -109,8 +111,8 @@ export class Storages {
   /**
    * Applied index of the median voting storage: a majority has applied at least this much. A
    * storage that does not serve counts as 0, because its data may belong to another cluster or is
-   * about to be replaced. If a majority does not serve, writes would get no outcomes. Undefined
-   * until enough storages have sent a beacon.
+   * about to be replaced. So the result is 0 if a majority does not serve, which is intended:
+   * writes would then get no outcomes. Undefined until enough storages have sent a beacon.
    */
   medianApplied(): LogIndex | undefined {
     const reached = this.#members.reachedByMajority((voter) => {
@@ -121,8 +123,9 @@ export class Storages {
   }
 
   /**
-   * The latest time that the wall clocks of a majority of the voters have reached. For other nodes it is the time that they
-   * sent, plus the time since. Undefined without a majority.
+   * The latest time that the wall clocks of a majority of the voters have reached. Another node's
+   * clock is estimated as the time that it last sent, plus the time elapsed since. Undefined
+   * without a majority.
    */
   majorityWallMs(self: NodeId, ownWallMs: number, nowMs: number): number | undefined {
     return this.#members.reachedByMajority((voter) =>

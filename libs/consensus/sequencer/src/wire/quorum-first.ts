@@ -1,8 +1,8 @@
 /**
- * Sends a leader's appends and heartbeats at once only to the followers that a quorum needs: those
- * that recently answered fastest. The others are "spare": they get several appends in one message,
- * and a heartbeat only if the quorum's answers are late (hedged requests: Dean and Barroso, "The
- * Tail at Scale"). Each message wakes a follower, and each append costs it an fsync.
+ * Sends a leader's appends and heartbeats without delay only to the followers that a quorum needs:
+ * those that recently answered fastest. The others are "spare": they get several appends in one
+ * message, and a heartbeat only if the quorum's answers are late (hedged requests: Dean and
+ * Barroso, "The Tail at Scale"). Each message wakes a follower, and each append costs it an fsync.
  *
  * For Raft this is a network that delays messages and loses heartbeats, so safety does not depend on it.
  *
@@ -112,7 +112,10 @@ export class QuorumFirst {
     this.#transmit(held);
   }
 
-  /** Sends all buffered messages. The heartbeats of a tick must reach every follower. */
+  /**
+   * Sends all buffered messages. The periodic heartbeats of a Raft tick need this, because they
+   * must reach the spare followers too.
+   */
   flush(): void {
     this.#sendBuffered(this.#bufferedAppends);
     this.#sendBuffered(this.#bufferedHeartbeats);
@@ -126,6 +129,8 @@ export class QuorumFirst {
     this.#configuration = this.#options.configuration();
     const { voters, outgoing } = this.#configuration;
     const followers = voters.filter((voter) => voter !== this.#options.node);
+    // True if the configuration is not joint and this leader is a voter. Otherwise no follower is
+    // spare.
     const isSimpleQuorum = outgoing.length === 0 && followers.length < voters.length;
     const needed = isSimpleQuorum ? Math.floor(voters.length / 2) : followers.length;
     this.#appendRanking = new Ranking(followers, needed);
@@ -155,7 +160,11 @@ export class QuorumFirst {
     this.#transmit(append);
   }
 
-  /** The deadline for sending the buffered entries to a follower that the quorum does not need. */
+  /**
+   * The deadline for sending the buffered entries to a spare follower: `holdMs` after the last send
+   * to it, or after the quorum was last seen to keep up, whichever is later. The deadline is at
+   * most `HOLD_MS_MAX` after that send.
+   */
   #dueMs(follower: NodeId): number {
     const sentAtMs = this.#sentAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;
     const lateAtMs = Math.max(sentAtMs, this.#committedAtMs) + this.#appendRanking.holdMs;
@@ -193,6 +202,7 @@ class Ranking {
     this.#needed = needed;
   }
 
+  /** How long a message for a spare follower may be buffered before the quorum's answers count as late. */
   get holdMs(): number {
     return Math.min(Math.max(HOLD_RESPONSES * this.#responseMs, HOLD_MS_MIN), HOLD_MS_MAX);
   }

@@ -1,11 +1,14 @@
 /**
- * Raft messages on the wire: u64 cluster tag · u64 wall clock · u8 format · u16 rest ms · u8 kind ·
- * u8+from · u8+to · u64 term · fields. Entries use the common entry encoding.
+ * Raft messages on the wire. A message has, in this order: u64 cluster tag, u64 wall clock, u8
+ * format, u16 `restMs`, u8 kind, sender, receiver, u64 term, and the fields of its kind. Sender and
+ * receiver are each prefixed with a u8 length. Log entries use the common entry encoding.
  *
  * The tag distinguishes clusters that have the same name and secret but were founded separately.
- * Votes carry wall clocks, so a new leader knows the majority's time before it timestamps its first
- * entry. A message of another format is refused, because missing fields cannot be guessed. Decoding
- * throws `DecodeError`. A well-formed message with wrong content is refused by the core.
+ * The wall clocks in the votes tell a new leader the majority's time before it timestamps its first
+ * entry.
+ *
+ * A message of another format is refused, because missing fields cannot be guessed. Decoding throws
+ * `DecodeError`. A well-formed message with wrong content is refused by the Raft core.
  */
 import { decodeEntry, encodeEntry } from '@kvstore/contract';
 import {
@@ -33,7 +36,7 @@ const FORMAT = 3;
 
 /** Index, term, kind, chain and length of an entry. */
 const ENTRY_OVERHEAD_BYTES = 29;
-/** Enough for any message without entries, except for a large base. */
+/** Enough for any message without entries, except for a `base-request` with a large configuration. */
 const HEAD_BYTES = 256;
 
 const Kind = {
@@ -55,7 +58,8 @@ export interface Envelope {
   readonly wallMs: number;
   /**
    * In a heartbeat: how long the leader will be silent unless work arrives, or 0 if it is not
-   * resting. Responses reuse the field for a code that describes the follower (see `wire.ts`).
+   * resting. Responses reuse the field for a code that describes the follower, such as "disk full"
+   * (see `wire.ts`).
    */
   readonly restMs: number;
 }

@@ -1,8 +1,8 @@
 /**
- * Connects a replica to the bus: verifies and decodes incoming frames, and signs outgoing frames,
- * which carry its term. Besides Raft messages, these include marks (the leader's commit
- * announcements) and beacons (status messages of storages). Each lane, `data` or `control`, is a
- * separate connection.
+ * Connects a member's sequencer to the bus: verifies and decodes incoming frames, and signs
+ * outgoing frames, which carry its term. Besides Raft messages, these include marks (the leader's
+ * commit announcements) and beacons (status messages of storages). Each lane, `data` or `control`,
+ * is a separate connection.
  *
  * Invariant: a message from a separately founded cluster, or a Raft message from an earlier start
  * of its sender, is dropped and counted.
@@ -78,10 +78,10 @@ export interface ReceivedEnvelope extends Omit<Envelope, 'clusterTag'> {
 
 const HELLO_TIMEOUT_MS = 500;
 /**
- * Codes sent in the `restMs` field of heartbeat responses while the follower's disk is full or
- * faulty. Reusing the field keeps the format compatible with older builds such as `66b2b92`, which
- * ignore it in responses. Code 2 is taken by `FEEDS_STORAGE`. Releases before 0.4.0 know only
- * `disk-full`.
+ * In a heartbeat, the field `restMs` says how long the leader will be silent. In a heartbeat
+ * response, the field carries one of these codes while the follower's disk is full or faulty.
+ * Reusing the field keeps the format compatible with older builds such as `66b2b92`, which ignore
+ * it in responses. Code 2 is taken by `FEEDS_STORAGE`. Releases before 0.4.0 know only `disk-full`.
  */
 const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'disk-full': 1,
@@ -216,8 +216,8 @@ export class Wire {
   async requestHello(node: NodeId): Promise<MemberHello | undefined> {
     const bus = this.#options.lanes.control;
     const subject = this.#subjects.control(SenderRole.consensus, node, ControlOperation.hello);
-    // A process ignores hello requests that carry its own id. 'sequencer' is a placeholder that
-    // matches no process, so the request is never ignored.
+    // A process ignores hello requests that carry its own id. 'sequencer' is a placeholder for the
+    // sender's id that matches no process, so the request is never ignored.
     const hello = await requestHello(bus, this.frames, subject, 'sequencer', HELLO_TIMEOUT_MS);
     return hello?.member;
   }
