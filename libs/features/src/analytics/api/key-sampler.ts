@@ -1,10 +1,10 @@
 /**
  * Estimates which keys this gateway has read and written most in the last minute.
  *
- * An access that is not sampled costs a decrement. Each window of ten seconds begins by sampling
- * every access, so the figures of a quiet store are exact. As samples accumulate, the stride (the
- * mean gap between samples) doubles, up to 64. Gaps are random, so that no pattern of requests
- * hides a key, and a sample is weighted by the stride.
+ * An access that is not sampled only decrements a counter. Each window of ten seconds begins by
+ * sampling every access, so the figures of a quiet store are exact. As samples accumulate, the
+ * stride (the mean gap between samples) doubles, up to 64. Gaps are random, so that no pattern of
+ * requests hides a key, and a sample is weighted by the stride.
  *
  * Invariant: a window holds at most `KEYS_MAX` keys. When it is full, it drops the colder half.
  */
@@ -130,7 +130,7 @@ export class KeySampler implements KeyMonitor {
   }
 }
 
-/** Returns the hottest key first. */
+/** Adds up the accesses of each key, and sorts the sums with the hottest key first. */
 function sumByKey(accesses: readonly KeyAccesses[]): KeyAccesses[] {
   const sums = new Map<string, KeyAccesses>();
   for (const each of accesses) {

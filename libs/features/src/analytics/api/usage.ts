@@ -3,8 +3,9 @@
  * arrive in the order of their keys, so each is complete before the next one begins, and memory
  * depends only on the limit.
  *
- * Invariant: a group is counted whole, in one page. Storages answer in slices, and a slice may end
- * inside a group. If the page ends there too, its cursor carries that group's totals so far.
+ * Invariant: a group is counted whole, in one page. A page is built from several answers of a
+ * storage, called slices, and a slice may end inside a group. If the page ends there too, its
+ * cursor carries that group's totals so far.
  */
 import type { UsageRequest } from '@kvstore/api';
 import {
@@ -103,7 +104,10 @@ function queryOf(request: UsageRequest): UsageQuery {
   };
 }
 
-/** Cursor layout: read point · u16+key to resume at · the open group: u16+name · u64 keys · u64 bytes */
+/**
+ * Encodes the position of a cursor: the read point, the key to resume at, and the open group's
+ * name, key count and size.
+ */
 function encodePosition({ at, resumeAt, openGroup }: Position): Uint8Array {
   const writer = writePoint(new ByteWriter(), at).bytes16(resumeAt);
   return writer.bytes16(openGroup.name).u64(openGroup.keys).u64(openGroup.bytes).finish();

@@ -1,7 +1,9 @@
 /**
  * etcd's Status, MemberList, Alarm and Defragment. Only disarming an alarm needs a permission. Any
- * gateway can serve any request, so each one presents itself as the only member and its leader,
+ * gateway can serve any request, so each one presents itself as the leader of a one-member cluster,
  * with the client URLs of all gateways.
+ *
+ * The only alarm is NOSPACE, which is derived from the namespace's quota.
  */
 import type { TLSSocket } from 'node:tls';
 import { type Failure, GrpcStatus, isFailure } from '@kvstore/contract';

@@ -3,8 +3,8 @@
  *
  * Two etcd clients need this. Kubernetes rejects revision 0. Patroni watches from the current
  * revision, and a new or restored store has no event for that revision. Such a store therefore gets
- * a put and a delete in another namespace. Calls also wait until the cluster reaches this API's
- * feature level.
+ * a put and a delete in an internal namespace (`ETCD_PORT_NAMESPACE`). Calls also wait until the
+ * cluster reaches this API's feature level.
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import {
@@ -59,7 +59,8 @@ export class FirstRevision {
   async #ensureFirstRevision(): Promise<void> {
     const { timeoutMsDefault: timeoutMs } = Limits;
     const { namespace } = this.#keyspace;
-    // This query waits for the feature level, or fails and names the processes that are below it.
+    // The result is not used. This kind of query needs the port's feature level, so it waits for
+    // that level, or fails and names the processes that are below it.
     orThrow(await this.#client.query({ kind: 'compaction', namespace }, LINEARIZABLE, timeoutMs));
     // The read must be linearizable, because a storage that replays its log looks like a new store.
     const { result } = orThrow(
@@ -77,7 +78,8 @@ export class FirstRevision {
           failure('UNAVAILABLE', `The store has no first revision yet. ${done.detail}`),
         );
     }
-    // Called for its side effect: later serializable reads will see at least this revision.
+    // `header` also records the highest revision seen, so later serializable reads see at least
+    // this revision. The returned header is not needed.
     this.#keyspace.header(revision);
     this.isReached = true;
   }

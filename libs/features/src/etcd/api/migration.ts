@@ -74,6 +74,7 @@ export function serveMigration(registry: EtcdRegistry): void {
       ttlMs: grantedTTL * 1_000,
       remainingMs: TTL * 1_000,
     } as const;
+    // `wide` is the part of the outcome that only a lease of etcd's API has.
     const { wide } = orThrow(await context.kv.write(command, context.timeoutMs));
     return { header: keyspace.header(wide?.revision ?? 0) };
   });
@@ -108,11 +109,14 @@ function quotaRefusal(
 
 /**
  * Builds the command that raises the revision. Revisions are divided into blocks of
- * `REVISIONS_APART`, called generations.
- * - Within a generation, 'advance' keeps the lineage. Mirrors see a gap in the history, and recopy
- *   the keys automatically.
- * - Across generations, 'skip-ahead' stops the mirrors. A standby's own revisions must stay above
- *   its primary's, and such a jump could pass them.
+ * `REVISIONS_APART`, called generations. A standby's own revisions must stay above its primary's,
+ * so they begin in the next generation.
+ *
+ * A jump within a generation uses 'advance', which keeps the lineage. Mirrors see a gap in the
+ * history, and recopy the keys automatically.
+ *
+ * A jump into a later generation could pass a standby's revisions. So it uses 'skip-ahead', which
+ * stops the mirrors. `idBase: 0` sets no lower bound for new ids of sessions, leases and uploads.
  */
 function jumpTo(revision: Revision, present: Revision) {
   const isSameGeneration =
@@ -123,8 +127,8 @@ function jumpTo(revision: Revision, present: Revision) {
 }
 
 /**
- * Whether the store has history or a sink. This also detects standbys, which retain history through
- * a sink.
+ * Whether the store has history or a sink. This also detects a standby that follows this store,
+ * because a standby keeps a sink here to retain history.
  */
 async function isInUse(
   revision: number,

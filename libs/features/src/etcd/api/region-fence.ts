@@ -1,7 +1,8 @@
 /**
  * Keeps etcd clients away from a region whose data is not current. These clients are unaware of
  * regions, and switch endpoints only if one is unhealthy or fails. So such a region must both
- * report itself unhealthy and fail requests. Serializable reads are still served.
+ * report itself unhealthy and fail requests. Serializable reads (etcd's term for reads that may be
+ * stale) are still served.
  *
  * This also applies to a standby with a complete copy: a standby lags and has no leased keys, so
  * every lock would look free. Watches on a standby stay open and receive the replicated changes.
@@ -13,7 +14,10 @@ import { regionOf } from '../../regions/api/index.ts';
 
 const STANDBY = 'this store is a standby, which serves only serializable reads';
 
-/** The etcd port's view of its region. The role was read less than a second ago. */
+/**
+ * The etcd port's view of its region. The view uses a cached copy of the region's role, such as
+ * primary or standby, which is less than a second old.
+ */
 interface RegionFence {
   /**
    * The client for the port's own writes. Set only if a failover witness (the arbiter between the
@@ -38,7 +42,9 @@ export function regionFence(service: Service): RegionFence {
 
 /**
  * Returns the result of a linearizable read, or fails if this region is not current. The region's
- * role is read afresh alongside it, so a read that begins after a demotion always fails.
+ * role is read afresh in parallel, so a read that begins after this region has stopped being the
+ * primary always fails. The check is skipped if mirroring is not configured, or if this store is an
+ * edge (a mirror of one prefix).
  */
 export function ifRegionIsCurrent<Result>(
   context: OperationContext,

@@ -17,8 +17,9 @@ export type EtcdHandler<Request, Response> = (
 ) => Promise<Response | Failure>;
 
 /**
- * The server's side of an open stream. Apart from `end`, the stream ends when the caller's access
- * is revoked, when the gateway stops, or when the client requires a leader and there is none.
+ * The server's side of an open stream. The stream ends when the handler calls `end`, when the
+ * client's access is revoked, when the gateway stops, or when the client requires a leader and
+ * there is none.
  */
 export interface EtcdStream<Response> {
   /** The context of the call that opened the stream. */
@@ -50,12 +51,19 @@ export interface EtcdRegistry {
   readonly alarm: SpaceAlarm;
   readonly metrics: MetricRegistry;
   readonly watches: Watches;
+  /**
+   * Registers a method with one request and one response. `onEncoded` is called once the response
+   * has been encoded, unless it is sent in parts.
+   */
   unary<Name extends MethodName>(
     name: Name,
     handler: EtcdHandler<RequestOf<Name>, ResponseOf<Name>>,
     onEncoded?: (response: ResponseOf<Name>) => void,
   ): void;
-  /** A unary method that may wait without a limit. `signal` aborts when the call is cancelled. */
+  /**
+   * Registers a unary method that may wait without a time limit. `signal` aborts when the call is
+   * cancelled.
+   */
   waiting<Name extends MethodName>(
     name: Name,
     handler: (
@@ -64,7 +72,10 @@ export interface EtcdRegistry {
       signal: AbortSignal,
     ) => Promise<ResponseOf<Name> | Failure>,
   ): void;
-  /** The stream stays open after `open` has resolved, until it is ended. */
+  /**
+   * Registers a method that answers with a stream. The stream stays open after `open` has resolved,
+   * until it is ended.
+   */
   serverStream<Name extends MethodName>(
     name: Name,
     open: (request: RequestOf<Name>, stream: EtcdStream<ResponseOf<Name>>) => Promise<void> | void,

@@ -41,7 +41,10 @@ type Optional<Of> = { readonly [Name in keyof Of]?: Of[Name] | undefined };
 
 /** A 64-bit integer that is exact up to 2^53: a revision, a count, a time. */
 export const int = (number: number): Field<number> => ({ number, kind: 'int' });
-/** A 64-bit integer held as a bigint. Clients choose ids at random, so a number would round them. */
+/**
+ * A 64-bit integer held as a bigint. Clients choose ids at random from the whole range, so a
+ * JavaScript number would round them.
+ */
 export const id = (number: number): Field<bigint> => ({ number, kind: 'id' });
 export const bool = (number: number): Field<boolean> => ({ number, kind: 'bool' });
 export const bytes = (number: number): Field<Uint8Array> => ({ number, kind: 'bytes' });

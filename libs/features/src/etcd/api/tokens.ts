@@ -1,14 +1,17 @@
 /**
  * The tokens of etcd's Authenticate. A token contains a login and an expiry, encrypted with a key
- * from the cluster secret. So every gateway accepts it without shared state. Each use extends the
- * token's lifetime at that gateway.
+ * derived from the cluster secret. So every gateway accepts it without shared state. Each use
+ * extends the token's lifetime, but only in that gateway's cache.
  *
- * A token holds the password only while older gateways require it.
+ * A token is the base64url of a 16-byte salt, a 16-byte authentication tag, and the AES-256-GCM
+ * ciphertext of `<expiry in ms>,<login>`. The login has one of three forms:
  *
- * Invariant: a token never allows more than its password did when it was last checked.
+ *   User,<password id>,<name>   the id identifies the password that was checked
+ *   Ldap,<session as JSON>      a login through LDAP
+ *   Basic …                     holds the password; only while older gateways require it
  *
- *   base64url of: 16 salt · 16 tag · AES-256-GCM of `expiry in ms` `,` login
- *   login: `User` `,` password id `,` name, or `Ldap` `,` session as JSON, or `Basic …`
+ * Invariant: a token never grants more than the user's password did when that password was last
+ * checked.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import type { FrameSecret } from '@kvstore/contract';

@@ -2,14 +2,15 @@
  * A position in the change feed, and its text form for clients. The text names the cluster, because
  * the same revision means different changes in another cluster.
  *
+ * A snapshot sends a `reset` event and then all keys as of one revision. In the forms below, `n`
+ * counts from 0. `run` is a random id that keeps the event ids of a snapshot or replay distinct
+ * from earlier ones. `sent` and `next` are the fields of `Snapshot`.
+ *
  *   <revision>                                after a revision, in whichever cluster is asked
  *   <cluster>:<revision>                      after a revision
  *   <cluster>:<revision>:<n>                  after change n of a revision: the id of that change
  *   <cluster>:<revision>:<n>-<run>            the same, as a sink sends it after a reset or in a replay
  *   <cluster>:<revision>:<run>.<sent>.<next>  within a snapshot
- *
- * A snapshot sends a `reset` event and then all keys as of one revision. `run` is a random id that
- * keeps the event ids of a snapshot or replay distinct from earlier ones. `n` counts from 0.
  */
 import { randomBytes } from 'node:crypto';
 import { type Failure, failure } from '@kvstore/contract';
@@ -81,8 +82,8 @@ export function isCursor(text: string): boolean {
 }
 
 /**
- * Parses a client's cursor. `present` is the store's revision. It must have been read after the
- * text was received, or a valid cursor could seem to be in the future.
+ * Parses a client's cursor. `present` is the store's revision. `present` must have been read after
+ * the text was received, or a valid cursor could seem to be in the future.
  */
 export function parseCursor(text: string, cluster: string, present: Revision): Cursor | Failure {
   const [, cursorCluster, digits, n, run, sent, next = ''] = TEXT.exec(text) ?? [];

@@ -11,7 +11,7 @@
  *   2. A page is returned only if the access rules under which it was read allow the whole range.
  *   3. The feed ends where the store was demoted (stopped being the primary region). Keys still
  *      expire here afterwards, but may live on in the new primary, so those expiries are withheld.
- *      So are expiries at revisions above `expiryLimit`.
+ *      Expiries at revisions above `FeedParts.expiryLimit` are withheld too.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
@@ -148,6 +148,7 @@ export class Feed {
     const state = await this.#ask({ kind: 'mirror' });
     const isDemoted = state.role === 'demoted';
     const allowed = expiryLimit === undefined ? Infinity : await expiryLimit(state);
+    // `changedRevision` is the revision at which the store took its current role.
     const last = Math.min(allowed ?? 0, isDemoted ? state.changedRevision : Infinity);
     const withheld = page.events.find(
       (event) => event.type === 'expire' && revisionOf(event) > last,
@@ -187,7 +188,10 @@ export class Feed {
     );
   }
 
-  /** Reads a page of a snapshot. The `reset` event gets a page of its own. */
+  /**
+   * Reads a page of a snapshot: a `reset` event, which tells the receiver to clear its copy,
+   * followed by all keys of the range. The `reset` event gets a page of its own.
+   */
   async #readSnapshotPage(from: Cursor, limit: number): Promise<Page> {
     // `run` makes the event ids of this snapshot unique. `sent` counts the events read so far, and
     // `place` encodes the next key.

@@ -28,7 +28,10 @@ export interface Contact {
   readonly lineage: number;
   /** The feature level of the standby. */
   readonly level: number;
-  /** The standby has writes that the source has lost, and the sinks were paused for that. */
+  /**
+   * Set if the standby has shown that the source was rolled back: the standby has writes that the
+   * source has lost. The source's sinks were paused for that reason.
+   */
   readonly provedRollback?: true;
 }
 
@@ -58,6 +61,7 @@ export async function contactsOf(client: HoldClient, lineage: number): Promise<N
 }
 
 export async function holdsByName(client: HoldClient): Promise<Map<string, Hold>> {
+  // 'mirror' is the principal under which the definitions are accessed.
   const sinks = orThrow(await new Definitions(client, 'mirror').list(SINK_KIND, TIMEOUT_MS));
   const holds = sinks.filter(({ id }) => isHoldName(id.name));
   return new Map(holds.map((found) => [found.id.name, decodeSink(found)]));

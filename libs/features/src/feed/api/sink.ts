@@ -1,6 +1,7 @@
 /**
- * The stored form of a sink: a definition whose body is the header from `apply/sink-body.ts`, which
- * the state machine reads, followed by JSON. Every update is a compare-and-set.
+ * The stored form of a sink, which is a definition. Its body has two parts: a binary header that
+ * the state machine reads (`apply/sink-body.ts`), and JSON for the gateways. Every update is a
+ * compare-and-set.
  */
 import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, type Revision } from '@kvstore/std';
@@ -22,8 +23,8 @@ export interface Sink {
    */
   readonly run?: string | undefined;
   /**
-   * Set if the sink was paused (mode `restored`) because the store has lost writes and reused their
-   * revisions.
+   * Set if the sink was paused because the store has lost writes and reused their revisions. The
+   * sink then has the mode `restored`, like one that a restore has paused.
    */
   readonly isRolledBack?: true | undefined;
   /** Why the last delivery failed. */
@@ -60,7 +61,10 @@ export interface SinkSettings extends FeedRange {
 /** The caller who added or last resumed the sink, in the form that the access rules need. */
 export interface Owner {
   readonly principal: string;
-  /** The values of the identity claims that the owner's roles referred to at that time. */
+  /**
+   * The values of the identity claims (such as those of a JWT) that the owner's roles referred to
+   * at that time.
+   */
   readonly claimValues?: Readonly<Record<string, readonly string[]>> | undefined;
 }
 

@@ -1,7 +1,8 @@
 /**
  * The header of a stored sink: the part that the state machine and the restore code read. A sink is
- * a stored definition whose body begins with its cursor. The rest of the body belongs to the
- * gateways. The cursor is not a key, so storing it produces no change to deliver.
+ * a stored definition whose body begins with its cursor. Only gateways interpret the rest of the
+ * body. The cursor is kept here and not in a key, so that advancing it does not itself produce a
+ * change for sinks to deliver.
  *
  *   body  u8 mode · u64 cursor · the rest
  */
@@ -12,7 +13,10 @@ export const SINK_KIND = 'feed-sink';
 export const SINKS_LEVEL = 11;
 /** Another gateway takes over a sink after this much log time without a renewed claim. */
 export const SINK_CLAIM_MS = 5_000;
-/** A sink holds history while its lag is within both limits. These values must never change. */
+/**
+ * The history that a sink has yet to deliver is retained while its lag is within both limits. These
+ * values must never change.
+ */
 export const HOLD_MAX = { ageMs: 86_400_000, revisions: 10_000_000 } as const;
 
 const MODES = ['active', 'paused', 'restored'] as const;

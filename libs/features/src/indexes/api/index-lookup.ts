@@ -85,8 +85,9 @@ async function pageOf(
     parts.push(lastResult.page);
     ({ at, resumeAt } = lastResult.page);
     for (const { key, record } of lastResult.page.entries) room.countEntry(key, record);
-    // `resumesOutside` means that the cursor may point at a key outside the prefix. Then keep
-    // searching, even with a full page.
+    // `resumesOutside` means that the cursor may point at a key outside the prefix, which the
+    // caller may not be allowed to see. Then keep searching for the next match. With a full page
+    // the limit is 0, so that search only moves the cursor.
     needsMore = !room.isFull || lastResult.resumesOutside;
   } while (needsMore && resumeAt !== undefined && !run.isNearDeadline);
   const wouldRevealKey =
@@ -119,7 +120,10 @@ export async function askIndex(
   throw new FailureException(failureOf(query, result));
 }
 
-/** Returns a refusal unless the caller may list and read all keys of the index. */
+/**
+ * Returns a refusal unless the caller may list and read all keys of the index. The `changes` query
+ * is never run: it only stands for those permissions.
+ */
 export function checkIndexKeyAccess(
   { client }: OperationContext,
   namespace: string,

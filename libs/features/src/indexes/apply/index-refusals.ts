@@ -30,8 +30,11 @@ export function refusedByIndex(
   const claims = new Set<string>();
   const written = new WrittenKeys(writes);
   for (const [position, write] of writes.entries()) {
+    // Skip deletes, and operations that write nothing.
     if (write?.content === undefined) continue;
     const where = namesOperations ? `operation ${position}: ` : '';
+    // `write.at` is the key before the write. For each index that covers the key, `indexed.row` is
+    // its current index row, and `row` is the one after the write.
     for (const indexed of indexedOf(write.at)) {
       const { index } = indexed;
       const row = indexed.nextRowOrProblem(write.content);
@@ -81,8 +84,8 @@ export function termText(term: Uint8Array): string {
 }
 
 /**
- * Finds a key that has the term and is not among the writes. If such a key has expired, it is
- * removed here, at a revision of its own.
+ * Finds a key that has the term and is not among the writes. If such a key has expired,
+ * `loadForWrite` removes it, at a revision of its own, and it does not count.
  */
 export function holderOf(
   keyspace: Keyspace,

@@ -1,14 +1,17 @@
 /**
  * The rows of one index. A row pairs a term (the encoded values of the indexed fields) with a key.
- * Rows are stored as versioned keys in the reserved namespace `~` + id, so reads at a revision,
- * compaction, snapshots and replica comparison work as for any other key. Rows do not appear in the
- * change feed, and are not counted as keys.
- *
- *   row          term · key  →  u16 length of the term
- *   reverse row  FF · key    →  term, or for several: FF · u16 terms × u16+term
+ * Rows are stored as versioned keys in a reserved namespace, named `~` plus the index's id. So
+ * reads at a revision, compaction, snapshots and replica comparison work as for any other key. Rows
+ * do not appear in the change feed, and are not counted as keys.
  *
  * A write needs the key's old terms to remove their rows. For a large value, a "reverse row" stores
  * those terms. A small value has none, because rescanning it is faster.
+ *
+ * The table shows stored key → stored value, and `·` means "followed by".
+ *
+ *   row                         term · key  →  u16 length of the term
+ *   reverse row, one term       0xFF · key  →  term
+ *   reverse row, several terms  0xFF · key  →  0xFF · u16 count · each term with a u16 length
  */
 import {
   decodeRecord,
@@ -45,7 +48,10 @@ export interface Row {
   readonly hasReverse: boolean;
 }
 
-/** This limit decides which rows are stored, so it must never change. */
+/**
+ * Only a value above this size gets a reverse row. The limit decides which rows are stored, so it
+ * must never change.
+ */
 const SMALL_VALUE_BYTES_MAX = 2_048;
 /** The first byte of a reverse row. No term begins with this byte. */
 const REVERSE = Uint8Array.of(0xff);
@@ -212,6 +218,7 @@ export interface RowBounds {
   /** Keys of rows. `from` is included, `to` is not. Without `to`, there is no upper bound. */
   readonly from: Uint8Array;
   readonly to: Uint8Array | undefined;
+  /** Whether to walk in descending order. Unrelated to reverse rows. */
   readonly reverse: boolean;
 }
 

@@ -1,5 +1,6 @@
 /**
- * The state that the state machine keeps for an index, in addition to its definition.
+ * The state that the state machine keeps for an index, in addition to its definition. The stored
+ * fields, in order (`u16+key` is a key preceded by its length):
  *
  *   u64 id · u8 phase and flags · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
  *   · u64 left out, only with the flag `HAS_LEFT_OUT_COUNT`
@@ -38,8 +39,8 @@ export interface IndexState {
   readonly id: number;
   phase: (typeof PHASES)[number];
   /**
-   * True if this store was a standby that was promoted while still building the index, which was
-   * already ready in the former primary.
+   * True if the index was ready in the former primary, but this store, its standby, was still
+   * building the index when it was promoted.
    */
   isInherited?: boolean;
   /** Number of keys that have a row. */
@@ -53,7 +54,7 @@ export interface IndexState {
   readyAt: Revision;
   /** While building: the first key that is not indexed yet. When failed: the key that caused the failure. */
   key: Uint8Array;
-  /** When failed on a duplicate: the other key. */
+  /** If a unique index has failed on a duplicate: the key that has the same term as `key`. */
   otherKey: Uint8Array;
   /** Why the build has failed. It never quotes a key or value. */
   problem: string;
@@ -71,7 +72,7 @@ export function encodeIndexState(state: IndexState): Uint8Array {
   return writer.finish();
 }
 
-/** Throws `DecodeError`. The keys are views. */
+/** Throws `DecodeError`. The keys in the result are views into `stored`. */
 export function decodeIndexState(stored: Uint8Array): IndexState {
   const reader = new ByteReader(stored);
   const id = reader.u64();

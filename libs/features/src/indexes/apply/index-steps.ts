@@ -70,8 +70,9 @@ export function stepIndexes(keyspace: Keyspace): void {
 
 /**
  * Whether the index was copied from a source region, where it was already ready. A standby's keys
- * may violate such an index temporarily, during a resync or while they are older than the
- * definition. Such a violation must not fail the build.
+ * may violate such an index temporarily, for example with duplicates in a unique index. That
+ * happens during a resync, or while the copied keys are older than the copied definition. Such a
+ * violation must not fail the build.
  */
 function isMirroredIndex(keyspace: Keyspace, { state }: Index): boolean {
   return keyspace.features.isStandby() || state.isInherited === true;
@@ -129,6 +130,8 @@ function readPage(keyspace: Keyspace, index: Index): Page {
       page.expired.push(key);
       continue;
     }
+    // `rowFor` returns a row, undefined if the value has no term, or a string that says why the
+    // value cannot be indexed.
     const row = rowFor(index, record, keyspace.work);
     if (typeof row === 'object') {
       page.rows.push({ key, row });

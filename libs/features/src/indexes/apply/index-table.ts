@@ -177,7 +177,10 @@ export class IndexTable {
     }
   }
 
-  /** `live` is the record of the key, if it exists. Returns undefined if no index covers the key. */
+  /**
+   * Returns the key's state in each index that covers it, or undefined if none does. `live` is the
+   * key's current encoded record, if the key exists.
+   */
   lookUp(
     namespace: string,
     key: Uint8Array,
@@ -255,8 +258,9 @@ export class IndexTable {
 }
 
 /**
- * Copies a small record, so that its terms can be computed later. The terms of a large one are
- * stored separately.
+ * Copies a small record, so that its terms can be computed later. For a large value
+ * (`needsReverse`), returns only 'large': its terms are stored separately, and can be looked up by
+ * key.
  */
 function heldRecord(view: Uint8Array): LookedUpKey['record'] {
   return needsReverse(readValueLength(view)) ? 'large' : new Uint8Array(view);

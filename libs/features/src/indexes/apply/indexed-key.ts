@@ -2,6 +2,9 @@
  * One key's state in one index that covers it. The key's terms (encoded field values) are computed
  * lazily, because they can take thousands of times the memory of the key, and a command that only
  * reads the key does not need them.
+ *
+ * A key has one index row for each of its terms. In this file, a `Row` stands for all of those rows
+ * together.
  */
 import { decodeRecord, type LoadedKey, scanWork, type WorkMeter } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
@@ -24,11 +27,17 @@ export interface LookedUpKey {
 
 export class IndexedKey {
   readonly index: Index;
-  /** False if the build has not reached the key yet. A later step indexes it. */
+  /**
+   * Whether writes of the key update this index. False if the index is still being built and the
+   * build has not reached the key. A later step of the build then indexes the key.
+   */
   readonly isMaintained: boolean;
   readonly #lookup: LookedUpKey;
   #row: Row | undefined | 'unread' = 'unread';
-  /** The last new value that was scanned, so that its checks and its write share one scan. */
+  /**
+   * The last new value whose terms were computed, with the result. Validating a write and
+   * performing it both need those terms, and share this one computation.
+   */
   #next: { readonly content: Indexable; readonly row: Row | string | undefined } | undefined;
 
   constructor(index: Index, isMaintained: boolean, lookup: LookedUpKey) {
@@ -37,7 +46,7 @@ export class IndexedKey {
     this.#lookup = lookup;
   }
 
-  /** The stored row. Must be read before the rows of the key are written. */
+  /** The key's `Row` before the write. Must be read before the key's index rows are changed. */
   get row(): Row | undefined {
     if (this.#row === 'unread') this.#row = this.#readRow();
     return this.#row;
@@ -66,6 +75,7 @@ export class IndexedKey {
     const { rows, work, key, record } = this.#lookup;
     if (!this.isMaintained || record === undefined) return undefined;
     if (record === 'large') {
+      // `index.rows` is the name of the reserved namespace that stores the index's rows.
       const terms = rows.readReverseRow(this.index.rows, key);
       work.spend(termsWork(terms));
       return terms && { terms, hasReverse: true };

@@ -1,8 +1,9 @@
 /**
  * Runs the storage queries behind live queries, which watch the keys that match an index query. A
- * term is an encoded field value, and `slice` is the work budget of one page. A result begins with
- * 1, or is just 0 if that build of the index no longer exists. The result formats are in the state
- * machine's `formats/live-query.ts`.
+ * term is an encoded field value, and `slice` is the work budget of one page. An index can be
+ * deleted and built again, so a query names one build. A result begins with the byte 1, or is just
+ * the byte 0 if that build no longer exists. The result formats are in the state machine's
+ * `formats/live-query.ts`.
  */
 import {
   decodeRecord,
@@ -104,8 +105,9 @@ function changeFilter(
   let candidates: ReadonlySet<string> | undefined;
   return (key, revision) => {
     if (examined++ === DIRECT_CHANGES) {
-      // The result is undefined if the range has too many rows. Every change is then tested
-      // directly.
+      // The candidates are the keys that had a term in the range at any readable revision. `keys`
+      // is undefined if the range has too many rows, and every change is then tested directly.
+      // `termText` only turns bytes into a string for the set.
       const keys = keysEverIn(store, index.rows, range, CANDIDATE_ROWS_MAX);
       candidates = keys && new Set(keys.map(termText));
     }

@@ -1,5 +1,6 @@
 /**
- * Iterates over the keys that match an index query, at one read point.
+ * Iterates over the keys that match an index query, at one read point (a revision and a log time).
+ * A key can have several index rows, one for each element of an indexed array.
  *
  * Invariants
  *   1. Only live keys with the prefix of the query are visited. The values of other keys are not read.
@@ -34,7 +35,10 @@ export interface Selection {
   readonly at: ReadPoint;
 }
 
-/** The cost of reading a key, in steps of a walk. Each KiB of the record costs one more step. */
+/**
+ * The cost of reading a key, in steps, the unit of the query's work budget (`Slice`). Each KiB of
+ * the record costs one more step.
+ */
 const STEPS_PER_READ = 8;
 
 export class MatchWalk {
@@ -95,7 +99,10 @@ export function readSteps(recordBytes: number): number {
   return STEPS_PER_READ + (recordBytes >> 10);
 }
 
-/** The term at which a query visits a matching key with these sorted terms. */
+/**
+ * Returns the first of a key's sorted `terms` that the query reaches in its direction. At least one
+ * of the terms must be within the bounds.
+ */
 export function firstTermWithin(
   terms: readonly Uint8Array[],
   { from, to, reverse }: RowBounds,
@@ -109,8 +116,8 @@ function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {
   if (resumeAt === undefined) return bounds;
   const { from, to, reverse } = bounds;
   if (!reverse) return compareBytes(resumeAt, from) > 0 ? { ...bounds, from: resumeAt } : bounds;
-  // Keys from 0xff on hold the index's key-to-term mappings ("reverse rows", unrelated to
-  // `reverse`). A cursor must not extend the walk into them.
+  // Without an upper bound, ignore a `resumeAt` that starts with 0xff. That range holds no rows to
+  // visit, only the index's key-to-term mappings (called "reverse rows", unrelated to `reverse`).
   const isBefore = to === undefined ? resumeAt[0] !== 0xff : compareBytes(resumeAt, to) < 0;
   return isBefore ? { ...bounds, to: resumeAt } : bounds;
 }

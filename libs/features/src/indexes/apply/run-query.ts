@@ -35,6 +35,7 @@ export function runIndexQuery(
   if (phase !== 'ready') return writeRefusal(writer, index, phase);
   if (at.revision < readyAt) return writeRefusal(writer, index, 'too-early');
   const range = index.terms.rangeOf(query);
+  // A string says why the query is invalid.
   if (typeof range === 'string') return writeRefusal(writer, index, 'invalid', range);
   const bounds = { from: range.from, to: range.to, reverse: query.reverse };
 
@@ -48,7 +49,8 @@ export function runIndexQuery(
     isPartial,
   });
   const { resumeAt, prefix = NONE, equal } = query;
-  // A key can match several times unless the query fixes the value of the array field.
+  // A key has one row for each element of an array field, so it can match several times. That
+  // cannot happen if the array field is among the leading fields, whose values `equal` fixes.
   const mayRepeat = index.spec.fields.findIndex(({ isArray }) => isArray) >= equal.length;
   const walk = new MatchWalk(store, index, { bounds, resumeAt, prefix, mayRepeat, at }, slice);
   try {

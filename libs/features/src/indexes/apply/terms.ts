@@ -3,17 +3,22 @@
  * field values. Field encodings are prefix-free, so terms can be selected by their leading fields
  * with a prefix scan.
  *
- *   string   each byte of UTF-8 + 2 · 01
- *   boolean  01 false · 02 true
- *   number   02 zero · 03 magnitude · 01 magnitude with all bits flipped
- *   magnitude of 0.d1d2… × 10^e, d1 and the last digit not 0:   u24 e + 808080 · digits · 01
+ * The encodings, with bytes in hex:
  *
- * Bytes are in hex. Strings are shifted by 2 so that the terminator 01 sorts first. A positive
- * number starts with 03, and a negative one with 01.
+ *   string           each UTF-8 byte plus 2, then the terminator 01, which therefore sorts first
+ *   false            01
+ *   true             02
+ *   negative number  01, then the magnitude with all bits flipped
+ *   zero             02
+ *   positive number  03, then the magnitude
+ *
+ * For its magnitude, a number is written as 0.d1d2… × 10^e, where neither the first nor the last
+ * digit is 0. The magnitude is e + 0x808080 as a u24, then the digits in ASCII, then 01.
  *
  * Numbers never become floating point: `1`, `1.0` and `10e-1` have one term, and 2^53 + 1 has its
- * own. A field with `nocase:` is case-folded first. With `each:`, a value has a term for each
- * distinct element. All of this is part of a feature level, and must never change.
+ * own. A field with the option `nocase:` is case-folded first. A field with the option `each:` is
+ * an array, and the value has a term for each distinct element. All of this is part of a feature
+ * level, and must never change.
  */
 import {
   type Chunks,
@@ -80,7 +85,7 @@ export class TermReader {
   readonly #fields: readonly IndexField[];
   /** Undefined if all fields are tags, so the value can be anything. */
   readonly #scanner: JsonScanner | undefined;
-  /** The field with `each:`, and its position among the pointers of the scanner. */
+  /** The field with `each:`, and its position among the JSON pointers that the scanner looks for. */
   readonly #array: ArrayField | undefined;
   readonly #term = new ByteWriter(0);
 
@@ -114,7 +119,7 @@ export class TermReader {
     return terms.length > 1 ? sortedDistinct(terms) : terms;
   }
 
-  /** The terms for which a stored version has rows. */
+  /** The terms for which a stored version has index rows. */
   termsOfRecord(record: StoredRecord): readonly Uint8Array[] {
     const terms = record.kind === 'value' ? this.termsOf(record) : [];
     return typeof terms === 'string' ? [] : terms;
@@ -166,7 +171,10 @@ export class TermReader {
     return values.length === 0 ? NO_ELEMENTS : values;
   }
 
-  /** The term of the scanned value, with this element in the field that has `each:`. */
+  /**
+   * Builds the term of the scanned value, with `element` in the field that has `each:`. Returns
+   * undefined if a field is missing or null, and the reason as a string if a field is invalid.
+   */
   #termWith({ value, tags }: Indexable, element: Uint8Array): Uint8Array | string | undefined {
     const term = this.#term.clear();
     let isComplete = true;

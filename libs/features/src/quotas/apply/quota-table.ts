@@ -1,6 +1,7 @@
 /**
  * The quotas of namespaces, with their usage. The keys that a namespace already has when it gets a
- * quota are counted in steps (`counting.ts`).
+ * quota are counted in steps (`counting.ts`). The counting cursor is the key at which the next step
+ * begins: empty at first, and undefined once counting has finished.
  *
  * Invariants
  *   1. `keys` and `bytes` count exactly the keys below the counting cursor whose newest version is
@@ -37,6 +38,7 @@ const NOTHING = new Uint8Array(0);
 export class QuotaTable {
   readonly #store: OrderedStore;
   readonly #entries = new Map<string, Entry>();
+  /** The namespaces whose existing keys are still being counted. */
   readonly #counting = new Set<string>();
   /** Namespaces whose usage has changed in this log entry. */
   readonly #dirty = new Set<string>();
@@ -127,6 +129,10 @@ export class QuotaTable {
     this.#add(namespace, entry, keys, bytes);
   }
 
+  /**
+   * `bytes` is the change in what unfinished uploads are charged. An upload is charged its size,
+   * less that of the value it replaces.
+   */
   addUploadBytes(namespace: string, bytes: number): void {
     const entry = this.#entries.get(namespace);
     if (entry === undefined) return;

@@ -2,6 +2,9 @@
  * A quota and its stored form. The limits are the body of a definition. The usage is a record of its
  * own, which exists only while the namespace has a quota.
  *
+ * In the formats, `·` separates consecutive fields, and `[…]` is present only if the flag before it
+ * is 1. `u16+cursor` is the cursor preceded by its length.
+ *
  *   limits  for keys, then for bytes: u8 is limited · [u64 limit]
  *   usage   u64 keys · u64 bytes · u64 bytes of uploads · u8 is counting · [u16+cursor]
  */
@@ -36,6 +39,7 @@ export interface QuotaUsage {
   cursor: Uint8Array | undefined;
 }
 
+/** A namespace has at most one quota, so the definition's name is empty. */
 export function quotaId(namespace: string): DefinitionId {
   return { kind: QUOTA_KIND, namespace, name: '' };
 }
@@ -73,7 +77,10 @@ export function invalidQuota(id: DefinitionId, body: Uint8Array): string | undef
   }
 }
 
-/** Decodes a definition as its query returns it. Throws `DecodeError`. */
+/**
+ * Decodes a quota from the result of a query for definitions, in which `body` has the limits and
+ * `state` the usage. Throws `DecodeError`.
+ */
 export function decodeQuota(found: {
   readonly id: DefinitionId;
   readonly body: Uint8Array;

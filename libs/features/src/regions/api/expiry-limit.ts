@@ -1,7 +1,8 @@
 /**
  * The revision up to which a region may report key expiries. A demoted store (a former primary)
  * keeps expiring its keys, although the new primary may have extended their TTL. Reporting those
- * expiries would be wrong. `undefined` means that the limit is not known yet.
+ * expiries would be wrong. A limit of `Infinity` allows all expiries, and a limit of `undefined` is
+ * not known yet.
  */
 import type { WatchExpiryLimit } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
@@ -15,7 +16,8 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
     if (state.role === 'demoted') return mirror.follower.copiedRevision(state);
     if (state.role !== 'primary') return Infinity;
     // A primary may have been replaced without knowing it, so it needs a recent confirmation of its
-    // role.
+    // role. With automatic failover, the role is confirmed as long as this gateway may serve (there
+    // is no `refusal`).
     const isCurrent = failover
       ? failover.refusal === undefined
       : mirror.follower.monitor.isConfirmed(state);
@@ -25,8 +27,8 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
 
 /**
  * Returns a function that gives the limit for watches, from the role as read within the last
- * second. No function is needed without another region. Nor is one needed with automatic failover,
- * which closes the watches of a replaced primary.
+ * second. Returns no function if watches need no limit: without another region, at an edge, or with
+ * automatic failover, which closes the watches of a replaced primary.
  */
 export function expiryLimitOfWatches({
   mirror,

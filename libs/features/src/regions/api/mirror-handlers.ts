@@ -1,4 +1,7 @@
-/** Shows and changes the role of the store, and serves its mirrors. */
+/**
+ * The handlers that show and change a store's role, such as primary or standby, and serve pages to
+ * its mirrors. `context.client` checks the caller's permissions, while `gateway.client` does not.
+ */
 import type { MirrorPlan } from '@kvstore/api';
 import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
@@ -107,6 +110,7 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   const range = rangeOf(request);
   const refusal = async (): Promise<Failure | undefined> => {
     const keysRefusal = await client.refusalOfQuery(currentRevisionQuery(range));
+    // An edge reads within one namespace. A standby reads everything, and names no namespace.
     const isEdge = range.namespace !== '';
     if (keysRefusal !== undefined || isEdge) return keysRefusal;
     // A standby needs more permissions than an edge: it also reads users and definitions, and makes
@@ -120,8 +124,8 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   // A hold is the sink that retains history for a standby. Its name embeds the standby's cluster
   // id, so checking the name validates the id's format.
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
-  // A primary without a failover lease may have been replaced. It refuses edges, which would take
-  // its keys for current.
+  // A primary without a failover lease may have been replaced. It refuses edges, because they would
+  // treat its possibly stale keys as current.
   const leaseRefusal = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
   if (leaseRefusal && orThrow(await mirrorState(gateway.client, timeoutMs)).role === 'primary')
     return leaseRefusal;

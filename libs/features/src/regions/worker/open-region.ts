@@ -29,10 +29,11 @@ export async function openRegion(
   // Only the main thread of a node exports the region's metrics. Other threads get a registry that
   // nothing reads.
   const metrics = (thread?.index ?? 0) === 0 ? parts.metrics : new MetricRegistry();
+  // The connection to the other store. `link.edge` is set if this store is an edge.
   const link = openLink(config, log);
-  // An edge must not serve a protected source's keys without credentials. The source cannot be
-  // asked, because an edge must start even if it is unreachable. So configured credentials are
-  // taken to mean that it is protected.
+  // An edge (a mirror of one prefix) must require credentials if its source store does. The edge
+  // cannot ask the source, because it must start even while the source is unreachable. So it
+  // assumes that the source requires credentials if any are configured for the connection to it.
   if (link.edge !== undefined && link.hasCredentials && !isProtected) {
     throw new StartError(
       'CONFIGURATION',
@@ -65,7 +66,7 @@ export async function openRegion(
   return new RegionWorker(mirror, failover);
 }
 
-/** Only a gateway with a witness loads this code. */
+/** Only a gateway with a witness (a third store that holds the failover lock) loads this code. */
 export const loadFailover = () => import('./failover/open-failover.ts');
 
 export function addMirrorCheck(health: HealthRegistry, mirror: OpenMirror): void {
@@ -74,8 +75,9 @@ export function addMirrorCheck(health: HealthRegistry, mirror: OpenMirror): void
     health.addNote('source', () => mirror.follower.notCopyingReason);
     return;
   }
-  // Only a note, not a readiness check: a load balancer would drop an unready gateway, and the
-  // regions could no longer reach each other.
+  // For the two regions, a problem is only a note for the operator, and does not affect readiness.
+  // A load balancer would drop an unready gateway, and the regions could then no longer reach each
+  // other.
   health.addNote(
     'mirror',
     () =>

@@ -15,8 +15,9 @@ import { until } from './validator.ts';
 
 const WAITING_MAX = 1_000;
 /**
- * After `TURNS_IN_A_ROW` consecutive turns on one key, a gateway pauses for as long as
- * `PAUSE_TURNS` turns take. Otherwise the gateway nearest to the leader would win every conflict.
+ * A turn is one patch, with its retries. After `TURNS_IN_A_ROW` consecutive turns on one key, a
+ * gateway pauses for `PAUSE_TURNS` times the duration of the latest attempt. Otherwise the gateway
+ * nearest to the leader would win every conflict.
  */
 const TURNS_IN_A_ROW = 16;
 const PAUSE_TURNS = 4;
@@ -60,8 +61,8 @@ export class PatchTurns {
       return await takeTurn(queue, endMs, attempt);
     } finally {
       ended.resolve({});
-      // Keep the queue a little longer: the same principal's next patch arrives only after this one
-      // ends, and must count as a consecutive turn.
+      // Keep the queue a little longer: a sequential client's next patch arrives only after this
+      // one ends, and must count as a consecutive turn.
       setImmediate(() => {
         if (--queue.waiting === 0) this.#queues.delete(key);
       });

@@ -63,7 +63,10 @@ type Finding = Violation | Failure | undefined;
 interface ValidationResult {
   readonly digest: number;
   readonly finding: Finding;
-  /** The schemas for a patch whose validation is deferred until its turn. */
+  /**
+   * Set for a patch, which is validated against these schemas only after the writes before it (see
+   * `deferPatch`).
+   */
   readonly deferred?: NamespaceSchemas;
 }
 
@@ -74,13 +77,20 @@ const READ_MS = 5_000;
 export class ValidatedWrites {
   readonly validator = new Validator();
   readonly #client: KvClient;
-  /** Has an entry for each namespace with schemas. The entry is a promise while they are being loaded. */
+  /**
+   * Has an entry for each namespace with schemas. The entry is a promise while they are being
+   * loaded, so `'digest' in entry` tests whether they have been loaded.
+   */
   readonly #cachedSchemas = new Map<
     string,
     NamespaceSchemas | Promise<NamespaceSchemas | Failure>
   >();
-  /** Keyed by `senderKeyOf`. An entry exists only while a write is waiting. */
+  /**
+   * Keeps each sender's writes in order while they are validated. Keyed by `senderKeyOf`. An entry
+   * exists only while a write is waiting.
+   */
   readonly #orders = new Map<string, WriteOrder>();
+  /** Runs the patches of one key one at a time. */
   readonly #patchTurns = new PatchTurns();
 
   constructor(client: KvClient) {
@@ -249,6 +259,8 @@ export class ValidatedWrites {
     };
     const stages = await Promise.all(
       covered.map(async ([storing, schema]): Promise<Stage<Verdict>> => {
+        // Increments, large uploads and compressed values cannot be validated. Each gets a fixed
+        // violation.
         if (storing.kind !== 'put') return { now: storing.kind === 'add' ? ADDITION : TOO_LARGE };
         if (storing.contentEncoding !== undefined) return { now: COMPRESSED };
         const { value } = storing;

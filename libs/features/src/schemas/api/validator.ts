@@ -64,6 +64,8 @@ export class Validator {
    */
   async validate(job: Job): Promise<Stage<Verdict>> {
     const verdict = await this.#quick.validate(job);
+    // A string is 'overrun' or 'declined' (see `ThreadVerdict`). Both move the value to the slow
+    // thread.
     if (typeof verdict !== 'string') return { now: verdict };
     const later = this.validateOnSlowThread(job);
     return {
@@ -185,6 +187,9 @@ class ValidationThread {
       try {
         const reply = (await this.run(taskOf(batch, this.#limitMs))) as Validated | undefined;
         if (reply === undefined && batch.length > 1) singles = batch.length;
+        // No reply means that the thread ran out of memory, which counts as an overrun only for a
+        // single value. A reply ends at the first overrun. Jobs that get no verdict are queued
+        // again.
         const verdicts = reply ?? (batch.length > 1 ? [] : (['overrun'] as const));
         for (const [at, verdict] of verdicts.entries()) {
           const job = batch[at] as Queued;

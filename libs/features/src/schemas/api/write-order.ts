@@ -12,8 +12,9 @@ import type { WriteRequest } from '@kvstore/state-machine';
 import { crash } from '@kvstore/std';
 
 /**
- * The result of a validation: `now` if it is ready, or `later`, a promise of it, if the validation
- * is slow.
+ * The first stage of a validation, for which the following writes wait. A quick validation yields
+ * its result as `now`. A slow one yields `later`, a promise of the result, and its write is set
+ * aside.
  */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
 
@@ -53,6 +54,7 @@ export class WriteOrder {
       if ('now' in stage && this.#setAsideByKey.size === 0)
         return void send(stage.now)?.catch(crash);
       const keys = keysOf(request);
+      // The set-aside writes that conflict with this write, and so must be sent before it.
       const earlier = keys.includes(ANY_KEY)
         ? [...this.#setAsideByKey.values()]
         : [...keys, ANY_KEY].flatMap((key) => this.#setAsideByKey.get(key) ?? []);

@@ -1,14 +1,15 @@
 /**
- * The state machine keeps one digest for each namespace that has schemas. Gateways validate values,
- * because regular expressions and libraries are not deterministic enough for the state machine. A
- * write of keys names the digest of the schemas that it was validated with, and is refused unless
- * that digest is current.
+ * Ensures that writes were validated against the current schemas. Gateways do the validation,
+ * because regular expressions and libraries are not deterministic enough for the state machine. The
+ * state machine keeps only a digest of each namespace's schemas. A write names the digest of the
+ * schemas that it was validated with, and is refused unless that digest is current.
  *
- * The check covers all writes of the namespace, not only those under a schema's prefix: after a
- * change they are all refused and retried, so they keep their order.
+ * The check covers all writes of the namespace, not only those under a schema's prefix. Otherwise,
+ * after a schema change, an unchecked write could be applied before an earlier write that was
+ * refused and is being retried.
  *
- * Invariant: the digests depend only on the stored definitions. No digest equals `NO_SCHEMAS` or
- * `EXEMPT`.
+ * Invariant: the digests depend only on the stored definitions. A computed digest never equals the
+ * reserved values `NO_SCHEMAS` (0) and `EXEMPT` (1).
  */
 import {
   type Definition,
@@ -70,8 +71,8 @@ export class SchemaDigests {
   }
 
   /**
-   * Rejects a write whose digest (`command.schemas`) is outdated. The rejection carries the current
-   * digest as its version. A write skips the check by passing `EXEMPT`.
+   * Rejects a write whose digest (`command.schemas`) is outdated. The rejection reuses the field
+   * for a key's `version` to carry the current digest. A write skips the check by passing `EXEMPT`.
    */
   refusalOfWrite(
     command: Write & { readonly kind: string },

@@ -1,4 +1,9 @@
-/** Compiles the normal form of a schema with ajv. `keywords/` has the keywords that ajv gets wrong. */
+/**
+ * Compiles a JSON Schema with ajv, after `normalize` has rewritten it into a root and named
+ * definitions (its normal form). `keywords/` has our own implementations of the keywords that ajv
+ * gets wrong. A `Dialect` is the version of this store's rules for interpreting a schema, not a
+ * JSON Schema draft.
+ */
 import { isExactNumber } from '@kvstore/std';
 import type { Options, ValidateFunction } from 'ajv';
 import { Ajv2020 } from 'ajv/dist/2020.js';
@@ -79,7 +84,8 @@ export function compile({ root, definitions }: NormalForm, dialect: Dialect): Va
     dialect === 3,
   );
   for (const [name, schema] of definitions) ajv.addSchema(schema, name);
-  // Compile everything up front, so that a value's time limit never interrupts a compilation.
+  // Compile everything up front, so that the time limit for validating a value never interrupts a
+  // compilation.
   for (const [name, schema] of definitions) compiled.set(name, ajv.compile(schema));
   const validate = ajv.compile(root);
   return (value) => {
@@ -122,6 +128,8 @@ function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
     },
     ({ multipleOf = 1 }) => {
       const fault = { message: `must be multiple of ${JSON.stringify(multipleOf)}` };
+      // Dialects 1 and 2 may have stored a divisor of 2^53 or more rounded. The value is then
+      // rounded too.
       const mayBeRounded = !isExact && comparable(multipleOf) > Number.MAX_SAFE_INTEGER;
       return (value) =>
         isMultiple((mayBeRounded ? rounded(value) : value) as JsonNumber, multipleOf)

@@ -1,7 +1,7 @@
 /**
- * Integers that a double would round. In schemas and values they are `ExactNumber`s. ajv knows only
- * doubles, so it gets a rounded copy (twin) of such a document, and our own keywords look up the
- * original.
+ * Preserves integers that a double would round. In schemas and values they are `ExactNumber`s,
+ * which keep the JSON text. The validator, ajv, knows only doubles, so it gets a rounded copy
+ * (twin) of such a document. Our own schema keywords then look up the original.
  *
  * Invariant: each integer has one representation. If a double prints as that integer, it is a plain
  * number. Otherwise it is an `ExactNumber`.
@@ -31,7 +31,10 @@ export function rounded<Value>(json: Value): Value {
   return (isExactNumber(json) ? Number(json.rawJSON) : (roundedTwins.get(json) ?? json)) as Value;
 }
 
-/** Returns the original of a rounded value, which is the member `name` of `parent`. */
+/**
+ * Returns the exact original of the rounded value `json`. A number has no identity to look up, so
+ * it is found by its place: the member `name` of `parent`.
+ */
 export function unrounded<Value>(
   json: Value,
   parent: object | undefined,
@@ -42,7 +45,7 @@ export function unrounded<Value>(
   return ((exactTwins.get(parent) ?? parent) as Record<string, Value>)[name] ?? json;
 }
 
-/** Returns a value that `<` and `>` compare exactly with other results. */
+/** Converts a number so that `<` and `>` between converted numbers are exact. */
 export function comparable(number: number | ExactNumber): number | bigint {
   if (typeof number === 'number' && Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number;
   const { digits, exponent } = decimalOf(number);
@@ -57,9 +60,9 @@ export function hasLargeInteger(json: unknown): boolean {
 }
 
 /**
- * `parsed` and `written` are the same JSON value, parsed with and without rounding. Returns
- * `parsed` with its large integers made exact, and records the twins of each container that
- * changed.
+ * `parsed` and `written` are the same JSON value: `parsed` has rounded numbers, and `written` has
+ * them as in the text. Returns `parsed` with its large integers made exact, and records the twins
+ * of each container that changed.
  */
 function restored(parsed: unknown, written: unknown): unknown {
   if (isExactNumber(written)) {

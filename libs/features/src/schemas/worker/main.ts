@@ -14,10 +14,11 @@ import type { SchemaSource, Task, Validated, ValidateTask, Vetted, VetTask } fro
 import { vet } from './vet.ts';
 
 /**
- * Each `node:vm` call with a timeout starts a thread, which is costly. So one call keeps starting
- * new values for this long.
+ * Each `node:vm` call with a timeout starts a thread, which is costly. So one call validates
+ * several values, and starts no further value after this time.
  */
 const SLICE_MS = 5;
+/** The time limit for checking a new schema (`vetWithTimeout`). */
 const VET_MS = 4_000;
 /** The maximum attempts for a value that timed out while the thread was waiting for a CPU core. */
 const ATTEMPTS_MAX = 4;
@@ -46,6 +47,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
       do {
         const { schema, start, end } = items[verdicts.length] as ValidateTask['items'][number];
         const read = readJson(values.subarray(start, end), 'the value');
+        // If the value cannot be parsed, `read` describes why, and is itself the verdict.
         verdicts.push('json' in read ? (validators[schema] as Validate)(read.json) : read);
       } while (verdicts.length < items.length && performance.now() < endMs);
     });

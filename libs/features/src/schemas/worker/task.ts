@@ -4,12 +4,13 @@ export const COMPATIBILITIES = ['backward', 'forward', 'full', 'none'] as const;
 export type Compatibility = (typeof COMPATIBILITIES)[number];
 
 /**
- * How a stored schema is interpreted.
- *   1. Release 0.2.0 can enforce the schema. Siblings of a draft 7 `$ref` apply, as they did in
- *      0.2.0.
- *   2. Only later releases can enforce it. Those siblings are ignored, as draft 7 requires.
- *   3. Like 2, but integers of 2^53 and above are exact. Dialects 1 and 2 may have stored them
- *      rounded.
+ * The version of the rules by which a stored JSON Schema is interpreted.
+ *   1. Release 0.2.0 can enforce the schema. As in that release, keywords next to a `$ref` apply
+ *      even in a schema of draft 7.
+ *   2. Only later releases can enforce the schema. In a schema of draft 7, keywords next to a
+ *      `$ref` are ignored, as that draft requires.
+ *   3. Like 2, but integers of 2^53 and above are exact. In a schema of dialect 1 or 2, such
+ *      integers may have been stored rounded.
  */
 export type Dialect = 1 | 2 | 3;
 
@@ -22,7 +23,7 @@ export interface SchemaSource {
 export interface Mismatch {
   /** JSON pointer into the value. Empty for the whole value. */
   readonly pointer: string;
-  /** A message that begins with the location. It reveals nothing of the value except member names. */
+  /** A message that begins with the location. It reveals nothing of the value except JSON property names. */
   readonly detail: string;
 }
 
@@ -41,8 +42,8 @@ export interface ValidateTask {
 }
 
 /**
- * One result per item, up to the first item that exceeded its time limit. Undefined means that the
- * value matches.
+ * One result per item, up to the first item that exceeded its time limit, whose result is
+ * 'overrun'. Undefined means that the value matches.
  */
 export type Validated = readonly (Mismatch | 'overrun' | undefined)[];
 

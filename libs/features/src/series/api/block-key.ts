@@ -1,13 +1,15 @@
 /**
- * The keys of a series: `NAME/@samples/PERIOD.DIGEST`.
+ * The keys of a time series: `NAME/@samples/PERIOD.DIGEST`. Each key holds one block of samples.
  *
- * PERIOD is the shortest of a second, a minute and an hour that holds all samples of the block, as
- * in `2026-12-27T12:34`. A dot sorts before a colon, so keys sort by the start of their period. A
- * read from time T needs only the hour blocks for T's hour, the minute blocks for T's minute, and
- * all blocks from T's second on. So its cost does not depend on how many small appends came before.
+ * PERIOD names the second, minute or hour that holds all samples of the block, whichever is
+ * shortest. For example, `2026-12-27T12:34` is a minute. A dot sorts before a colon, so `…T12.`
+ * precedes `…T12:00.`, and keys sort by the start of their period. A read from time T needs only
+ * the hour blocks for T's hour, the minute blocks for T's minute, and all blocks from T's second
+ * on. So the cost of a read does not depend on how many small appends came before T.
  *
- * DIGEST is a hash of the block. An append therefore needs no read, a retry is the same command,
- * and a read detects a value that was changed.
+ * DIGEST is a hash of the block, so different blocks get different keys. An append therefore need
+ * not read which keys exist, and a retry is the same command. A read can also detect a value that
+ * was changed.
  */
 import { hash } from 'node:crypto';
 import { isoTime } from '@kvstore/api';

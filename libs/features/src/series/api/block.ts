@@ -1,17 +1,26 @@
 /**
- * A block: samples of one append and one hour, in ascending order of time. It is the value of a key.
+ * A block of a time series: the samples of one append request that fall into the same hour, in
+ * ascending order of time. A block is stored as the value of a key.
  *
- *   u8 format (1) · salt · count · first time · last time − first time · u8 digits · samples
- *   sample: signed change of the gap to the sample before (not for the first one) · value
- *   value:  digits 0–9: signed change of value × 10^digits.  255: the 8 bytes of a float, big-endian
+ * Numbers without a stated size are LEB128, and signed ones are zigzag-encoded first. The header
+ * has, in this order:
  *
- * Numbers without a size are LEB128, signed ones after zigzag. So a regular measurement with a few
- * decimals takes two or three bytes. Every value is read back bit for bit.
+ *   u8 format (1), salt, sample count, first time, last time − first time, u8 digits
+ *
+ * Each sample then has a time and a value:
+ *
+ *   time   the gap since the previous sample, minus the gap before that (signed).
+ *          The first sample omits it.
+ *   value  if digits is 0–9: (value − previous value) × 10^digits (signed).
+ *          If digits is 255: the 8 bytes of a float, big-endian.
+ *
+ * So a regular measurement with a few decimals takes two or three bytes. Every value is read back
+ * bit for bit.
  *
  * A block's key contains a hash of these bytes, so blocks with equal samples share a key unless
  * their salts differ. The salt has three ranges:
- *   below 2^48   the retention in seconds: the same append writes the same key
- *   from 2^48    a hash, which gives the block a key of its own
+ *   below 2^48   the retention in seconds, so a repeated append writes the same key
+ *   from 2^48    a hash (`uniqueSalt`), which gives the block a key of its own
  *   from 2^49    also a hash, and the block's samples do not replace earlier ones with the same time
  */
 import { hash } from 'node:crypto';

@@ -1,17 +1,17 @@
 /**
  * `SeriesDelete`: deletes the blocks within a range of time, and replaces each block that reaches
  * beyond it with a block of its remaining samples. A block is a key that holds samples of one
- * append. Its stamp orders the appends: of two samples with the same time, the one with the later
- * stamp hides the other.
+ * append. A block's stamp (the log time and revision of its append) orders the appends: of two
+ * samples with the same time, the one with the later stamp hides the other.
  *
  * Invariants
  *   1. Samples outside the range read the same at every revision: a block's remainder is written in
  *      the transaction that deletes the block, with its stamp and what is left of its retention.
  *   2. A block is changed only if it is unchanged since it was read, so concurrent deletions never
  *      resurrect a sample.
- *   3. The blocks of an hour are deleted in the order of their stamps, so a replaced sample does
- *      not reappear between two transactions. This holds as long as the blocks fit `HELD_BYTES_MAX`
- *      and the node's memory.
+ *   3. The blocks of an hour are deleted from the oldest stamp to the newest. Otherwise a hidden
+ *      sample would reappear between two transactions. This holds as long as the blocks fit
+ *      `HELD_BYTES_MAX` and the node's memory.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { SeriesDeleteRequest } from '@kvstore/api';
@@ -75,7 +75,11 @@ export const deleteSamples: Handler<'SeriesDelete'> = async (request, context) =
   }
 };
 
-/** An unset shell variable, or a year or seconds read as milliseconds, would delete far more than was meant. */
+/**
+ * Refuses missing, empty and implausible bounds, which could delete far more than was meant. An
+ * empty bound may come from an unset shell variable. A short number may be a year or seconds, but
+ * would be read as milliseconds.
+ */
 function checkBounds(request: RangeFields): void {
   if (request.from === undefined && request.to === undefined) {
     refuseField('from or to is required: from=0 deletes all samples');
@@ -144,6 +148,8 @@ class Deletion {
         const change = this.#changeOf(block, scan.readPoint.logTime ?? 0);
         if (change === undefined) continue;
         const hour = Math.floor(block.samples.first / HOUR_MS);
+        // Commit only between hours, unless memory runs short, so that the changes of one hour are
+        // sorted together (invariant 3).
         const isStepComplete = hour > lastHour && held.length >= STEP_CHANGES_MAX;
         if (isStepComplete || heldBytes > heldBytesMax) {
           await this.#commit(held.splice(0));
@@ -153,6 +159,7 @@ class Deletion {
         heldBytes += change.bytes;
         lastHour = hour;
       }
+      // Keep the uncommitted changes counted against the request's memory budget.
       scan.retain(heldBytes);
     }
     await this.#commit(held);
@@ -179,9 +186,10 @@ class Deletion {
     const operations: Operation[] = [{ kind: 'delete', key }];
     let bytes = BLOCK_BYTES + 3 * key.length;
     if (rest.length > 0) {
-      // The salt keeps the key unique: another block may have exactly these samples, with a
-      // different stamp. The salt also carries `keepsOthers`, which is true if the block's samples
-      // do not hide others with the same time.
+      // A block's key depends on its bytes, and another block may have exactly these samples, with
+      // a different stamp. So the block gets a salt, which keeps its key unique. The salt also
+      // carries `keepsOthers`, which is true if the block's samples do not hide others with the
+      // same time.
       const seed = `${block.key} ${stamp.logTime} ${stamp.revision}`;
       const value = encodeBlock(rest, uniqueSalt(seed, samples.keepsOthers));
       operations.push({

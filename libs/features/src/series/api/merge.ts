@@ -1,7 +1,10 @@
 /**
- * Merges blocks into one ascending sequence of samples. Among samples with the same time, the one
- * from the later append (by stamp) replaces the others. If it was appended with `keep_others`, it
- * is returned after them instead. Blocks are decoded lazily, and dropped once exhausted.
+ * Merges the blocks of a time series into one sequence of samples, in ascending order of time.
+ * Blocks are decoded lazily, and dropped once exhausted.
+ *
+ * Each block has a stamp, which orders the appends that wrote the blocks. If samples have the same
+ * time, the one from the later append replaces the earlier ones. If that later append used
+ * `keep_others`, the earlier samples are kept, and are returned first.
  */
 import { failure, FailureException } from '@kvstore/contract';
 import { compareStamps, type Stamp } from '@kvstore/state-machine';
@@ -15,7 +18,7 @@ export interface Block {
   readonly samples: BlockReader;
 }
 
-/** The memory limit for blocks whose periods overlap. */
+/** The memory limit for blocks that overlap in time, and so must be held together. */
 export const HELD_BYTES_MAX = 32 * 1024 * 1024;
 /** The estimated memory overhead of a block. */
 export const BLOCK_BYTES = 640;
@@ -28,7 +31,10 @@ export class Merge {
   work = 0;
   /** A binary heap. The first block has the earliest sample. */
   readonly #heap: Block[] = [];
-  /** A stack of the remaining values with the current timestamp. */
+  /**
+   * The values at the current `time` that `next` has yet to return. The oldest append is on top of
+   * this stack.
+   */
   readonly #ties: number[] = [];
   #heldBytes = 0;
 

@@ -1,8 +1,9 @@
 /**
- * Reads a page of a time series as buckets, in ascending or descending order. A stored block holds
- * samples of one period (a second, minute or hour), and blocks arrive sorted by the start of that
- * period. No later block can have a sample before that start, so the earlier samples can move into
- * buckets. Memory holds only blocks that overlap.
+ * Reads a page of a time series as buckets, in ascending or descending order. A bucket combines the
+ * samples of one interval of `stepMs`. A stored block holds samples of one period (a second, minute
+ * or hour), and blocks arrive sorted by the start of that period. No later block can have a sample
+ * before that start, so the earlier samples can move into buckets. Memory holds only blocks that
+ * overlap.
  *
  * Blocks can only be decoded forwards. So a descending page reads windows of time, each one
  * forwards, starting at the end of the range. Each window has twice as many blocks as the one
@@ -37,7 +38,8 @@ export async function ascendingPage(
 ): Promise<Page> {
   const buckets = new Buckets(bucketing, limit);
   // `buckets.closed` holds the completed buckets, and `openAt` is the start time of the one being
-  // filled.
+  // filled. The page may end early only if it has a bucket, and the next page would begin later
+  // than this one.
   const isWhole = await fillBuckets(
     buckets,
     scan,
@@ -59,6 +61,7 @@ export async function descendingPage(
   let { to } = range;
   let blocks = WINDOW_BLOCKS_MIN;
   while (to > range.from) {
+    // `isLate` means that the request's deadline is near.
     if (scan.isLate && hasMadeProgress()) return { samples, next: to - 1 };
     const start = await scan.startOfLast(blocks, { from: range.from, to });
     if (start === undefined) break;
@@ -67,6 +70,8 @@ export async function descendingPage(
     if (!(await fillBuckets(buckets, scan, { from, to }, hasMadeProgress)))
       return { samples, next: to - 1 };
     samples = samples.concat(buckets.closed.toReversed());
+    // A bucket beyond the limit belongs to the next page, which begins at that bucket's last
+    // millisecond.
     const beyond = samples[limit];
     if (beyond !== undefined) {
       return { samples: samples.slice(0, limit), next: beyond.time_ms + Math.max(stepMs - 1, 0) };

@@ -1,6 +1,6 @@
 /**
- * `Changes`: one page of the change feed. With a sink, the cursor of the request acknowledges all
- * earlier changes.
+ * `Changes`: one page of the change feed. A request may name a pull sink, which stores a reader's
+ * cursor in the cluster. The request's cursor (`after`) then acknowledges all earlier changes.
  *
  * A sink may first send a snapshot of the current keys. `run` is a suffix of event ids that is
  * renewed with each snapshot or replay.
@@ -71,7 +71,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     sink === undefined
       ? { from: requestedCursor ?? cursorAfter(present), run: undefined }
       : await acknowledge(name, requestedCursor, sinkRequest);
-  // In a two-region setup, the region limits which key expiries a sink may report (`expiryLimit`).
+  // In a two-region setup, a former primary keeps expiring keys that may live on in the new
+  // primary. `expiryLimit` keeps a sink from reporting those expiries.
   const region = regionOf(context);
   const { client } = context.gateway;
   const parts = {
@@ -164,7 +165,8 @@ async function withValue(event: FeedEvent, context: OperationContext): Promise<F
   if (!omitted) return event;
   const { id, namespace, key_base64: exact } = event;
   const key = exact ? Buffer.from(exact, 'base64') : Buffer.from(event.key);
-  // Use the revision in the event id: in a snapshot, `mod_revision` may be older than the history.
+  // Use the revision in the event id, which begins with `cluster:revision:`. In a snapshot,
+  // `mod_revision` may be older than the oldest readable revision.
   const atRevision = Number(id.split(':')[1]) as Revision;
   const found = orThrow(
     await gateway.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),
@@ -182,6 +184,7 @@ async function authorizedPullSink(
     refuseField('sink has its own namespace and prefix: omit them from the request');
   const found = await sinkRequest.find(name);
   const sink = found && decodeSink(found);
+  // Reading a sink needs `cluster:write`, unless the sink names the caller as its reader.
   const denied = await client.refusalOfClusterWrite(sinkRequest.leftMs);
   const isReader =
     denied?.code === 'PERMISSION_DENIED' && sink?.settings.reader === client.principal;
@@ -210,6 +213,8 @@ async function acknowledge(name: string, after: Cursor | undefined, sinkRequest:
     }
     const isMoved = after !== undefined && isAhead(after, before.cursor);
     const sink = isMoved ? { ...before, cursor: after } : before;
+    // A gap means that changes after the cursor have been dropped from history. A resync starts a
+    // new snapshot.
     if (!hasGap(sink, oldest)) return sink;
     if (sink.settings.onGap === 'resync') return resynced(sink, revision, Date.now());
     return compacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);

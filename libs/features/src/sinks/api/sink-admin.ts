@@ -1,6 +1,6 @@
 /**
  * Adds, shows, pauses, resumes and removes sinks. A gateway that delivers a sink sees the change in
- * the store. `sinkRequest.guarded` accesses sinks with the caller's permissions, and
+ * the store. `sinkRequest.guardedDefinitions` accesses sinks with the caller's permissions, and
  * `sinkRequest.stored` without a check.
  */
 import { isDeepStrictEqual } from 'node:util';

@@ -12,8 +12,8 @@
  *      cursor is stored past the `reset` before any key is sent. Otherwise a new turn could repeat
  *      both, and the receiver might clear its copy again but drop the keys as duplicates.
  *   4. At most `AHEAD_MAX` plus one page wait to be sent, however long the receiver is down.
- *   5. Queued pages have reserved memory. A failing sink drops pages that do not fit, and ends its
- *      turn after a pause.
+ *   5. Queued pages have reserved memory. Failing sinks share a smaller memory pool. If a sink's
+ *      pages do not fit there, it drops them, and ends its turn after a pause.
  */
 import type { Definitions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -92,6 +92,7 @@ export class Delivery {
     // This loop is not awaited, because a read may wait for half a second, and has no effect after
     // the stop.
     const reading = this.#readLoop().finally(() => this.stop());
+    // The race only lets a rejection of the read loop through.
     await Promise.race([Promise.all(loops), reading.then(() => Promise.all(loops))]);
     await this.#storeProgress();
     // Shorten the claim to 1 ms, so that another gateway need not wait for it to expire.

@@ -52,8 +52,8 @@ interface TrackedSink {
 
 const POLL_MS = 1_000;
 /**
- * The claim's holder writes every two seconds. A claim that may still be valid is contested only
- * after this long without a write.
+ * A claim's holder updates the sink's definition every two seconds, which changes its `version`. A
+ * claim that has not expired is contested only after this long without a change.
  */
 const CLAIM_IDLE_MS = 3_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };

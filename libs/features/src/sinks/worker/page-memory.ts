@@ -1,7 +1,7 @@
 /**
- * Reserves memory for the pages of one push sink, from when they are read until the receiver has
- * acknowledged them. Sinks that fail have a pool of their own, so that they do not hold up the
- * others.
+ * Reserves memory for the pages (batches of events) that one sink pushes to its receiver, from when
+ * they are read until the receiver has acknowledged them. Sinks that fail have a pool of their own,
+ * so that they do not hold up the others.
  */
 import { type AnswerBudget, type Hold, jsonLengthOf, MemoryPool } from '@kvstore/service';
 import type { Page } from '../../feed/api/index.ts';
@@ -96,7 +96,7 @@ export class PageMemory {
 function bytesOf({ events }: Page): number {
   let bytes = 0;
   for (const { key, value, tags } of events) {
-    // The key counts twice, because it is also the subject of the envelope.
+    // The key counts twice, because the event's envelope repeats it in the field `subject`.
     const json =
       2 * JSON.stringify(key).length +
       (tags ? JSON.stringify(tags).length : 0) +

@@ -2,6 +2,10 @@
  * etcd's messages in the format of etcd's JSON gateway: bytes in base64, 64-bit numbers as strings,
  * enums by name, defaults left out. A request may also use JSON numbers, lowerCamelCase names and
  * unknown fields.
+ *
+ * A `Layout` describes a message type, and has one `Slot` for each field. A slot's `of` is the
+ * layout of a nested message, and its `names` are the values of an enum. The kinds `int` and `id`
+ * are both 64-bit integers, but an `id` is held as a bigint.
  */
 import { StringDecoder } from 'node:string_decoder';
 import { itemsIn } from '@kvstore/api';
@@ -49,10 +53,7 @@ export function jsonPieces(layout: Layout, message: Message): Piece[] {
   return enclosed('{', members, '}');
 }
 
-/**
- * Encodes one field, or returns undefined if it has its default value. `slot` describes the field,
- * and `slot.of` is its layout if it is a nested message.
- */
+/** Encodes one field, or returns undefined if it has its default value. */
 function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
   const { name, of, isList } = slot;
   const value = message[name];

@@ -2,7 +2,9 @@
  * Encodes and decodes etcd's messages as protobuf. Decoded byte fields are views of the input.
  *
  * A `Layout` describes a message type, and has one `Slot` for each field. If a field holds a nested
- * message, the slot's `of` is the layout of that message.
+ * message, the slot's `of` is the layout of that message. A field of the kind `id` is a 64-bit
+ * integer that is held as a bigint. The writer's `entry…` methods write a value even if it is 0 or
+ * empty.
  */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
 import { KeyValue, ResponseHeader } from '../messages.ts';
@@ -10,7 +12,10 @@ import { isPaged, type LargeRow } from '../paged-rows.ts';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
 import { pagedRowsOf, type Piece } from './paged-message.ts';
 
-/** `messagesMax` defaults to the limit of a request. Throws `DecodeError` or `FailureException`. */
+/**
+ * `messagesMax` limits the number of nested messages, and defaults to the limit for a request.
+ * Throws `DecodeError` or `FailureException`.
+ */
 export function decodeProtobuf(layout: Layout, bytes: Buffer, messagesMax?: number): Message {
   return read(layout, new ProtoReader(bytes), new NestingLimit(messagesMax), 0);
 }

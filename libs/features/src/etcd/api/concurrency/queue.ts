@@ -4,8 +4,9 @@
  * Methods throw `FailureException`.
  *
  * Invariants
- *   1. `acquire` succeeds only after it has read, at one revision, its own key and no older one.
- *   2. A call that fails removes its key only if no later call has written it.
+ *   1. `acquire` succeeds only after one read has shown that its own key exists, and is the oldest.
+ *   2. An `acquire` that fails removes its key, unless a later call has written that key again.
+ *      Calls with the same lease use the same key.
  */
 import { type Failure, failure, FailureException, Limits, orThrow } from '@kvstore/contract';
 import { isRemoval, type OperationContext } from '@kvstore/service';
@@ -136,8 +137,8 @@ export class Queue {
   }
 
   /**
-   * Deletes the caller's key. If the delete fails, for example because access was revoked, the key
-   * stays until its lease expires.
+   * Deletes the caller's key, unless it was written after `mod_revision`. If the delete fails, for
+   * example because access was revoked, the key stays until its lease expires.
    */
   async #leave(key: Uint8Array, mod_revision: number): Promise<void> {
     const compare = [{ ...blank(m.Compare), key, target: m.CompareTarget.MOD, mod_revision }];

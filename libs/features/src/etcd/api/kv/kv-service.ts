@@ -104,6 +104,8 @@ export class KvService {
       : { kind: 'nested-transaction', namespace, principal, idempotencyKey: undefined, ...root };
     const outcome = orThrow(await kv.transact(command, timeoutMs));
     const decision = outcome.kind === 'nested' ? outcome : decisionOf(outcome);
+    // `before` is the state that the Txn started from. If the two revisions are equal, the Txn has
+    // changed nothing.
     const { before, revision } = decision;
     const reads = this.#openReads(context, LINEARIZABLE);
     // A large response is still being read while it is sent. Such a late failure must also say that

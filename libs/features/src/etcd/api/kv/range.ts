@@ -58,8 +58,8 @@ export async function readRange(
   const scan = scanOf(request);
   const found = await reads.scanIfSmall(span, at, scan);
   const header = headerOf();
-  // A small result has `rows`. For a large result, `found` is instead the read point for reading it
-  // in pages.
+  // A small result has `rows`. For a large result, `found` is instead the `ReadPoint`: the point in
+  // history at which all its pages are then read.
   if ('rows' in found) return rangeResponse(request, found, header, reads);
   const isInKeyOrder = request.sort_target === SortTarget.KEY || span.end === undefined;
   const pagedInOrder = request.sort_target === SortTarget.VALUE ? pagedByValue : pagedByAttribute;
@@ -77,6 +77,8 @@ async function pagedByKey(
   const limit = limitOf(request);
   let count = 0;
   let passed = 0;
+  // The generator runs twice, to measure and to send, so it resets the counters. `count` is the
+  // number of keys in the range, and `passed` the number of rows that match the filters.
   const paged = await reads.paged(async function* () {
     count = 0;
     passed = 0;
@@ -165,6 +167,8 @@ export function selectRows(
   const { sort_order: order, sort_target: target } = request;
   const limit = limitOf(request);
   let kvs = hasFilter(request) ? rows.filter((row) => matchesFilters(request, row)) : rows;
+  // Without a filter, the scan may have stopped at the limit, so `count` (all keys in the range)
+  // tells whether there are more.
   const more = (kvs === rows ? count : kvs.length) > limit;
   if (target !== SortTarget.KEY) {
     const ascending = ORDERS[target] as Order;
@@ -176,9 +180,9 @@ export function selectRows(
 }
 
 /**
- * Drops the rows of a response once it is encoded. A request that has waited long is in V8's old
- * generation, and would keep them alive until a full garbage collection (see
- * `RangeResult.release`).
+ * Drops the rows of a response once it is encoded. The objects of a request that has waited long
+ * are in V8's old generation. Even as garbage, they would keep the rows alive until a full garbage
+ * collection (see `RangeResult.release`).
  */
 export function releaseRows({ kvs }: RangeResponse): void {
   if (kvs !== undefined) (kvs as Row[]).length = 0;

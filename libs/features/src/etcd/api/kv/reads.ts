@@ -2,8 +2,9 @@
  * The reads of one request, with the permissions of its caller and within its time limit. Failures
  * are thrown as `FailureException`.
  *
- * A small response is built in memory. A large one is "paged": its rows are read once to measure
- * their size, and again while they are sent.
+ * A span is one key or a range of keys, and a page is the part of it that one read from a storage
+ * returns. A small response is built in memory. A large one is "paged": its rows are read once to
+ * measure their size, and again while they are sent.
  *
  * Invariant: all data that a request holds is reserved in its `AnswerMemory`. A large range holds
  * one page at a time, and a large value one chunk.
@@ -75,13 +76,16 @@ interface Page extends Scanned {
 
 type RowSource = () => AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>;
 
-/** `paged`: the caller accepts a response with `PagedRows`. */
+/**
+ * How a response may be delivered. With `whole`, it is always built in memory. With `paged`, the
+ * caller also accepts a response with `PagedRows`.
+ */
 export type Delivery = 'whole' | 'paged';
 
 export class Reads {
   /** Maps a failure that occurs while the response is sent. */
   lateFailureOf: ((why: Failure) => Failure) | undefined;
-  /** The revision of the store at the first read, unless `follow` was called. */
+  /** The revision of the store at the first read, or the revision that was last passed to `follow`. */
   revision = 0 as Revision;
   readonly #namespace: string;
   readonly #context: OperationContext;
@@ -136,16 +140,18 @@ export class Reads {
   }
 
   /**
-   * If `at` is undefined, reads the current revision and must be the request's only scan. A single
-   * key is returned even if only a count was asked for.
+   * Reads a span into memory, as of `at`. If `at` is undefined, the scan reads the current
+   * revision, and must be the request's only scan. For a span of one key, the row is returned even
+   * if only a count was asked for.
    */
   scan(span: Span, at: ReadPoint | undefined, scan: Scan): Promise<Scanned> {
     return this.scanIfSmall(span, at, scan, Infinity) as Promise<Scanned>;
   }
 
   /**
-   * Like `scan`. If the request would hold more than `bytesMax`, it keeps nothing, and returns the
-   * point at which to read in pages.
+   * Like `scan`, but gives up if the request would hold more than `bytesMax`. The rows read so far
+   * are then dropped, and the result is the `ReadPoint` at which the caller should read the span
+   * with `pages`.
    */
   async scanIfSmall(
     span: Span,
@@ -188,7 +194,10 @@ export class Reads {
     orThrow(await this.#memory.reserve(bytes, this.#remainingMs));
   }
 
-  /** Runs `read` now to measure its rows, and again while they are sent. It must yield the same rows. */
+  /**
+   * Runs `read` now to measure its rows, and again while they are sent. Both runs must yield the
+   * same rows.
+   */
   async paged(read: RowSource): Promise<PagedRows> {
     this.#isLarge = true;
     let protobufBytes = 0;
@@ -287,11 +296,12 @@ export class Reads {
     this.#memory.release(bytes);
   }
 
+  /** `isRepeat` is true if `AnswerMemory.read` repeats a read that has already passed the rate limits. */
   #optionsOf(isRepeat: boolean): QueryOptions {
     return isRepeat ? { ...this.#options, isFollowUp: true } : this.#options;
   }
 
-  /** Reads and reserves one key. */
+  /** Reads one key, and reserves memory for it. */
   async #get(key: Uint8Array, point: ReadPoint | undefined): Promise<Page> {
     const get = (timeoutMs: number, isRepeat: boolean) => {
       const { consistency, minRevision, isFollowUp } = this.#optionsOf(isRepeat);
@@ -322,7 +332,7 @@ export class Reads {
     };
   }
 
-  /** Reads and reserves one page. */
+  /** Reads one page, and reserves memory for it. */
   async #page(query: RangeQuery): Promise<Page & Pick<RangeResult, 'resumeAt'>> {
     const read = async (timeoutMs: number, isRepeat: boolean) => {
       const { result } = orThrow(

@@ -1,10 +1,10 @@
 /**
- * Builds the responses of a Txn whose branches are decided. Keys that are missing from the outcome
- * are read from history.
+ * Builds the responses of an etcd Txn once its comparisons have selected the branches to run. If a
+ * response needs a key that the outcome does not include, that key is read from history.
  *
  * A Txn changes a key at most once. So only two states matter. If an earlier operation of the Txn
- * has written the key, it is read from the state after the Txn. Otherwise it is read from the state
- * before.
+ * has written the key, the key is read from the state after the Txn. Otherwise it is read from the
+ * state before.
  */
 import {
   decodeRecord,
@@ -32,9 +32,16 @@ import { rangeResponse, readRange, scanOf, selectRows } from './range.ts';
 import type { Reads, Scan, Scanned } from './reads.ts';
 import { byKey, contains, overlap, spanOf } from './span.ts';
 
+/**
+ * The outcome of a Txn. `branches` says whether the comparisons held: first of the Txn itself, then
+ * of each nested Txn that ran. `deleted` has the number of keys that each delete removed.
+ */
 export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 'deleted'> {
   readonly before: ReadPoint;
-  /** The result of each operation, if the Txn ran as a flat transaction. */
+  /**
+   * The result of each operation, if the Txn ran as an ordinary transaction of the store, without
+   * nesting.
+   */
   readonly results?: readonly OperationResult[];
 }
 
@@ -50,7 +57,7 @@ const EVERYTHING: Scan = { give: 'entries', reverse: false, limit: Infinity };
 export class TxnAnswer {
   readonly #decision: Decision;
   readonly #reads: Reads;
-  /** The spans of the operations that changed something, in order. */
+  /** The spans (single keys or key ranges) of the operations that changed something, in order. */
   readonly #written: Span[] = [];
   /** The reads that are still needed. Each fills in one response. */
   readonly #pending: (() => Promise<void>)[] = [];
@@ -187,7 +194,10 @@ export class TxnAnswer {
   }
 }
 
-/** Takes a key from the outcome. Returns undefined if it must be read from a storage. */
+/**
+ * Converts the outcome's result for one key into a scan result. A `modRevision` of 0 means that the
+ * key does not exist. Returns undefined if the key must be read from a storage.
+ */
 function scannedFromResult(
   result: OperationResult | undefined,
   key: Uint8Array,

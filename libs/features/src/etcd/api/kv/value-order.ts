@@ -1,12 +1,13 @@
 /**
- * Sorts keys by values that do not fit in memory together, with a variant of quicksort. A pass
- * reads each value once, and keeps only a small `Rank`: the offset at which the value first differs
- * from the pivot, and the next few bytes. Sorting the ranks puts most values in order, however long
- * their common prefix is. Each group of values whose ranks tie gets another pass.
+ * Sorts keys by their values, when the values do not all fit in memory. The algorithm is a variant
+ * of quicksort. A pass reads each value once, and keeps only a small `Rank`: the offset at which
+ * the value first differs from the pivot, and the next few bytes. Sorting the ranks puts most
+ * values in order, however long their common prefix is. Each group of values whose ranks tie gets
+ * another pass.
  */
 import { compareBytes } from '@kvstore/std';
 
-/** The memory of a `Rank`. */
+/** The estimated size of one `Rank` in memory. */
 export const RANK_BYTES = 160;
 const EXCERPT_BYTES = 64;
 
@@ -38,10 +39,12 @@ export async function sortedByValue<Item>(
     }
     const ranks = await ranksOf(group.items, valuesOf);
     ranks.sort((a, b) => direction * compareRanks(a, b));
+    // Push the groups of tied ranks from the last to the first, so that the first is popped next.
     for (let last = ranks.at(-1); last !== undefined; last = ranks.at(-1)) {
       const rank = last;
       const ties = ranks.splice(ranks.findLastIndex((each) => compareRanks(each, rank) !== 0) + 1);
-      // A short excerpt reaches the end of its value, so those ties are equal.
+      // An excerpt shorter than `EXCERPT_BYTES` reaches the end of its value. The tied values are
+      // then equal, and need no further pass.
       stack.push({
         items: ties.map(({ item }) => item),
         isSorted: rank.excerpt.length < EXCERPT_BYTES,
@@ -75,7 +78,10 @@ function rankOf<Item>(item: Item, value: Uint8Array, pivot: Uint8Array): Rank<It
   return { item, side, shared, excerpt: Buffer.from(next).toString('latin1') };
 }
 
-/** On either side, a longer shared prefix is closer to the pivot. */
+/**
+ * Orders two ranks as their values are ordered. Of two values on the same side of the pivot, the
+ * one that shares the longer prefix with the pivot sorts closer to it.
+ */
 function compareRanks<Item>(a: Rank<Item>, b: Rank<Item>): number {
   const byExcerpt = Number(a.excerpt > b.excerpt) - Number(a.excerpt < b.excerpt);
   return a.side - b.side || a.side * (b.shared - a.shared) || byExcerpt;

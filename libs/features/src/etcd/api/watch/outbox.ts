@@ -1,6 +1,7 @@
 /**
- * The send queue of one watch stream. Also fetches the data that is missing from events (the
- * previous entry, and values that are stored in chunks), a batch at a time.
+ * The send queue of one watch stream. Also fetches the data that is missing from events (the key's
+ * previous entry, and values that are stored in chunks). It does so for up to `batchEvents` queued
+ * events at a time, called a batch.
  *
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
@@ -65,7 +66,7 @@ interface Events<Watch> {
   readonly bytes: number;
 }
 
-/** Whole revisions of one watch. */
+/** Past revisions of one watch, each complete, that are gathered into one response (invariant 4). */
 interface Gathered<Watch> {
   readonly to: Watch;
   readonly events: WatchEvent[];
@@ -147,9 +148,9 @@ export class Outbox<Watch extends Recipient> {
       this.#send({ id: to.id, revision, events });
       return true;
     }
-    // Count at most `waitingBytes`. A larger revision fills the queue anyway, and so pauses its
-    // watch. A paused watch keeps the revision's memory reserved, and all streams share that
-    // reservation. So the full size need not be counted again for each stream.
+    // Charge at most `waitingBytes` to the queue. That is enough to fill the queue, which pauses
+    // the watch. The rest of a larger revision is already accounted for: a paused watch keeps a
+    // reservation for the whole revision, shared by all streams.
     this.#enqueue({
       to,
       revision,
@@ -205,8 +206,8 @@ export class Outbox<Watch extends Recipient> {
   async #sendBatch(): Promise<void> {
     const { batchEvents, fragmentBytes } = this.#limits;
     const batch = this.#takeBatch();
-    // An unfinished response keeps this reservation into the next batches. So if more items are
-    // queued, reserve enough for any batch, not only for this one.
+    // A response can span several batches, and keeps the memory reserved for its first one. So if
+    // more items are queued, reserve enough for the largest possible batch.
     const isFinal = this.#items.length === 0;
     const bytes = isFinal
       ? worstCaseBytes(batch, fragmentBytes)
@@ -271,8 +272,8 @@ export class Outbox<Watch extends Recipient> {
         if (to.allowsFragments && this.#partialBytes + bytes > fragmentBytes)
           await this.#sendFragment(to, revision);
         this.#partialBytes += bytes;
-        // A single event is exempt from the limit, because the store has already accepted its
-        // values.
+        // A single event is exempt from the limit, so that every value that the store has accepted
+        // can be watched.
         if (this.#partialEvents.length > 0 && this.#partialBytes > responseBytes)
           throw new FailureException(tooLarge(responseBytes));
         if (this.#partialBytes > fragmentBytes && !this.#isClosed) await this.#memory.enlarge();

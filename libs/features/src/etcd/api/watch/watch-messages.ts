@@ -12,7 +12,10 @@ export interface CreateRequest {
   /** The watch id, or 0 to let the server assign one. */
   readonly id: bigint;
   readonly key: Uint8Array;
-  /** Empty: only `key`. One zero byte: all keys from `key` on. */
+  /**
+   * The exclusive end of the watched range. If empty, only `key` is watched. A single zero byte
+   * means all keys from `key` on.
+   */
   readonly rangeEnd: Uint8Array;
   /** The revision of the first event, or 0 for the next revision. */
   readonly startRevision: number;
@@ -35,7 +38,10 @@ export interface WatchEvent {
   readonly previous: KvEntry | undefined;
 }
 
-/** A response with only `id` and `revision` promises that all events up to that revision were sent. */
+/**
+ * A response with only `id` and `revision` is a progress notification: it guarantees that all
+ * events up to that revision were sent.
+ */
 export interface StreamResponse {
   readonly id: bigint;
   readonly revision: number;

@@ -1,6 +1,7 @@
 /**
- * One of etcd's watch streams: any number of store watches that share an `Outbox`. Creations and
- * cancellations are answered in the order of their requests, because clients match them by order.
+ * One of etcd's watch streams: any number of store watches that share an `Outbox`, the queue of
+ * responses. Creations and cancellations are answered in the order of their requests, because
+ * clients match them by order.
  *
  * Invariants
  *   1. A watch gets `created`, then every event of its range from its start on, once and in order, until `canceled`.
@@ -298,8 +299,8 @@ export class WatchStream {
   }
 
   /**
-   * Handles an event that could not be completed. The watch's later responses are dropped,
-   * including a cancellation by the store.
+   * Called when the outbox fails to build an event. `hasFailed` makes the outbox drop the watch's
+   * later responses, including a cancellation by the store.
    */
   #onEventFailed(watch: StreamWatch, why: Failure, revision: number): StreamResponse | undefined {
     watch.hasFailed = true;
@@ -374,8 +375,9 @@ function deletesOf({ changes }: WatchedRevision): readonly Change[] {
 }
 
 /**
- * Returns undefined for an empty range. Bounds are truncated to the maximum key length plus one
- * byte, which keeps their order among keys.
+ * Converts etcd's `key` and `range_end`. An empty `end` means a single key, and an `end` of one
+ * zero byte means no upper bound. Returns undefined for an empty range. Bounds are truncated to the
+ * maximum key length plus one byte, which keeps their order among keys.
  */
 export function rangeOf(
   namespace: string,
@@ -400,7 +402,10 @@ export function rangeOf(
   return { namespace, kind: 'range', from, to: truncate(end) };
 }
 
-/** Where a watch can start after `REVISION_COMPACTED` at revision `next`. */
+/**
+ * Returns the first revision at which a new watch can start, after reading revision `next` has
+ * failed with `REVISION_COMPACTED`.
+ */
 function oldestOf({ extra }: Failure, next: number): number {
   return Math.max(next, Number(extra?.['oldest'] ?? 0)) + 1;
 }

@@ -52,6 +52,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
     for (const { key, record } of found.page.entries) {
       const targets = reader.targetsOf(record as ValueRecord);
       edges += 1;
+      // A string says why the edge has no valid target.
       if (typeof targets !== 'string') {
         for (const { identity, id } of targets) yield { identity, id, key: () => decodeKey(key) };
         continue;
@@ -158,7 +159,10 @@ function followedField(follow: string): IndexField {
   return invalid === undefined ? field : refuseField(`follow is invalid: ${invalid}`);
 }
 
-/** A query for one edge. The caller adds the node as the first value of `equal`. */
+/**
+ * Builds the base query, with a limit of one edge. `traverse` fills in `equal`, the values that the
+ * index's fields must have: the source node, and then the request's `eq`.
+ */
 function queryOf(request: RequestOf<'Traverse'>): IndexQuery {
   const { eq } = request;
   if (eq.length > FILTERS_MAX) {

@@ -1,11 +1,14 @@
 /**
- * Applies the `active-active` command. The peer region's writes arrive in batches called parts, and
- * each part is merged in one numbered step.
+ * Applies the `active-active` command. A gateway (the `holder`) fetches the peer region's writes in
+ * batches called parts. Each part is merged by one numbered command, called a step.
  *
- * Invariant: a step is refused unless it carries the current step number. A gateway reads that
- * number before it asks the peer, so parts are applied once, and in the order in which the peer has
- * read them. A partially applied part skips a step number, so the gateway cannot continue with the
- * following parts, and asks again from the stored cursor.
+ * Invariant: a step is refused unless it carries the current step number. The gateway reads that
+ * number before it fetches, and numbers the parts consecutively from there. So parts are applied
+ * once, and in the peer's order.
+ *
+ * If a part exceeds the work budget, only its first writes are applied, and the step number rises
+ * by 2. The gateway's next part is then refused, so the gateway fetches again from the stored
+ * cursor.
  */
 import {
   type ActiveAction,
@@ -53,12 +56,15 @@ function executeAction(
 ): string | undefined {
   const active = keyspace.table(ActiveTable);
   const { namespace, step } = state;
-  // An offer records the highest write timestamp (`clock`) that may be sent to the peer. A peer
-  // that has a higher one proves that this store has lost writes.
+  // Before writes are sent to the peer, an offer records `clock`, the highest write timestamp so
+  // far. If the peer later asks to continue after a higher timestamp, this store must have lost
+  // writes.
   if (action.kind === 'offer') {
     active.update(namespace, { offered: state.clock });
     return undefined;
   }
+  // A large value arrives in chunks, within one page of parts. Drop leftover chunks unless this
+  // action continues that page.
   if (action.kind !== 'merge' || action.isFirst)
     discardUpload(keyspace, uploadSlotOf(keyspace, state));
   if (action.kind === 'remove') {
@@ -76,6 +82,7 @@ function executeAction(
     return undefined;
   }
   if (refusal !== undefined) return refusal;
+  // `action.syncedAt` is 0 while the peer has more writes to send.
   const progress =
     action.kind === 'merge'
       ? {
@@ -126,9 +133,9 @@ function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): st
     freed: 0,
     backlog: 0,
     cursor: { stamp: 0, key: NOTHING },
-    // The epoch is a random id, chosen each time the namespace is added. Steps are numbered from
-    // it, so that a delayed step from an earlier epoch never matches. The modulo keeps step numbers
-    // safe integers.
+    // This `epoch` is not the archive's: it is a random id, chosen each time the namespace is
+    // added. Steps are numbered from it, so that a delayed step from an earlier epoch never
+    // matches. The modulo keeps step numbers safe integers.
     step: epoch % 2 ** 52,
     holder: '',
     syncedAt: 0,

@@ -1,8 +1,9 @@
 /**
  * Answers the `active` query, which reads the writes to send to the peer region: first the keys
- * that the namespace had when it became active-active, then its backlog of unacknowledged writes. A
- * position with a key is within that initial copy. A position without one is a stamp (a write's
- * timestamp) in the backlog.
+ * that the namespace had when it became active-active, then its backlog of unacknowledged writes.
+ * The first part is called the initial copy. An `ActivePosition` says where to continue: at its
+ * `key` in the initial copy, or, if it has no key, after its `stamp` (a write's timestamp) in the
+ * backlog.
  */
 import {
   type ActivePosition,
@@ -33,7 +34,10 @@ interface ActiveSource extends Pick<Source, 'store' | 'state' | 'uploads'> {
 const RESULT_MAX = { writes: 500, bytes: 160 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
 
-/** Appends the result to `writer`. */
+/**
+ * Appends the namespace's state and a page of its writes to `writer`. An empty `namespace` selects
+ * the states of all active-active namespaces. Without `after`, the page is empty.
+ */
 export function runActiveQuery(
   source: ActiveSource,
   { namespace, after }: ActiveQuery,
@@ -69,8 +73,8 @@ class Page {
   }
 
   /**
-   * Reads the writes with stamps above `acknowledged`, which the peer has confirmed, up to `clock`,
-   * the highest stamp so far.
+   * Reads the writes with stamps above `acknowledged` and up to `clock`. The peer has confirmed all
+   * writes up to `acknowledged`, and `clock` is the highest stamp so far.
    */
   readBacklog({ namespace, acknowledged, clock }: ActiveState): void {
     const { active, store } = this.#source;
@@ -90,14 +94,16 @@ class Page {
   }
 
   /**
-   * Reads the initial copy. Skips keys written after the revision `since`, at which the namespace
-   * was added: they are in the backlog, or came from the peer.
+   * Reads the initial copy. `since` is the revision at which the namespace became active-active.
+   * Keys written later are skipped: they are in the backlog, or came from the peer.
    */
   readCopy({ namespace, isSeed, since }: ActiveState, from: Uint8Array, slice: Slice): void {
     const { store, state } = this.#source;
     this.next = { stamp: 0, key: undefined };
+    // Even after the last key of the initial copy, the backlog remains to be read.
     this.more = true;
-    // Only the seed, the region whose namespace had keys when it was added, has a copy to send.
+    // Only the seed, the region whose namespace had keys when it became active-active, has a copy
+    // to send.
     if (!isSeed) return;
     const bounds = { from: newestVersionKey(namespace, from), to: namespaceEnd(namespace) };
     const walk = new KeyWalk(store, { ...bounds, reverse: false }, state, slice);

@@ -1,19 +1,23 @@
 /**
  * Active-active namespaces, and their backlogs. A backlog lists the keys whose last write was made
- * here and is not yet acknowledged by the peer region. Each entry holds the stamp (hybrid logical
- * timestamp) of that write. A delete has an entry too, which serves as its tombstone. A backlog
- * holds no values and needs no history. See "Active-active" in DESIGN.md.
+ * here and is not yet acknowledged by the peer region. Each backlog entry holds the stamp (hybrid
+ * logical timestamp) of that write. A delete has a backlog entry too, which serves as its
+ * tombstone. A backlog holds no values and needs no history. See "Active-active" in DESIGN.md.
  *
- *   stamp    key → u64 stamp
- *   backlog  stamp → key
+ * A backlog entry is stored as two pairs:
  *
- * Invariants
- *   1. A local write gets a stamp above every stamp that was issued or received in its namespace.
- *   2. Entries up to `acknowledged` count as gone, whether they are freed yet or not.
- *   3. `backlog` counts the stored entries. Above `backlogMax` the namespace stops, and all entries
- *      are freed.
- *   4. No stamp above `offered` (the clock at the last send) has left this store. A peer with such
- *      a stamp proves that this store has lost writes.
+ *   ActivePart.stamp    key → u64 stamp
+ *   ActivePart.backlog  stamp → key
+ *
+ * Invariants (the names are fields of `ActiveState`)
+ *   1. A local write gets a stamp above `clock`, the highest stamp issued or received in its
+ *      namespace.
+ *   2. Backlog entries up to the stamp `acknowledged` count as gone, even before they are freed
+ *      (deleted from the store).
+ *   3. `backlog` is the number of stored backlog entries. Above `backlogMax` the namespace stops
+ *      replicating, and all of them are freed.
+ *   4. No stamp above `offered` (`clock` at the last send) has left this store. A peer with such a
+ *      stamp proves that this store has lost writes.
  */
 import {
   ACTIVE_LEVEL,
@@ -76,7 +80,7 @@ export class ActiveTable {
     return [...this.#states.values()].toSorted((a, b) => (a.namespace < b.namespace ? -1 : 1));
   }
 
-  /** Whether entries wait to be freed. */
+  /** Whether acknowledged backlog entries wait to be freed. */
   get hasWork(): boolean {
     return this.#states.size > 0 && [...this.#states.values()].some(hasGarbage);
   }
@@ -102,8 +106,9 @@ export class ActiveTable {
   }
 
   /**
-   * Stops the namespace, and discards its backlog by acknowledging everything up to `clock`, the
-   * highest stamp. `step` rises with every command for the namespace.
+   * Stops the namespace's replication, and discards its backlog by acknowledging everything up to
+   * `clock`, the highest stamp. `step` counts the commands for the namespace, and stopping counts
+   * as one.
    */
   stop({ namespace, clock, step }: ActiveState, phase: ActiveState['phase']): void {
     this.update(namespace, { phase, acknowledged: clock, step: step + 1 });
@@ -155,7 +160,7 @@ export class ActiveTable {
     this.#dirty.add(state);
   }
 
-  /** The first entries above `after`, up to `last`. */
+  /** Returns the first `limit` backlog entries whose stamps are above `after` and at most `last`. */
   backlogEntries(namespace: string, after: number, last: number, limit: number): BacklogEntry[] {
     const entries: BacklogEntry[] = [];
     if (after >= last) return entries;

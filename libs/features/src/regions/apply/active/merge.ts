@@ -2,10 +2,10 @@
  * Merges a part (a batch of writes) from the peer region. Each write has a stamp, its hybrid
  * logical timestamp.
  *
- * A write conflicts only with a local write of the same key that the peer has not acknowledged. The
- * higher stamp then wins, and `winsTies` decides between equal ones. Without a conflict the peer's
- * write always wins, because the peer already knew the local one. As with mirroring, conditions,
- * quotas and schemas are not checked.
+ * The backlog lists the local writes that the peer has not acknowledged. A write of the peer is a
+ * conflict only if its key is in the backlog. The higher stamp then wins, and with equal stamps the
+ * region that has `winsTies`. Without a conflict the peer's write always wins, because the peer
+ * already knew the local value. As with mirroring, conditions, quotas and schemas are not checked.
  */
 import {
   type ActivePosition,
@@ -53,6 +53,7 @@ export function merge(
   const [firstOmitted] = room.acceptWhileFitting(part.items as readonly MirroredChange[]);
   const writes = room.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
+    // The stamp of the conflicting local write, or undefined if there is no conflict.
     const own = active.stampOf(state, change.key);
     const wins = own === undefined || stamp > own || (stamp === own && !state.winsTies);
     return { change, own, wins };
@@ -75,14 +76,15 @@ export function merge(
 }
 
 /**
- * The position at which the peer would have ended the part after `writes` writes. Writes of the
- * initial copy have stamp 0.
+ * The position at which the peer would have ended the part after `writes` writes. All writes of the
+ * initial copy have stamp 0, so a position within that copy also needs the next key.
  */
 function positionAfter({ stamps }: Part, writes: number, next: MirroredChange): ActivePosition {
   const stamp = stamps[writes - 1] as number;
   return { stamp, key: stamp === 0 ? new Uint8Array(next.key) : undefined };
 }
 
+/** The slot remembers the upload that receives the chunks of the peer's next large value. */
 export function uploadSlotOf(keyspace: Keyspace, { namespace }: ActiveState): UploadSlot {
   const active = keyspace.table(ActiveTable);
   return {
@@ -95,8 +97,11 @@ export function uploadSlotOf(keyspace: Keyspace, { namespace }: ActiveState): Up
 }
 
 /**
- * An epoch is a random id that a region picks when it adds the namespace (0: not known yet).
- * `offered` is the highest stamp that this region may have sent.
+ * Returns the reason to refuse the part, if there is one.
+ *
+ * Here an epoch is a random id that a region picks when it adds the namespace (0: not known yet).
+ * The fields of `part` are from the sender's view, so `part.peerEpoch` should be this region's
+ * epoch. `state.offered` is the highest stamp that this region may have sent.
  */
 function refusalOf(state: ActiveState, part: Part): string | undefined {
   const { namespace, cursor } = state;

@@ -3,11 +3,18 @@
  * gateway puts each part into one command without decoding it, so this is both the log format and
  * the wire format between clusters.
  *
- * A stamp is a write's hybrid logical timestamp. An epoch is a random id that a region picks when
- * it adds the namespace. The seed is the region that already had keys then.
+ * A stamp is a write's hybrid logical timestamp. Here an epoch is a random id that a region picks
+ * when it makes the namespace active-active. The seed is the region whose namespace already had
+ * keys then.
  *
- *   u64 epoch · u64 epoch of the receiver (0: not known) · u8 is the seed · u64 acknowledged · next position
- *   · u16 stamps × u64 · items of a mirror: one chunk, or a change for each stamp
+ * The fields, in order:
+ *   u64        the sender's epoch
+ *   u64        the receiver's epoch, or 0 if unknown
+ *   u8         1 if the sender is the seed
+ *   u64        `acknowledged`
+ *   position   `next`: where the receiver continues reading
+ *   u16        the number of stamps, followed by a u64 for each
+ *   the rest   `MirrorItem`s: one write for each stamp, or one chunk of a large value
  */
 import {
   type ActivePosition,

@@ -25,7 +25,10 @@ import { MirrorTable } from './mirror-table.ts';
  */
 const CACHED_LOOKUPS_MAX = 2_000;
 
-/** Remembers the upload that receives the chunks of the next large value. */
+/**
+ * Remembers the upload that receives the chunks of the next large value. A large value arrives as
+ * chunks first, and then as a 'put-chunks' change that uses them.
+ */
 export interface UploadSlot {
   readonly state: Pick<MirrorState, 'upload'>;
   update(state: Pick<MirrorState, 'upload'>): void;
@@ -76,7 +79,10 @@ export function addChunk(
   return undefined;
 }
 
-/** Attaches the chunks received so far to the change. The next chunk begins another value. */
+/**
+ * Turns a 'put-chunks' change into a 'put-upload' change, which names the upload with the chunks
+ * received so far. Empties the mirror's `UploadSlot`, so that the next chunk begins another value.
+ */
 export function attachChunks(
   keyspace: Keyspace,
   change: Extract<MirroredChange, { kind: 'put-chunks' }>,
@@ -87,7 +93,10 @@ export function attachChunks(
   return { ...change, kind: 'put-upload', upload };
 }
 
-/** Drops the staged items and chunks of a revision whose `commit` has not arrived. */
+/**
+ * Drops the chunks and the staged (stored but not yet applied) changes of a revision whose closing
+ * `commit` item has not arrived.
+ */
 export function discardIncomplete(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
   for (let part = 0; part < mirror.state.stagedParts; part++) {

@@ -77,7 +77,10 @@ export function applyMirrorStep(
   return outcome;
 }
 
-/** Applies one step's worth of the backlog. Returns false if there is no backlog. */
+/**
+ * Applies as much of the backlog as the work budget of this entry allows. Returns false if there is
+ * no backlog.
+ */
 export function continueBacklog(keyspace: Keyspace): boolean {
   const mirror = keyspace.table(MirrorTable);
   const backlog = mirror.takeBacklog();
@@ -87,6 +90,7 @@ export function continueBacklog(keyspace: Keyspace): boolean {
   return true;
 }
 
+/** Rejects the step and ends the turn. An empty `holder` means that no gateway has a claim. */
 function refuseStep(keyspace: Keyspace, reason: string): Outcome {
   const mirror = keyspace.table(MirrorTable);
   mirror.update({ turn: mirror.state.turn + 1, holder: '' });
@@ -95,8 +99,9 @@ function refuseStep(keyspace: Keyspace, reason: string): Outcome {
 
 class Step {
   readonly #keyspace: Keyspace;
+  /** The changes that wait for a 'commit' or 'copied' item to write them. */
   #pending: MirroredChange[] = [];
-  /** The cursor is stored once, at the end of the step. */
+  /** The revision of the source that the mirror has reached. It is stored once, at the end of the step. */
   #cursor: MirrorState['cursor'];
   #outcome: Outcome;
 
@@ -172,6 +177,8 @@ class Step {
       case 'sweep': {
         const { namespace, from } = item;
         if (copy === undefined || !isNamespace(namespace)) return 'an invalid sweep';
+        // `notAfter` is this store's revision when the copy began, so keys written since then are
+        // kept.
         const range = { namespace, from, to: undefined, notAfter: copy.notAfter };
         this.#outcome = deleteRange.apply(keyspace, { kind: 'delete-range', ...ORIGIN, ...range });
         return undefined;
@@ -235,6 +242,7 @@ class Step {
     return invalid ?? (this.#pending.length > 0 ? UNFINISHED : undefined);
   }
 
+  /** Stores the changes that are still pending at the end of a step as one part, for a later `#flush`. */
   #stagePending(): StopReason {
     const { featureLevel } = this.#keyspace;
     const mirror = this.#keyspace.table(MirrorTable);

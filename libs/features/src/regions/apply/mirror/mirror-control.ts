@@ -52,6 +52,8 @@ function executeAction(keyspace: Keyspace, action: MirrorAction): string | undef
       return promote(keyspace, action.how);
     case 'demote':
       if (isMirror) return `this store is ${role === 'edge' ? 'an edge' : 'a standby'}`;
+      // A demoted store's `cursor` is the last of its revisions that the successor has copied, or 0
+      // if that is unknown. A repeated demotion may fill it in.
       if (role === 'primary') changeRole(keyspace, { role: 'demoted', cursor: action.copied });
       else if (cursor === 0) mirror.update({ cursor: action.copied });
       return undefined;
@@ -79,13 +81,15 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
     return `revision ${base} is not above the present one, ${currentRevision}`;
   retention.beginAt(base);
   leases.skipIdsTo(base);
-  // From this level on, ids are derived from log time, and are already above `base` both here and
-  // at the source. Skipping only the lease ids to `base`, as above, then has no effect.
+  // From this feature level on, ids are derived from log time. Lease ids are then already above
+  // `base`, both here and at the source, so `leases.skipIdsTo` has no effect. `keyspace.skipIdsTo`
+  // instead moves the id base, on which ids of all kinds build (`ids.ts`).
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startNewLineage();
   const range = { namespace, prefix: action.prefix.slice() };
-  // Begin a full copy. A key that the copy does not rewrite after revision `notAfter` no longer
-  // exists at the source.
+  // Begin a full copy. The copy rewrites every key of the source at a revision above `notAfter`. So
+  // a key that is still older when the copy ends does not exist at the source. `place` is the
+  // position at which the source continues the copy; '' is the beginning.
   const copy = { notAfter: base, place: '' };
   changeRole(keyspace, { role, source, sourceLineage, ...range, copy });
   return undefined;
@@ -110,8 +114,9 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
   if (role === 'primary') return undefined;
   if (role === 'edge') return 'an edge has only a part of the keys';
   if (copy !== undefined && how.kind !== 'incomplete') return 'its copy of the keys is incomplete';
-  // A planned ('drained') promotion needs all writes up to the source's demotion. Once they are
-  // copied, `drained` is the source's turn at that demotion. Until then it is 0.
+  // A planned promotion, of kind 'drained', needs all writes up to the source's demotion.
+  // `how.turn` is the source's turn at that demotion. The state's field `drained` is set to that
+  // turn once the writes are copied, and is 0 until then.
   if (how.kind === 'drained' && (drained === 0 || drained !== how.turn)) {
     return 'it has not copied all writes of its source';
   }
@@ -144,8 +149,8 @@ export function changeRole(keyspace: Keyspace, state: Partial<MirrorState>): voi
 
 function endTurn(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
-  // Discard the backlog (the unapplied rest of a mirror command). Only a restore from files can
-  // find one here, because commands wait until it is finished.
+  // Discard the backlog (the unapplied rest of a mirror command). Later commands wait until a
+  // backlog is applied, so there can be one here only during a restore from files.
   mirror.takeBacklog();
   discardIncomplete(keyspace);
   mirror.update({ turn: mirror.state.turn + 1, step: 0 });

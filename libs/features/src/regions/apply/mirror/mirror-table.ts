@@ -2,7 +2,9 @@
  * The role of the store, and how far it has copied its source. A store without this record is a
  * primary. One gateway claims the job of copying, and sends the source's changes as items in
  * numbered commands ("steps"). The table stages the items of a revision until its `commit` item
- * arrives. `copy` is set during a full copy of the keys.
+ * arrives. In the `MirrorState`, `cursor` is the last copied revision of the source, and `copy` is
+ * set during a full copy of the keys. A backlog is the rest of a step that was too much work for
+ * one log entry.
  *
  * Invariants
  *   1. Unless there is a `copy` or a backlog, the keys of a standby are those of its source at
@@ -104,7 +106,7 @@ export class MirrorTable {
     this.update({ stagedParts: stagedParts + 1 });
   }
 
-  /** A copy of one staged part. */
+  /** Returns a copy of one staged part. Each call of `stage` adds a part, numbered from 0. */
   stagedPart(part: number): readonly MirroredChange[] {
     const stored = this.#store.get(mirrorPartKey(part)) as Uint8Array;
     return decodeMirrorItems(new Uint8Array(stored)) as readonly MirroredChange[];

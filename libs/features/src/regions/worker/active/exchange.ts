@@ -5,8 +5,10 @@
  * one of them.
  *
  * Invariant: a page is fetched only after the previous step is applied, and the first step that
- * fails ends the pull. So pages are applied in the order in which the peer has read them. Otherwise
- * an older write could arrive after an acknowledgement, and overwrite a newer one.
+ * fails ends the pull. So pages are applied in the order in which the peer has read them. The order
+ * matters because pages also carry the peer's acknowledgements of local writes, and only
+ * unacknowledged writes are checked for conflicts. An older write of the peer, applied after such
+ * an acknowledgement, would overwrite the newer local write.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveNamespace, ActiveReadResponse, Draft } from '@kvstore/api';
@@ -34,7 +36,7 @@ interface ObservedState {
   readonly state: ActiveState;
   /** Unix time at which this gateway first saw the namespace. */
   readonly firstAt: number;
-  /** When this gateway first saw the current step. */
+  /** The timestamp (`performance.now()`) at which this gateway first saw the current step. */
   readonly stepMs: number;
 }
 
@@ -108,7 +110,7 @@ export class Exchange {
 
   /**
    * Reads the state of each namespace, and starts the pulls that are due. A state's `holder` is the
-   * gateway that made the last step.
+   * gateway that made the last step, or empty if there is none.
    */
   async poll(mayPull: boolean): Promise<void> {
     const { client, gateway, log } = this.#parts;
@@ -144,6 +146,8 @@ export class Exchange {
 
   #observe(state: ActiveState): ObservedState {
     const { namespace } = state;
+    // Here `epoch` is a random id that a namespace gets each time it is made active-active. It is
+    // unrelated to the archive's epoch.
     const before = this.#observed.find((each) => each.state.epoch === state.epoch);
     const oldProblem = before && problemOf(before.state);
     const newProblem = problemOf(state);
@@ -192,6 +196,8 @@ export class Exchange {
       if (page.time !== undefined) this.skew.measure(askedWallMs, page.time);
       // A page consists of parts, and each part is applied as one step.
       for (const [n, text] of page.parts.entries()) {
+        // After the last part of the peer's last page, this region is in sync as of `askedAt`.
+        // Earlier parts pass 0.
         const syncedAt = n === page.parts.length - 1 && !page.more ? askedAt : 0;
         const part = Buffer.from(text, 'base64');
         const action = { kind: 'merge', step, holder, isFirst: n === 0, syncedAt, part } as const;

@@ -23,16 +23,22 @@ import { REJOIN_REMEDY, ROLLED_BACK, whyStopped } from './document.ts';
 
 type Page = Draft<ActiveReadResponse>;
 
-/** A page ends at the first part that exceeds either limit. A large value is never split between pages. */
+/**
+ * A page is one response, and consists of parts (encoded batches of writes). It ends at the first
+ * part that exceeds either limit. A large value is never split between pages.
+ */
 const PAGE = { bytes: 4 * 1024 * 1024, ms: 1_000 } as const;
 /**
- * The polling interval while there is nothing to send. Polling is needed because deleting a missing
- * key produces no change event.
+ * The polling interval while there is nothing to send. A watch would not do: deleting a missing key
+ * must be sent to the peer too, but produces no change event.
  */
 const POLL_MS = 100;
 const POSITION = /^(\d{1,16})(?:[.]([\w-]{0,1400}))?$/;
 
-/** Throws `FailureException`. */
+/**
+ * Returns the next page of writes after `position`. `room` reserves gateway memory for the
+ * response. Throws `FailureException`.
+ */
 export async function readActivePage(
   client: MirrorClient,
   { namespace, cluster: requester, if_cluster: expectedCluster, position }: RequestOf<'ActiveRead'>,
@@ -86,8 +92,8 @@ export async function readActivePage(
     if (more && !isLate && bytes < PAGE.bytes && room.fits(bytes + Limits.entryBytesMax)) continue;
     room.finish(bytes);
     // `offered` is the highest stamp (write timestamp) that may have left this store, and must be
-    // raised before a higher one is sent. A peer that is ever beyond it proves that this store has
-    // lost writes.
+    // raised before a higher one is sent. The `offer` command raises it. `expectRunning` uses it to
+    // detect that this store has lost writes.
     const { offered } = state;
     const needsOffer =
       offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
@@ -170,8 +176,8 @@ function expectRunning(
       `The namespace is shared with the cluster ${state.peer}, not with ${requester}. ${REJOIN_REMEDY}`,
     );
   }
-  // A position above every stamp that this store may have sent proves that it has lost writes.
-  // Without `offered`, the bound is `clock`, the highest stamp so far.
+  // If the peer's position is above every stamp that this store remembers offering, this store has
+  // lost writes. Without `offered`, the bound is `clock`, the highest stamp so far.
   if (after.stamp > (state.offered ?? state.clock)) {
     refuse(`The namespace is not sent: ${ROLLED_BACK}. ${REJOIN_REMEDY}`);
   }

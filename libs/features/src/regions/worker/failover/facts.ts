@@ -2,24 +2,25 @@
  * The data of the failover protocol: what the two regions and the witness (a third store that holds
  * the failover lock) store and exchange.
  *
- * A primary serves only while it holds a lease, which its standby or the witness grants. A
- * "generation" is a number that orders successive primaries: the higher one is newer. A region
- * "yields" when it gives way to a newer one.
+ * A primary serves only while it holds a lease, which its standby or the witness grants. This lease
+ * is the glossary's "promise", not a lease of keys. A "generation" is a number that orders
+ * successive primaries: the higher one is newer. A region "yields" when it gives way to a newer
+ * one.
  */
 
 /** The role of a region, from its mirror state. `copying` is a standby whose first copy is not complete. */
 export type Role = 'primary' | 'standby' | 'copying' | 'demoted';
 
 /**
- * The failover phase of a generation. It only moves forward.
+ * The failover phase of a generation. A generation only moves down this list.
  *   new          a standby, which grants leases; or a primary whose peer has not agreed yet
  *   taking-over  grants no more leases, and waits for those of the old primary to expire
- *   established  every older primary is fenced
+ *   established  no older primary can serve any more
  *   yielded      a newer primary exists or may exist, so this generation never serves again
  */
 export type Phase = 'new' | 'taking-over' | 'established' | 'yielded';
 
-/** The lock that the regions have agreed to use. `lock` is a `Lock.id`. */
+/** The regions' agreement on which lock at the witness they use. `lock` is that lock's `Lock.id`. */
 export interface Binding {
   readonly lock: string;
   /** Counts the bindings, because the same lock may be bound again later. */
@@ -40,8 +41,8 @@ export interface FailoverState {
    */
   readonly isConfirmed?: boolean | undefined;
   /**
-   * The region's count of role changes (`turn`) when it yielded. If it is a primary with a higher
-   * count, an operator has promoted it since.
+   * The value of `Region.turn` when the region yielded. If the region is now a primary with a
+   * higher `turn`, an operator has promoted it since.
    */
   readonly yieldedTurn?: number | undefined;
   /** The highest generation that the region has seen since it yielded. */
@@ -64,7 +65,7 @@ export interface Region {
   /** Increases with every role change. */
   readonly turn: number;
   readonly state: FailoverState;
-  /** The version of the stored state. */
+  /** The version of the stored `state`, for its compare-and-set. */
   readonly version: number;
 }
 
@@ -73,7 +74,7 @@ export interface Report extends Omit<Region, 'version' | 'turn'> {
   readonly isServing: boolean;
 }
 
-/** The value of the key at the witness. */
+/** The failover lock, which is stored as the value of a key at the witness. */
 export interface Lock {
   readonly pair: string;
   /**
@@ -96,6 +97,6 @@ export interface Answers {
 export interface FailoverTimes {
   /** How long a lease lasts, and how long a primary must be silent before it is replaced. */
   readonly promiseMs: number;
-  /** How long a takeover waits. It exceeds the lease by more than the drift between two clocks. */
+  /** How long a takeover waits. This exceeds `promiseMs` by more than the drift between two clocks. */
   readonly waitMs: number;
 }

@@ -1,8 +1,9 @@
 /**
  * Runs the failover protocol in a gateway, one round per second by default, and reports on it in
  * the log, the status and the metrics. A round reads the local region (`home`), and asks the other
- * region (`peer`) and a third store (`witness`). Their answers renew the lease, which lets the
- * gateway serve for `promiseMs`.
+ * region (`peer`) and a third store (`witness`). Their answers renew this gateway's lease: its
+ * right to serve for `promiseMs`, which the glossary calls a promise. `home` is unrelated to the
+ * home storage.
  */
 import { randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';
@@ -78,7 +79,10 @@ export class Failover {
     return [own, ...others].join('; ');
   }
 
-  /** Reads the state again for each report, because the other region treats the reply as a lease. */
+  /**
+   * Answers the other region's request for this region's state. The state is read for each request
+   * and never cached, because the reply may renew that region's lease.
+   */
   async report(): Promise<FailoverReply | Failure> {
     const region = await this.#parts.home.read();
     if (isFailure(region)) return region;
@@ -92,7 +96,10 @@ export class Failover {
     return { isServing, isPeerOk: peer === undefined, isWitnessOk: witness === undefined };
   }
 
-  /** Resolves when the other region has stored that it was replaced, or after `timeoutMs`. */
+  /**
+   * Resolves when the other region no longer reports the phase `established`, as after it has
+   * stored that it was replaced as the primary, or after `timeoutMs`.
+   */
   async untilPeerYields(timeoutMs: number): Promise<void> {
     const { clock, timers } = this.#parts;
     const endMs = clock.monotonicMs() + timeoutMs;
@@ -138,7 +145,8 @@ export class Failover {
 
   /**
    * Carries out one step that the protocol has yielded, and returns the result to resume it with.
-   * `request.with` holds the arguments of the step.
+   * `request.with` holds the arguments of the step. `Requests` describes the steps: for example,
+   * `swap` is a compare-and-set of the lock that the witness stores.
    */
   async #execute(request: Request): Promise<unknown> {
     const { home, witness } = this.#parts;

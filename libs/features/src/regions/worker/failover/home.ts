@@ -1,8 +1,11 @@
 /**
- * Reads and updates the local region's role (part of the mirror state) and failover state (a stored
- * JSON definition). There is one state per cluster, generation and lock key, so a store that starts
- * over has no state. A generation is a large block of revisions, and a newer primary has a higher
- * one.
+ * `Home` is the local region in a failover pair, not a gateway's home storage. The class reads and
+ * updates the region's role, which is part of the mirror state, and its failover state, which is a
+ * definition with a JSON body.
+ *
+ * A generation is a large block of revisions, and a newer primary has a higher one. The failover
+ * state is stored under the cluster id, the generation, and the key of the lock at the witness. So
+ * a store that starts over finds no failover state.
  */
 import { Definitions, type DefinitionsClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -19,7 +22,10 @@ export class Home {
   readonly #lockKey: string;
   readonly #timeoutMs: number;
 
-  /** `cluster` is called only after the cluster has answered. */
+  /**
+   * `cluster` returns the cluster's id, and is called only after the cluster has answered a query.
+   * `key` is the key of the lock at the witness.
+   */
   constructor(client: DefinitionsClient, cluster: () => string, key: string, timeoutMs: number) {
     this.#client = client;
     this.#definitions = new Definitions(client, 'failover');
@@ -29,14 +35,17 @@ export class Home {
   }
 
   /**
-   * Reads the failover state first and the role second. The order matters: the other region trusts
-   * that this store has stopped writing only if it was seen demoted after its state said 'yielded'.
+   * Reads the failover state first and the role second. The order matters: the phase 'yielded' in
+   * the state means that this region has given way to the other one. The other region trusts that
+   * writes here have stopped only if the role 'demoted' was read after that phase.
    */
   async read(): Promise<Region | Failure> {
     const all = await this.#definitions.list(FAILOVER_KIND, this.#timeoutMs);
     if (isFailure(all)) return all;
     const mirror = await this.#client.query({ kind: 'mirror' }, LINEARIZABLE, this.#timeoutMs);
     if (isFailure(mirror)) return mirror;
+    // `source` is the cluster that this region follows or has followed. `turn` counts the region's
+    // role changes.
     const { role, source, turn } = mirror.result;
     const cluster = this.#cluster();
     const generation = generationOf(mirror.revision);
@@ -82,7 +91,8 @@ export class Home {
 
   /**
    * Moves the region to `generation`. That generation's state is stored first, because it holds the
-   * id that pairs the two regions. CONDITION_FAILED means that it is stored already.
+   * id that pairs the two regions. The write expects version 0, so CONDITION_FAILED means that the
+   * state is stored already.
    */
   async advance(
     region: Region,

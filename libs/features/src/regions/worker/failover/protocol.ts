@@ -1,27 +1,33 @@
 /**
- * The failover protocol, as one gateway runs it. It does no IO and sets no timer: `round` yields
- * requests, and its caller carries them out. Every gateway of both regions runs rounds; there is no
- * coordinator.
+ * The failover protocol, as one gateway runs it. It does no IO and sets no timer: `round` is a
+ * generator of requests, which its caller carries out. Every gateway of both regions runs rounds;
+ * there is no coordinator.
  *
- * The "peer" is the other region, and the "witness" is a third store that holds a lock. A
- * "generation" orders primaries: a standby's is higher than its source's. A region is "established"
- * once it may serve as the primary, and "yields" when it gives way to a newer generation. `turn`
- * counts a region's role changes. A "binding" names the lock that both regions have agreed to use.
+ * Terms
+ *   peer         The other region.
+ *   witness      A third store, which holds a lock.
+ *   generation   Orders primaries. A standby's is higher than that of its source, which it copies.
+ *   established  The phase in which a region may serve as the primary.
+ *   yielded      The phase of a region that has given way to a newer generation, its successor.
+ *   turn         Counts a region's role changes.
+ *   pair         A random id that the two regions and their lock share.
+ *   binding      Names the lock that both regions have agreed to use.
  *
- * A lease (`promise` in the code) comes from a linearizable read, at the peer or at the witness,
- * which shows that no takeover has begun. The lease is timed from before that read. A takeover is
- * recorded at both the peer and the witness, and then waits for longer than a lease lasts.
+ * A lease (the glossary's "promise", hence `promiseMs`) comes from a linearizable read, at the peer
+ * or at the witness, which shows that no takeover has begun. The lease is timed from before that
+ * read. A standby records its takeover in both places that the primary reads: the lock and its own
+ * state. Then it waits for longer than a lease lasts.
  *
  * Invariants
  *   1. `isServing` is true only within a lease, by both clocks. Why both: the monotonic clock may
  *      stand still while a machine is suspended, and the wall clock may jump.
- *   2. A region is established only when the older primary is demoted and has yielded, or when `waitMs` has
- *      passed on a monotonic clock since the lock was taken and the phase was stored.
+ *   2. A region is established only when the older primary is demoted and has yielded, or when
+ *      `waitMs` has passed on a monotonic clock since the takeover was recorded in both places.
  *   3. A primary accepts leases from a lock only while its standby can take no other lock.
  *   4. The state changes only by compare-and-set on what was read before the peer was asked. So a
  *      late answer cannot overwrite newer state.
- *   5. A region that is promoted after it has yielded moves to a generation above its successor, and takes over
- *      like a promoted standby. So it never yields to a promotion that it knew of.
+ *   5. A region that is promoted after it has yielded moves to a generation above its successor,
+ *      and takes over like a promoted standby. So it never yields to a promotion that it knew of.
  */
 import type { Clock } from '@kvstore/std';
 import type { Answers, FailoverState, FailoverTimes, Lock, Region, Report } from './facts.ts';
@@ -33,7 +39,10 @@ import type { Answers, FailoverState, FailoverTimes, Lock, Region, Report } from
 export interface Requests {
   /** A linearizable read of the local region. */
   read(): Region | undefined;
-  /** Asks the peer and the witness. Both reads are linearizable. */
+  /**
+   * Asks the peer and the witness. Both reads are linearizable. `peer` or `lock` is undefined if no
+   * reply arrived in time, and `lock` is 'missing' if the witness has none.
+   */
   ask(): Answers;
   /** Stores `state` if the stored version is still `region.version`. Returns the new version. */
   store(region: Region, state: FailoverState): number | undefined;
@@ -83,7 +92,7 @@ export class Protocol {
     this.#silentSinceMs = this.#beatSeenMs = clock.monotonicMs();
   }
 
-  /** Checked before a request is carried out, and again before it is answered. */
+  /** Checked before a client's request is carried out, and again before it is answered. */
   get isServing(): boolean {
     const lease = this.#lease;
     if (lease === undefined) return false;
@@ -222,6 +231,7 @@ export class Protocol {
     const { generation, state } = region;
     const { pair = '', binding, isConfirmed = false } = state;
     const isGrantedByPeer = grantsLease(region, peer);
+    // `isConfirmed` means that the standby is known to have the same binding (invariant 3).
     const isGrantedByWitness =
       isConfirmed &&
       typeof lock === 'object' &&

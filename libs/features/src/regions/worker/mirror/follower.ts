@@ -1,8 +1,8 @@
 /**
  * Polls the store's role twice a second, and does the gateway's work for that role. In a mirror (a
  * standby or an edge), the gateway claims the job of copying the source, and the store decides
- * between concurrent claims. In any other role, the gateway runs the `PeerMonitor`. Only a node's
- * main thread copies.
+ * between concurrent claims. In a primary, or a former primary that was demoted, the gateway
+ * watches the other region with the `PeerMonitor`. Only a node's main thread copies.
  *
  * A "turn" lasts from one claim or role change to the next. A "step" is one write of the copying
  * gateway within its turn.
@@ -216,8 +216,8 @@ export class Follower {
   }
 
   /**
-   * Whether this store is demoted, and knows how far a successor has copied it. Throws
-   * `FailureException`.
+   * Whether this store is demoted, and its successor has copied it. At a demoted store, `cursor` is
+   * the last revision that the successor is known to have copied. Throws `FailureException`.
    */
   async isReplaced(): Promise<boolean> {
     if (this.#state?.role !== 'demoted') return false;
@@ -225,14 +225,17 @@ export class Follower {
     return role === 'demoted' && cursor > 0;
   }
 
-  /** The last revision of a demoted store that the other region is known to have. Throws `FailureException`. */
+  /**
+   * The last revision of a demoted store that the other region is known to have. While `cursor` is
+   * 0, the last revision that every standby has acknowledged is used. Throws `FailureException`.
+   */
   async copiedRevision({ cursor }: MirrorState): Promise<number> {
     return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
   }
 
   /**
-   * How long the store has had its role. The wall clock is used only if the role changed before
-   * this gateway started.
+   * How long the store has had its role, or 0 if polling has not seen that role change yet. The
+   * wall clock is used only if the role changed before this gateway started.
    */
   msInRole({ changedAt }: MirrorState): number {
     if (this.#state?.changedAt !== changedAt) return 0;
@@ -312,6 +315,7 @@ export class Follower {
     if (link.edge !== undefined) {
       const refusal = await this.#becomeEdge();
       if (refusal !== undefined) return this.#setProblem(isFailure(refusal) ? '' : refusal.cause);
+      // `source` is empty until the edge has first reached the store that it copies.
       if (state.source !== '') return this.#copy(state);
       const done = await follow(client, link, {
         discards: false,
@@ -375,7 +379,10 @@ export class Follower {
       this.#setProblem(`This store refuses what its source sends: ${why.detail}.`);
   }
 
-  /** Returns undefined once the store is the edge that the configuration describes. */
+  /**
+   * Turns an empty primary into the edge that the configuration describes. Returns undefined once
+   * the store is that edge, a `cause` if it cannot become that edge, or the `Failure` of a request.
+   */
   async #becomeEdge(): Promise<Failure | { readonly cause: string } | undefined> {
     const { client, link } = this.#parts;
     const { namespace = '', prefix = '' } = link.edge ?? {};

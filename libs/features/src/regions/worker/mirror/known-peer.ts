@@ -1,7 +1,7 @@
 /**
- * Records what a store last learned about its peer while it was not a primary itself. The record is
- * a local definition in JSON, valid until the store follows another source or is set up again. The
- * asynchronous functions throw `FailureException`.
+ * A store that is not a primary records here what it last learned about its peer, the store of the
+ * other region. The record is a local definition in JSON, valid until the store follows another
+ * source or is set up again. The asynchronous functions throw `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
@@ -27,14 +27,15 @@ export async function knownPeer(
   client: MirrorClient,
   state: MirrorState,
 ): Promise<KnownPeer | undefined> {
-  // `turn` counts role changes, so this store has always been a primary.
+  // `turn` counts role changes. With none, this store has always been a primary, and has no record.
   if (state.turn === 0) return undefined;
   const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
   if (found === undefined) return undefined;
   const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as Stored;
-  // A record from an earlier lineage is normally invalid. The exception is a promoted standby's
-  // record of its former source: a restore raises the standby's lineage, but does not change how
-  // far it had copied that source.
+  // A record that this store wrote before it started over, in an earlier lineage, is normally
+  // invalid. The exception is the record of the former source, if this store was a standby and is
+  // now promoted. A restore raises this store's lineage, but does not change how far the store had
+  // copied that source.
   const describesSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
   if (state.role === 'primary' && describesSource) return peer;
   return writer === historyId(clusterOf(client), state.lineage) ? peer : undefined;
@@ -52,9 +53,9 @@ export async function rememberPeer(
 }
 
 /**
- * Records the turn in which the former source was demoted, taken from its status (`other`). A
- * standby normally learns the source's turn while it copies, but an earlier release does not send
- * it.
+ * Records the `turn` (count of role changes) of this store's former source, once that source's
+ * status (`other`) shows that it is demoted. This is needed only if the source runs an earlier
+ * release. Later releases send their `turn` while the standby copies.
  */
 export async function rememberDemotion(
   client: MirrorClient,

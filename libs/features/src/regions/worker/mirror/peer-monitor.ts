@@ -1,9 +1,10 @@
 /**
- * Polls the other region's role. Demotes this store if it is a primary that was replaced, or an
- * empty store that was set up in place of a lost region. Raises an alarm while neither region
- * follows the other.
+ * Polls the other region's role. Demotes this store in two cases: it is a primary and the other
+ * region was promoted in its place, or it is an empty store that was set up in place of a lost
+ * region. Raises an alarm while neither region follows the other.
  *
- * `turn` is a counter that increases with every role change of a store.
+ * `turn` is a counter that increases with every role change of a store. A "new store" has no keys,
+ * and its `turn` is 0.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReplyOf } from '@kvstore/api';
@@ -30,8 +31,9 @@ interface Parts {
 }
 
 /**
- * Which region was recreated as a new store. The check needs the sinks of both regions, because a
- * primary keeps a sink for its standby. `unknown` means that they could not be read.
+ * Which region was recreated, so that it is not the store that the other region was paired with.
+ * Undefined if neither was. The check needs the sinks of both regions, because a primary keeps a
+ * sink for its standby. `unknown` means that the sinks could not be read.
  */
 type Replaced = 'own' | 'peer' | 'unknown' | undefined;
 
@@ -90,8 +92,8 @@ export class PeerMonitor {
   }
 
   /**
-   * Whether this store has asked the peer recently, in this turn, without learning that it was
-   * replaced. An unreachable peer counts as asked.
+   * Whether this store has asked the peer recently, since its last role change, without learning
+   * that it must step down. An unreachable peer counts as asked.
    */
   isConfirmed({ turn }: MirrorState): boolean {
     const last = this.#confirmed;
@@ -105,10 +107,11 @@ export class PeerMonitor {
   }
 
   /**
-   * Called before this store reports its status. A primary on an earlier release steps down as soon
-   * as its former standby reports the primary role. If that standby then stepped down too, no
-   * primary would be left. So it first checks whether it must step down itself. Returns whether the
-   * peer was asked. Throws `FailureException`.
+   * Called before this store reports its status, in case it is a promoted standby whose former
+   * primary runs an earlier release. Such a peer steps down as soon as this store reports the
+   * primary role. If this store then stepped down too, no primary would be left. So this store
+   * first checks whether it must step down itself. Returns whether the peer was asked. Throws
+   * `FailureException`.
    */
   async checkBeforeStatus(state: MirrorState): Promise<boolean> {
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
@@ -169,12 +172,14 @@ export class PeerMonitor {
     const sinks = () =>
       link.peer.call<ReplyOf<'SinkList'>>('GET', '/admin/sinks', {}, ASK_PEER_MS, this.#signal);
     const found = await catchFailure(() => replacedRegion(client, state, other, sinks));
+    // An object is a `Failure`.
     return typeof found === 'object' ? 'unknown' : found;
   }
 
   /**
    * Demotes a new store, and returns whether it did. A store with keys is spared, because users
-   * rely on it. So is one with a failover witness, because it cannot serve without a lease anyway.
+   * rely on it. So is a store with a failover witness, because it cannot serve anyway until the
+   * failover protocol allows that.
    */
   async #demoteIfNew(state: MirrorState): Promise<boolean> {
     const { client, hasWitness = false } = this.#parts;
@@ -192,7 +197,8 @@ export class PeerMonitor {
       const isPeerAlsoPrimary = isSecondPrimary(other, state, clusterOf(this.#parts.client));
       return isPeerAlsoPrimary || isReplaced ? TWO_PRIMARIES : undefined;
     }
-    // No alarm is needed here: the standby of the lost primary reports this new store.
+    // This store was set up in place of a lost primary. No alarm is needed here, because the peer,
+    // which was that primary's standby, raises one.
     if (replaced === 'own' && state.role === 'primary') return undefined;
     return isReplaced ? REPLACED[replaced] : undefined;
   }
@@ -203,6 +209,10 @@ export class PeerMonitor {
     this.#alarm = text === undefined ? undefined : { turn: state.turn, text };
   }
 
+  /**
+   * Whether the other region has succeeded this store as the primary. Unrelated to the type
+   * `Replaced`, which is about recreated stores.
+   */
   async #isReplacedBy(other: Status, state: MirrorState): Promise<boolean> {
     const { client, link, hasWitness = false } = this.#parts;
     if (state.role === 'demoted') return true;
@@ -241,6 +251,8 @@ export class PeerMonitor {
     const copiedRevision = (await copiedBy(client, other)) ?? inheritedRevision;
     // Check again: the role may have changed while the peer was asked.
     if ((await ask(client, { kind: 'mirror' })).turn !== state.turn) return;
+    // A store that is already demoted is demoted again only to record `copiedRevision` as its
+    // `cursor`, if that was unknown (0).
     if (isPrimary || (state.cursor === 0 && copiedRevision > 0))
       orThrow(await demote(client, TIMEOUT_MS, copiedRevision));
     if (isPrimary) {

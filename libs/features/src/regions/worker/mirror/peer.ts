@@ -1,7 +1,7 @@
 /**
- * A client for the other store's REST API. After any failure, the client switches to the next
- * address and reloads its credentials, so that rotated tokens and certificates take effect.
- * Redirects are not followed.
+ * A client for the REST API of the store in the other region. After any failure, the client
+ * switches to the next address and reloads its credentials, so that rotated tokens and certificates
+ * take effect. Redirects are not followed.
  *
  * Invariant: a failure never contains credentials, because failures appear in the status and logs.
  */
@@ -156,6 +156,8 @@ function failureOf(
     );
   }
   const peerMessage = `${origin} answers: ${detail.slice(0, DETAIL_LENGTH_MAX)}`;
+  // A peer that finds that it was rolled back reports a revision that both stores still have in
+  // common.
   if (typeof common_revision === 'number')
     return failure(code, peerMessage, { extra: { common_revision } });
   // Use a different code, because the rejected credentials are this gateway's, not the caller's.

@@ -1,6 +1,7 @@
 /**
- * Where the next page of a mirror begins. The source keeps no state, so any of its gateways can
- * serve the next page.
+ * The position of the next page that a mirror reads from its source. A mirror first makes a full
+ * copy of the keys, and then reads changes. The source keeps no state, so any of its gateways can
+ * serve the next page. The position is sent as text:
  *
  *   <revision>.<taken>.<chunk>.<place>
  */
@@ -22,9 +23,12 @@ export interface Position {
   readonly place: string;
 }
 
-/** All keys have been read. The mirror still has to delete its keys that were not in the copy. */
+/**
+ * The `place` once all keys have been read. The mirror still has to delete its keys that were not
+ * in the copy.
+ */
 export const END = '~';
-/** Asks for a new full copy. */
+/** A whole position text, not a `place`, that asks for a new full copy. */
 export const START = '';
 const TEXT = /^(\d{1,16})[.](\d{1,9})[.](\d{1,2})[.](|~|[a-z0-9._-]{0,63}\/[\w-]{0,1400})$/;
 
@@ -46,7 +50,7 @@ export function parsePosition(text: string): Position {
 
 /** The position at which a gateway resumes copying after it has claimed the mirror. */
 export function storedPosition({ cursor: revision, copy }: MirrorState): string {
-  // In the stored state, an empty `place` means a full copy that has made no progress yet.
+  // Unlike in `Position`, an empty `copy.place` means a full copy that has made no progress yet.
   if (copy?.place === '') return START;
   return positionText({ revision, taken: 0, chunk: 0, place: copy?.place ?? '' });
 }

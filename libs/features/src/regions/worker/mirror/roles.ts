@@ -28,7 +28,10 @@ export interface FollowOptions {
   /** Whether this gateway requires credentials even if the store has no users. */
   readonly isProtected: boolean;
   readonly timeoutMs: number;
-  /** Follow only if the peer is the primary that has replaced the store with this `historyId`. */
+  /**
+   * If set, the `historyId` (cluster and lineage) of the former source. The peer is followed only
+   * if it has replaced that source as the primary.
+   */
   readonly ifReplaces?: string;
   readonly signal?: AbortSignal;
 }
@@ -47,8 +50,8 @@ export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
 }
 
 /**
- * Returns the generation of a revision: the number of its block of `REVISIONS_APART` revisions. A
- * standby has a higher generation than its source.
+ * Returns the generation of a revision. Revisions are divided into generations of `REVISIONS_APART`
+ * (2^44) each. A standby has a higher generation than its source.
  */
 export function generationOf(at: number): number {
   return Math.floor(at / REVISIONS_APART);
@@ -81,8 +84,9 @@ export async function promote(client: Client, how: Promotion, timeoutMs: number)
 
 /** Moves a primary to a later generation. */
 export function advance(client: Client, generation: number, timeoutMs: number): StateResult {
-  // The + 1 puts the start of the generation outside the readable history. An export from there
-  // must fail, because it would silently miss the keys of earlier generations.
+  // `base` becomes the oldest readable revision. The + 1 makes the generation's first revision
+  // unreadable, so that an export of the changes since then fails. Otherwise that export would
+  // silently miss the keys of earlier generations.
   const base = revision(generation * REVISIONS_APART + 1);
   return control(client, { kind: 'advance', base }, timeoutMs);
 }
@@ -171,7 +175,10 @@ export async function control(
   );
 }
 
-/** Throws if the store has shared definitions, because a standby replaces them with those of its source. */
+/**
+ * Throws if the store has definitions of the kinds that mirrors copy, because a standby replaces
+ * them with those of its source.
+ */
 async function expectNoDefinitions(client: MirrorClient): Promise<void> {
   const [first, ...others] = await sharedDefinitions(client);
   if (first === undefined) return;

@@ -1,16 +1,16 @@
 /**
  * Decides which of two primaries must yield (step down). Both regions decide from the same two
- * status documents. In these, `turn` increases with each role change of a store, and `known_peer`
- * has the last turn that it has seen of the other store.
+ * status documents. In a region's status, `turn` is a counter that increases with each change of
+ * its role. `known_peer` has the last turn that this region saw of the other one. `source` is the
+ * cluster that this region has followed as a standby.
  *
  * Invariants
- *   1. A region yields only to a promotion that is known to be later than its own. That is, the
- *      other region knew of this one's promotion, and not the reverse. So at most one region
- *      yields.
- *   2. An earlier release lacks that rule: it yields whenever its former standby reports the
- *      primary role. To keep both from yielding, that standby normally stays the primary. It yields
- *      only if it has seen the other region demoted, which proves that region's promotion to be
- *      later. It then yields before it reports its own role (`PeerMonitor.checkBeforeStatus`).
+ *   1. Region A yields to region B only if B's promotion is known to be the later one: B knew of
+ *      A's promotion, and A did not know of B's. So at most one region yields.
+ *   2. If A runs an earlier release, it lacks that rule, and yields whenever its former standby B
+ *      reports the primary role. To keep both from yielding, B normally stays the primary. B yields
+ *      only if it has seen A demoted, which proves that A's promotion is the later one. B then
+ *      yields before it reports its own role (`PeerMonitor.checkBeforeStatus`).
  */
 import type { Status } from './status.ts';
 
@@ -18,7 +18,10 @@ export function mustYield(own: Status, other: Status): boolean {
   return other.role === 'primary' && knewOf(other, own) && !knewOf(own, other);
 }
 
-/** Whether `region` was promoted as a standby of `other`, which has not started over since. */
+/**
+ * Whether `region` was a standby of `other` and has been promoted, and `other` still has the
+ * lineage that `region` followed.
+ */
 export function isSuccessor(region: Status, other: Status): boolean {
   const refersToOther =
     region.source === other.cluster && (region.source_lineage ?? 0) === (other.lineage ?? 0);
@@ -30,11 +33,14 @@ function knewOf(region: Status, other: Status): boolean {
   if ((knownTurn(region, other) ?? -1) >= (other.turn ?? 0)) return true;
   if (isSuccessor(region, other)) {
     if (!isReinstated(other)) return true;
+    // For an earlier release, use its replication position (`cursor`) as evidence. `region` knew of
+    // the new promotion if it has copied past `changed_revision`, at which `other` took its role.
     return runsEarlierRelease(region) && (region.cursor ?? 0) > (other.changed_revision ?? 0);
   }
-  // A region that handed over in a planned switch counts as knowing of the promotion, even if it
-  // never saw the result. `lost_from` is unset after such a switch. For a region on an earlier
-  // release, a turn is recorded only at its demotion, so `isLater` also proves that demotion.
+  // If `region` handed over to `other` in a planned switch, `region` counts as knowing of that
+  // promotion, even if it never saw the result. `other.lost_from` is unset after such a switch, and
+  // set after a forced promotion. If `region` runs an earlier release, its turn is recorded only
+  // when it is demoted. So `isLater` alone proves that demotion.
   const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
   const hasHandedOver = isSuccessor(other, region) && wasDemoted;
   const isLater = (region.turn ?? 0) > (knownTurn(other, region) ?? Infinity);
@@ -48,8 +54,9 @@ function knownTurn({ known_peer: known }: Status, other: Status): number | undef
 }
 
 /**
- * Whether the store was demoted and then promoted again. Its standby may have stopped following it
- * earlier, and so may not know of that promotion.
+ * Whether a primary was demoted and then promoted again: it has followed no source, yet its role
+ * has changed. Its standby may have stopped following it earlier, and so may not know of that
+ * promotion.
  */
 function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;

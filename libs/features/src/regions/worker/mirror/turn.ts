@@ -3,16 +3,20 @@
  * `mirror-apply` command) fails. The next page is fetched while the previous one is applied. The
  * only recovery is a new turn, which begins at the stored cursor.
  *
+ * Each store has a counter `turn`, which rises with every claim and every role change. `state.turn`
+ * is this store's counter, and identifies this turn. `page.turn` is the source's counter.
+ *
  * Invariants
  *   1. Steps are numbered as they are sent, and the state machine accepts only the next number. So
  *      a step that is lost, late or of unknown outcome ends the turn, and nothing is applied twice
  *      or out of order.
  *   2. Two pages at most are in memory.
- *   3. A page's fingerprint identifies the source's history up to that page. It is stored before
- *      the page is applied, so at any promotion it covers everything that was copied.
- *   4. A page that arrives after a promotion is discarded. Each page carries the source's count of
- *      role changes (`page.turn`). The count that was stored at the promotion must not change,
- *      because it decides which of two primaries yields (`succession.ts`).
+ *   3. A page's fingerprint identifies the source's history up to that page, and is stored before
+ *      the page is applied. So whenever this store is promoted, the stored fingerprint covers
+ *      everything that was copied.
+ *   4. A page that arrives after this store's promotion is discarded. The last `page.turn` stored
+ *      before the promotion must not change, because it decides which of two primaries steps down
+ *      (`succession.ts`).
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
@@ -79,7 +83,10 @@ export class Turn {
   readonly #inFlight: Promise<unknown>[] = [];
   #step = 0;
   #progress: Progress;
-  /** The source's access revision and settings digest, as last applied in this turn. */
+  /**
+   * The revision of the source's access rules, and the digest of its settings (such as
+   * definitions), as last applied in this turn.
+   */
   #accessRevision = 0;
   #settingsDigest = '';
   /** All changes up to this revision of the source have been applied. */
@@ -157,7 +164,10 @@ export class Turn {
     }
   }
 
-  /** Stores the turn and the fingerprint of the source, if either has changed. */
+  /**
+   * Stores the source's `turn` counter and fingerprint, if either has changed. Throws if this store
+   * was promoted or claimed again meanwhile (invariant 4).
+   */
   async #storeSourceInfo(turn: number | undefined): Promise<void> {
     const { source: cluster, sourceLineage: lineage } = this.#state;
     const fingerprint = this.#fingerprint;
@@ -169,6 +179,10 @@ export class Turn {
     await rememberPeer(this.#parts.client, this.#state, this.#knownSource);
   }
 
+  /**
+   * A source that has lost writes reports `common_revision`, up to which both stores have the same
+   * history. Stores that revision, if the failure has one.
+   */
   async #rememberDivergence({ extra }: Failure): Promise<void> {
     const common = extra?.['common_revision'];
     if (typeof common !== 'number') return;
@@ -182,8 +196,9 @@ export class Turn {
     const { source, sourceLineage: lineage, namespace, prefix } = this.#state;
     const { signal } = this.#stop;
     if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
-    // The source sends its definitions only in reply to an acknowledgement. So one is always due
-    // until their digest has arrived: a standby must not count as complete without them.
+    // An acknowledgement tells the source which revision this mirror has applied. The source sends
+    // its settings only in reply to one, and a standby must not count as complete without them. So
+    // every request acknowledges until the settings have arrived.
     const isAcknowledgementDue =
       this.#settingsDigest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;
@@ -275,6 +290,7 @@ export class Turn {
       }
     }
     await this.#sendAll([{ kind: 'copy-end' }]);
+    // `place` is the position within a full copy, and is empty outside of one.
     return positionText({ ...parsePosition(position), place: '' });
   }
 

@@ -23,13 +23,15 @@ export async function copiedBy(client: MirrorClient, other: Status): Promise<num
   const { result, revision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
-  // `known_peer` is what the other region last learned about this store. Its cursor counts only if
-  // it was promoted as a standby of this store's current lineage (`isSuccessor`).
+  // `cursor` is the revision up to which the other region has copied its source. It counts only if
+  // that region was a standby of this store's current lineage when it was promoted (`isSuccessor`).
+  // `known_peer` is what that region last learned about this store.
   const { cursor = 0, known_peer: known } = other;
   if (!isSuccessor(other, { cluster: clusterOf(client), lineage: result.lineage }))
     return undefined;
-  // If the other region has copied history that this store no longer has, revisions may have been
-  // reused here, and its cursor proves nothing.
+  // The other region may have copied writes that this store has since lost: its cursor is ahead, or
+  // its fingerprint of the copied history does not match (`isForeign`). Revisions may then have
+  // been reused here, so the cursor proves nothing.
   const hasLostWrites =
     cursor > revision || (await isForeign(client, known?.fingerprint ?? '', revision));
   return hasLostWrites ? undefined : cursor;

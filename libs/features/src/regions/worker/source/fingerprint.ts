@@ -1,15 +1,22 @@
 /**
- * Detects that a mirror's history has diverged from this store's. A fingerprint is
- * `<revision>.<last revision up to it that changed a key>.<log time of that change>`. The two
- * revisions can differ, because an index build takes revisions without changing keys. A store that
- * starts from an older copy of its disk reuses revisions, but with later log times. So the
- * divergence is detected no matter how much was written since.
+ * Detects that a mirror's history has diverged from this store's.
+ *
+ * The fingerprint of revision R is `<R>.<C>.<log time of C>`, where C is the last revision up to R
+ * that changed a key. C can be below R, because an index build takes revisions without changing
+ * keys.
+ *
+ * A store that starts from an older copy of its disk reuses revisions, but with later log times. So
+ * a fingerprint from its lost history never matches again, no matter how much was written since.
  */
 import { isFailure, orThrow } from '@kvstore/contract';
 import { type StoredRecord, writtenAt } from '@kvstore/state-machine';
 import { isCount, type Revision } from '@kvstore/std';
 import { ask, catchFailure, type MirrorClient, NOTHING } from '../mirror/store.ts';
 
+/**
+ * A query for one change of any key. The empty namespace selects all keys, and a storage returns
+ * the first change even with `bytesMax: 0`.
+ */
 const FIRST_CHANGE = {
   kind: 'changes',
   namespace: '',

@@ -1,8 +1,11 @@
 /**
- * Builds one page for a mirror: the keys of a full copy, or the changes after it. In a `Position`,
- * `taken` counts the changes already read of the next revision, and `chunk` is the next chunk of a
- * large value. `place` is where a full copy continues: it is `END` once all keys are read, and
- * empty if no copy is in progress. A page may end within a revision or a large value.
+ * Builds one page for a mirror: the keys of a full copy, or the changes after that copy.
+ *
+ * A page may end within a revision or a large value, so a `Position` has four fields:
+ *   revision  the last revision that was read completely, or the revision of the full copy
+ *   taken     how many changes of the following revision were read
+ *   chunk     the next chunk of a large value
+ *   place     where a full copy continues: `END` once all keys are read, empty without a copy
  *
  * Invariant: successive pages have every change of the range once, in order. If a change is missing
  * from history, the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or
@@ -23,8 +26,8 @@ export interface Range {
 }
 
 /**
- * The page size limits. An edge gets small pages because it has little memory. A standby gets large
- * ones, to keep up despite a long round trip.
+ * The page size limits. An edge (a mirror of one prefix) gets small pages because it has little
+ * memory. A standby gets large ones, to keep up despite a long round trip.
  */
 const PAGE_BYTES = { edge: 512 * 1024, standby: 4 * 1024 * 1024 } as const;
 /** The most bytes that one read adds to a page. */
@@ -36,7 +39,10 @@ const PAGE_MS = 1_000;
  */
 const WAIT_MS = 500;
 const KEY_READ_LIMITS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
-/** Sorts after every key, including keys written through the etcd API, which may contain any byte. */
+/**
+ * Sorts after every key, including keys written through the etcd API, which may contain any byte.
+ * In a `place`, this key means that the namespace is finished.
+ */
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 export class PageReader {
@@ -46,7 +52,10 @@ export class PageReader {
   readonly #namespace: string;
   readonly #prefix: Uint8Array;
   readonly #endMs = performance.now() + PAGE_MS;
-  /** The last revision that was reported to the mirror as complete. */
+  /**
+   * The last revision that was reported to the mirror as complete, by a 'commit' item. Unrelated to
+   * a commit in Raft.
+   */
   #committed = 0;
   /** Whether changes may have been sent since `#committed`. */
   #hasUncommittedChanges = true;
@@ -98,9 +107,10 @@ export class PageReader {
       const { modRevision } = change.record;
       if (modRevision !== revision) [revision, taken] = [modRevision, 0];
       const before = (revision - 1) as Revision;
-      // A new revision begins, so tell the mirror that the earlier ones are complete. Pending
-      // changes are committed even if this change is outside the range, because the page may end
-      // within its revision.
+      // A new revision begins, so tell the mirror that the earlier ones are complete. If the mirror
+      // was sent changes since the last 'commit' item, do so even when this change is outside the
+      // range. The page may end within the new revision, and would then have no later 'commit'
+      // item.
       if (taken === 0 && (this.#hasUncommittedChanges || this.#isInRange(change)))
         this.#commit(before);
       const next = this.#isInRange(change) ? await this.#add(change, chunk) : undefined;
@@ -125,7 +135,8 @@ export class PageReader {
     const next = await this.#client.nextChanges(at, WAIT_MS);
     if (next.kind === 'changes') return next.result;
     if (next.kind === 'none') return undefined;
-    // Repeat the read as a query, because only its reply gives the reason for the failure.
+    // `nextChanges` has failed without giving a reason. Repeat the read as a query, whose reply
+    // does give one.
     const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
     return ask(this.#client, { kind: 'changes', ...all, at });
   }
@@ -170,8 +181,8 @@ export class PageReader {
       if (record === undefined || record.lease !== undefined) continue;
       const next = await this.#add({ namespace, key, record }, chunk);
       if (next !== undefined) return recordProgress(placeOf(namespace, key), next);
-      // A mirror buffers only one large value at a time. A progress item makes it write this one
-      // before the next begins.
+      // A mirror buffers only one large value at a time. A 'copied' item makes the mirror write
+      // this value before the next begins.
       if (record.chunks !== undefined) recordProgress(placeOf(namespace, key));
       chunk = 0;
     }

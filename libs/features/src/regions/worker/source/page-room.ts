@@ -51,7 +51,10 @@ export class PageRoom {
     throw new FailureException(failure('OVERLOADED', detail, { retryAfterMs: 1_000 }));
   }
 
-  /** Sets the final size. */
+  /**
+   * Adjusts the reservation to the page's final size, even beyond the budget, because the page is
+   * already in memory.
+   */
   finish(pageBytes: number): void {
     this.#memory.forceReserve(this.#unreservedBytes(pageBytes));
     this.#memory.finishGrowing();

@@ -1,7 +1,8 @@
 /**
  * Serves `MirrorRead`, by which a mirror pulls pages from its source. The caller checks
  * permissions. A position has the revision that the mirror has reached and, during a full copy, a
- * `place` in that copy. `turn` counts the store's role changes.
+ * `place` in that copy; otherwise `place` is empty. `turn` counts the store's role changes. A
+ * demoted store is a former primary, and its `changedRevision` is the revision of the demotion.
  *
  * Invariants
  *   1. A page is returned only if the store was the expected source both before and after it was read.
@@ -63,7 +64,9 @@ export async function readPage(
     revision: currentRevision,
   };
   expectSource(source.source, state, request);
+  // A standby copies all namespaces, and so names none. An edge names one.
   const isStandby = range.namespace === '';
+  // A mirror that names no expected source does not follow one yet.
   if (request.source === '')
     return { ...source, ...(await handshakeReply(client, request, state, isStandby)) };
   const contact = { lineage: state.lineage, level: request.level };
@@ -100,8 +103,9 @@ export async function readPage(
   const readyDefinitions = definitions.filter((each) => phaseOf(each) === 'ready');
   const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
   const settings = hasSettings && (await settingsOf(client, request, readyDefinitions));
-  // Gated by feature level: the mirror sends the fingerprint back, and a gateway of an earlier
-  // release would refuse it.
+  // A fingerprint identifies this store's history up to a revision, and begins with that revision.
+  // The mirror sends it back, which reveals a rollback. Gateways of earlier releases would refuse
+  // such a request, so fingerprints wait for a feature level.
   const needsFingerprint =
     client.featureLevel >= REGION_CHECKS_LEVEL &&
     !request.fingerprint.startsWith(`${next.revision}.`);
@@ -117,8 +121,8 @@ export async function readPage(
     more,
     fingerprint,
     parts: reader.parts.finish().map(base64),
-    // A non-zero `drained` tells the standby that it has every write up to the demotion in this
-    // turn.
+    // A non-zero `drained` tells the standby that it has every write up to the demotion. Its value,
+    // the `turn`, says which demotion.
     drained: isDemoted && hasSettings && !isBuilding ? state.turn : 0,
   };
 }

@@ -1,6 +1,7 @@
 /**
- * Handles a standby's proof that this source has lost writes. The source has then reused revisions
- * and event ids, so the receivers of its sinks may ignore its changes.
+ * Handles a standby's proof that this store, its source, has lost writes, for example by starting
+ * from an older copy of its disk. The source has then reused revisions and event ids, so the
+ * receivers of its sinks may ignore its changes.
  *
  * Invariants
  *   1. The proof is recorded only after every sink is paused, so after a failed attempt the
@@ -44,10 +45,11 @@ export async function recordRollback(
     const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(present) } as const);
     await storeHold(client, { ...standby, contact }, position);
   }
-  // The cursor comes from the older disk, so the standby acknowledged it before the histories diverged.
+  // The hold's cursor is the last revision that the standby acknowledged. It survived the rollback,
+  // so it dates from before the histories diverged.
   if (hold !== undefined && hold.mode !== 'restored') return hold.cursor.revision;
-  // No acknowledgement is known, so fall back to the revision at which this store's current
-  // numbering began.
+  // No acknowledgement is known. Revisions are numbered in blocks (generations) of
+  // `REVISIONS_APART`, so fall back to the start of this store's current block.
   return generationOf(present) * REVISIONS_APART;
 }
 

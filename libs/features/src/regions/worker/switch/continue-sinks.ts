@@ -1,6 +1,6 @@
 /**
- * After a planned switch, the sinks that have delivered everything in the old region resume in the
- * new one.
+ * After a planned switch of the primary region, resumes in the new primary the sinks that had
+ * delivered everything in the old one.
  */
 import type { Sink } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
@@ -45,14 +45,15 @@ export async function continueSinks(
 }
 
 /**
- * The last revision up to `last` that was written at or before log time `time`. The revisions of
- * later key expiries come after it.
+ * Binary-searches for the newest revision, at most `last`, that was written at or before log time
+ * `time`. Keys that expired after `time` were removed at later revisions.
  */
 async function revisionAt(client: MirrorClient, time: number, last: Revision): Promise<Revision> {
   let { oldest: low } = await ask(client, { kind: 'retention' });
   let high = last;
   while (low < high) {
-    // `taken` is the number of changes to skip within that revision.
+    // `taken` is the number of changes to skip within that revision. A query always returns the
+    // first change, so `bytesMax: 0` reads just that one.
     const at = { revision: revision(low + Math.ceil((high - low) / 2)), taken: 0 };
     const [first] = (await ask(client, { kind: 'changes', ...ALL_KEYS, bytesMax: 0, at })).changes;
     if (first !== undefined && writtenAt(first.record) <= time) low = at.revision;

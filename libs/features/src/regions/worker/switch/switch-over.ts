@@ -1,11 +1,13 @@
 /**
- * A planned switchover, run by the standby: demotes the primary, then promotes this store. Safe to
- * retry after any failure.
+ * A planned switchover, run by the standby: demotes the primary, then promotes this store. The
+ * primary is also called the source, and is reached through `peer`. Safe to retry after any
+ * failure.
  *
  * Invariants
- *   1. The primary is demoted only when builds are done and sinks keep up, so that writes pause
- *      only briefly.
- *   2. The standby is promoted only with every key and index, and after sinks have delivered every write.
+ *   1. The primary is demoted only when index builds are done and sinks keep up, so that writes
+ *      pause only briefly.
+ *   2. The standby is promoted only when it has every key and index. Unless `skipsSinks` is set,
+ *      the sinks must also have delivered every write.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sink } from '@kvstore/api';
@@ -49,7 +51,8 @@ export function switchOver(
       const detail = `The primary may be demoted, and this store is not promoted yet: promote again. ${done.detail}`;
       return failure('UNAVAILABLE', detail);
     }
-    // If this fails the store is promoted anyway, and its sinks report that they need a resync.
+    // Resume the sinks at this store. If that fails, the store is promoted anyway, and its sinks
+    // report that they need a resync.
     await catchFailure(() =>
       continueSinks(client, done.delivered, done.demotedAt, done.promoted.changedRevision),
     );
@@ -114,7 +117,7 @@ async function takeOver(
   // `turn` counts the source's role changes, and so identifies this demotion. This store's
   // `drained` is set to that number once it has copied all of the source's writes.
   const { turn = 0 } = demoted;
-  // An earlier release does not say at which revision it was demoted.
+  // A primary that runs an earlier release does not report the revision at which it was demoted.
   const lastRevision = demoted.changed_revision ?? revisionOf(await sinksAt(peer));
   let sinks: readonly Sink[] = [];
   const remaining = await waitFor(async () => {

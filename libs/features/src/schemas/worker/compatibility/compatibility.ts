@@ -29,7 +29,10 @@ type Loss = string | undefined;
 
 /** Bounds the work, because nested unions multiply the comparisons. */
 const STEPS_MAX = 100_000;
-/** The maximum nesting depth of a member that distinguishes two branches. */
+/**
+ * Objects are disjoint if a required property, such as `kind`, cannot match both schemas. Such a
+ * property is searched for down to this nesting depth.
+ */
 const DISCRIMINATOR_DEPTH_MAX = 2;
 
 const DIRECTIONS = {
@@ -105,6 +108,7 @@ class Comparison {
     if (++this.#steps > STEPS_MAX) return 'the schemas have too many alternatives to be compared';
     const changed = reader.filter((read) => !writer.some((written) => this.#isSame(written, read)));
     if (changed.length === 0) return undefined;
+    // If the writer has a union that the reader lacks, check each of its branches separately.
     const union = writer.find(
       (written) => branchesOf(written) && !reader.some((read) => this.#isSame(written, read)),
     );
@@ -297,7 +301,7 @@ function firstLoss<Item>(items: Iterable<Item>, lossOf: (item: Item) => Loss): L
   return undefined;
 }
 
-/** Schemas that a member of this name is certain to match. Patterns are not evaluated. */
+/** Schemas that a property of this name is certain to match. Patterns are not evaluated. */
 function memberSchemas(constraints: Constraints, name: string): readonly Subschema[] {
   return ofKind(constraints, 'properties').map((group) => {
     const additional = hasPatterns(group, []) ? group.additionalProperties : undefined;

@@ -1,6 +1,6 @@
 /**
- * A schema as a list of constraints that must all hold, with `$ref` and `allOf` resolved. A constraint is one keyword,
- * or a group of keywords that depend on each other.
+ * A JSON Schema as a list of constraints that must all hold, with `$ref` and `allOf` resolved. A
+ * constraint is one keyword, or a group of keywords that depend on each other.
  */
 import { isExactNumber } from '@kvstore/std';
 import type { Json } from '../json.ts';
@@ -36,17 +36,20 @@ const GROUP_BY_KEYWORD = new Map([
 const TYPES = ['null', 'boolean', 'number', 'integer', 'string', 'array', 'object'];
 
 export function constraintsOf(schema: Subschema, definitions: Definitions): Constraints {
+  // The schema `false` matches nothing, which is expressed as an empty list of types.
   if (typeof schema === 'boolean') return schema ? [] : [{ kind: 'type', keywords: { type: [] } }];
   const groups = new Map<string, Keywords>();
   for (const [keyword, value] of Object.entries(schema)) {
     if (keyword === '$ref' || keyword === 'allOf') continue;
     const kind = GROUP_BY_KEYWORD.get(keyword) ?? keyword;
-    // An `unevaluated*` keyword depends on all its sibling keywords.
+    // An `unevaluated*` keyword depends on all its sibling keywords, so its group is the whole
+    // schema.
     groups.set(
       kind,
       kind.startsWith('unevaluated') ? schema : { ...groups.get(kind), [keyword]: value },
     );
   }
+  // `referredBy` returns the target of `$ref`, or the schema `true` if there is no `$ref`.
   const inner = [referredBy(schema, definitions), ...(schema.allOf ?? [])];
   return [
     ...Array.from(groups, ([kind, keywords]) => foldLiterals({ kind, keywords }, definitions)),
@@ -92,6 +95,7 @@ export function casesOf(constraints: Constraints): readonly Constraints[] {
     { kind, keywords: { [kind]: [only] } },
   ];
   const types = typesOf(constraints);
+  // A case with `type: number` also covers integers, so they need no case of their own.
   const widest = types.filter((type) => type !== 'integer' || !types.includes('number'));
   return (
     choicesOf(constraints)?.map((each) => replacing('enum', each)) ??

@@ -7,11 +7,15 @@
  */
 
 const LEADING_FLAGS = /^\(\?([ims]+)\)/;
-/** An escape, a character class, a quantifier, the start of Python's named group, or a brace. */
+/**
+ * Matches an escape, a character class, a quantifier such as `{2,3}`, the start of Python's named
+ * group, or a lone brace.
+ */
 const TOKENS = /\\[pPu]\{[^}]*\}|\\.|\[(?:\\.|[^\\\]])*\]|\{[\d,]+\}|\(\?P<|[{}]/gsu;
 /**
  * Matches an escape inside a character class. For a shorthand such as `\w`, the match includes
- * adjacent hyphens: they cannot form a range, so Unicode mode needs them escaped.
+ * adjacent hyphens. In `[\w-.]`, for example, the hyphen cannot form a range, so Unicode mode needs
+ * it escaped.
  */
 const CLASS_TOKENS = /-?\\[dsw]-?|\\./gisu;
 /**

@@ -1,7 +1,11 @@
 /**
- * Translates a schema into the normal form, which accepts the same values. All references are
- * resolved here, so ajv sees only plain references: a subschema that is reached in several dynamic
- * scopes becomes one definition per scope. Definitions that nothing refers to are left out.
+ * Translates a JSON Schema into the normal form, which accepts the same values. All references are
+ * resolved here, so the validator (ajv) sees only plain references to "definitions": named
+ * subschemas, as in `$defs`. Definitions that nothing refers to are left out.
+ *
+ * The target of a `$dynamicRef` depends on the dynamic scope, that is, on the dynamic anchors
+ * passed on the way to it. So a subschema that is reached in several scopes becomes one definition
+ * per scope.
  */
 import { hasMember, isObject, type Json, type JsonObject, shortPointer } from '../json.ts';
 import { rounded } from '../large-integers.ts';
@@ -59,7 +63,10 @@ const EVALUATED_ALONE = new Set([
   'unevaluatedProperties',
 ]);
 
-/** Throws `UnusableSchema`. */
+/**
+ * `dialect` is the version of the store's rules for interpreting a schema, not a JSON Schema draft.
+ * Throws `UnusableSchema`.
+ */
 export function normalize(schema: Json, dialect: Dialect): Normalized {
   return new Normalizer(schema, dialect);
 }
@@ -122,6 +129,7 @@ class Normalizer implements Normalized {
     const entries = this.#enforcedKeywords(at, schema).map(
       (keyword) => [keyword, this.#translateKeyword(keyword, at, scope)] as const,
     );
+    // The subschemas are normalized now. `respell` rewrites the keywords of this object itself.
     return respell(Object.fromEntries(entries), (part) => this.#addDefinition(part));
   }
 
@@ -141,6 +149,7 @@ class Normalizer implements Normalized {
     }
     if (!WITH_SUBSCHEMAS.has(keyword)) return COUNT_KEYWORD.test(keyword) ? rounded(value) : value;
     const translate = (inner: Located): Json => {
+      // In `dependencies` and `dependentRequired`, a list of names means that they are required.
       if (keyword.startsWith('dependen') && Array.isArray(inner.schema))
         return { required: inner.schema };
       const schema = this.#translate(inner, scope);

@@ -38,14 +38,17 @@ export class References {
     this.root = this.#addDocument(schema, DEFAULT_BASE, '#');
   }
 
-  /** A member or an element of `parent`, which must exist. */
+  /** Returns the member or array element `name` of `parent`. That child must exist. */
   child(parent: Located, name: string | number): Located {
     const schema = (parent.schema as JsonObject)[name] as Json;
     const known = isObject(schema) ? this.#locationsBySchema.get(schema) : undefined;
     return known ?? { schema, pointer: below(parent.pointer, name), resource: parent.resource };
   }
 
-  /** `scope` is given for a `$dynamicRef`. Throws `UnusableSchema`. */
+  /**
+   * Returns the target of a reference that occurs in `from`. Pass `scope` only for a `$dynamicRef`.
+   * Throws `UnusableSchema`.
+   */
   resolve(reference: string, from: Located, scope?: DynamicScope): Located {
     const [uri, fragment] = splitUri(reference, from.resource.uri);
     const isPointer = fragment === '' || fragment.startsWith('/');

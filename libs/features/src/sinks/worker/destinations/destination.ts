@@ -1,6 +1,6 @@
 /**
  * The interface through which a sink reaches its receiver. A destination only sends. Retries,
- * backoff, time limits and the cursor belong to the delivery, which closes a connection after any
+ * backoff, time limits and the cursor are left to the caller, which closes a connection after any
  * failure and opens another.
  *
  * Invariants of every implementation
@@ -13,9 +13,15 @@ import type { Fields } from '@kvstore/config';
 import type { ReloadLog } from '@kvstore/outbound';
 
 export interface SinkEvent {
-  /** The `id` of the envelope, in ASCII. The same in each delivery, and unique across clusters. */
+  /**
+   * The `id` field of `json`, in ASCII. It stays the same when the event is resent, and is unique
+   * across clusters.
+   */
   readonly id: string;
-  /** `reset`: the receiver drops its copy of the sink's range, and the current keys follow. */
+  /**
+   * A `reset` tells the receiver to drop its copy of the sink's range. The current keys follow as
+   * further events.
+   */
   readonly type: 'put' | 'delete' | 'expire' | 'reset';
   /** For a `reset`: the sink's namespace, or empty if the sink covers all namespaces. */
   readonly namespace: string;
@@ -26,7 +32,7 @@ export interface SinkEvent {
 }
 
 export interface Destination {
-  /** The receiver's address for messages, without secrets. */
+  /** The receiver's address as shown in logs and errors, without secrets. */
   readonly place: string;
   /** Events leave this machine in plain text. */
   readonly isPlain?: boolean;
@@ -35,18 +41,21 @@ export interface Destination {
 }
 
 export interface Connection {
-  /** Limit for the UTF-8 bytes of `json`. A larger event comes without its value, with `omitted_bytes`. */
+  /**
+   * The limit on the UTF-8 size of `SinkEvent.json`. A larger event is sent without its value, and
+   * has the field `omitted_bytes` instead.
+   */
   readonly eventBytesMax: number;
   /**
-   * One call at a time, with 1 to 1,000 events. It rejects soon after `signal` aborts, and with
-   * `RefusedError` if a retry of the same events cannot succeed.
+   * Sends 1 to 1,000 events. Calls must not overlap. Rejects soon after `signal` aborts. Rejects
+   * with `RefusedError` if a retry of the same events cannot succeed.
    */
   deliver(events: readonly SinkEvent[], signal: AbortSignal): Promise<void>;
-  /** Does not wait for the peer, and does not reject. */
+  /** Does not wait for the receiver, and does not reject. */
   close(): Promise<void>;
 }
 
-/** One `type` of `sinks.destinations`. */
+/** A kind of destination. Each entry of the option `sinks.destinations` selects one by its `type`. */
 export interface DestinationType {
   /** The configuration fields besides `name` and `type`. */
   readonly fields: readonly string[];

@@ -7,8 +7,8 @@
  * this store's disk.
  *
  * Invariant: a message that the server drops as a duplicate counts as delivered only if the stored
- * message has the same subject and body. Either the stored message is read back, or the header has
- * a digest of both.
+ * message has the same subject and body. To ensure that, either the stored message is read back and
+ * compared, or `Nats-Msg-Id` includes a digest of the subject and body.
  *
  * The server accepts or refuses each message independently. So an event is published only when the
  * earlier event of its key is acknowledged; events of different keys are in flight together.
@@ -73,12 +73,12 @@ interface Parts {
   readonly stream: Stream;
 }
 
-/** The limits of a server also count the headers. */
+/** Room reserved for the headers, which count towards the server's limits on the size of a message. */
 const HEADER_BYTES = 512;
 const DIGEST_LENGTH = 32;
 const READS_AT_ONCE = 32;
 const MESSAGE_TOO_LARGE = 10_054;
-/** An escaped `*`, which no namespace has. */
+/** Stands for all namespaces in a subject. This is an escaped `*`, which no namespace name contains. */
 const ALL_NAMESPACES = '%2A';
 
 export class StreamPublisher implements Connection {
@@ -86,9 +86,12 @@ export class StreamPublisher implements Connection {
   readonly #parts: Parts;
   readonly #inbox = createInbox();
   readonly #unsent: Message[] = [];
-  /** The `seq` of each duplicate among the messages in flight, by its position. */
+  /**
+   * Maps the position of a message in the current `#publish` call to its `Duplicate.seq`, if the
+   * server dropped it as a duplicate.
+   */
   readonly #duplicates = new Map<number, number>();
-  /** Whether the user may read the stream. Undefined before the first attempt. */
+  /** Whether the NATS user may read the stream. Undefined before the first attempt. */
   #mayRead: boolean | undefined;
   #unacknowledged = 0;
   #waiting: PromiseWithResolvers<void> | undefined;

@@ -5,7 +5,7 @@
  * A broker appends the records of one request to a partition atomically. So sending one request at
  * a time, with the library's retries disabled, preserves the order of each key. An idempotent
  * producer would not help: a retry comes from a new producer, or from another gateway, so consumers
- * have to compare ids in any case.
+ * have to detect duplicates by event id in any case.
  */
 import type { Producer as KafkaProducer } from '@platformatic/kafka';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
@@ -120,8 +120,8 @@ async function firstToAnswer(
 }
 
 /**
- * Prefers an error with a broker's error code, such as for a wrong password, to one that only says
- * a broker is down.
+ * Prefers an error with a broker's error code (`apiId`), such as for a wrong password, to one that
+ * only says a broker is down.
  */
 function throwMostSpecific({ errors }: AggregateError): never {
   const hasCode = (error: unknown): boolean => causesOf(error).some(({ apiId }) => apiId);
@@ -146,7 +146,10 @@ function createHostChecker(): (brokers: readonly { readonly host: string }[]) =>
   };
 }
 
-/** A broker's limit applies to all records of a request for one partition together. */
+/**
+ * Splits the events into requests of at most `bytesMax`. A broker's size limit applies to the sum
+ * of a request's records for one partition, not to each record.
+ */
 function* splitBySize(
   events: readonly SinkEvent[],
   bytesMax: number,
