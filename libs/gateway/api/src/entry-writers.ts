@@ -74,11 +74,14 @@ const LEASE = member('lease');
 const END = literal('}');
 const QUOTE = 0x22;
 
-/** Enough for the name of any member, and for the checksum. */
+/** Enough for any JSON property name with its punctuation, or for the checksum. */
 const NAME_BYTES_MAX = 32;
 const JSON_NUMBERS_BYTES_MAX = 6 * NAME_BYTES_MAX + 3 * (INT_BYTES_MAX + TIME_BYTES_MAX);
 const JSON_END_BYTES_MAX = 3 * NAME_BYTES_MAX + INT_BYTES_MAX;
-/** Three integers and three times, each with its tag. */
+/**
+ * Three integers of two varints each (protobuf tag and value), and three timestamps with room for
+ * three varints each.
+ */
 const PROTO_NUMBERS_BYTES_MAX = 15 * VARINT_BYTES_MAX;
 
 const jsonNamespaces = new LiteralCache((name) => `,"namespace":${JSON.stringify(name)}`);
@@ -88,7 +91,7 @@ const protoTypes = new LiteralCache((name) => name);
 
 /**
  * Writes an entry as a complete JSON object. The value is written as text if it is valid UTF-8, and
- * otherwise as base64.
+ * otherwise as base64: for invalid bytes, `to.utf8` writes nothing and returns false.
  */
 export function writeEntryJson(
   to: JsonWriter,
@@ -193,7 +196,7 @@ function putUintField(view: DataView, at: number, field: number, value: number):
   return value === 0 ? at : putVarint(view, putTag(view, at, field, VARINT), value);
 }
 
-/** Writes a one-byte tag, so the field number must be below 16. */
+/** Writes a one-byte protobuf tag (field number and wire type), so the field number must be below 16. */
 function putTag(view: DataView, at: number, field: number, type: number): number {
   view.setUint8(at, (field << 3) | type);
   return at + 1;

@@ -4,8 +4,9 @@
  */
 
 /**
- * `time`: google.protobuf.Timestamp, milliseconds since 1970 here. A `double` is finite, because
- * JSON has no NaN or infinity. All other numbers are integers up to 2^53-1.
+ * A `time` is a google.protobuf.Timestamp, which handlers see as milliseconds since 1970. A
+ * `double` is finite, because JSON has no NaN or infinity. All other numbers are integers up to
+ * 2^53-1.
  */
 export type ScalarKind =
   'text' | 'bytes' | 'bool' | 'uint32' | 'uint64' | 'int64' | 'double' | 'time';
@@ -22,8 +23,12 @@ export interface FieldSchema {
   readonly number: number;
   readonly type: ScalarKind | EnumSchema | MessageSchema;
   /**
-   * `one`: has its default value if absent; `required`: like `one`, but mandatory in JSON;
-   * `optional`: undefined if absent; `map`: maps strings to strings.
+   * How many values the field has, and what its absence means.
+   *   - `one`: a single value, which is the type's default if the field is absent.
+   *   - `required`: like `one`, but mandatory in JSON.
+   *   - `optional`: a single value, or undefined if the field is absent.
+   *   - `list`: any number of values.
+   *   - `map`: maps strings to strings.
    */
   readonly rule: 'one' | 'required' | 'optional' | 'list' | 'map';
 }
@@ -38,8 +43,8 @@ export interface MessageSchema<M = unknown> {
   readonly byName: ReadonlyMap<string, FieldSchema>;
   readonly hasBytes: boolean;
   /**
-   * Generated factory for messages that occur many times in a request: a literal is much faster
-   * than a loop over `fields`.
+   * Creates an empty message. Generated for messages that occur many times in a request, because an
+   * object literal is much faster than a loop over `fields`.
    */
   readonly create: (() => object) | undefined;
   /** Phantom field that ties the schema to its type. Never set at run time. */
@@ -86,7 +91,7 @@ export interface FileDescriptor {
   readonly dependencies: readonly string[];
   /** Full names of the file's declarations, services first. */
   readonly symbols: readonly string[];
-  /** google.protobuf.FileDescriptorProto. */
+  /** The file's encoded google.protobuf.FileDescriptorProto. */
   readonly base64: string;
 }
 

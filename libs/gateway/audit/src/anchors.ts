@@ -1,7 +1,7 @@
 /**
- * An anchor is the head (last sequence number and HMAC) of a chain of audit records, saved in the
- * store. Someone who can only edit the audit file cannot change the anchor, so truncation is
- * detected.
+ * A chain here is a sequence of audit records that are linked by HMACs. An anchor is a chain's head
+ * (its last sequence number and HMAC), saved in the store. Someone who can only edit the audit file
+ * cannot change the anchor, so truncation is detected.
  *
  * The store has one document for each gateway, with its latest chains. A gateway merges what it knows into
  * what is stored, so its anchors survive even if the store goes back to an older state.
@@ -78,7 +78,10 @@ function merged(earlier: readonly Anchor[], running: readonly Anchor[]): readonl
   return [...furthest.values(), ...running].slice(-CHAINS_MAX);
 }
 
-/** The gateways to evict: those over the limit, chosen by oldest last write. */
+/**
+ * Returns the other gateways to evict, so that this gateway fits within `GATEWAYS_MAX`. The
+ * gateways that wrote least recently are evicted.
+ */
 function surplusOf(others: readonly StoredAnchors[]): readonly StoredAnchors[] {
   return others.toSorted((a, b) => b.changedAt - a.changedAt).slice(GATEWAYS_MAX - 1);
 }

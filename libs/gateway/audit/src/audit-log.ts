@@ -1,6 +1,6 @@
 /**
- * The audit log of one gateway. It passes each entry to every destination, where the records form
- * an HMAC chain. It also anchors the chains periodically: their latest HMACs are saved in the
+ * The audit log of one gateway. It passes each audit entry to every destination, where the records
+ * form an HMAC chain. It also anchors the chains periodically: their latest HMACs are saved in the
  * store, so that truncation can be detected.
  */
 import { once } from 'node:events';
@@ -25,7 +25,10 @@ export interface AuditLogOptions {
   readonly log: EventLog;
 }
 
-/** The store may not serve yet when a gateway starts. */
+/**
+ * The delay before the first anchoring, and after a failed one. The store may not be serving yet
+ * when a gateway starts.
+ */
 const ANCHOR_RETRY_MS = 2_000;
 
 /** The part of the audit log that every thread of a gateway has. */
@@ -147,6 +150,8 @@ export class AuditLog {
 
   async #anchor(): Promise<void> {
     const { log } = this.#options;
+    // A head is the latest HMAC of one destination's chain. Destinations that fail or return no
+    // head are left out.
     const heads = await Promise.allSettled(this.#deliveries.map((each) => each.anchor()));
     try {
       await this.#anchors.save(heads.flatMap((head) => ('value' in head && head.value) || []));

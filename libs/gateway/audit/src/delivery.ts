@@ -1,6 +1,7 @@
 /**
- * Delivers audit entries to one destination, and owns its queue and HMAC chain. Entries are chained
- * a batch at a time, when they leave the queue.
+ * Delivers audit entries to one destination, and owns its queue and HMAC chain. An entry becomes a
+ * record when it is chained, which gives it a sequence number and an HMAC. Entries are chained a
+ * batch at a time, just before they are sent.
  *
  * Invariants
  *   1. `add` never waits. An entry for which the queue has no room is dropped and counted.
@@ -38,10 +39,11 @@ export class Delivery {
   readonly #startedMs = Date.now();
   readonly #queue: string[] = [];
   #queueBytes = 0;
-  /** Entries that have left the queue. */
+  /** The number of entries that have left the queue. */
   #sent = 0;
   /** Maps each callback to the count of sent entries at which it is called. */
   readonly #waiters = new Map<() => void, number>();
+  /** The sequence number and HMAC of the last record that the destination has accepted. */
   #head = NO_RECORD;
   #droppedReported = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -156,6 +158,7 @@ export class Delivery {
     );
     this.#isSending = false;
     const isAwaited = this.#waiters.size > 0;
+    // The destination has refused the batch, so a smaller one is tried at once.
     if (outcome.kind === 'split') return this.#scheduleSend(0);
     this.#writeFailure = outcome.kind === 'failed' ? outcome.reason : undefined;
     this.#logState();
@@ -182,6 +185,8 @@ export class Delivery {
     const { lines, head } = await this.#chainer.chain(this.#head, entries);
     const send = async (): Promise<void> => {
       await this.#destination.write(lines, signal);
+      // `previous` is set if another program deleted or truncated the previous file, and says
+      // which.
       if (opened?.previous !== undefined) this.#logLoss(opened.previous);
       this.#head = head;
       this.#dequeue(count, bytes);

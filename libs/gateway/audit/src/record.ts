@@ -72,8 +72,8 @@ export class AuditKey {
   }
 
   /**
-   * Each character of `text` is one byte. Avoids `createHmac`, because creating its object costs
-   * more than the hashing.
+   * Returns the HMAC of `text`, taking each character as one byte. Implements RFC 2104 directly,
+   * because creating an object with `createHmac` costs more than the hashing.
    */
   mac(text: string): string {
     const end = BLOCK_BYTES + text.length;
@@ -96,7 +96,8 @@ let cachedTimeMs = 0;
 let cachedRecordStart = '';
 
 /**
- * Encodes the part of a record that is the same for all destinations. If it is too long, fields are
+ * Encodes the part of a record that is the same for all destinations. The result is a JSON object
+ * without its closing brace, which `chainRecords` completes. If the entry is too long, fields are
  * shortened and `truncated` is set.
  */
 export function encodeEntry<Entry extends AuditEntry>(entry: Entry, nowMs = Date.now()): string {

@@ -1,11 +1,13 @@
 /**
- * Forwards the audit entries of a gateway's worker threads to the main thread in batches, so that a
- * gateway has one HMAC chain and one file for each destination. A thread encodes its own entries.
- * In `ask(0, …)`, 0 is the index of the main thread.
+ * Forwards the audit entries of a gateway's worker threads to the main thread in batches, so that
+ * only one thread writes the audit log. A gateway then has a single HMAC chain of records, and each
+ * destination has a single file. Each worker thread encodes its own entries. In `ask(0, …)`, 0 is
+ * the index of the main thread.
  *
  * Invariants
  *   1. The entries of one thread keep their order.
- *   2. While the main thread lags, entries beyond a bound are dropped, and the chain records their count.
+ *   2. While the main thread lags, entries beyond a bound are dropped, and the audit log records
+ *      how many.
  */
 import type { GatewayThread, ThreadChannel } from '@kvstore/lifecycle';
 import { crash } from '@kvstore/std';
@@ -28,7 +30,10 @@ const AWAITED = 'awaited audit entry';
 const BATCH_DELAY_MS = 10;
 /** The limit on entries whose receipt the main thread has not confirmed yet. */
 const UNCONFIRMED_BYTES_MAX = 4 * 1024 * 1024;
-/** Extra buffer space beyond `UNCONFIRMED_BYTES_MAX`, reserved for administrative changes. */
+/**
+ * Extra buffer space beyond `UNCONFIRMED_BYTES_MAX`, reserved for important entries
+ * (`isImportant`): those of administrative changes.
+ */
 const RESERVE_BYTES = 256 * 1024;
 
 /** Receives the entries of the worker threads. Must be called on the main thread. */
@@ -48,7 +53,7 @@ export function serveAuditRelays(
 export class AuditRelay implements AuditRecorder {
   readonly events: ReadonlySet<AuditEvent>;
   readonly plainPlaces: readonly string[];
-  /** The main thread reports the state of the destinations. */
+  /** Always undefined here, because the main thread reports failing destinations. */
   readonly failing = undefined;
   readonly #batches: ThreadChannel<Batch>;
   readonly #awaited: ThreadChannel<string, boolean>;
@@ -69,7 +74,7 @@ export class AuditRelay implements AuditRecorder {
     return new AuditRelay(thread, settings);
   }
 
-  /** The main thread records the start. */
+  /** Does nothing, because the main thread writes the audit record of the gateway's start. */
   start(): void {}
 
   record<Entry extends AuditEntry>(entry: Entry, isImportant = false): void {

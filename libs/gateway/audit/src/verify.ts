@@ -1,10 +1,12 @@
 /**
- * Checks audit files, given in any order, against their HMAC key and the anchors (the chain heads
- * saved in the store).
+ * Checks audit files, given in any order, against their HMAC key and their anchors.
  *
- * A run is a sequence of consecutive records of one chain. Each record is checked as it is read;
- * then the runs of each chain must join, and reach its anchor. Memory is needed for each run, not
- * for each record.
+ * Here a chain is the records that a gateway sends to one destination between its start and its
+ * stop, linked by their HMACs. An anchor is the number and HMAC of a chain's latest record, saved
+ * in the store. A run is a sequence of consecutive records of one chain.
+ *
+ * Each record is checked as it is read. Then the runs of each chain must fit together, and reach
+ * the chain's anchor. Memory is needed for each run, not for each record.
  *
  * Two kinds of removal are not reported as faults: removing the oldest whole files, as rotation
  * does, and removing records after the last anchor. The verdict says where each chain begins, and
@@ -46,7 +48,10 @@ interface SignedRecord extends ChainName {
   readonly seq: number;
   readonly prev: string;
   readonly mac: string;
-  /** Set on `open` records: the size of the file before this record. */
+  /**
+   * Set on `open` records, which a gateway writes whenever it opens a file: the size of the file
+   * before this record.
+   */
   readonly offset?: number;
   /** Set on `open` records if another program deleted or truncated the previous file. */
   readonly previous?: string;
@@ -160,12 +165,17 @@ class Verifier {
   }
 
   #reportIncomplete(place: string, next: SignedRecord | 'incomplete' | undefined): void {
+    // The gateway stopped writing here if an `open` record or another incomplete line follows. The
+    // end of the file is also passed as 'incomplete'.
     const isAtEnd = next === 'incomplete' || next?.offset !== undefined;
     if (isAtEnd) this.#addNote(`${place}: an incomplete record, probably left by a crash`);
     else this.#addFault(`${place}: the record was changed`);
   }
 
-  /** Whenever a gateway opens a file, it first writes a record with the file's size. */
+  /**
+   * Detects records that were removed before this one. Within a file, a chain must begin with an
+   * `open` record, whose `offset` says how many bytes preceded it.
+   */
   #checkPosition(
     record: SignedRecord,
     previousRecord: SignedRecord | undefined,

@@ -29,14 +29,18 @@ export type RefusalCode = 'ERR_HTTP_REQUEST_TIMEOUT' | 'HPE_INVALID_EOF_STATE';
 export interface ConnectionOwner {
   readonly limits: Http1Limits;
   readonly head: HeadParser;
+  /**
+   * Whether the fast path serves a request, judged by its head. If not, the connection is handed
+   * over. `servesBody` decides again once the body has arrived.
+   */
   readonly serves: (target: string, head: RequestHead) => boolean;
   readonly servesBody: (target: string, head: RequestHead, body: Buffer) => boolean;
   readonly handler: (request: Http1Request) => void;
   /** Returns the last lines of a response head. `last` is true for the connection's final response. */
   headEnding(last: boolean): string;
-  /** `flush` has to be called at the end of the turn. */
+  /** Asks the owner to call the connection's `flush` at the end of the event-loop turn. */
   scheduleFlush(connection: Http1Connection): void;
-  /** Passes the socket to the other server. Unread bytes have been unshifted onto it. */
+  /** Passes the socket to the `node:http` server. Unread bytes have been unshifted onto it. */
   handOver(connection: Http1Connection, socket: Socket): void;
   /** Sends an error response and closes the socket. */
   refuse(code: RefusalCode, socket: Socket): void;
@@ -95,7 +99,10 @@ export class Http1Connection implements AnswerSink {
     socket.on('error', this.#onError).on('close', this.#onClose);
   }
 
-  /** Closes the connection once the requests in flight are answered. */
+  /**
+   * Closes the connection once the requests in flight are answered. Unrelated to the socket's
+   * 'drain' event.
+   */
   drain(): void {
     this.#draining = true;
     if (this.#state === 'open' && this.#isIdle) this.#end();
@@ -355,7 +362,7 @@ export class Http1Connection implements AnswerSink {
     return this.#hasNoRequests && this.#output === '';
   }
 
-  /** Starts the handover to the other server, which will read `unread` first. */
+  /** Starts the handover to the `node:http` server, which will read `unread` first. */
   #startHandover(unread: Buffer): void {
     this.#state = 'leaving';
     this.#pauseAndUnread(unread);

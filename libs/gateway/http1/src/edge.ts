@@ -1,8 +1,8 @@
 /**
- * The edge is a fast path that serves the busiest routes on sockets that another server accepts. At
- * the first request of any other kind, the socket is handed back with its unread bytes. The edge
- * owns what its connections share: the parser, the flush at the end of the event-loop turn, and the
- * timer for their timeouts.
+ * The hot edge: a fast path that serves the busiest routes directly on the sockets that `node:http`
+ * accepts. At the first request for any other route, the socket is handed over to `node:http` with
+ * its unread bytes. The edge owns what its connections share: the parser, the flush at the end of
+ * the event-loop turn, and the timer for their timeouts.
  */
 import type { Socket } from 'node:net';
 import { ResponseHeadEndings } from './answer.ts';
@@ -13,8 +13,8 @@ import type { Http1Request } from './request.ts';
 
 export interface Http1Options extends Pick<HeadSyntax, 'methods' | 'prefix' | 'fields'> {
   /**
-   * Returning false hands the connection over. Called before the body has arrived, possibly more
-   * than once.
+   * Whether the edge serves this request. Returning false hands the connection over. Called before
+   * the body has arrived, possibly more than once.
    */
   readonly serves: (target: string, head: RequestHead) => boolean;
   /** Like `serves`, but called once the body has arrived. By default every body is served. */
@@ -24,7 +24,7 @@ export interface Http1Options extends Pick<HeadSyntax, 'methods' | 'prefix' | 'f
    * not throw.
    */
   readonly handler: (request: Http1Request) => void;
-  /** Passes the socket to the other server for good, at a request boundary. */
+  /** Passes the socket to `node:http` for good, at a request boundary. */
   readonly handOver: (socket: Socket) => void;
   /**
    * Called for a request that was not received completely. May send a response, and must close the

@@ -2,9 +2,10 @@
  * Parses the head of a request in place: the request line and the header fields (RFC 9112, 3 and
  * 5).
  *
- * The parser accepts an unambiguous subset of what Node's parser accepts. Anything else gets the
- * verdict `unusual`, never an error response, and is handed over to Node's server. One parser
- * serves all connections of an edge; its members hold the last complete head until the next call.
+ * The parser accepts an unambiguous subset of what Node's parser accepts. An accepted head gets the
+ * verdict `whole`, and an incomplete one `partial`. Anything else gets `unusual`, never an error
+ * response, and is handed over to Node's server. One parser serves all connections of a hot edge;
+ * its public properties hold the last complete head until the next call.
  *
  * Invariants
  *   1. Node's parser reads a `whole` head the same way: same target, fields and body length.
@@ -57,7 +58,7 @@ const LENGTH_DIGITS_MAX = 15;
 export class HeadParser implements RequestHead {
   method = '';
   target = '';
-  /** The requested fields that the head contains, as alternating names and values. */
+  /** The head's fields that are listed in `HeadSyntax.fields`, as alternating names and values. */
   fields: readonly string[] = NO_FIELDS;
   headBytes = 0;
   bodyBytes = 0;

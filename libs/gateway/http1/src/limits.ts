@@ -1,6 +1,6 @@
 /**
- * The limits of the HTTP/1.1 fast path. A request that exceeds one of the first four is handed over
- * to the `node:http` server, not refused.
+ * The limits of the HTTP/1.1 fast path. A request that exceeds a limit on its size or on its number
+ * of socket reads is handed over to the `node:http` server, not refused.
  */
 export interface Http1Limits {
   /** The maximum size of the request line and all header fields together. */
@@ -17,11 +17,14 @@ export interface Http1Limits {
   /** The timeout from accepting a connection to its first byte. */
   readonly firstByteMsMax: number;
   /**
-   * The idle timeout between requests, which is announced to the peer. Also applies to a stalled
-   * response.
+   * The idle timeout between requests, which is announced to the peer. The same timeout applies to
+   * a response that the peer has stopped reading.
    */
   readonly idleMsMax: number;
-  /** The interval of timeout checks. A request that takes longer than this to arrive is handed over. */
+  /**
+   * The interval of timeout checks. A request that takes longer than this to arrive is handed over
+   * to `node:http`.
+   */
   readonly tickMs: number;
 }
 

@@ -1,4 +1,7 @@
-/** A complete request, with the methods to respond to it. The handler may keep references to its members. */
+/**
+ * A fully received request, with the methods to respond to it. The handler may keep references to
+ * the request's properties, such as `body`.
+ */
 import type { Socket } from 'node:net';
 import { assert } from '@kvstore/std';
 import { responseHead, type AnswerBody } from './answer.ts';
@@ -23,7 +26,7 @@ export class Http1Request {
   readonly target: string;
   /** When the request's first bytes were read, according to `performance.now()`. */
   readonly arrivedMs: number;
-  /** A view of the socket's read buffer. It retains at most 64 KiB besides its own bytes. */
+  /** A view of the socket's read buffer. Holding the view keeps at most 64 KiB of other bytes in memory. */
   readonly body: Buffer;
   /** The next request on the same connection. */
   next: Http1Request | undefined;
@@ -68,7 +71,10 @@ export class Http1Request {
     return this.head !== '';
   }
 
-  /** Returns the value of a field listed in the edge's `fields` option. `name` must be in lower case. */
+  /**
+   * Returns the value of a request header. Only the headers listed in the hot edge's `fields`
+   * option are available. `name` must be in lower case.
+   */
   field(name: string): string | undefined {
     const fields = this.#fields;
     for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];

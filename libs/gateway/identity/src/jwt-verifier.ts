@@ -91,7 +91,7 @@ export class JwtVerifier {
    */
   static async open(options: JwtOptions, parts: JwtParts): Promise<JwtVerifier> {
     for (const name of ['issuer', 'audience', 'userClaim'] as const) {
-      // jose treats an empty value as unset, and would skip that check.
+      // The JWT library, jose, treats an empty value as unset, and would skip that check.
       if (options[name] === '') throw configError(`the ${name} of tokens is empty`, 'Name it.');
     }
     const verifier = new JwtVerifier(options, parts);

@@ -3,9 +3,9 @@
  * machine.
  *
  * Invariant: where TLS is asked for, a password is sent and an answer is trusted only after the
- * server's certificate was verified. So the ldapts client gets a socket that has completed its
- * handshake. The library's own `startTLS` would keep bytes from before the handshake, and reconnect
- * without TLS.
+ * server's certificate was verified. So this file performs the handshake itself, and gives the
+ * finished socket to the ldapts library. The library's own `startTLS` is unsafe: it would keep
+ * unverified bytes from before the handshake, and reconnect without TLS.
  */
 import { once } from 'node:events';
 import { connect as connectPlain, type Socket } from 'node:net';
@@ -56,6 +56,8 @@ export async function withConnection<Result>(
   try {
     await once(plain, 'connect', { signal });
     if (security === 'start-tls') {
+      // A temporary client sends only the StartTLS request, which is an LDAP extended operation
+      // (`exop`).
       await clientOn(plain)
         .exop(START_TLS)
         .catch((error: unknown) => {

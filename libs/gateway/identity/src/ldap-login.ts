@@ -31,7 +31,10 @@ export interface LdapOptions {
   readonly tls?: ReadTls | undefined;
   /** DNs of the groups that `groupsOf` asks about. */
   readonly groups?: readonly string[];
-  /** Where `groupsOf` searches for the entry of a logon name. */
+  /**
+   * The DN below which `groupsOf` searches for the user's entry. Needed only if `userDn` is not a
+   * DN but a logon name, such as `{username}@example.org`.
+   */
   readonly userBase?: string | undefined;
   /** Whether to use StartTLS with `ldap://`. The default is true, unless the server is on this machine. */
   readonly startTls?: boolean | undefined;

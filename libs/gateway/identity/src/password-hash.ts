@@ -9,11 +9,12 @@ const COST = { N: 16_384, r: 8, p: 5 } as const;
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
 /**
- * Limits for externally supplied hashes, so that they cannot stall the process: 64 MiB, and three
- * times the duration of our own.
+ * Limits on the parameters of externally supplied hashes, so that checking a password cannot stall
+ * the process. `N_MAX` allows 64 MiB of memory, and `WORK_MAX` three times the duration of `COST`.
  */
 const N_MAX = 65_536;
 const WORK_MAX = 3 * COST.N * COST.p;
+/** The `maxmem` option of scrypt. It leaves room for overhead above the 64 MiB of `N_MAX`. */
 const MEMORY_MAX = 128 << 20;
 
 const BYTES_MIN = 8;

@@ -22,8 +22,10 @@ export function claimsOfToken(token: string): Claims {
 }
 
 /**
- * Many providers let people enter any `email` or `phone_number`, and say in a second claim whether
- * it is theirs (OpenID Connect Core, 5.1). Some send that claim as a string, and some leave it out.
+ * Whether the provider marks the claim `name` as unverified. Many providers let people enter any
+ * `email` or `phone_number`, and say in a second claim, such as `email_verified`, whether it is
+ * really theirs (OpenID Connect Core, 5.1). Some send the second claim as a string. Others omit it,
+ * which counts as verified.
  */
 export function isUnverified(payload: JWTPayload, name: string): boolean {
   const verified = claimIn(payload, `${name}_verified`);
@@ -42,6 +44,8 @@ export function groupsIn(payload: JWTPayload, name: string): TokenGroups {
   if (value !== undefined) {
     return { groups: [value].flat().filter((each) => typeof each === 'string') };
   }
+  // A provider may replace a long list of groups with a reference in `_claim_names`, which OpenID
+  // Connect calls a distributed claim.
   const isDistributed = memberOf(payload['_claim_names'], name) !== undefined;
   const whyNoGroups = isDistributed
     ? `The token has no claim ${name}, only a reference in _claim_names, which the store does not follow. Have the provider send fewer groups, or map application roles.`

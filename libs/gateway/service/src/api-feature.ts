@@ -41,7 +41,7 @@ interface FeatureDocs {
 interface OperationGroup {
   readonly name: string;
   readonly description: string;
-  /** The core group after which this group appears on the page. */
+  /** The core group after which this group appears in the API documentation. */
   readonly after: string;
 }
 
@@ -54,7 +54,7 @@ export interface GatewayParts {
   readonly metrics: MetricRegistry;
   /** Undefined if the gateway has one thread. Otherwise each thread opens the feature. */
   readonly thread?: GatewayThread | undefined;
-  /** The objects that the gateway's background work has provided. */
+  /** The objects that do the gateway's background work, looked up by class: `workers.find(RegionWorker)`. */
   readonly workers: Instances;
   /** Aborts when the gateway stops. */
   readonly stopping: AbortSignal;
@@ -76,7 +76,10 @@ export interface WorkerHost {
   readonly featureState: Instances;
 }
 
-/** The wrappers are applied once for each route, so a feature that is off adds nothing to a call. */
+/**
+ * The hooks that a feature's `open` returns. `wrapHandler` and `wrapEndpoint` run once for each
+ * route, not for each call, so a feature that is off costs a call nothing.
+ */
 export interface ApiHooks {
   /** Handlers find these objects by their class, in `OperationContext.featureState`. */
   readonly state?: readonly object[];
@@ -84,8 +87,8 @@ export interface ApiHooks {
   readonly keyMonitor?: KeyMonitor;
   /**
    * Creates the gate that every caller's write passes after its access check. The gate writes to
-   * `client`. Handlers look it up by class, like the objects in `state`. At most one feature may
-   * provide this hook.
+   * `client`. Handlers look the gate up by class, like the objects in `state`. At most one feature
+   * may provide this hook.
    */
   openWriteGate?(client: KvClient): WriteGate;
   /**
@@ -101,8 +104,8 @@ export interface ApiHooks {
    */
   readonly watchExpiryLimit?: WatchExpiryLimit | undefined;
   /**
-   * Looks up the index of a live query, and returns the range to watch. At most one feature may
-   * provide this hook.
+   * Looks up the index of a live query (a watch of an index), and returns the range to watch. At
+   * most one feature may provide this hook.
    */
   readonly resolveLiveQuery?: LiveQueryResolver;
   /** Called after the gateway's last request has ended. */
@@ -114,8 +117,8 @@ export interface ApiHooks {
 }
 
 /**
- * Accepts a list of features only if these features and the core together handle every declared
- * operation.
+ * A compile-time check, which accepts a list of features only if these features and the core
+ * together handle every declared operation.
  */
 export type HandlingAll<Features extends readonly ApiFeature[]> = [Unhandled<Features>] extends [
   never,

@@ -187,9 +187,9 @@ export class Calls {
 
   /**
    * Authenticates a connection that carries watches. A gateway that has just started knows no users
-   * yet, and would treat a user as anonymous. An ordinary request is authenticated again when it is
-   * refused, but such a connection is not. So if the credentials are still unchecked
-   * (`caller.verify` is set), the access rules are read first.
+   * yet, and would treat a user as anonymous. An ordinary request recovers from this, because it is
+   * authenticated again when it is refused. A watch connection gets no second try. So if the
+   * credentials are still unchecked (`caller.verify` is set), the access rules are read first.
    */
   async authenticateWatcher(credentials: Credentials): Promise<Caller | Failure> {
     const caller = await this.authenticate(credentials);
@@ -243,8 +243,9 @@ export class Calls {
     const audited = audit?.begin(call);
     const memory = call.memory ?? new AnswerMemory(this.#parts.gateway.answers, call);
     try {
-      // Some operations accept a ticket in their input instead of credentials, and their handler
-      // verifies it. Such input is decoded early, without a principal, to look for the ticket.
+      // Some operations accept a ticket (a token in the input) instead of credentials. The call
+      // then runs as anonymous, and its handler verifies the ticket. Such input is decoded early,
+      // without a principal, to look for the ticket.
       const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
       const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = pending instanceof Promise ? await pending : pending;
@@ -298,6 +299,10 @@ function isTraceable(call: Call): call is TraceableCall {
   return 'setTraceResponse' in call;
 }
 
+/**
+ * Whether the API declares a GET route for the operation. `ListAll`, the streamed form of `List`,
+ * has no declaration of its own.
+ */
 function isDeclaredRead(name: HandlerName): boolean {
   return name !== 'ListAll' && operationOf(name).routes.some(({ method }) => method === 'GET');
 }

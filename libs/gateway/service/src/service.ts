@@ -28,10 +28,10 @@ export interface ServiceParts
     Pick<CallsParts, 'features' | 'identity' | 'monitor' | 'audit' | 'log'> {
   readonly client: KvClient & FeedSource;
   readonly metrics: MetricRegistry;
-  /** Undefined, like `shared`, if the gateway has one thread. */
+  /** `thread` and `shared` are both undefined if the gateway has only one thread. */
   readonly thread?: GatewayThread | undefined;
   readonly shared?: SharedState | undefined;
-  /** Default: the budget of a large machine. */
+  /** The memory budget for answers. The default suits a large machine. */
   readonly answers?: AnswerBudget;
   /** The background workers of the features. A handler looks one up by its class in `featureState`. */
   readonly workers?: readonly FeatureWorker[];
@@ -70,6 +70,8 @@ export class Service {
     const hooks = parts.features.flatMap((each) => each.open?.(gateway) ?? []);
     // A feature may replace the cluster client that serves the callers' requests.
     const callersClient = soleHook(hooks, 'callersClient') ?? client;
+    // Every caller's write passes this gate after its access check, for example to be validated
+    // against a schema.
     const gate = soleHook(hooks, 'openWriteGate')?.(callersClient);
     const states = hooks.flatMap(({ state }) => state ?? []);
     if (gate !== undefined) states.push(gate);

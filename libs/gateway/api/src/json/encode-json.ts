@@ -16,7 +16,11 @@ import { JSON_MEMBER } from './parse-json.ts';
 import { onOneLine, type ValueForm, withJsonMember } from './value-form.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-/** `encoding` applies to all bytes fields of the message that contains the value. */
+/**
+ * Returns the JSON text of a value. All bytes fields of one message share one `encoding`: base64 if
+ * any of them needs it, and UTF-8 otherwise. The JSON object names it in an extra member, after the
+ * first bytes field.
+ */
 type Write = (value: unknown, encoding: Encoding, form: ValueForm) => string;
 
 interface Member {
@@ -29,8 +33,8 @@ interface Member {
 }
 
 /**
- * With the value form `json`, a stored JSON value is embedded as the member `json`, instead of as a
- * string in `value`.
+ * If the caller asks for the `ValueForm` 'json', a stored JSON value is embedded as it is, in a
+ * member named `json`, instead of as a string in `value`.
  */
 const INLINED: Member = {
   head: `"${JSON_MEMBER}":`,

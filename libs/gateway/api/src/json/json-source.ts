@@ -34,8 +34,8 @@ export class JsonSource {
 
   /**
    * Parses a valid object or array of bounded depth. Members named `exactMember` are not parsed
-   * fully: their objects and arrays become a `JsonSource`, and their numbers keep all digits.
-   * Throws `FieldError`.
+   * fully: their objects and arrays become a `JsonSource`, and their numbers keep all digits. If
+   * `exactMember` is `WHOLE_TEXT`, the whole text becomes one `JsonSource`. Throws `FieldError`.
    */
   static parse(text: string, exactMember: string): unknown {
     const whole = new JsonSource(text.trim(), { items: 0 });

@@ -181,8 +181,8 @@ function isPlain(code: number): boolean {
 }
 
 /**
- * Tests four bytes at once. The result has no byte with its high bit set if all four bytes pass
- * `isPlain`. Subtracting 0x20 sets the high bit of a control character. XOR turns a quote or
+ * Tests four bytes at once. If any of them fails `isPlain`, some byte of the result has its high
+ * bit set. Subtracting 0x20 sets the high bit of a control character. XOR turns a quote or
  * backslash into 0, and subtracting 1 then sets its high bit. A non-ASCII byte has that bit set
  * already.
  */

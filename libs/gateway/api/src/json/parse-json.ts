@@ -8,7 +8,7 @@ import { FieldError } from '../field-error.ts';
 import { JsonSource } from './json-source.ts';
 import { checkJsonSyntax, itemsIn } from './json-syntax.ts';
 
-/** The member that gives a value as JSON, in place of `value`. */
+/** The request member that holds a key's value as inline JSON, in place of the member `value`. */
 export const JSON_MEMBER = 'json';
 
 /**
@@ -19,8 +19,9 @@ export const JSON_MEMBER = 'json';
 const DENSE = { charsMin: 16 * 1024, items: 50_000, charsPerItem: 8 } as const;
 
 /**
- * Numbers inside members named `exactMember` are not rounded. In a dense text, an object or array
- * in such a member is left unparsed, as a `JsonSource`.
+ * Members named `exactMember` hold the user's documents, so numbers inside them are not rounded. If
+ * the text is dense (see `DENSE`), an object or array in such a member is left unparsed to save
+ * memory, and is returned as a `JsonSource`.
  */
 export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown {
   const text = decodeBody(bytes);

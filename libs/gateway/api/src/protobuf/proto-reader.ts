@@ -1,7 +1,7 @@
 /**
  * Reads the fields of a protobuf message in order (protobuf encoding, proto3). Bounds-checked and
- * strict: malformed input, including invalid UTF-8, throws `DecodeError`. Unknown fields, and known
- * ones with the wrong wire type, are skipped by the caller's `skip`.
+ * strict: malformed input, including invalid UTF-8, throws `DecodeError`. The caller uses `skip`
+ * for unknown fields, and `matchOrSkip` for known ones, whose wire type may be wrong.
  *
  * 64-bit integers are read as JavaScript numbers: exact up to 2^53, and rounded above that.
  */
@@ -79,7 +79,10 @@ export class ProtoReader {
     throw new DecodeError('a varint is too long');
   }
 
-  /** Reads a two's complement integer. Negative values are exact down to -2^53. */
+  /**
+   * Reads a two's complement integer. The sign is bit 63, the lowest bit of the varint's tenth
+   * byte. Negative values are exact down to -2^53.
+   */
   int64(): number {
     const start = this.#at;
     const value = this.uint64();
@@ -116,8 +119,8 @@ export class ProtoReader {
   bool(): boolean {
     const last = this.#at + VARINT_BYTES_MAX - 1;
     const value = this.uint64();
-    // Reject a varint of more than 64 bits. Other decoders drop the extra bits, and could read
-    // false where this one would read true.
+    // Reject a varint of more than 64 bits: nine bytes hold 63, so the tenth may only be 0 or 1.
+    // Other decoders drop the extra bits, and could read false where this one would read true.
     if (this.#at > last && (this.#bytes[last] as number) > 1)
       throw new DecodeError('a number has more than 64 bits');
     return value !== 0;

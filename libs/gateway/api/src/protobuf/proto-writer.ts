@@ -25,7 +25,10 @@ export class ProtoWriter {
   #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   #view = viewOf(this.#bytes);
   #offset = 0;
-  /** Size of the last message's length prefix in bytes, used as an estimate for the next message. */
+  /**
+   * The size in bytes that `entryMessage` leaves for a length prefix, estimated from earlier nested
+   * messages. If the estimate is wrong, the message has to be moved.
+   */
   #prefixBytes = 1;
 
   get length(): number {
@@ -34,7 +37,7 @@ export class ProtoWriter {
 
   /**
    * Lets the caller write up to `count` bytes directly at offset `length`. The caller must then
-   * call `commit`.
+   * call `commit` with the offset at which its bytes end.
    */
   reserve(count: number): DataView {
     this.#reserve(count);
@@ -185,8 +188,8 @@ export class ProtoWriter {
   }
 
   /**
-   * Writes `bytes[from, to)` as a string field. Invalid UTF-8 is replaced, because readers refuse
-   * the whole message for it.
+   * Writes `bytes[from, to)` as a string field. Invalid UTF-8 is replaced, because a decoder would
+   * otherwise refuse the whole message.
    */
   shortText(field: number, bytes: Uint8Array, from: number, to: number): this {
     if (from === to) return this;

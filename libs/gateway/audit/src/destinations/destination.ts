@@ -13,8 +13,8 @@ export interface Destination {
    */
   readonly refusal?: string | undefined;
   /**
-   * Registers a callback for late refusals. `listener` must trigger a `write`, even an empty one,
-   * which resends the refused lines.
+   * Registers a callback for the rejections that `refusal` describes. `listener` must trigger a
+   * `write`, even an empty one, which resends the refused lines.
    */
   onRefused?(listener: () => void): void;
   /**
@@ -29,11 +29,11 @@ export interface Destination {
   write(lines: Uint8Array, signal: AbortSignal): Promise<void>;
   /** Resolves when accepted lines survive a power failure. */
   sync?(): Promise<void>;
-  /** Does not wait for the peer. */
+  /** Closes without waiting for the receiving server. */
   close(): Promise<void>;
 }
 
-/** The fields of an `open` record. */
+/** The fields of the audit record `open`, which reports that a file was opened. */
 export interface OpenedFile {
   /** The size of the file when it was opened. */
   readonly offset: number;

@@ -1,6 +1,6 @@
 /**
  * One TCP or TLS connection to a syslog server. Infers from how the connection closed whether the
- * server may have refused the frames.
+ * server may have refused the frames (the syslog messages) that were sent.
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
@@ -86,8 +86,8 @@ export class SyslogConnection {
   async staysOpenFor(ms: number): Promise<boolean> {
     const { timers } = this.#time;
     const { promise, resolve } = Promise.withResolvers<void>();
-    // Wait for the end of the event loop turn: after this process stalls, timers run before the
-    // socket is polled.
+    // Wait for the end of the event loop turn, so that a pending disconnect is noticed: after this
+    // process stalls, timers run before the socket is polled.
     const timer = timers.after(ms, () => timers.endOfTurn(resolve));
     await Promise.race([promise, this.closed]);
     timer.cancel();

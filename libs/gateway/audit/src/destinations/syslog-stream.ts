@@ -11,7 +11,8 @@
  *   2. A new connection sends the kept frames first, in their order.
  *
  * The first write of a connection also waits for a probation period. An immediate refusal therefore
- * fails that write, and any administrative change that is waiting for its audit record.
+ * fails that write, and so also fails any administrative change that is waiting for its audit
+ * record.
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
@@ -58,7 +59,10 @@ export class SyslogStream {
     return ageMs > untilAgeMs ? undefined : reason;
   }
 
-  /** One call at a time. The caller keeps the frames of a call that fails. */
+  /**
+   * Must not be called concurrently. If a call fails, its frames are not kept here: the caller must
+   * pass them again.
+   */
   async write(frames: string, signal: AbortSignal): Promise<void> {
     if (this.#connection?.isOpen === false) await this.#connection.closed;
     signal.throwIfAborted();
@@ -92,7 +96,7 @@ export class SyslogStream {
     signal: AbortSignal,
   ): Promise<void> {
     // An abort leaves the connection open here, because on a slow link resending the kept frames
-    // takes several calls.
+    // can outlast several calls of `write`.
     await Promise.race([this.#resending, once(signal, 'abort')]);
     signal.throwIfAborted();
     await connection.closeOnAbort(signal, connection.write(frames));
@@ -106,6 +110,8 @@ export class SyslogStream {
     this.#wasRefused ||= connection.hasTlsAlert;
     if (this.#stage !== 'unproven') return;
     if (!connection.mayBeRefused) return this.#discardKeptFrames();
+    // Report the refusal until a new connection has lasted twice as long as this one, or long
+    // enough that an orderly close no longer suggests a refusal.
     const untilAgeMs = Math.min(2 * connection.ageMs, REFUSAL_AGE_MS_MAX.close);
     this.#lateRefusal = { reason: connection.refusal, untilAgeMs };
     this.onRefused?.();

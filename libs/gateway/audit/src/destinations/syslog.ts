@@ -36,6 +36,7 @@ const DATAGRAMS_AT_ONCE = 64;
 
 export class SyslogDestination implements Destination {
   readonly place: string;
+  /** Whether records leave this machine unencrypted. */
   readonly isPlain: boolean;
   readonly #options: SyslogOptions;
   /**
@@ -65,8 +66,10 @@ export class SyslogDestination implements Destination {
 
   write(lines: Uint8Array, signal: AbortSignal): Promise<void> {
     const { transport, priority } = this.#options;
+    // Records are ASCII, so the length of a string is its size in bytes.
     const texts = Buffer.from(lines).toString('latin1').split('\n').slice(0, -1);
     const messages = texts.map((line) => {
+      // Every record begins with `{"time":"` (`RECORD_START`), followed by its timestamp.
       const time = line.slice(RECORD_START.length, RECORD_START.length + TIME_LENGTH);
       return `<${priority}>1 ${time} ${this.#sender} ${line}`;
     });

@@ -6,8 +6,9 @@
  * after another for the whole server. This limits the working memory to twice the message size
  * limit, without blocking the event loop.
  *
- * Invariant: calls hold at most `heldBytesMax` of large decompressed messages plus one message, and
- * the same amount of small messages. Further messages wait in their compressed form.
+ * Invariant: small and large messages have separate budgets of `heldBytesMax` each. The
+ * decompressed messages that gRPC calls hold exceed a budget by at most one message. Further
+ * messages wait in their compressed form.
  */
 import { gunzip, gunzipSync, inflate, inflateSync } from 'node:zlib';
 import { assert } from '@kvstore/std';
@@ -21,7 +22,7 @@ export interface CompressedCall {
   readonly compressed: Buffer | undefined;
   /**
    * Called once, possibly synchronously, unless the call has ended. A call that receives a buffer
-   * must `release` it.
+   * must later invoke `Decompressor.release`.
    */
   onDecompressed(result: Buffer | Status): void;
 }

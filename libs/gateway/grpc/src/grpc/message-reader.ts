@@ -1,9 +1,9 @@
 /**
  * Splits the body of a request into messages (gRPC, Length-Prefixed-Message).
  *
- * A message within one chunk is delivered as a view of it. In three cases it is collected in a
- * buffer instead: it must wait for the end of its request, it arrives in parts, or it is
- * compressed. The buffer grows with the received bytes, never with the length that the prefix
+ * A message within one chunk is delivered as a view of that chunk. In three cases a message is
+ * collected in a buffer instead: it must wait for the end of its request, it arrives in parts, or
+ * it is compressed. The buffer grows with the received bytes, never with the length that the prefix
  * claims. All calls of the server share a budget for these buffers. `release` gives the bytes back.
  */
 import { PREFIX_BYTES } from './response.ts';
@@ -153,8 +153,8 @@ export class MessageReader {
   #ensureCapacity(needed: number): boolean {
     const old = this.#collected as Buffer;
     if (needed <= old.length) return true;
-    // Grow to a power of two. A stream's initial flow-control window is one too, so data within
-    // that window never takes more budget than the window's size.
+    // Grow to a power of two. A stream's initial flow-control window is also a power of two, so
+    // rounding up never makes the buffer larger than that window while the data fits in it.
     const size = Math.min(
       this.#length,
       Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),

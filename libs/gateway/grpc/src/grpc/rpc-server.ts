@@ -37,7 +37,7 @@ export interface RpcServerOptions {
    */
   readonly bufferedBytesMax: number;
   readonly limits?: Partial<Http2Limits>;
-  /** Called when a handler throws. Its caller gets INTERNAL. */
+  /** Called when a handler throws. The client gets the status INTERNAL. */
   readonly onError: (error: unknown) => void;
   /** Called with the first connection, and twice a second while there are connections. */
   readonly onTick?: () => void;
@@ -108,7 +108,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     }));
   }
 
-  /** Like `bidiStream`, for a handler that keeps state or continues after the caller's last message. */
+  /** Like `bidiStream`, for a handler that keeps state or continues after the client's last message. */
   duplexStream(path: string, handler: BidiHandler): void {
     this.#register(path, { kind: 'bidi', handler });
   }

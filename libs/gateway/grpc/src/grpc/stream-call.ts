@@ -6,8 +6,8 @@
  * Invariants
  *   1. A writer that waits after `write` returns false is never cut off because of unsent bytes. At
  *      most `HIGH_WATER_BYTES` plus one message are queued here.
- *   2. A writer that does not wait is cut off when `WAITING_BYTES_MAX` plus one message would be
- *      exceeded.
+ *   2. A writer that does not wait is cut off if it writes while more than `WAITING_BYTES_MAX` are
+ *      queued.
  *   3. `onEnd` is called once, unless `end` was called before. Afterwards nothing is called or
  *      sent.
  */
@@ -27,7 +27,7 @@ import {
 } from './response.ts';
 import { StatusCode, type Status } from './status.ts';
 
-/** The per-stream share of a connection's 64 MiB (`queuedBytesMax`), with 1,024 streams. */
+/** A connection may queue 64 MiB (`queuedBytesMax`). This is the share of one of its 1,024 streams. */
 const HIGH_WATER_BYTES = 64 * 1024;
 const LOW_WATER_BYTES = 16 * 1024;
 const WAITING_BYTES_MAX = 1024 * 1024;
@@ -48,7 +48,10 @@ const TOO_SLOW: Status = {
 export type StreamHandler = (message: Buffer, call: StreamCall) => void;
 
 export class StreamCall implements StreamReceiver {
-  /** False exempts the call from the time limit for sending a whole request. */
+  /**
+   * Whether the peer is expected to finish its request soon. If false, the time limit for sending a
+   * whole request does not apply.
+   */
   readonly endsSoon: boolean = false;
   /**
    * Called after `write` has returned `false`, when the peer has read enough and `write` may be
@@ -68,7 +71,7 @@ export class StreamCall implements StreamReceiver {
   #headersSent = false;
   #isFull = false;
   #isEnded = false;
-  /** A single message is being sent in parts. */
+  /** True while `writeInParts` sends its message. */
   #isWriting = false;
 
   constructor(
@@ -151,8 +154,8 @@ export class StreamCall implements StreamReceiver {
   /**
    * Sends one message of `length` bytes in parts, and ends the call. The next part is requested
    * when the peer has read most of the previous part, so the message is never fully in memory.
-   * Closes `parts` early if the call ends. If `parts` throws, the error is rethrown, and the call
-   * must be ended with its status.
+   * Closes `parts` early if the call ends. If `parts` throws, the error is rethrown, and the
+   * handler must end the call with the status for that error.
    */
   async writeInParts(length: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
     assert(length <= this.#limits.responseBytesMax, 'the message is too large');
@@ -246,8 +249,9 @@ export class StreamCall implements StreamReceiver {
   }
 
   /**
-   * Ends the call from this side. Queued messages are dropped by a reset. Clients derive the status
-   * from the reset's code (gRPC, PROTOCOL-HTTP2.md); the default code means RESOURCE_EXHAUSTED.
+   * Ends the call from this side, at once. If nothing is queued, `status` is sent. Otherwise the
+   * stream is reset with `code`, which drops the queued messages, and clients derive the status
+   * from that code (gRPC, PROTOCOL-HTTP2.md). The default code means RESOURCE_EXHAUSTED.
    */
   protected cut(status: Status, code: ErrorCode = ErrorCode.enhanceYourCalm): void {
     if (this.#isEnded) return;

@@ -1,7 +1,8 @@
 /**
- * A call with one request message and one response message. This is the fast path. If the message
- * arrives in one piece with the end of the stream, it is a view of the received chunk. The response
- * is written together with its headers and trailers. No promise, emitter or stream is created.
+ * A call with one request message and one response message. This is the fast path. If the request
+ * message arrives in one piece with the end of the stream, the handler gets a view of the received
+ * chunk, without a copy. The response is written together with its headers and trailers. No
+ * promise, emitter or stream is created.
  *
  * Invariants
  *   1. The handler is called at most once, when the whole request has arrived.
@@ -92,7 +93,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     return this.#stream.isBackedUp;
   }
 
-  /** Bytes of the response that wait for a window or the socket. */
+  /** Bytes of the response that wait for a flow-control window or the socket. */
   get unsentBytes(): number {
     return this.#stream.queuedBytes;
   }
@@ -229,6 +230,10 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     return this.#reader?.isCompressed === true ? HEADERS_WITH_CODINGS : RESPONSE_HEADERS;
   }
 
+  /**
+   * Whether the range is exactly one uncompressed message within the size limit. A message's prefix
+   * is a compression flag (one byte) and a length (four bytes).
+   */
   #isWhole(bytes: Buffer, start: number, end: number): boolean {
     const length = end - start - PREFIX_BYTES;
     return (

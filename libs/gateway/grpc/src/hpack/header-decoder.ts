@@ -1,10 +1,10 @@
 /**
  * Decodes header blocks (RFC 7541, sections 3 and 6) with the dynamic table of one connection.
  *
- * If a list is larger than `listBytesMax` (RFC 9113, section 6.5.2: 32 octets per field besides its
- * text), it is decoded to its end, so that the table stays in sync with the peer. Its fields are
- * dropped, and `tooLarge` is set. A limit on the encoded size alone would not do, because a
- * one-octet index may expand to 4 KiB.
+ * If a block's list of decoded fields is larger than `listBytesMax` (RFC 9113, section 6.5.2: 32
+ * octets per field besides its text), it is decoded to its end, so that the table stays in sync
+ * with the peer. Its fields are dropped, and `tooLarge` is set. A limit on the encoded size alone
+ * would not do, because a one-octet index may expand to 4 KiB.
  *
  * An invalid block throws `HpackError`, and the decoder cannot be used afterwards. For a block in
  * parts, `SplitBlock` calls `begin`, then `add` and `skipField` as often as needed, then `finish`.
@@ -118,6 +118,8 @@ export class HeaderDecoder {
     indexed: boolean,
   ): number {
     const integer = this.#integer;
+    // The table index of the field's name begins in the low `bits` bits of the first octet. 0 means
+    // that the name follows as a string.
     const index = integer.read(bytes, start, end, bits);
     let at = integer.at;
     let name: string;
@@ -146,6 +148,7 @@ export class HeaderDecoder {
     if (to > end) throw new BlockEndsError('a header string passes the end of its block');
     integer.at = to;
     if ((bytes[start] as number) < 0x80) return bytes.toString('latin1', from, to);
+    // The shortest Huffman code has 5 bits, which bounds the decoded length.
     const room = Math.ceil((length * 8) / 5);
     if (scratch.length < room) scratch = Buffer.allocUnsafeSlow(room);
     return scratch.toString('latin1', 0, decodeHuffman(bytes, from, to, scratch));

@@ -4,8 +4,8 @@
  *
  * The code is canonical, so the lengths define it completely. The decoder is an automaton that
  * processes four bits per step. The shortest code has five bits, so a step gives at most one
- * symbol. Padding must be shorter than an octet and consist of ones, the beginning of EOS. EOS
- * itself is an error.
+ * symbol. Padding must be shorter than an octet and consist of ones, which is how the code of the
+ * end-of-string symbol (EOS) begins. EOS itself is an error.
  */
 import { HpackError } from './hpack-error.ts';
 
@@ -31,7 +31,11 @@ const NODES = EOS;
 const FAILED = NODES;
 
 const { children, endsWell } = buildTree();
-/** For each state and four bits: the next state, shifted by 9, and the symbol or `NO_SYMBOL`. */
+/**
+ * The transition table, indexed by `(state << 4) | nibble`. A state is an inner node of the tree.
+ * Each element has the decoded symbol or `NO_SYMBOL` in its low 9 bits, and the next state above
+ * them. `NO_SYMBOL` is also the mask for those 9 bits.
+ */
 const steps = buildSteps();
 
 /**

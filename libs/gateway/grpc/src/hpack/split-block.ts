@@ -1,8 +1,8 @@
 /**
  * A header block that arrives in parts. Complete fields are decoded at once, and only an incomplete
- * one is kept. A literal of more than 32 KiB is skipped: it exceeds the size limits of the header
- * list and of HPACK's dynamic table, so only its length matters. So a block of any size needs the
- * same memory.
+ * one is kept. A literal (a field that is spelled out, not indexed) of more than 32 KiB is skipped:
+ * it fits neither the header list nor HPACK's dynamic table, so only its length matters. Memory is
+ * therefore bounded, whatever the size of the block.
  */
 import type { HeaderDecoder, HeaderList } from './header-decoder.ts';
 import { BlockEndsError } from './hpack-error.ts';
@@ -10,7 +10,7 @@ import { IntegerReader } from './integer.ts';
 
 /**
  * The most bytes kept of an incomplete field. Huffman coding takes at most 30 bits per octet, so a
- * longer literal decodes to more than 8 KiB.
+ * longer literal decodes to more than 8 KiB, which is too large to be accepted.
  */
 const HELD_BYTES_MAX = 32 * 1024;
 const NOTHING = Buffer.alloc(0);
@@ -37,6 +37,7 @@ export class SplitBlock {
     const rest = part.subarray(skipped);
     const bytes =
       this.#partialField.length === 0 ? rest : Buffer.concat([this.#partialField, rest]);
+    // The decoder returns how many bytes it has consumed. The rest is an incomplete field.
     const field = bytes.subarray(this.#decoder.add(bytes));
     if (field.length <= HELD_BYTES_MAX) {
       this.#partialField = Buffer.from(field);
@@ -64,8 +65,8 @@ function literalEnd(bytes: Buffer): number {
   const integer = new IntegerReader();
   const end = bytes.length;
   let at = 0;
-  // A literal starts with the table index of its name, which has a 6-bit or 4-bit prefix. Index 0
-  // means that the name follows as a string.
+  // A literal starts with the table index of its name, an HPACK integer that begins in the low 6 or
+  // 4 bits of the first byte. Index 0 means that the name follows as a string.
   if (integer.read(bytes, 0, end, addsToDynamicTable(bytes) ? 6 : 4) === 0) {
     const nameLength = integer.read(bytes, integer.at, end, 7);
     at = integer.at + nameLength;

@@ -39,7 +39,7 @@ export interface RequestHandler<Request> {
 const IDLE_FRAMES_PER_STREAM = 2;
 
 export class Http2Connection<Request = unknown> implements SenderHost {
-  /** The current time. The session sets it. */
+  /** The current time. `Http2Session` sets it. */
   nowMs: number;
   /** When the last stream was closed. */
   idleSinceMs: number;
@@ -51,6 +51,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   readonly #block: HeaderBlock;
   readonly #peer = new PeerSettings();
   readonly #streams = new Map<number, Http2Stream>();
+  /**
+   * Recent streams that this side ended while the peer was still sending. Late frames on them are
+   * not an error.
+   */
   readonly #closed = new ClosedStreams();
   readonly #resets: TokenBucket;
   readonly #idleFrames: TokenBucket;
@@ -61,10 +65,14 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #workingStreamCount = 0;
   /** Streams that were answered since the last reset. Each refunds one token to the budget of resets. */
   #answered = 0;
+  /** The initial receive window of each stream. */
   readonly #firstWindow: number;
   #receiveWindow: number;
   #settingsSeen = false;
-  /** Streams with higher ids are refused, as GOAWAY has said. */
+  /**
+   * Streams with higher ids are refused, as GOAWAY has announced. Before GOAWAY it is the highest
+   * possible id, 2^31-1, which equals `WINDOW_MAX`.
+   */
   #idMax = WINDOW_MAX;
 
   constructor(options: {
@@ -196,8 +204,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       if (awaitsRequestEnd && stream.arrivedMs < beforeMs)
         this.resetStream(stream, ErrorCode.cancel);
     }
-    // gRPC clients report this code as RESOURCE_EXHAUSTED, whereas `cancel` would look like their
-    // own cancellation.
+    // gRPC clients report `enhanceYourCalm` as RESOURCE_EXHAUSTED, whereas `cancel` would look like
+    // their own cancellation.
     for (const stream of this.#sender.stalledStreams(beforeMs)) {
       this.resetStream(stream, ErrorCode.enhanceYourCalm);
     }
@@ -392,7 +400,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     else this.#output.writeFrame(FrameType.ping, Flag.ack, 0, payload);
   }
 
-  /** The stream with this id. Undefined if it is closed. */
+  /**
+   * Returns the stream with this id, or undefined if it is closed. Throws if the stream was never
+   * opened ("idle" in RFC 9113).
+   */
   #findOpenStream(id: number, what: string): Http2Stream | undefined {
     const recent = this.#recent;
     if (recent?.id === id) return recent;
@@ -404,7 +415,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   /**
    * Handles DATA or HEADERS after the end of a stream. Body bytes that were in flight when this
-   * side ended are not charged to the budget.
+   * side ended are not charged to the budget of idle frames.
    */
   #onFrameAfterEnd(id: number, stream: Http2Stream | undefined, hasBytes: boolean): void {
     if (stream !== undefined) return this.#streamError(stream, ErrorCode.streamClosed);

@@ -68,7 +68,7 @@ export class Http2Server implements SessionOwner {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Serves an existing connection. Its chunks must never be overwritten. */
+  /** Serves an existing connection. The stream must never reuse the memory of a chunk that it has emitted. */
   accept(socket: Duplex): void {
     if (this.#closing || this.#sessions.size >= this.#limits.connectionsMax) {
       socket.destroy();

@@ -1,9 +1,12 @@
 /** Limits for what one peer can make this side hold or do. */
 export interface Http2Limits {
   readonly connectionsMax: number;
-  /** Streams of a connection that are open, or whose work continues after a reset. */
+  /**
+   * The limit on the streams of one connection. A stream that was reset still counts while its
+   * handler keeps working.
+   */
   readonly streamsMax: number;
-  /** Decoded size of a request's fields, as RFC 9113 counts it. */
+  /** The limit on the decoded size of a request's header fields, as RFC 9113 counts it. */
   readonly headerListBytesMax: number;
   /**
    * The limit on the encoded size of a header block, over all its frames. Exceeding it ends the
@@ -17,12 +20,13 @@ export interface Http2Limits {
   /** Reading pauses while more bytes than this wait for the peer. */
   readonly outputBytesMax: number;
   /**
-   * New streams are refused while more bytes of responses than this wait for the peer's windows.
+   * New streams are refused while more bytes of responses than this wait for room in the peer's
+   * flow-control windows.
    */
   readonly queuedBytesMax: number;
   /**
    * Limits for streams that the peer resets or makes this side reset: a burst size and a rate per
-   * second. Each answered stream allows one more.
+   * second. Each stream that is answered earns the peer one additional reset.
    */
   readonly resetBurst: number;
   readonly resetsPerSecond: number;
@@ -32,20 +36,26 @@ export interface Http2Limits {
   /** Time from the accepted socket to the peer's SETTINGS. */
   readonly handshakeMsMax: number;
   /**
-   * After this time without a byte from the peer, a PING is sent. If nothing arrives, the
-   * connection ends.
+   * After this time without a byte from the peer, a PING is sent. If nothing arrives within
+   * `keepaliveTimeoutMs`, the connection ends.
    */
   readonly keepaliveMs: number;
   readonly keepaliveTimeoutMs: number;
   /** After this time without a stream, GOAWAY is sent. */
   readonly idleMsMax: number;
-  /** Time for a stream to send its whole request, and for a response to make progress. */
+  /**
+   * The time limit for a stream to send its whole request. The same limit applies to a response
+   * that makes no progress.
+   */
   readonly stalledMsMax: number;
   /** Time for the peer of a closed connection to read what was written. */
   readonly lingerMsMax: number;
 }
 
-/** The initial receive window of a stream. A request that waits for memory holds no more than this. */
+/**
+ * The initial receive window of a stream. While a request waits for memory, the peer can send no
+ * more of it than this.
+ */
 export const FIRST_WINDOW_BYTES = 64 * 1024;
 
 export function firstWindowOf({ streamWindowBytes }: Http2Limits): number {

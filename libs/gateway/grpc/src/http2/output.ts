@@ -1,6 +1,6 @@
 /**
  * Collects what a connection sends. Frames are appended to one buffer, which is written at the end
- * of the event-loop turn, however many responses it has.
+ * of the event-loop turn, so that many responses share one write.
  *
  * Buffers come from a pool. A buffer may be reused only when the socket no longer refers to it. For
  * a `net.Socket` (or TLS over one), that is so if nothing is queued after `write`. Other streams
@@ -67,7 +67,8 @@ export class Output {
     this.bytes = NONE;
     const socket = this.socket;
     if (!socket.writable) return recycle(bytes);
-    // Copy a chunk that must wait, because even a short chunk would keep its whole buffer in use.
+    // Copy the chunk if the socket will queue it, because even a short chunk would keep its whole
+    // buffer out of the pool.
     const copied = !this.#canReuseBuffers || socket.writableLength > 0;
     const chunk = bytes.subarray(0, length);
     if (!socket.write(copied ? Buffer.from(chunk) : chunk)) this.#blocked = true;

@@ -11,7 +11,8 @@
  *      the windows and the number of streams.
  *   4. `queuedBytes` is the sum over all queues.
  *
- * A small response that fits needs no queue: its three frames are written at once.
+ * A small response that fits needs no queue: its three frames (headers, DATA and trailers) are
+ * written at once.
  */
 import type { Duplex } from 'node:stream';
 import {
@@ -33,7 +34,10 @@ export interface SenderHost {
   readonly nowMs: number;
   /** The last frame of the response was written. */
   onLocalEnd(stream: Http2Stream): void;
-  /** The work for the stream has ended, even if the stream no longer exists. */
+  /**
+   * The stream's call has handed over its whole response, and no longer counts as in progress. May
+   * be called more than once, and for a stream that no longer exists.
+   */
   onWorkEnd(stream: Http2Stream): void;
   resetStream(stream: Http2Stream, code: ErrorCode): void;
 }
@@ -51,7 +55,10 @@ export class Sender implements StreamSender {
   readonly #host: SenderHost;
   readonly #queuedBytesMax: number;
   readonly #waiting = new Set<Http2Stream>();
-  /** Streams whose receivers must be notified that they have room. */
+  /**
+   * Streams whose queue has room again. `pump` notifies their `receiver`, which is the local
+   * handler of the stream, not the peer.
+   */
   #drainedStreams: Http2Stream[] = [];
   #window = WINDOW_DEFAULT;
   #queuedBytes = 0;
@@ -201,7 +208,10 @@ export class Sender implements StreamSender {
     while (stream.queue !== undefined && !this.#output.isBlocked && this.#sendFrame(stream));
   }
 
-  /** Returns false if the stream no longer exists. Its work is then reported as ended. */
+  /**
+   * Returns false if the stream no longer exists, or its response is already complete. `onWorkEnd`
+   * is then called.
+   */
   #maySendElseEndWork(stream: Http2Stream): boolean {
     if (stream.alive && stream.localOpen && stream.trailers === undefined) return true;
     this.#host.onWorkEnd(stream);

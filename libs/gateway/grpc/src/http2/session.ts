@@ -1,14 +1,14 @@
 /**
- * One connection with its socket: reading, pauses, time limits, and the two ways in which it can
- * end.
+ * An HTTP/2 session, that is, one connection with its socket: reading, pauses, time limits, and the
+ * two ways in which it can end.
  *
  *   open ── drain() ──► draining ── nothing left ──► ended ── socket closed ──► closed
  *     └─── an error of the peer, or a time limit ────┘
  *
  * Draining follows RFC 9113, section 6.8. First comes a GOAWAY that refuses nothing, with a PING.
- * When the peer has answered the PING, a GOAWAY with the last stream follows. After the end, data
- * from the peer is read and dropped for a moment. Closing at once would reset the connection before
- * the peer has read GOAWAY.
+ * When the peer has answered the PING, a GOAWAY with the last stream follows. In the state `ended`,
+ * data from the peer is read and dropped for a moment. Closing at once would reset the connection
+ * before the peer has read GOAWAY.
  */
 import type { Duplex } from 'node:stream';
 import { HpackError } from '../hpack/hpack-error.ts';
@@ -171,7 +171,8 @@ export class Http2Session {
   }
 
   /**
-   * The socket has sent its data. This also counts as a sign of life: a slow reader still reads.
+   * Handles the socket's 'drain' event, which is unrelated to `drain()`: the socket has sent its
+   * buffered data. This also counts as a sign of life, because the peer is reading, however slowly.
    */
   #onSocketDrain(): void {
     const nowMs = performance.now();
@@ -208,8 +209,9 @@ export class Http2Session {
   }
 
   /**
-   * Ends the session only once all responses are handed to the kernel, because the connection is
-   * cut soon afterwards.
+   * Ends a draining session once no stream is open, and all responses are handed to the kernel.
+   * Output that was still buffered could be lost, because the socket is destroyed `lingerMsMax`
+   * after the end.
    */
   #maybeEnd(): void {
     if (!this.#hasSentFinalGoaway || this.#connection.streamCount > 0) return;

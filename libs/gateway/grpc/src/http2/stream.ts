@@ -15,7 +15,10 @@ import type { SendQueue } from './send-queue.ts';
  * referenced.
  */
 export interface StreamReceiver {
-  /** Whether the request is a single message. A peer that does not end it in time is cut off. */
+  /**
+   * Whether the request is expected to end soon, because it is a single message. A peer that does
+   * not end it in time is cut off.
+   */
   readonly endsSoon: boolean;
   /** A part of the body. */
   data(bytes: Buffer, start: number, end: number): void;
@@ -45,7 +48,7 @@ export interface StreamSender {
   sendMessage(stream: Http2Stream, prefix: Buffer, message: Uint8Array): void;
   sendTrailers(stream: Http2Stream, block: Buffer): void;
   abort(stream: Http2Stream, code: ErrorCode): void;
-  /** Whether more bytes wait on the connection than it should hold. */
+  /** Whether the bytes queued on the connection exceed its memory limit. */
   readonly isOverfull: boolean;
   /** Whether the peer is far behind with reading. */
   readonly isBackedUp: boolean;
@@ -62,11 +65,17 @@ export class Http2Stream {
   remoteOpen = true;
   /** Whether the last frame of the response is still to be sent. */
   localOpen = true;
-  /** Whether the stream counts as having work in progress. */
+  /**
+   * Whether the request is still being handled. Such a stream counts against the connection's
+   * stream limit, even after a reset.
+   */
   working = true;
   /** True until the stream is closed or reset. */
   alive = true;
-  /** While it is set, the receive window is not opened again. `resume` clears it. */
+  /**
+   * While true, the receive window is not replenished, so the peer soon has to stop sending.
+   * `resume` clears this flag.
+   */
   isPaused = false;
   receivedBytes = 0;
   receiveWindow: number;
@@ -79,7 +88,7 @@ export class Http2Stream {
   roomBelow = -1;
   /** Sent when the queue is empty. */
   trailers: Uint8Array | undefined;
-  /** When the queue last made progress. */
+  /** The timestamp at which the queue last made progress. */
   movedMs = 0;
   readonly #sender: StreamSender;
   readonly #replenishReceiveWindow: (stream: Http2Stream) => void;

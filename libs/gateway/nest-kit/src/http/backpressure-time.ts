@@ -13,7 +13,10 @@ const CHECK_MS_MIN = 100;
 /** For each streamed request, a function that returns how long its handler has paused reading so far. */
 const pausedMsByRequest = new WeakMap<IncomingMessage, () => number>();
 
-/** Yields the parts of a body. The caller has to limit the time that it spends on each. */
+/**
+ * Yields the parts of a body, and counts the time that the caller spends on each part as paused.
+ * That time is exempt from the request's limit, so the caller must bound it.
+ */
 export async function* excludingBackpressure<Part>(
   request: IncomingMessage,
   parts: AsyncIterable<Part>,

@@ -1,7 +1,7 @@
 /**
  * Limits the total body size of the requests in flight, from the arrival of their headers until
  * they are answered. A request that does not fit waits with its body unread, so TCP holds its
- * client back. A single request always fits.
+ * client back. A request that is alone always fits, whatever its size.
  *
  * Small bodies have a queue of their own, and never wait for the large ones of other connections.
  */
@@ -27,7 +27,10 @@ export class BodyRoom {
   readonly #options: BodyMemoryLimiterOptions;
   readonly #small: ByteSemaphore;
   readonly #large: ByteSemaphore;
-  /** The last waiting request of each connection. Requests that are pipelined behind it join its queue. */
+  /**
+   * The last waiting request of each connection. Requests that are pipelined behind it join the
+   * same queue, whatever their size, so that they cannot overtake it.
+   */
   readonly #lastWaiting = new WeakMap<
     Socket,
     { readonly request: IncomingMessage; readonly queue: ByteSemaphore }
@@ -42,8 +45,8 @@ export class BodyRoom {
   }
 
   /**
-   * Reserves memory for the body, and calls `callback` once, unless the client disconnects. The
-   * argument is false if the queue is full or the wait times out. The memory is released when
+   * Reserves memory for the body, and calls `callback` once, unless the client disconnects.
+   * `hasRoom` is false if the queue is full or the wait times out. The memory is released when
    * `response` closes.
    */
   reserve(

@@ -56,7 +56,10 @@ export class CrossOrigin {
     return !this.#allowsAnyOrigin && this.#exactOrigins.size === 0 && this.#patterns.length === 0;
   }
 
-  /** Returns the CORS response headers for a request with this `Origin`. */
+  /**
+   * Returns the CORS response headers for a request with this `Origin`. `target` is the request's
+   * URL as it was sent.
+   */
   fieldsFor(origin: string | undefined, target: string): FlatFields {
     const allowed = this.#allowedFor(origin, target);
     if (allowed === undefined) return this.#vary;
@@ -117,7 +120,10 @@ function matches(origin: string, [scheme = '', domain = '']: readonly string[]):
   return origin === scheme + subdomain + domain && SUBDOMAIN.test(subdomain);
 }
 
-/** `site` is the request's `Sec-Fetch-Site` header. */
+/**
+ * `site` is the request's `Sec-Fetch-Site` header. `same-site` means another origin of the same
+ * site, such as a subdomain.
+ */
 export function isCrossOrigin(site: unknown): boolean {
   return site === 'cross-site' || site === 'same-site';
 }

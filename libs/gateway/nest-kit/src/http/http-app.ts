@@ -142,8 +142,9 @@ export class HttpApp {
   }
 
   /**
-   * Routes each connection to a front listener, which passes it on by calling `serve`. Call it
-   * after `serveHot`, and before `listen`.
+   * Routes each connection to the front listener that `open` creates. The listener passes a
+   * connection on to the HTTP server by calling `serve`. Call this method after `serveHot`, and
+   * before `listen`.
    */
   setFrontListener(open: (serve: (socket: Socket) => void) => FrontListener): void {
     const server = this.#server;
@@ -186,7 +187,7 @@ export class HttpApp {
   /**
    * Stops accepting connections, gives requests in flight up to `graceMs` to finish, then runs the
    * modules' shutdown hooks. Idle connections are closed immediately. `drained` must resolve when
-   * the connections passed to `createAcceptor` have closed.
+   * the connections served through the function from `createAcceptor` have closed.
    */
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
     // Repeat the sweep, because Node closes only the connections that are idle when it stops
@@ -227,8 +228,8 @@ function fastifyAdapter(
     http: {
       maxHeaderSize: limits.headerBytesMax,
       headersTimeout: limits.headersTimeoutMs,
-      // Checked less often, because Node's timer runs even without connections, and would wake an
-      // idle process every second.
+      // Node checks its timeouts at a multiple of `timeoutCheckMs`, because its timer runs even
+      // without connections, and would otherwise wake an idle process every second.
       connectionsCheckingInterval: 5 * limits.timeoutCheckMs,
       // Node would refuse a missing Host header without a problem document, so `configure` makes
       // this check instead.

@@ -14,11 +14,11 @@ export type AuthMethod = (typeof AUTH_METHODS)[number];
 
 export interface Role {
   readonly name: string;
-  /** Permissions in which `${` is literal text. */
+  /** Permissions without claim placeholders. Unlike in `claim_permissions`, `${` is literal text here. */
   readonly permissions: readonly string[];
   /**
-   * Permissions with claim placeholders, such as `${sub}`. Gateways up to 0.3.0 ignore this field,
-   * and so grant less.
+   * Permissions with claim placeholders, such as `${sub}`. Gateways of version 0.3.0 and older
+   * ignore this field, and so grant less.
    */
   readonly claim_permissions?: readonly string[];
 }
@@ -58,7 +58,10 @@ export interface AccessDocument {
 export const NO_DOCUMENT: AccessDocument = { roles: [], users: [] };
 
 const ROLE = /^[A-Za-z0-9][\w.-]{0,62}$/;
-/** Principals that no user can have. */
+/**
+ * Names that no user may have, because the store uses them as the principals of its own token and
+ * of requests without credentials.
+ */
 const RESERVED: ReadonlySet<string> = new Set(['token', 'anonymous']);
 /**
  * The methods that use `Authorization: Basic`. Their user names cannot contain a colon, because the
@@ -99,6 +102,7 @@ function roleFault({ name, permissions, claim_permissions = [] }: Role): string 
     ...permissions.map(parsePermission),
     ...claim_permissions.map(parseClaimPermission),
   ];
+  // For an invalid permission, the parsers return a string with the reason.
   const fault = parsed.find((each) => typeof each === 'string');
   return fault && `has an invalid permission: ${fault}`;
 }

@@ -49,7 +49,10 @@ export class Access implements AccessView {
   #reading: Promise<void> | undefined;
   #stopped = false;
 
-  /** `initial` is written to a store that has no rules, and is in force until the store has rules. */
+  /**
+   * `initial` holds the rules from the configuration. They apply until the store has rules, and are
+   * written to a store that has none.
+   */
   constructor(log: EventLog, initial?: AccessDocument, thread?: GatewayThread) {
     this.#log = log;
     this.#threads = thread?.channel<number>('access rules', (revision) =>
@@ -113,12 +116,18 @@ export class Access implements AccessView {
     await this.#client?.get({ ...PROBE, ...EVENTUAL }, EVENTUAL_READ_MS);
   }
 
-  /** Resolves once it is known whether the store has rules, which may take until the store is ready. */
+  /**
+   * Resolves once this gateway knows whether the store has rules. That may mean waiting for the
+   * store to become ready.
+   */
   async waitUntilKnown(): Promise<void> {
     while (!this.#stopped && (await this.refresh(READ_MS)) !== undefined) await pause();
   }
 
-  /** Compares the configuration with the rules of the store, once these are known. */
+  /**
+   * Waits for the store's rules, and warns of access settings that have no effect with them.
+   * `logins` describes the configured login methods.
+   */
   async warnOfUnusedSettings(logins = ALL_LOGINS): Promise<void> {
     if (this.#initial === undefined && !assignsRoles(logins)) return;
     await this.waitUntilKnown();

@@ -1,6 +1,6 @@
 /**
- * Permissions with placeholders for a caller's claims, such as `kvstore:*:users/${sub}/*`. `$${` is
- * a literal `${`.
+ * Permissions with placeholders for a caller's claims, such as `kvstore:*:users/${sub}/*`. A claim
+ * is an attribute of the caller's identity. The escape `$${` stands for a literal `${`.
  *
  * Invariants
  *   1. A claim is followed by a separator, or ends an exact key. Values contain no separator
@@ -74,6 +74,7 @@ export function parseClaimPermission(text: string): ClaimPermission | string {
   return { text, head, verbs: parsed.verbs, claims, literals, isPrefix };
 }
 
+/** Returns the character that follows each claim, if any. */
 export function separatorsOf({ literals }: ClaimPermission): readonly string[] {
   return literals.slice(1).flatMap((literal) => literal[0] ?? []);
 }

@@ -1,10 +1,12 @@
 /**
- * The claims of a login, and which of their values may be used in a key. A separator is a character
- * that follows a claim in a permission, such as the last `/` in `users/${sub}/`.
+ * The claims of a login, and which of their values may be used in a key. A permission can contain a
+ * claim, as in `users/${sub}/`. The character that follows the claim, here `/`, is a separator.
  *
  * Invariants
- *   1. Logins of different sources never have the same `sub`.
- *   2. A usable value contains no separator, and distinct values encode to distinct bytes.
+ *   1. Logins from different sources (JWT, certificate, LDAP, password) never have the same `sub`.
+ *   2. A usable value contains no separator. Otherwise the user `ann/x` would get `users/ann/x/`,
+ *      which lies within the keys of the user `ann`.
+ *   3. Distinct usable values encode to distinct bytes.
  */
 import type { Claim, Claims } from '@kvstore/identity';
 import { foldUsername, isUsername, USERNAME_FORM } from '@kvstore/std';
@@ -12,8 +14,8 @@ import { foldUsername, isUsername, USERNAME_FORM } from '@kvstore/std';
 export const NO_CLAIMS: Claims = () => ({ value: undefined });
 
 /**
- * Matches the prefix of the `sub` claim of a login without a JWT. It ends with `~` instead of a
- * colon, because a colon is often a separator.
+ * Matches the prefix of the `sub` claim of a login without a JWT. The prefix ends with `~` instead
+ * of a colon, because a colon is often a separator, which would make the value unusable.
  */
 const NON_JWT_PREFIX = /^(certificate|ldap|password)~/;
 
@@ -23,7 +25,10 @@ export function claimsOfName(source: 'certificate' | 'ldap' | 'password', name: 
   return (claim) => ({ value: claim === 'sub' ? sub : undefined });
 }
 
-/** Refuses a `sub` that could collide with one from another login source, or identify several people. */
+/**
+ * Returns the claims of a JWT, with a check of `sub`. A `sub` is refused if it is a list, which
+ * could identify several people, or if it has the prefix of another login source.
+ */
 export function claimsOfJwt(claims: Claims = NO_CLAIMS): Claims {
   return (name) => {
     const claim = claims(name);
@@ -58,7 +63,8 @@ export function valuesOf(claim: Claim, separators: readonly string[]): ClaimValu
 function faultOf(value: unknown, separators: readonly string[]): string | undefined {
   if (value === undefined) return 'is missing';
   if (value === '') return 'is empty';
-  // JSON.parse rounds larger integers, so that two people could get the same value.
+  // Only safe integers are accepted. `JSON.parse` rounds larger ones, so two people could get the
+  // same value.
   const text = typeof value === 'number' && Number.isSafeInteger(value) ? String(value) : value;
   if (typeof text !== 'string') return 'is neither a string nor an integer below 2^53';
   if (!isUsername(text)) return `does not have ${USERNAME_FORM}`;

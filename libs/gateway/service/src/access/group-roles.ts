@@ -2,8 +2,8 @@
  * Maps LDAP or JWT groups to roles, for people who have no user account in the store.
  *
  * Such a mapped user is not added to the access rules. Its principal is `ldap:NAME` or `jwt:NAME`,
- * so it shares no leases with a person of that name from the other source, and cannot be `token` or
- * `anonymous`.
+ * so an LDAP user and a JWT user of the same name share no leases. The prefix also keeps a mapped
+ * user from becoming the principal `token` or `anonymous`.
  */
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
@@ -26,14 +26,15 @@ type Mapping = RoleBinding & UserLimits;
 /** The mappings, keyed by group. An empty map disables group mapping. */
 export type GroupRoles = ReadonlyMap<string, Mapping>;
 
-/** A caller with roles from the configuration, whether the store has these roles or not. */
+/** A caller whose role names come from the configuration. The store need not have roles of these names. */
 export interface MappedUser extends Pick<User, 'username'>, UserLimits {
+  /** `none` for a guest. */
   readonly auth_method: GroupSource | 'none';
   /** The name in the directory or the JWT. `username` is the principal. */
   readonly sourceName: string;
   /**
-   * The roles that apply in all namespaces. A mapped user is stored as the owner of its sinks, and
-   * release 0.3.0 reads only this field, not `bindings`.
+   * The roles that apply in all namespaces. They are kept apart from `bindings` for compatibility:
+   * a sink stores this object as its owner, and release 0.3.0 reads `roles` but not `bindings`.
    */
   readonly roles: readonly string[];
   /** The roles that apply in some namespaces. */

@@ -121,8 +121,9 @@ export class GuardedClient implements KvClient {
   }
 
   /**
-   * The principal may change. While the store seems to have no users, credentials go unchecked and
-   * the caller is anonymous. They are verified late (`Caller.verify`) if users turn out to exist.
+   * The caller's name, which may change during a request. While the cached rules have no users, the
+   * caller is anonymous. If newer rules turn out to have users, the credentials are verified then
+   * (`Caller.verify`).
    */
   get principal(): string {
     return this.#caller.principal;
@@ -132,7 +133,7 @@ export class GuardedClient implements KvClient {
     return this.#caller;
   }
 
-  /** The caller's values for the claims that its roles refer to. */
+  /** The values of those claims in the caller's token that its roles refer to. */
   get claimValues(): KnownUser['claimValues'] {
     return this.#authorizedUser?.claimValues;
   }
@@ -207,6 +208,7 @@ export class GuardedClient implements KvClient {
       if (attempt === 0) this.#keyMonitor.recordWrite(request);
       const command = this.#withPrincipal(user?.isGuest === true ? withGuestKey(request) : request);
       let result = await this.#gate.write(command, leftMs, revision);
+      // The gate may resend the write, for example after validating it against newer schemas.
       const retried = this.#gate.retry?.(command, result, endMs, revision);
       if (retried !== undefined) result = await retried;
       if (result.kind === 'decided' && result.outcome.kind === 'access-set') {

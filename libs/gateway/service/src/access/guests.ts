@@ -59,8 +59,8 @@ function missingOptionError(option: string): StartError {
 
 /**
  * Refuses an idempotency key that is so short that two guests could choose it by chance. A lifetime
- * parameter at its end does not count towards the length. An empty string means that no key was
- * sent.
+ * suffix, such as `;ttl=5m`, does not count towards the length. An empty string means that no key
+ * was sent.
  */
 export function refusalOfGuestKey(key: string): Failure | undefined {
   const length = key.length - idempotencyLife(key).parameter.length;
@@ -78,8 +78,8 @@ export function refusalOfGuestKey(key: string): Failure | undefined {
 export function withGuestKey(request: WriteRequest): WriteRequest {
   if (request.idempotencyKey === undefined) return request;
   const { idempotencyKey: key } = request;
-  // Encoding and decoding the command yields the state machine's digest of it. That digest is the
-  // same for a retry, because it leaves out parts such as the id of an upload.
+  // Decoding a command computes its digest, so encode and decode it here. A retry has the same
+  // digest, because the digest leaves out parts that vary, such as the id of an upload.
   const writer = new ByteWriter(commandBytesMax(request));
   encodeCommand(writer, request);
   const command = decodeCommand(writer.finish());

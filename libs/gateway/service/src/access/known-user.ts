@@ -1,4 +1,7 @@
-/** A caller and the permissions of its roles, with its claim values substituted. */
+/**
+ * Resolves a caller's roles to its permissions. A permission may refer to a claim (an attribute of
+ * the caller's identity), as in `${sub}`. The caller's values are substituted for such references.
+ */
 import type { Claims } from '@kvstore/identity';
 import type { Role, User, UserLimits } from './access-document.ts';
 import {
@@ -29,7 +32,10 @@ export interface KnownUser extends UserLimits {
   readonly isGuest: boolean;
   /** The usable values of the claims that the user's roles refer to. Undefined if they refer to none. */
   readonly claimValues: Readonly<Record<string, readonly string[]>> | undefined;
-  /** The permissions of all the user's roles. */
+  /**
+   * The permissions of all the user's roles, as text. `grants` has them parsed, and narrowed to the
+   * keys under `namespace_prefix`.
+   */
   readonly allowed: readonly string[];
   readonly grants: readonly Grant[];
   /** Explanations for permissions that grant this user nothing. */
@@ -43,7 +49,7 @@ interface ParsedRole {
   readonly warning: string | undefined;
 }
 
-/** The roles of a valid document, parsed once for all callers. */
+/** The roles of validated access rules, parsed once for all callers. */
 export class RoleTable {
   readonly #roles: ReadonlyMap<string, ParsedRole>;
   readonly #separators: readonly string[];
@@ -52,7 +58,9 @@ export class RoleTable {
     this.#roles = new Map(roles.map((role) => [role.name, parseRole(role)]));
     const withClaims = [...this.#roles.values()].flatMap((role) => role.withClaims);
     // The separators are `/` and every character that follows a claim in some permission. A claim
-    // value that contains one is unusable, because it could reach the keys of another user.
+    // value that contains one is unusable, because it could reach the keys of another user. For
+    // example, under the prefix `home/${sub}/`, the user `ann/x` would get keys that belong to
+    // `ann`.
     this.#separators = [...new Set(['/', ...withClaims.flatMap(separatorsOf)])];
   }
 
@@ -137,6 +145,7 @@ class Expansion {
   }
 }
 
+/** Drops invalid permissions, for which the parsers return an error message as a string. */
 function parseRole({ name, permissions, claim_permissions: withClaims = [] }: Role): ParsedRole {
   const lookalike = permissions.find((text) => text.includes('${'));
   return {

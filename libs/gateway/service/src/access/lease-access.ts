@@ -68,8 +68,8 @@ export async function refusalOfLeaseChange(
 }
 
 /**
- * A lease granted before the store had users counts as having no owner, because its client now logs
- * in under a user name.
+ * A lease granted before the store had users belongs to `anonymous`, and counts as having no owner.
+ * Otherwise its client, which now logs in under a user name, would be treated as another user.
  */
 function ownerOf({ owner }: FoundLease): string | undefined {
   return owner === ANONYMOUS.principal ? undefined : owner;

@@ -3,7 +3,8 @@
  * second's allowance is admitted.
  *
  * A request may make several cluster calls, such as for the chunks of an upload. Only the first can
- * be refused. If a later one (`isFollowUp`) were refused, a retry would fail at the same point.
+ * be refused. If a later one (`isFollowUp`) could be refused, a large request would use up its
+ * allowance partway through on every retry, and never finish.
  *
  * A meter tracks the usage of one user or namespace. The meters of idle users are dropped, so their
  * number tracks the number of active users.
@@ -140,7 +141,8 @@ function valueBytesOf(request: WriteRequest): number {
       return request.value.length;
     case 'patch':
       return request.patch.length;
-    // The first chunk is charged in advance, which limits how many uploads can begin at once.
+    // The first chunk is charged here instead of on arrival, which limits how many uploads can
+    // begin at once. An upload that states no size (`bytes` is 0) pays for a full chunk.
     case 'upload-begin':
       return Math.min(request.bytes || Infinity, CHUNK_BYTES_MAX);
     case 'upload-chunk':

@@ -3,8 +3,9 @@ export type Rate = 'requests_per_second' | 'bytes_per_second';
 
 export interface Meter {
   /**
-   * Charges `count` and returns 0, or returns the milliseconds to wait before a retry. If
-   * `isAdmitted` is true, the charge is never refused.
+   * Charges `count` requests or bytes against the limit `perSecond`, and returns 0. If the limit is
+   * exceeded, charges nothing and returns the milliseconds to wait before a retry. `isAdmitted`
+   * means that the request was already let in, so the charge is never refused.
    */
   charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number;
   /** Counts a watch, unless `max` are open. */
@@ -19,11 +20,12 @@ export type OpenMeter = (kind: 'user' | 'namespace', name: string) => Meter;
 
 export const METER_CELLS = 6;
 const WATCHES_CELL = 0;
+/** The cell that holds the time at which both debts (see `DEBT_CELLS`) will have drained to 0. */
 const PAID_OFF_AT_CELL = 1;
 /**
  * The cell offset of each rate's debt. Usage adds to the debt, which drains at the allowed rate, as
- * in a leaky bucket. The following cell holds the time of its last change. A debt is stored in
- * requests or bytes, not as a duration, because the limit may change.
+ * in a leaky bucket. The cell after each debt holds the time at which that debt last changed. A
+ * debt is stored in requests or bytes, not as a duration, because the limit may change.
  */
 const DEBT_CELLS = { requests_per_second: 2, bytes_per_second: 4 } as const;
 const SECOND_MS = 1_000;

@@ -78,10 +78,12 @@ export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): rea
       ];
     case 'nested-transaction':
       return needsOfNested(namespace, request);
-    // The permission depends on the lease (`lease-access.ts`): an owner needs no permission.
+    // Revoking is authorized separately, in `lease-access.ts`, because the answer depends on the
+    // lease: its owner needs no permission.
     case 'lease-revoke':
       return NO_PERMISSIONS;
-    // The keys involved are written, and so authorized, by separate commands.
+    // These commands write no key. The later command that uses the lease or upload is authorized
+    // for its key.
     case 'lease-grant':
     case 'lease-keep-alive':
     case 'upload-chunk':
@@ -146,7 +148,8 @@ function needsOfSpan(namespace: string, { key, end }: Span, verbs: readonly KeyV
     const needed = verbs.includes('read') ? verbs.filter((verb) => verb !== 'list') : verbs;
     return needed.map((verb) => keyNeed(verb, namespace, onlyKey(key)));
   }
-  // An empty range reveals and changes nothing.
+  // An empty `end` means no upper bound. `common` returns undefined for a range without keys, which
+  // reveals and changes nothing, so permission on any one key suffices.
   const keys = common(ALL_KEYS, { from: key, to: end.length === 0 ? undefined : end }) ?? 'some';
   return verbs.map((verb) => keyNeed(verb, namespace, keys));
 }
@@ -174,7 +177,8 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
     // The answer is filtered to what the caller may list.
     case 'namespaces':
       return NO_PERMISSIONS;
-    // The answer names only keys that the caller may list. As in etcd, any user may read the TTL.
+    // As in etcd, any user may read a lease's TTL. If keys are requested too, the answer is
+    // filtered to those that the caller may list.
     case 'lease':
       return query.withoutKeys === true
         ? NO_PERMISSIONS
@@ -192,9 +196,11 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
     case 'mirror':
       return [CLUSTER_READ];
     case 'definitions':
+      // The prefix is a leading part of [kind, namespace, name].
       return needsOfDefinitions(query.prefix[0], kinds);
     case 'active':
-      // This query is about active-active namespaces. With `after`, it also returns their writes.
+      // This query is about active-active namespaces. With `after`, it also returns their writes,
+      // and so needs the permissions of a watch.
       return query.after === undefined
         ? [CLUSTER_READ]
         : needsOfChanges(query.namespace, { from: new Uint8Array(0), to: undefined });

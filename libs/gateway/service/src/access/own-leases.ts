@@ -1,8 +1,8 @@
 /**
- * Isolates the leases of users from each other: users with claim-based permissions share a
- * namespace without trusting each other, and the id of a lease can be guessed. Such a user gets
- * "not found" for another owner's lease. Guests have no leases. `lease-access.ts` has the rules for
- * all other users.
+ * Isolates the leases of users from each other: users whose permissions depend on the claims of
+ * their identity (such as a JWT's) share a namespace without trusting each other, and the id of a
+ * lease can be guessed. Such a user gets "not found" for another owner's lease. Guests have no
+ * leases. `lease-access.ts` has the rules for all other users.
  *
  * Invariant: the checks of one caller complete in the order in which they began, which pipelined
  * writes require.
@@ -35,7 +35,11 @@ export class OwnLeases {
     this.#client = client;
   }
 
-  /** Returns undefined if the write can be sent at once. */
+  /**
+   * Checks the owners of the leases that a write names. The promise resolves with the refusal, or
+   * with undefined if the write is allowed. Returns no promise if the write names no lease and no
+   * earlier check is pending, so that it can be sent at once.
+   */
   check(
     user: KnownUser,
     request: WriteRequest,
@@ -68,8 +72,9 @@ export class OwnLeases {
     const answer = await this.#client.query(query, LINEARIZABLE, timeoutMs);
     if (isFailure(answer)) return answer;
     const { lease: found } = answer.result;
-    // A write that names a missing lease is passed on, unless it revokes or renews that lease. It
-    // may be the retry of a successful put, which the store answers by its idempotency key.
+    // A write that names a missing lease is passed on, unless it revokes or renews that lease. The
+    // write may be the retry of a put that succeeded before the lease ended. The store recognizes
+    // such a retry by its idempotency key, and repeats the answer.
     const passes = found === undefined ? !isLeaseChange(request) : found.owner === username;
     return passes ? undefined : leaseNotFound(answer.revision);
   }

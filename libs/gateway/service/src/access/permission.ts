@@ -1,15 +1,21 @@
 /**
  * The permissions of a role, written as `service:verb`, or `kvstore:verb:keys`.
  *
- *   kvstore:read      values: get, history, watch        kvstore:list:app:*   keys that begin with app:
- *   kvstore:write     put, delete, leases, locks         kvstore:read:config  this key alone
- *   kvstore:list      which keys there are               kvstore:*            all three, on all keys
- *   cluster:read      status, members, quotas            backup:read          which backups there are
- *   cluster:write     members, leader, history, quotas,  backup:write         back up, verify, restore
- *                     reseal, sinks, mirrors, schemas
- *   cluster:access    roles and users
+ *   kvstore:read     get values, read their history, watch
+ *   kvstore:write    put, delete, use leases and locks
+ *   kvstore:list     list keys
+ *   cluster:read     read the status, members and quotas
+ *   cluster:write    change members, leader, history, quotas, sinks, mirrors and schemas; reseal
+ *   cluster:access   manage roles and users
+ *   backup:read      list backups
+ *   backup:write     back up, verify, restore
  *
  * A restore also needs kvstore:write for all keys of its range.
+ *
+ * Examples
+ *   kvstore:list:app:*    list the keys that begin with `app:`
+ *   kvstore:read:config   read only the key `config`
+ *   kvstore:*             read, write and list all keys
  */
 import { nearestName } from '@kvstore/std';
 import { ALL_KEYS, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';

@@ -20,7 +20,11 @@ import { type KnownUser, RoleTable } from './known-user.ts';
 import type { KeyNeed, Need } from './need.ts';
 import { parsePermission, type Permission, type Service, type Verb } from './permission.ts';
 
-/** The fields of an authenticated caller that the rules need. */
+/**
+ * The fields of an authenticated caller that the rules need. `mapped` is set if the caller's roles
+ * come from the configuration, as through group mappings, and not from a stored user. `claims` are
+ * the attributes of the caller's identity, to which permissions can refer.
+ */
 interface Login {
   readonly principal: string;
   readonly mapped?: MappedUser | undefined;
@@ -29,7 +33,7 @@ interface Login {
 
 /**
  * The cache of resolved logins is cleared when it holds this many grants. Grants are counted
- * because one claim can expand to many.
+ * instead of logins, because a claim with many values gives one login many grants.
  */
 const CACHED_GRANTS_MAX = 100_000;
 
@@ -82,7 +86,10 @@ export class Rules {
     return this.#foldedNames.has(foldUsername(name));
   }
 
-  /** Whether a stored user takes precedence over this user, whose roles come from group mappings. */
+  /**
+   * Whether a stored user takes precedence over this user, whose roles come from group mappings.
+   * `sourceName` is the user's name in the LDAP directory or the JWT.
+   */
   overrides({ sourceName, username }: MappedUser): boolean {
     return this.hasNameLike(sourceName) || this.hasNameLike(username);
   }
@@ -160,7 +167,8 @@ export function isForeignIndex(user: KnownUser, need: KeyNeed): boolean {
 
 /**
  * Whether the user shares its namespaces with untrusted users: it is a guest, or has claim-based
- * permissions and is not an administrator.
+ * permissions and is not an administrator. `claimValues` is undefined if none of the user's roles
+ * refers to a claim.
  */
 export function isIsolated(user: KnownUser): boolean {
   if (user.claimValues === undefined) return user.isGuest;

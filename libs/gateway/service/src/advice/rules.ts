@@ -4,7 +4,8 @@
  *
  * Invariants
  *   1. A rule skips any node that did not report the figures that it needs.
- *   2. `value` uses the syntax of its option, and differs from the current value.
+ *   2. An `Advice` recommends a `value` for an `option`. That value uses the option's syntax, and
+ *      differs from the current one.
  *   3. A node that is short of memory is not advised to use more of it.
  */
 import { type NodeStatus, workLimitView } from '@kvstore/cluster-client';
@@ -35,8 +36,8 @@ const MIB = 1024 ** 2;
 const MISSES_MIN = 6_000;
 const HIT_PERCENT_GOOD = 90;
 /**
- * Below this fraction, a cache is still filling. It is less than 1 because a compaction evicts the
- * blocks of its inputs.
+ * Below this fraction of its size limit, a cache is still filling. The fraction is less than 1
+ * because a compaction evicts the blocks of its inputs.
  */
 const CACHE_FULL = 0.75;
 /** The largest `block_cache_size`. */
@@ -111,9 +112,9 @@ function otherStore({ consensus }: NodeStatus): Advice | undefined {
 }
 
 /**
- * Finds nodes that could bootstrap a second store. Founders are the nodes that create a store when
- * they all start without data. If the cluster has other members too, the first store survives on
- * those, and there are then two.
+ * Finds nodes that could bootstrap a second store. A node's founders (`foundsWith`) create a new
+ * store whenever they all start without data. If the cluster also has other members, the original
+ * store survives on those members, so two stores then exist.
  */
 function secondStore({ nodes }: Observed): readonly Advice[] {
   return nodes.flatMap(({ node, consensus }) => {
@@ -177,6 +178,7 @@ function busyThread({ storage }: NodeStatus): Advice | undefined {
   if (storage?.memory?.gatewayThreads === undefined) return undefined;
   const { gatewayThreads: threads, limitBytes, neededBytes } = storage.memory;
   const percent = storage.usage?.threadCpuPercent ?? 0;
+  // `threads.auto` is the number of threads that `gateway_threads: auto` would choose.
   const canGrow = threads.used === 1 && threads.auto > 1 && limitBytes >= neededBytes;
   if (percent < SATURATED_PERCENT || !canGrow) return undefined;
   return {
@@ -204,7 +206,8 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
 
 /**
  * Prefers advice that needs no additional memory. `cacheSizedBy` says where the cache's size comes
- * from: an option, the memory limit, or the default.
+ * from: an option, the memory limit, or the default. `poolBytes` is the memory that memtables and
+ * the cache share under `tuning: auto`, and 0 if their sizes are fixed.
  */
 function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const { cacheSizedBy, poolBytes, cacheLimitBytes, limitBytes, neededBytes } = memory;
@@ -250,9 +253,10 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
     if (bytes < HISTORY_LARGE.ofDisk * disk.limit) continue;
     const kept = revision - history.oldest;
     const wanted = Math.ceil(kept / 4);
-    // Skip the advice where a lower retention would free nothing. History far beyond the configured
-    // retention is taken to be held by a sink. The last two minutes are always kept, and `writes`
-    // counts one minute.
+    // Skip the advice in two cases, in which a lower retention would free nothing. First, history
+    // far beyond the configured retention (`history.revisions`) is presumably kept for a sink.
+    // Second, the last two minutes are always kept. They hold about `2 * writes` revisions, because
+    // `writes` is per minute.
     const isHeldBySink = history.revisions !== 0 && kept > 1.5 * history.revisions;
     const isWithinTwoMinutes = wanted <= 2 * writes;
     if (isHeldBySink || isWithinTwoMinutes) continue;

@@ -3,9 +3,9 @@
  * first read until it is written to the socket.
  *
  * The size of an answer is not known in advance, so an answer may wait for more memory while
- * already holding some. To avoid a deadlock, growing answers share only a third of the budget. One
- * answer at a time has priority, and may use the rest. The answer that has waited longest gets
- * priority next.
+ * already holding some. If such answers held the whole budget, they would wait for each other
+ * forever. So growing answers share only a third of the budget. One answer at a time has priority,
+ * and may use the rest to finish. The answer that has waited longest gets priority next.
  *
  * Each gateway thread of a node has an equal part of that shared third. The threads publish their
  * usage and pass the priority on through an `AnswerLedger` in shared memory.
@@ -25,7 +25,7 @@ import type { AnswerLedger } from './answer-ledger.ts';
 export interface Recipient {
   /** Whether the client has disconnected and cannot receive the answer. */
   hasDisconnected(): boolean;
-  /** Whether earlier answers on its connection are still unsent. */
+  /** Whether the client's connection is backed up: earlier answers on it are still unsent. */
   isBackedUp?(): boolean;
 }
 
@@ -68,13 +68,13 @@ const BUSY = failure(
 );
 
 export class AnswerBudget {
-  /** This thread's share of the budget. The answer with priority may exceed it. */
+  /** The whole budget divided by the number of threads. The answer with priority may exceed this. */
   readonly bytesMax: number;
   /** The most that one answer may hold. */
   readonly answerBytesMax: number;
   readonly refusals = { busy: 0, tooLarge: 0 };
   readonly #nodeBytesMax: number;
-  /** This thread's part of the memory for answers without priority. */
+  /** This thread's part of the shared third of the budget, which is for answers without priority. */
   readonly #sharedBytesMax: number;
   readonly #ledger: AnswerLedger | undefined;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -177,11 +177,16 @@ export class AnswerBudget {
   }
 
   #fitsNode(heldBytes: number): boolean {
+    // Each other thread counts with at least its part of the shared third, which it may reserve at
+    // any time.
     const othersBytes = this.#ledger?.bytesHeldByOthers(this.#sharedBytesMax) ?? 0;
     return heldBytes + othersBytes <= this.#nodeBytesMax;
   }
 
-  /** Backed-up connections may use only half of the shared memory. */
+  /**
+   * Whether `heldBytes` fits into this thread's part of the shared third. An answer on a backed-up
+   * connection may fill that part only halfway.
+   */
   #fitsShared(account: Account, heldBytes: number): boolean {
     const sharedBytes = heldBytes - (this.#priority?.isCounted ? this.#priority.bytes : 0);
     const sharedBytesMax = this.#sharedBytesMax;
@@ -190,8 +195,9 @@ export class AnswerBudget {
   }
 
   /**
-   * Gives the answer priority if that is free, and returns whether it has priority. An answer on a
-   * backed-up connection gets none, because it cannot be sent before those ahead of it.
+   * Gives the answer priority if no other answer has it, and returns whether this answer now has
+   * priority. An answer on a backed-up connection gets none, because it cannot be sent before those
+   * ahead of it.
    */
   #claimPriority(account: Account): boolean {
     if (this.#priority === undefined && !isBackedUp(account)) {
@@ -237,9 +243,9 @@ export class AnswerBudget {
     }
     this.#wake();
     this.#ledger?.setWaiting(this.#waiters.size);
-    // Threads queue for priority, and a failed claim schedules another sweep. If `#wake` has
-    // scheduled none, no answer of this thread waits for another thread's priority, so this thread
-    // leaves the queue.
+    // Threads queue for priority in the ledger. Leave that queue if no answer of this thread still
+    // needs priority from another thread. Such an answer would just have failed in
+    // `#claimPriority`, during `#wake`, and that failure sets `#isSweepScheduled`.
     if (!this.#isSweepScheduled) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }

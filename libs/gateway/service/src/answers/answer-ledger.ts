@@ -1,8 +1,11 @@
 /**
- * The part of an `AnswerBudget` that the gateway threads of a node share: how much memory each
- * thread holds, and which thread has the answer with priority. The budget limits the memory of
- * responses. One response at a time has priority and may exceed its thread's share, so that growing
- * responses cannot deadlock. This module is loaded only if there are several threads.
+ * The state that the gateway threads of a node share for their `AnswerBudget`, which limits the
+ * memory of responses.
+ *
+ * Responses that grow could deadlock, each waiting for memory that the others hold. So one response
+ * at a time has "priority", and may exceed its thread's share. The ledger records how much memory
+ * each thread holds, and which threads wait for priority. This module is loaded only if there are
+ * several threads.
  *
  * Invariants
  *   1. At most one thread has the priority.

@@ -1,7 +1,7 @@
 /**
- * The part of the `AnswerBudget` that one answer holds. Its owner reserves memory as the answer
- * grows, calls `finishGrowing` before it waits for the client, and `close` when the answer has been
- * written to the socket.
+ * One answer's share of the `AnswerBudget`, which limits the memory of all answers together. The
+ * code that builds the answer reserves memory as the answer grows. That code calls `finishGrowing`
+ * before it waits for the client, and `close` when the answer has been written to the socket.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Account, AnswerBudget, Recipient } from './answer-budget.ts';
@@ -99,8 +99,9 @@ export class AnswerMemory {
   }
 
   /**
-   * Declares that the answer has stopped growing. Only one answer at a time may grow beyond the
-   * shared part of the budget, and this call passes that priority on.
+   * Declares that the answer has stopped growing. Once the shared part of the budget is used up,
+   * only one answer at a time may keep growing. If this answer has that priority, this call passes
+   * it on.
    */
   finishGrowing(): void {
     this.budget.yieldPriority(this.#account);

@@ -35,7 +35,10 @@ interface Operation {
   readonly event: AuditEvent | undefined;
   readonly isAdministrative: boolean;
   readonly isChange: boolean;
-  /** Default: `subjectOf` of `subject.ts`. */
+  /**
+   * Selects the request fields to record, such as namespace and keys. Default: `subjectOf` of
+   * `subject.ts`.
+   */
   readonly subjectOf?: ((input: object, output?: object) => Subject) | undefined;
 }
 
@@ -119,7 +122,11 @@ export class RequestAudit {
   }
 }
 
-/** The steps of a request are reported in the order of these methods. Every step except `end` is optional. */
+/**
+ * Collects the audit entry of one request. Callers report its steps in this order:
+ * `setAuthentication`, `setInput`, `recordBeforeRun`, `setOutput`, `end`. Every step except `end`
+ * is optional.
+ */
 class AuditedRequest {
   readonly #log: AuditRecorder;
   readonly #access: Access;

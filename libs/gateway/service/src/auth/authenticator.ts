@@ -16,7 +16,7 @@ import type { LdapSessionStore } from './verifiers.ts';
  */
 export type Credentials = string | undefined;
 
-/** All requests with the same credentials share one `Caller` object, unless `verify` is set. */
+/** All requests with the same credentials share one `Caller` object, unless `Caller.verify` is set. */
 export interface Caller {
   readonly kind: 'caller';
   /** Recorded in every command, and so in the log of the store. */
@@ -25,7 +25,10 @@ export interface Caller {
   readonly isOwner?: boolean;
   /** The caller has authenticated as the user `principal`. */
   readonly isKnown?: boolean;
-  /** Set if the caller is not a user of the store, and gets its roles from its groups, or as a guest. */
+  /**
+   * Set if the caller is not a user of the store. Such a caller gets either the roles that its
+   * groups map to, or the roles of a guest.
+   */
   readonly mapped?: MappedUser | undefined;
   /**
    * The claims that permissions may refer to. Undefined for guests and for callers that use the
@@ -39,7 +42,10 @@ export interface Caller {
   readonly passwordId?: string | undefined;
   /** The reason why the caller's credentials are no longer valid. */
   readonly revoked?: Failure | undefined;
-  /** Verifies the credentials later. Set if that was skipped because the store had no users. */
+  /**
+   * Set if the credentials were not verified, because the store had no users at the time. Calling
+   * the function verifies them.
+   */
   readonly verify?: () => Promise<Caller | Failure>;
   /**
    * Keeps the caller in the cache of logins until the returned function is called. Call that
@@ -60,10 +66,11 @@ export interface Authenticator {
   /** Undefined if no LDAP directory is configured. */
   readonly ldapSessions?: LdapSessionStore | undefined;
   /**
-   * Does the slow part of authentication, after which `admit` has the result. Returns undefined if
-   * `admit` has it already.
+   * Does the slow part of authentication, and must be awaited before `admit` is called. Returns
+   * undefined if there is nothing to wait for.
    */
   verify(credentials: Credentials): Promise<void> | undefined;
+  /** Returns the caller or the refusal at once, using the result of `verify`. */
   admit(credentials: Credentials): Caller | Failure;
   /** Calls `listener` whenever callers have been revoked. */
   onRevoked(listener: () => void): void;

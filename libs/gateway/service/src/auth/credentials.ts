@@ -1,8 +1,15 @@
-/** Parses credentials: `Basic`, `Bearer`, or the client certificate of a connection. */
+/**
+ * Builds and parses credentials, which are passed around as one string. That string is either an
+ * `Authorization` header (`Basic` or `Bearer`), or an internal form for an identity that this
+ * process has already verified, such as a client certificate.
+ */
 import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 
-/** Only this process knows the prefix, so a client cannot pass off a header as a certificate. */
+/**
+ * The prefix of the internal form for a client certificate. Only this process knows the prefix, so
+ * a client cannot forge that form in a header.
+ */
 const CERTIFICATE = `certificate ${randomUUID()} `;
 /** Another secret prefix, for a login that this process has read from a token of its cluster. */
 const LOGIN = `login ${randomUUID()} `;
@@ -41,7 +48,7 @@ export function certificateOf(username: string): string {
 
 /**
  * The credentials of a user who has logged in earlier. `passwordId` identifies the password used
- * then, so they become invalid when it changes.
+ * then, so the credentials become invalid when the password changes.
  */
 export function earlierLoginOf(username: string, passwordId: string): string {
   return `${LOGIN}${passwordId} ${username}`;

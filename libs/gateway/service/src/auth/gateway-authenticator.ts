@@ -1,7 +1,7 @@
 /**
  * The authenticator of a gateway. A token from `auth_token_file` grants full access. Other callers
- * are users of the access rules, members of mapped groups, or guests. If none of these is
- * configured, every request is served.
+ * are users of the access rules, members of external groups that the configuration maps to roles,
+ * or guests. If none of these is configured, every request is served.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';
@@ -23,6 +23,7 @@ export interface GatewayAuthenticatorParts {
 export class GatewayAuthenticator implements Authenticator {
   readonly logins: Logins;
   readonly ldapSessions: LdapSessionStore | undefined;
+  /** Whether the configuration gives roles to groups or guests, who need not be users of the store. */
   readonly #assignsRoles: boolean;
   readonly #guest: Caller | undefined;
   readonly #acceptsJwt: boolean;
@@ -61,6 +62,10 @@ export class GatewayAuthenticator implements Authenticator {
     return this.#tokens !== undefined;
   }
 
+  /**
+   * Runs the asynchronous part of a login, whose result `admit` then returns. Returns undefined if
+   * there is nothing to wait for.
+   */
   verify(credentials: Credentials): Promise<void> | undefined {
     if (credentials === undefined || this.isOpen) return undefined;
     const tokenResult = this.#tokens?.admit(credentials);
@@ -74,9 +79,9 @@ export class GatewayAuthenticator implements Authenticator {
     if (tokenResult?.kind === 'caller') return tokenResult;
     if (hasUsers || this.#assignsRoles) return this.#identities.admit(credentials);
     if (credentials === undefined) return tokenResult ?? ANONYMOUS;
-    // The credentials are not a valid token. They may belong to a user that this gateway has not
-    // loaded yet, so if that could not be checked, report the outage instead of the token's
-    // refusal.
+    // The credentials are not a valid token, and this gateway knows of no users. But a user may
+    // exist that the gateway has not loaded yet. If an outage prevented that check, report the
+    // outage instead of the token's refusal.
     if (tokenResult !== undefined) return this.#verificationFailure(credentials) ?? tokenResult;
     // The store appears to be open, so the caller is anonymous. If users turn out to exist,
     // `verify` checks the credentials then.

@@ -1,6 +1,8 @@
 /**
- * Resolves the credentials of a request to a user in the access rules. A check may be slow, so its
- * result is cached: for a password until it changes, for a JWT until it expires.
+ * Resolves the credentials of a request to a user. That is either a `StoredUser` of the access
+ * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups. Only a `MappedUser` has a
+ * `sourceName`. A check may be slow, so its result is cached: for a password until it changes, for
+ * a JWT until it expires.
  *
  * Invariants
  *   1. The rules are read again before a refusal, and the check is repeated if they have changed.
@@ -197,7 +199,8 @@ export class Identities {
 
   /**
    * Repeats a failed check if the rules have changed. A password check is slow, so the user may be
-   * created or changed while it runs.
+   * created or changed while it runs. `wasAccepted` is true if these credentials already have a
+   * cached login.
    */
   async #checkWithCurrentRules(
     parsed: ParsedCredentials,
@@ -329,6 +332,8 @@ export class Identities {
         ? { user }
         : unknownName(parsed.username, 'certificate');
     }
+    // These credentials stand for an earlier password login, and are valid until the password
+    // changes.
     if (parsed.kind === 'login') {
       const user = this.#access.rules.userOf(parsed.username);
       return user !== undefined && passwordIdOf(user) === parsed.passwordId
@@ -358,6 +363,7 @@ export class Identities {
       user?.auth_method === 'ldap' && ldap !== undefined
         ? await ldap(username, password, wasAccepted, sender)
         : await this.#verifiers.password(username, password, user?.password_hash, sender);
+    // An object is a `Failure`: the password could not be checked.
     if (typeof isAccepted === 'object') return isAccepted;
     return isAccepted && user !== undefined ? { user } : WRONG_PASSWORD;
   }
@@ -417,6 +423,8 @@ export class Identities {
   ): Authenticated | Failure {
     const { rules } = this.#access;
     const mappings = this.#groupRoles[source];
+    // Missing groups deserve no warning if the only mapping is the wildcard, which applies to
+    // everyone.
     const needsGroups = mappings.size > 1 || !mappings.has(WILDCARD);
     const warning = needsGroups ? whyNoGroups : undefined;
     const user = { ...mapUser(source, name, groups, mappings), warning };

@@ -2,15 +2,21 @@
  * LDAP sessions, which let a token refer to a login without containing the password.
  *
  * Querying the directory requires the password. So the gateway that accepted the login (the issuer)
- * keeps the password in memory and rechecks it every minute. Gateways cannot call each other, so
- * they signal by creating leases with ids that both sides can compute. These leases have no keys,
- * and do not advance the revision. The issuer creates a confirmation lease after each successful
- * check. Other gateways renew a usage lease while the token is in use.
+ * keeps the password in memory and rechecks it every minute.
+ *
+ * Gateways cannot call each other, so they signal through leases in the store, with ids that both
+ * sides can compute. These leases have no keys, and do not advance the revision.
+ *   - The issuer creates a confirmation lease after each successful check. Other gateways look for
+ *     that lease before they accept the token.
+ *   - Other gateways renew a usage lease while the token is in use. The issuer keeps the session as
+ *     long as that lease exists.
  *
  * Invariants
  *   1. The password is sent to the directory and nowhere else.
- *   2. Another gateway accepts a session only with a recent confirmation of the same groups.
- *   3. A client cannot forge or prolong a confirmation: its id is a hash of the secret session id and the minute.
+ *   2. Another gateway accepts a session only with a recent confirmation of the same LDAP groups
+ *      that the token names.
+ *   3. A client cannot forge or prolong a confirmation: its id is a hash of the secret session id,
+ *      the groups and the minute.
  */
 import { hash, randomUUID } from 'node:crypto';
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
@@ -41,7 +47,10 @@ interface IssuedSession {
 const NAMESPACE = 'ldap-sessions';
 const MINUTE_MS = 60_000;
 const CONFIRMATION_MS = 3 * MINUTE_MS;
-/** A token lives for an hour after its last use, and a use is noticed once a minute. */
+/**
+ * A session ends after this time without a use. A token lives for an hour after its last use, and
+ * the extra minutes allow for uses being noticed only once a minute.
+ */
 const IDLE_MS = 62 * MINUTE_MS;
 /** Less than a minute, so that a failed confirmation is retried within the same minute. */
 const TICK_MS = 15_000;
@@ -142,7 +151,7 @@ export class LdapSessions {
     if (confirmed?.minute === minute) return confirmed.session;
     const groups = await this.#queryDirectory(login);
     if (groups === false) {
-      // Further binds with an old password could lock the account.
+      // End the session: further LDAP logins with the outdated password could lock the account.
       this.#issued.delete(id);
       return REFUSED;
     }

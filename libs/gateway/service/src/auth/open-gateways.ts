@@ -33,7 +33,10 @@ interface Parts {
 }
 
 const EXCHANGE_TIMEOUT_MS = 1_000;
-/** The pause between reports starts short, because no consensus node may be reachable at first. */
+/**
+ * Gateways exchange their reports through the consensus nodes. The pause between reports starts
+ * short, because none of those nodes may be reachable at first.
+ */
 const REPORT_BACKOFF = { pauseMsMin: 250, pauseMsMax: 10_000 };
 const REMEDY =
   'give every gateway the same auth_token_file, tls.client_auth and group_roles, and restart the open ones';
@@ -74,7 +77,8 @@ export class OpenGateways {
     const reports = await exchange(own, Math.min(timeoutMs, EXCHANGE_TIMEOUT_MS));
     if (reports.length === 0) return this.#names;
     const open = openAmong(reports);
-    // Why: an idle gateway may not know yet that the first user was created.
+    // Refresh the access rules, because an idle gateway may not know yet that the first user was
+    // created.
     if (open.length > 0 && !access.rules.hasUsers) await access.refreshFromReplica();
     this.#record(access.rules.hasUsers ? [] : open);
     return this.#names;

@@ -3,7 +3,7 @@
  * every outcome to a result or a `Failure`. REST, gRPC and GraphQL only decode and encode, so they
  * cannot behave differently. It knows no header, status code or framework.
  *
- * Invalid input never throws here. A rejected promise means a bug in the client below.
+ * Invalid input never throws here. A rejected promise means a bug in the `KvClient`.
  */
 import type {
   DeleteRequest,
@@ -105,7 +105,10 @@ export class KvApi {
   };
   #isStopping = false;
 
-  /** Pass the `values` of another `KvApi` to share its limits. */
+  /**
+   * `values` handles values that are large enough to be stored in chunks. Pass that of another
+   * `KvApi` to share its concurrency limits.
+   */
   constructor(client: KvClient, values = new Values(client)) {
     this.#client = client;
     this.values = values;
@@ -136,9 +139,9 @@ export class KvApi {
   }
 
   /**
-   * Like `write`, but each value may be up to 16 MiB. The largest values are uploaded separately
-   * until the command fits, and the timeout then applies to each upload command and to the
-   * transaction separately.
+   * Like `write`, but each value may be up to 16 MiB. If the transaction is too large for one
+   * command, its largest values are uploaded beforehand until the rest fits. Each upload command,
+   * and then the transaction, gets the full timeout.
    */
   transact<Request extends TransactionRequest>(
     request: Request,

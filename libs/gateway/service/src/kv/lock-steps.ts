@@ -1,8 +1,10 @@
 /**
  * Takes and releases locks, each in one transaction (a step). A lock is stored as a key of the same
- * name. The holder writes it with its lease, and only if the key does not exist. So the lock is
- * released when the lease expires or is revoked. The key's create revision is the fencing token: a
- * transaction that compares it has no effect for a former holder.
+ * name. A client takes the lock by creating that key with its lease attached. So the lock is
+ * released when the lease expires or is revoked.
+ *
+ * The key's create revision is the fencing token. A holder can make its transactions conditional on
+ * that revision, so that they have no effect once it has lost the lock.
  */
 import { followUp } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -86,6 +88,7 @@ async function writeOrReadHolder(
   const { revision, succeeded, results } = done;
   if (succeeded) return { isDone: true, revision, holder: undefined };
   const [got] = results as readonly Extract<OperationResult, { kind: 'got' }>[];
+  // A `modRevision` of 0 means that the key does not exist, so the lock is free.
   if (got === undefined || got.modRevision === 0) {
     return { isDone: false, revision, holder: undefined };
   }

@@ -1,8 +1,8 @@
 /**
  * Logs one line per request, either for all requests or only for slow and failed ones.
  *
- * Invariant: a line contains no value, credentials or query string. For REST it contains the path,
- * and so the key.
+ * Invariant: a line contains no stored value, credentials or query string. A REST line contains the
+ * path, which includes the key's name.
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -32,6 +32,10 @@ export function clientAddressOf({ forwardedFor, socket }: RequestFacts): string 
 interface CompletedRequest {
   readonly protocol: Protocol;
   readonly op: string;
+  /**
+   * True for an operation that waits for other clients, or scans any number of keys. Such a request
+   * never counts as slow.
+   */
   readonly isLongRunning: boolean;
   readonly code: RequestCode;
   readonly durationMs: number;

@@ -70,6 +70,7 @@ export class RequestMonitor {
     op: string,
     traits: { readonly isLongRunning?: boolean } = {},
   ): OperationMonitor {
+    // `WAIT` is the operation name of a GET with `?wait=`.
     const isLongRunning = traits.isLongRunning === true || op === WAIT;
     const metrics = new OperationMetrics(this.#metrics, protocol, op);
     // Only REST and GraphQL are checked for console requests. gRPC generates request ids lazily,

@@ -40,7 +40,7 @@ export interface Call extends RequestFacts, Recipient {
   readonly retryAge?: string | undefined;
   /**
    * Set if the call is part of a larger answer, and shares that answer's memory reservation. The
-   * owner of the larger answer closes it.
+   * owner of the larger answer closes the reservation.
    */
   readonly memory?: AnswerMemory;
   /**
@@ -60,7 +60,10 @@ export type PutInput = PutRequest | (PutAttributes & { readonly value: IncomingV
 
 export interface GetInput {
   readonly read: GetRequest;
-  /** Waits up to `ms` for a change, if the client already has the current mod revision. */
+  /**
+   * Long polling: if `isKnown` says that the client already has the key's current mod revision, the
+   * read waits up to `ms` for a change.
+   */
   readonly wait?: { readonly ms: number; isKnown(modRevision: Revision): boolean } | undefined;
 }
 
@@ -78,8 +81,8 @@ export interface WholeListing {
 export interface GatewayContext {
   readonly answers: AnswerBudget;
   /**
-   * A client without access checks. A handler must first authorize the request through its caller's
-   * client.
+   * A client without access checks. A handler must first authorize the request through
+   * `OperationContext.client`, which enforces the caller's permissions.
    */
   readonly client: KvClient & FeedSource;
   /** Checks the permissions of a principal other than the caller. */
@@ -89,8 +92,8 @@ export interface GatewayContext {
 }
 
 /**
- * Everything that a handler needs for one call. The inherited `kv` provides the single-key
- * operations, with full input validation.
+ * Everything that a handler needs for one call. The field `kv`, inherited from `Store`, provides
+ * the single-key operations, with full input validation.
  */
 export interface OperationContext extends Store {
   readonly call: Call;

@@ -4,7 +4,10 @@ import type { Subject } from '../audit/subject.ts';
 import type { HandlerName } from './operation.ts';
 
 export interface OperationTraits {
-  /** Whether the input has a ticket in place of credentials. The handler must then check that ticket. */
+  /**
+   * Whether the input has a ticket in place of credentials, such as the `restore_ticket` with which
+   * a caller tracks a restore that it has started. The handler must then check that ticket.
+   */
   hasTicket?(input: object): boolean;
   /**
    * The operation waits for other clients, or scans any number of keys. So it is not logged as
@@ -22,13 +25,19 @@ export interface OperationTraits {
 export interface AuditTraits {
   /** The operation name to record instead of the actual one. */
   readonly name?: string;
-  /** Default: whether the operation's route is below `/api/v1/admin/`. */
+  /**
+   * Whether the audit log counts the operation as administrative. By default, true if its route is
+   * below `/api/v1/admin/`.
+   */
   readonly isAdministrative?: boolean;
-  /** Default: whether the operation's HTTP method is GET. */
+  /** Whether the audit log counts the operation as a read. By default, true if its HTTP method is GET. */
   readonly isRead?: boolean;
   /** The operation is recorded only if access is refused. */
   readonly isRoutine?: boolean;
-  /** Returns the audit fields of an operation on data. A failed call has no `output`. */
+  /**
+   * For an operation on data, returns the fields of the audit record that say what was accessed. A
+   * failed call has no `output`.
+   */
   readonly subjectOf?: (input: object, output?: object) => Subject;
 }
 

@@ -46,7 +46,10 @@ export interface BackupDuties {
   readonly isRunning: boolean;
   /** The node that runs the backup service. Undefined if there is none, or if that node has version 0.1. */
   readonly node: string | undefined;
-  /** The standby nodes, excluding those that cannot use their backup destination. */
+  /**
+   * The nodes that are ready to take over the backup service, excluding those that cannot use their
+   * backup destination.
+   */
   readonly standby: readonly string[];
   /** The problems that nodes have with their backup destinations. */
   readonly troubles?: readonly (DestinationTrouble & { readonly node: string })[];

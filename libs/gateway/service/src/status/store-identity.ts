@@ -15,13 +15,14 @@ import { type Failure, failure, FailureException } from '@kvstore/contract';
 export const STORE_ID_HEADER = 'kv-store-id';
 
 /**
- * Sent by a client that knows no id yet. The WRONG_STORE reply then tells it the ids. Gateways of
- * earlier releases ignore it.
+ * The header value of a client that knows no store id yet. The client then learns the ids from the
+ * WRONG_STORE reply. Gateways of earlier releases ignore the header.
  */
 const NONE = 'none';
 const ID = /^[\da-f]{13}$/;
 const ID_LIST = /^[\da-f]{13}(?:, ?[\da-f]{13})*$/;
 
+/** `clusterTag` is the store's id as a number. */
 type Cluster = Pick<FeedSource, 'clusterTag'>;
 
 export interface RelatedStoresSource {
@@ -105,7 +106,7 @@ export function isStoreId(value: unknown): value is string {
   return typeof value === 'string' && ID.test(value);
 }
 
-/** The first 13 digits of the cluster's id. Throws `FailureException`. */
+/** Returns the store's id. Throws `FailureException` if it is not known yet. */
 export function clusterOf({ clusterTag }: Cluster): string {
   if (clusterTag !== undefined) return idOf(clusterTag);
   throw new FailureException(failure('UNAVAILABLE', 'No leader is known yet.'));

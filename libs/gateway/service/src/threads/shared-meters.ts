@@ -19,6 +19,7 @@ const SETS = 4_096;
 const SLOTS_PER_SET = 32;
 /** A slot holds a tag (part of the name's hash), followed by a meter. */
 const SLOT_CELLS = 1 + METER_CELLS;
+/** The tag of a slot that no name has taken yet. The tags of names begin at 1. */
 const NEVER_USED = 0;
 const SALT_BYTES = 16;
 const NO_SLOT_RETRY_MS = 1_000;
@@ -63,8 +64,9 @@ class SharedMeter implements Meter {
   }
 
   /**
-   * Returns the milliseconds to wait before a retry, or 0 if the request may proceed. A request
-   * that `isAdmitted` already is not refused for lack of a slot.
+   * Returns the milliseconds to wait before a retry, or 0 if the request may proceed. `isAdmitted`
+   * means that the request was accepted earlier, so this charge is never refused, even for lack of
+   * a slot.
    */
   charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
     const waitMs = this.#withLockedMeter((meter) =>

@@ -1,7 +1,8 @@
 /**
- * Decides how many chunks of large values may be in flight concurrently with small writes. The aim
- * is to keep the mean and the worst latency of small writes close to what they are without chunks.
- * The limit grows slowly and shrinks quickly, so it settles where one window in ten is too slow.
+ * Decides how many chunks of large values may be in flight concurrently with small writes. That
+ * limit is called the width. The aim is to keep the mean and the worst latency of small writes
+ * close to what they are without chunks. Latency is measured in windows of `WINDOW_MS`. The width
+ * grows slowly and shrinks quickly, so it settles where one window in ten is too slow.
  *
  * A small write can queue behind a chunk in any process and on any disk of the cluster. Only the
  * write's own latency reveals that delay, so the small writes are measured, not the chunks.
@@ -9,10 +10,9 @@
  * Invariants
  *   1. Chunks may be in flight for at least a quarter of the time, so an upload always makes
  *      progress.
- *   2. Without small writes there is no limit but `max`.
+ *   2. Without small writes, the width is the `max` given to the constructor.
  *
- * The limit is called the width. Callers pass in all times, which must come from one monotonic
- * clock.
+ * Callers pass in all times, which must come from one monotonic clock.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { WriteRequest } from '@kvstore/state-machine';

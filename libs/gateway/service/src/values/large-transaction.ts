@@ -40,8 +40,9 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
   let excessBytes =
     storedBytesOf(draftOf(request, chosen)) + HEADER_BYTES - Limits.transactionBytesMax;
   // The transaction is still too large, so upload smaller values too, largest first. Each is
-  // replaced by a reference of `UPLOADED_BYTES`. `joinedBytes` is the total size of these values,
-  // which has a limit of its own.
+  // replaced by a reference of `UPLOADED_BYTES`. `joinedBytes` is the total size of these smaller
+  // values. It has a limit of its own, because the state machine joins their chunks into ordinary
+  // values when it applies the transaction.
   let joinedBytes = 0;
   for (const put of puts.slice(chosen.length, UPLOADS_MAX)) {
     if (excessBytes <= 0 || put.value.length <= UPLOADED_BYTES) break;
@@ -82,7 +83,8 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
     while (await stageNext());
   };
   // The first upload runs alone, because its rate-limit check admits or refuses the whole
-  // transaction. Later commands are follow-ups, which skip that check.
+  // transaction. The other uploads and the transaction itself are then follow-ups, which skip that
+  // check. `isFollowUp` is false only if there was nothing to upload.
   const isFollowUp = await stageNext();
   await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, stageRemaining));
   const done =

@@ -1,11 +1,14 @@
 /**
- * Limits how many chunks are in flight to the store. The others wait in order of arrival.
+ * Limits how many chunks of large values are in flight to the store, because small writes queue
+ * behind them. Further chunks wait in order of arrival.
  *
- * Small writes queue behind chunks. So several chunks are sent at once only while that makes none
- * of them slower, which shows that the path has spare capacity (as in TCP Vegas, Brakmo and
- * Peterson 1995). A `ChunkShare` limits them further, down to one chunk with pauses. After a pause,
- * the next chunk starts when a small write has just been answered: at that moment no write is in
- * flight, and a client that writes periodically has the most time until its next write.
+ * There are two limits. `#width` grows only while the chunks do not slow each other down, which
+ * shows that the path has spare capacity (as in TCP Vegas, Brakmo and Peterson 1995). `#shareWidth`
+ * comes from a `ChunkShare`, which measures the small writes. That limit can fall to one chunk at a
+ * time, with pauses.
+ *
+ * After a pause, the next chunk starts when a small write has just been answered. At that moment no
+ * write is in flight, and a client that writes periodically has the most time until its next write.
  *
  * Invariant: on average, the `ChunkShare` never slows an upload to less than one chunk per
  * `CHUNK_INTERVAL_MS_MAX`.
@@ -73,8 +76,8 @@ export class Slots {
   }
 
   /**
-   * Releases a slot. A share below 1 is the fraction of the time during which a chunk may be in
-   * flight, so the slot is then held for a pause first.
+   * Releases a slot. A `#shareWidth` below 1 is the fraction of the time during which a chunk may
+   * be in flight, so the slot is then held for a pause first.
    */
   #releaseAfterPause(tookMs: number): void {
     const share = this.#share;
@@ -117,6 +120,8 @@ export class Slots {
     this.#meanMs += (tookMs - this.#meanMs) * SMOOTHING;
     // The estimate drifts upward, because the path may have become permanently slower.
     this.#baseLatencyMs = Math.min(tookMs, this.#baseLatencyMs * BASE_LATENCY_DRIFT);
+    // Latency above the base is time spent queueing. Its fraction of the total estimates how many
+    // of the chunks in flight are in a queue.
     const queued = this.#taken * (1 - this.#baseLatencyMs / tookMs);
     if (queued > QUEUED_MAX) this.#width = Math.max(1, this.#width - WIDTH_STEP);
     else if (queued < QUEUED_MAX / 2) this.#width = Math.min(this.#max, this.#width + WIDTH_STEP);

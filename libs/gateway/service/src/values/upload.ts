@@ -3,9 +3,9 @@
  * chunk, and a final one makes the chunks the value of the key. Only the final command carries the
  * attributes and makes the authoritative check of the conditions.
  *
- * The chunks of all uploads take turns (`Slots`). A lone upload keeps several chunks in flight.
- * When there are many uploads, each has one chunk in flight while it reads the next from its
- * client.
+ * All uploads share a limit on the chunks in flight (`Slots`). A lone upload keeps several chunks
+ * in flight. When there are many uploads, each has one chunk in flight while it reads the next from
+ * its client.
  */
 import {
   type Failure,
@@ -100,7 +100,8 @@ export function mayBeUnused(
 ): boolean {
   // A command whose outcome is unknown may still be applied, and then needs its chunks.
   if (isFailure(result)) return result.code !== 'COMMIT_UNKNOWN';
-  // The success may be the remembered outcome of an earlier request, which had its own upload.
+  // With an idempotency key, the success may be the remembered outcome of an earlier request. That
+  // request had its own upload, so this one would be unused.
   return idempotencyKey !== undefined;
 }
 
@@ -150,6 +151,8 @@ export async function stage(
       await drainTo(chunksInFlightMax() - 1);
       const n = count;
       const command = { kind: 'upload-chunk', ...write, upload: id, n, bytes: chunk } as const;
+      // `chunks` counts the chunks stored so far. A chunk that arrives before its predecessor is
+      // ignored without a failure, and must be sent again.
       const isStored = ({ chunks }: UploadOutcome): boolean => chunks > n;
       const send = async (leftMs: number): Promise<UploadOutcome | Failure> => {
         const result = permanentFailure ?? (await steps.stage(command, leftMs));

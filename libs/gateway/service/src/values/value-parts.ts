@@ -7,8 +7,8 @@ export interface IncomingValue {
   readonly bytes: number | undefined;
   /**
    * The value's bytes in order, in parts of any size. They are read once, and not faster than they
-   * are stored. A `FailureException` becomes the answer, for example if the client has
-   * disconnected.
+   * are stored. The iterator may throw `FailureException`, for example if the client has
+   * disconnected. The request then fails with that failure.
    */
   readonly parts: AsyncIterable<Uint8Array>;
 }
@@ -25,7 +25,10 @@ export interface OutgoingValue {
   readonly parts: AsyncIterable<Uint8Array>;
 }
 
-/** Whether the value is stored in chunks outside the entry. `Values` reads the chunks. */
+/**
+ * Whether the value is stored in chunks of its own, instead of in `KvEntry.value`. `Values` reads
+ * the chunks.
+ */
 export function isChunked({ chunks }: KvEntry): boolean {
   return chunks !== undefined;
 }

@@ -2,9 +2,9 @@
  * Reads and writes values of any size. Up to 320 KiB, a value is one command and one record. A
  * larger one is written and read in chunks, so a gateway does not have to hold it all in memory.
  *
- * Bounds: four chunks in flight to the store (fewer while there are small writes) and four from it,
- * 128 uploads, and 256 reads of large values. Further chunks wait, and further requests are
- * refused. A reader reserves its memory in the `AnswerBudget`.
+ * At most four chunks are in flight to the store (fewer while there are small writes), and four
+ * from it. Further chunks wait. At most 128 uploads and 256 reads of large values run at once.
+ * Further requests are refused. A reader reserves its memory in the `AnswerBudget`.
  */
 import { followUp, type KvClient, type KvEntry, levelRequirement } from '@kvstore/cluster-client';
 import {
@@ -66,6 +66,10 @@ export class Values {
     return this.#reads.value;
   }
 
+  /**
+   * Writes a value as one command or, if it is large, as an upload. `bytes` is the announced size,
+   * if any. `steps` sends the commands to the store.
+   */
   async put(
     put: PutAttributes,
     { bytes, parts }: IncomingValue,
@@ -110,8 +114,9 @@ export class Values {
   }
 
   /**
-   * Runs a transaction that is too large for one command. `send` receives the rewritten
-   * transaction, which refers to the uploads.
+   * Runs a transaction that is too large for one command, by uploading values of its puts first.
+   * `send` receives the rewritten transaction, which refers to the uploads. `tooLarge` explains the
+   * refusal if the cluster's feature level does not allow such uploads.
    */
   async transact<Request extends TransactionRequest, Done extends Outcome>(
     request: Request,
@@ -137,7 +142,8 @@ export class Values {
   ): Promise<Done | Failure> {
     try {
       if (this.#uploads.add(1) > UPLOADS_MAX) return tooMany('large values are being written');
-      // The uploads divide the slots among them. A larger window would only hold more memory.
+      // Each upload may have its share of `CHUNKS_AT_ONCE` chunks in flight. Further chunks would
+      // only wait for a slot, and hold memory meanwhile.
       const window = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.uploads));
       return await work({ steps, slots: this.#slots, chunksInFlightMax: window, timeoutMs });
     } finally {

@@ -1,7 +1,10 @@
 /**
  * Passes the revisions of one watch to its output, within the memory budget that all watches share.
  * A small revision goes straight through. Any other revision waits here until memory is reserved
- * for its message and the output has room.
+ * for its message and the output has room. A `Hold` is a reservation of memory.
+ *
+ * An output with a `format` has its messages built and reserved here. An output without one has its
+ * own queue, and reserves the memory of its messages itself.
  *
  * Invariants
  *   1. Revisions are passed on in order, each once and whole.
@@ -46,7 +49,10 @@ interface QueuedRevision {
 const WAITING_MAX = 16;
 /** A message up to this size needs no reservation while its client keeps up. */
 export const SMALL_MESSAGE_BYTES = 16 * 1024;
-/** A revision of this size takes no more memory than its watch does. */
+/**
+ * A revision up to this size may wait in an otherwise empty queue without a reservation, because it
+ * takes no more memory than the watch itself.
+ */
 const TINY_BYTES = 2 * 1024;
 /**
  * Revisions above this size are not copied out of the storage's reply buffers. They fill most of
@@ -56,7 +62,10 @@ const COPIED_BYTES_MAX = 1024 * 1024;
 
 export class ChangeQueue {
   readonly client: KvClient;
-  /** Watches of the same range share their memory. A live query sets this before its first revision. */
+  /**
+   * Watches of the same range share their reservations. A live query (a watch of an index) replaces
+   * this range once its index has been looked up, before its first revision.
+   */
   range: WatchRange;
   isClosed = false;
   /** The last revision reported to the output. */
@@ -111,6 +120,8 @@ export class ChangeQueue {
     // Even while the output is full, one revision is queued. Otherwise every short delay would make
     // the watch reread it from history.
     const waitingMax = this.#unsentHolds === undefined ? WAITING_MAX : 1;
+    // Pages of a snapshot go one at a time: the watch pauses until the page is written and the
+    // output has room.
     this.#isPaused =
       watched.snapshot === undefined ? this.#waiting.length >= waitingMax : !this.#isIdle;
     return !this.#isPaused;
@@ -158,6 +169,8 @@ export class ChangeQueue {
     if (declined === undefined && this.isEmpty && heapBytes <= TINY_BYTES)
       return { watched: watched.renderCached(detached), hold: undefined };
     const key = this.#sharingKeyOf(watched);
+    // True if this is the declined revision, read again. The reservation made for it is then
+    // reused.
     const isRepeated = declined !== undefined && declined.key === key;
     if (!isRepeated) declined?.hold.release();
     const hold = isRepeated ? declined.hold : this.#memory.revisions.hold(heapBytes, key);
@@ -243,6 +256,10 @@ export class ChangeQueue {
     if (hasRoom) this.#releaseUnsent();
   }
 
+  /**
+   * Hands the last message's reservations to `backlogs`, which releases them once the client has
+   * read the message.
+   */
   #releaseUnsent(): void {
     for (const hold of this.#unsentHolds ?? [])
       this.#memory.backlogs.recordWrite(this.#output.connection, hold);

@@ -1,12 +1,13 @@
 /**
- * A watch with `current`: a snapshot of the range in pages, then the changes after it. If the next
- * changes are no longer in the history, the watch sends a new snapshot instead of ending.
+ * A watch with the option `current`: a snapshot of the range in pages, then the changes after it.
+ * If the next changes are no longer in the history, the watch sends a new snapshot instead of
+ * ending. In this file, "sink" means the watch's consumer (`WatchSink`).
  *
  * Invariants
  *   1. All pages of a snapshot show one revision, and the changes that follow begin right after it.
- *   2. The position is 0 until the last page, and a watch from 0 begins with a snapshot. So a
- *      client that resumes from the last revision it received never mistakes a partial snapshot for
- *      a complete one.
+ *   2. Every page but the last is labelled with revision 0 (`INCOMPLETE`), and a watch from 0
+ *      begins with a snapshot. So a client that resumes from the last revision it received never
+ *      mistakes a partial snapshot for a complete one.
  *   3. A page is read only when the sink has room, and is not buffered here: a declined page is
  *      read again.
  *   4. An underlying watch stays open during a snapshot too. It counts toward the watch limits, and
@@ -62,8 +63,9 @@ export class CurrentWatch implements Watch {
     this.#request = request;
     this.#sink = sink;
     const { after = INCOMPLETE } = request;
-    // Replacing an index creates no new revision. A client that resumes at the revision at which
-    // the index became ready may therefore have seen the former index, and needs a new snapshot.
+    // For a watch on an index, `readyAt` is the revision at which the index became ready. Replacing
+    // an index creates no new revision. So a client that resumes at exactly `readyAt` may have seen
+    // the former index, and needs a new snapshot.
     const isAmbiguous = after === matchOf(request.range)?.index.build.readyAt;
     if (after === INCOMPLETE || isAmbiguous) this.#beginSnapshot();
     else this.#followChanges(after);
@@ -152,8 +154,8 @@ export class CurrentWatch implements Watch {
     }
     // Copy the key, because a view would keep the whole page alive.
     const next = page.resumeAt === undefined ? 'done' : new Uint8Array(page.resumeAt);
-    // Skip empty pages, because their number would reveal how many rows of an index lie outside the
-    // prefix.
+    // Skip empty pages. In a watch on an index, their number would reveal how many index rows
+    // belong to keys outside the watched prefix.
     if (page.changes.length === 0 && next !== 'done') return next;
     const pageFlags = { first: this.#isFirstPage, last: page.resumeAt === undefined };
     const position = pageFlags.last ? revision : INCOMPLETE;
@@ -166,8 +168,8 @@ export class CurrentWatch implements Watch {
 
   #deliver(revision: WatchedRevision): Delivered {
     const outcome = this.#sink.deliver(revision);
-    // Both other outcomes pause delivery: `false` means accepted by a sink that is now full, and
-    // `'declined'` means not accepted.
+    // The two outcomes besides `true` pause delivery: `false` means accepted by a sink that is now
+    // full, and `'declined'` means not accepted.
     if (outcome !== true) this.#startStallTimer();
     return outcome;
   }

@@ -1,7 +1,8 @@
 /**
- * Wraps a watch in a two-region setup, where a key that expires in a demoted region may still exist
- * in the primary. Expiry events are held back until this region knows whether it may report them.
- * If it may not, the watch ends.
+ * Wraps a watch in a two-region setup, and passes its revisions on to the consumer (`WatchSink`). A
+ * demoted region is a former primary. A key that expires there may still exist in the new primary.
+ * Expiry events are held back until this region knows whether it may report them. If it may not,
+ * the watch ends.
  *
  * Invariant: a revision that is held back does not count as delivered.
  */
@@ -10,7 +11,7 @@ import { type Failure, failure } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';
 
-/** The last revision whose expiries may be reported. Undefined if not known yet. */
+/** Returns the last revision whose expiries may be reported, or undefined if that is not known yet. */
 export type WatchExpiryLimit = () => number | undefined;
 
 const RETRY_MS = 100;

@@ -1,8 +1,9 @@
 /**
  * Builds the message for one revision, shared by all watches with the same range and format.
  * Watches may ask for each key's previous entry, as it was before the change. These entries are
- * read once for all watches, a few at a time. Previous values that do not fit are left out, like
- * values above 320 KiB: the entry reports only their size.
+ * read once for all watches, a few at a time. A previous value that does not fit into the message
+ * is left out, and its entry reports only its size. Values above 320 KiB are always treated that
+ * way.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followUp, type KvClient, type KvEntry, WatchedRevision } from '@kvstore/cluster-client';
@@ -18,7 +19,10 @@ export interface MessageOptions {
   readonly readsMax: number;
 }
 
-/** A watch that waits for the message. Each has the permission to read the whole range. */
+/**
+ * A watch that waits for the message. Each such watch may read the whole range, so the client of
+ * any one can read the previous entries for all.
+ */
 interface Reader {
   readonly client: KvClient;
   readonly isClosed: boolean;
@@ -82,8 +86,8 @@ export class SharedMessage {
             format.bytesOf(bareSizesOf([change]));
           const fits = bytes <= valueRoom;
           if (fits) valueRoom -= bytes;
-          // Copy the value: it is a view into a reply buffer, which may have large values of other
-          // reads.
+          // Copy the value: it is a view into a reply buffer, and would keep the large values of
+          // other reads in that buffer alive.
           entry = fits ? { ...entry, value: new Uint8Array(entry.value) } : withoutValue(entry);
           this.previousSizes.add(change, entry);
         }

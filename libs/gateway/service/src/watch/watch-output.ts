@@ -16,14 +16,20 @@ export interface WatchConnection {
 
 export interface WatchOutput {
   readonly connection: WatchConnection;
-  /** Undefined if the output queues revisions, and reserves the memory of its messages by itself. */
+  /**
+   * How the protocol encodes events as messages. Undefined if the output queues revisions, and
+   * reserves the memory of its messages by itself.
+   */
   readonly format: MessageFormat | undefined;
   /**
    * The first call. Changes after `revision` follow. All revisions belong to the store whose id is
    * `store`.
    */
   open(revision: Revision, store?: string): void;
-  /** Receives the changes of a revision. Returns false to pause delivery until `resume` is called. */
+  /**
+   * Receives the changes of a revision. Returns false to pause delivery until the protocol calls
+   * `Watch.resume`.
+   */
   changes(revision: WatchedRevision): boolean;
   /** All changes up to `revision` were passed on. */
   progress(revision: Revision): void;

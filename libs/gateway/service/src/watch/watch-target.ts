@@ -13,18 +13,28 @@ const PROGRESS_MS_MIN = 100;
 const PROGRESS_MS_MAX = 3_600_000;
 
 export type WatchCall = StreamRequestOf<'Watch'> & {
-  /** The store that `from_revision` came from, for clients that cannot compare the ids by themselves. */
+  /**
+   * The id of the store that `from_revision` came from. A client sends it if it cannot check by
+   * itself that it resumes the watch on the same store.
+   */
   readonly from_store?: string | undefined;
   /** True if `key` is present but empty. gRPC cannot distinguish that from an absent field. */
   readonly hasEmptyKey?: boolean;
 };
 
+/**
+ * A watch of the keys that match a query on an index. `eq`, `from` and `to` are values of the
+ * indexed fields.
+ */
 interface LiveQuery extends Pick<WatchCall, 'namespace' | 'eq' | 'from' | 'to'> {
   readonly index: string;
   readonly prefix: Uint8Array;
 }
 
-/** Looks up the index with the caller's client. Throws `FailureException`. */
+/**
+ * Looks up the query's index with the caller's client, and returns the range to watch. Throws
+ * `FailureException`.
+ */
 export type LiveQueryResolver = (
   query: LiveQuery,
   client: KvClient,
@@ -42,14 +52,20 @@ export interface WatchTarget {
   readonly after: Revision | undefined;
   /** The id of the store that `after` belongs to, if it is known. */
   readonly afterStore?: string | undefined;
-  /** If absent, the watch does not notice that the store is replaced. */
+  /**
+   * Gives the current id of the store that is served. If absent, the watch does not notice when
+   * another store replaces that one.
+   */
   readonly store?: Pick<StoreIdentity, 'id'>;
   /** Whether each event includes the entry as it was before the change. */
   readonly previous: boolean;
   readonly progressMs: number;
-  /** Begins with a snapshot, unless it can resume at `after`. */
+  /** If true, the watch first sends a snapshot of the existing keys, unless it can resume at `after`. */
   readonly current?: boolean;
-  /** Whether the watch waits through an outage even before it is open. */
+  /**
+   * If true, the watch keeps trying to open during an outage instead of failing. A watch that is
+   * already open always waits.
+   */
   readonly waitsForStore?: boolean;
 }
 

@@ -56,7 +56,7 @@ export interface WatchesParts {
   readonly audit?: RequestAudit | undefined;
   readonly expiryLimit?: WatchExpiryLimit | undefined;
   readonly resolveLiveQuery?: LiveQueryResolver | undefined;
-  /** See `Calls.failureOf`. */
+  /** Converts a thrown error to the failure that the client gets. See `Calls.failureOf`. */
   readonly failureOf: (error: unknown, requestId: string) => Failure;
 }
 
@@ -148,7 +148,8 @@ export class Watches {
 
   /**
    * Verifies the credentials of all watches, one at a time because there may be thousands. The
-   * authenticator revokes the callers that it refuses.
+   * results are not needed here: the authenticator revokes the callers that it refuses, and
+   * `#endRevoked` then ends their watches.
    */
   async reverifyCredentials(): Promise<void> {
     const openers = Object.values(this.#open).flatMap((open) => [...open.values()]);
@@ -180,6 +181,7 @@ export class Watches {
       },
     };
     const watching = new Watching(parts, target, output);
+    // Keep the caller in the cache of logins until the watch closes.
     const unpin = opener.caller.pin?.();
     open.set(watching, opener);
     return watching;

@@ -1,6 +1,7 @@
 /**
- * One watch of a client, in any protocol: opening, changes, progress, end. The protocol provides an
- * output that writes to its connection, and calls `resume` when the connection has room again.
+ * One watch of a client, in any protocol: opening, changes, progress, end. "Sink" here means the
+ * receiver of a watch's events (`WatchSink`), not a stored sink. The protocol provides an output
+ * that writes to its connection, and calls `resume` when the connection has room again.
  *
  * Invariants
  *   1. A client that reads gets a message at most `progressMs` after the last one.
@@ -120,8 +121,8 @@ export class Watching implements WatchSink {
   }
 
   /**
-   * Ends the watch, and drops the queued changes. The output gets the last revision before them, so
-   * a resumed watch receives them.
+   * Ends the watch, and drops the queued changes. The output is given the last revision that was
+   * actually sent, so a watch that resumes from there receives the dropped changes.
    */
   end(why: Failure, delivered: Revision | undefined): void {
     if (this.#queue.isClosed) return;
@@ -141,8 +142,9 @@ export class Watching implements WatchSink {
   }
 
   /**
-   * Looks up the index and renews the lease. Returns false if there is an outage and the watch
-   * should retry.
+   * Looks up the index if this is a live query (a watch on an index query), and starts renewing the
+   * lease if the watch keeps one alive. Returns false if there is an outage and the watch should
+   * retry.
    */
   async #prepare(): Promise<boolean> {
     const { client, timeoutMs, resolveLiveQuery, renewal } = this.#parts;
@@ -179,6 +181,8 @@ export class Watching implements WatchSink {
     };
     const open = (sink: WatchSink): Watch =>
       current ? new CurrentWatch(snapshots, request, sink) : client.watch(request, sink);
+    // With two regions, a key that expires here may still exist in the primary. `RegionWatch` holds
+    // back expiry events until this region knows whether it may report them.
     return expiryLimit ? new RegionWatch(open, this, expiryLimit) : open(this);
   }
 

@@ -179,7 +179,10 @@ function checkSize({ length }: Uint8Array): Failure | undefined {
   return failure('VALUE_TOO_LARGE', detail);
 }
 
-/** Refuses a change after which only the token of `auth_token_file` could administer the store. */
+/**
+ * Refuses a change after which only the token of `auth_token_file` could administer the store. A
+ * caller with that token (`isOwner`) may make such a change.
+ */
 function checkLockout(
   { caller, logins = ALL_LOGINS }: OperationContext,
   before: AccessDocument,

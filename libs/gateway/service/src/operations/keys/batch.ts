@@ -62,9 +62,9 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
 };
 
 /**
- * Builds the put for one entry. `partOf` identifies the batch, so that its writes can be
- * interleaved with other requests. Fields are copied one by one, because spreads cost several times
- * as much, for each of up to a thousand entries.
+ * Builds the put for one entry. `partOf` is any object that all writes of this request share. The
+ * gateway groups the writes by it, to interleave them with other requests. Fields are copied one by
+ * one, because spreads cost several times as much, for each of up to a thousand entries.
  */
 function putOf(
   entry: BatchPutEntry,
@@ -189,8 +189,8 @@ class BatchSummary {
   }
 
   /**
-   * Fails the whole batch if there was an outage and no item succeeded, because clients and proxies
-   * decide by the status whether to retry.
+   * Fails the whole batch if there was an outage and no item succeeded. Clients and proxies decide
+   * whether to retry by the status of the whole response, not of its items.
    */
   reply<Result>(results: readonly Result[]) {
     if (!this.#hasAnySucceeded && this.#outage !== undefined) return this.#outage;

@@ -4,7 +4,7 @@
  * CURSOR_INVALID and never gives a wrong page. The digest is not keyed, so a decoded position is
  * still untrusted input and must be validated.
  *
- *   8 bytes digest of the listing and the position · the position, as base64url
+ *   cursor = base64url(8-byte digest of listing and position, followed by the position)
  */
 import { hash } from 'node:crypto';
 import { failure, FailureException } from '@kvstore/contract';

@@ -67,9 +67,9 @@ export class ListPage {
   }
 
   /**
-   * Returns a reply whose entries are rebuilt on each access. Entries held by a pending promise
-   * would survive a garbage collection, and copying them in the collector costs more than building
-   * them.
+   * Returns a reply whose entries are rebuilt on each access. Entries built in advance would stay
+   * alive while a promise holds the reply. The garbage collector would then copy them, which costs
+   * more than building them.
    */
   lazyMessage(): ListMessage {
     const entries = () => this.#entries();
@@ -118,7 +118,7 @@ export class ListPage {
     for (const part of this.#parts) part.release();
   }
 
-  /** Also releases the buffers. */
+  /** Encodes the page as protobuf, and releases the buffers. */
   protobuf(): Buffer {
     const writeFields = (to: ProtoWriter, items: RangeItems): void => {
       if (items.record === undefined) writeKeyFields(to, items, items);
@@ -162,9 +162,9 @@ function writeJson(namespace: string, items: RangeItems): void {
 }
 
 /**
- * Whether the item can be written as JSON straight from its buffer. In the form `text`, the bytes
- * after its key (from `to` to `end`) must be short. In other forms, the item must be a key without
- * a record.
+ * Whether the item can be written as JSON straight from its buffer. `form` says how a value of a
+ * JSON content type is shown. As `text`, the bytes after the key (from `items.to` to `items.end`)
+ * must be short. As `json`, only a key without a record qualifies.
  */
 function canWriteDirectly(items: RangeItems, form: ValueForm): boolean {
   return form === 'text' ? items.end - items.to <= SLICE_BYTES : items.record === undefined;

@@ -34,7 +34,8 @@ export const list: Handler<'List'> = async (request, { client, memory, timeoutMs
   const query = rangeOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const listing = listingOf(request);
-  // With `every`, only every n-th key is listed, to split the range for parallel readers.
+  // With `every: n`, only every n-th key is listed. These keys are the split points at which
+  // parallel readers can divide the range.
   if (request.every > 0) return splitPoints(run, query, request, listing, memory);
   if (request.count_only) return countOf(run, query);
   const { cursor } = request;
@@ -44,6 +45,7 @@ export const list: Handler<'List'> = async (request, { client, memory, timeoutMs
   try {
     return await pageOf(run, { ...query, at, resumeAt }, room, listing, memory);
   } catch (error) {
+    // A request that names a revision cannot continue at another one, so its error gets no cursor.
     throw query.at === undefined ? withResumeCursor(error, listing, resumeAt) : error;
   }
 };
@@ -108,7 +110,8 @@ async function pageOf(
 export function cursorAfterKey(request: ListRequest, reply: ReplyOf<'List'>, key: string): string {
   const { reverse, every } = request;
   const listing = listingOf(request);
-  // In reverse order `resumeAt` is exclusive, so the key itself is used.
+  // Going forward, `resumeAt` is inclusive, so a zero byte is appended to get the next possible
+  // key. In reverse order `resumeAt` is exclusive, so the key itself is used.
   const resumeAt = bytesOf(reverse ? key : `${key}\0`);
   if (every > 0) return cursorAfterPoint(listing, every, reply, resumeAt);
   const { next_cursor: next, revision } = reply;
@@ -164,12 +167,16 @@ export function boundOf<Name extends string>(
   );
 }
 
+/** Returns the parameters that identify a listing. A cursor is valid only for the same parameters. */
 function listingOf(request: ListRequest): Listing {
   const { prefix, start, end, delimiter, reverse, revision } = request;
   return ['list', namespaceOf(request), prefix, start, end, delimiter, reverse, revision];
 }
 
-/** Layout: u64 revision (0: current) · u64 log time (0: none) · u16+key to resume at */
+/**
+ * Encodes, in this order: u64 revision (0: current), u64 log time (0: none), and the key to resume
+ * at, prefixed with its u16 length.
+ */
 function writePosition(at: RangeQuery['at'], resumeAt: Uint8Array): Uint8Array {
   const writer = ByteWriter.pooled(resumeAt.length + 18);
   writer.u64(at?.revision ?? 0).u64(at?.logTime ?? 0);

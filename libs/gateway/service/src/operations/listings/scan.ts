@@ -1,6 +1,7 @@
 /**
- * Shared by the operations that visit many keys for one answer. A scan reads one slice at a time,
- * so other requests run in between. It ends at its deadline, or when its client disconnects.
+ * Shared by the operations that visit many keys for one answer. A scan reads one slice (the result
+ * of one query to a storage) at a time, so other requests run in between. A scan ends at its
+ * deadline, or when its client disconnects.
  */
 import { type ListRequest, newMessage, operationOf } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
@@ -82,7 +83,7 @@ export function pointOf({ revision }: { readonly revision: number }): ReadPoint 
   return at && { revision: at, logTime: undefined };
 }
 
-/** Writes a read point into a cursor: u64 revision · u64 log time (0: none) */
+/** Writes a read point into a cursor: the u64 revision, then the u64 log time, or 0 if there is none. */
 export function writePoint(writer: ByteWriter, at: ReadPoint): ByteWriter {
   return writer.u64(at.revision).u64(at.logTime ?? 0);
 }

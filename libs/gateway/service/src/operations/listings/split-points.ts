@@ -1,12 +1,17 @@
 /**
- * `List` with `every`: the keys that split a range into parts of equal size, for parallel readers. It
- * needs only range queries, so storages of any version answer it.
+ * `List` with `every`: the keys that split a range into parts of `every` keys each, for parallel
+ * readers. This needs only range queries, so storages of any version can answer.
  *
- * Invariant: together, the pages contain the keys at positions 0, N, 2N … (N = `every`) of one
- * revision, wherever the page breaks fall. Keys that are not UTF-8 are left out: no request can
- * name them as the bound of a part.
+ * Invariant: together, the pages contain the keys number 0, N, 2N … (N = `every`) of one revision,
+ * wherever the page breaks fall. Keys that are not UTF-8 are left out: no request can name them as
+ * the bound of a part.
  *
- *   position: u64 revision (0: current) · u64 log time (0: none) · u32 keys to skip · u16+key to resume at
+ * A cursor holds a `Position`, encoded in this order:
+ *
+ *   u64  revision (0: current)
+ *   u64  log time (0: none)
+ *   u32  number of keys to skip
+ *   u16  length of the key to resume at, followed by that key
  */
 import { isUtf8 } from 'node:buffer';
 import type { ListRequest, ReplyOf } from '@kvstore/api';
@@ -38,7 +43,8 @@ export async function splitPoints(
   if (query.give !== 'keys') refuseField('every needs keys_only');
   if (query.delimiter !== undefined) refuseField('every cannot be combined with delimiter');
   const listing = [...range, every];
-  // Only the entry limit matters, because a thousand keys always fit within a page's byte limit.
+  // Only the entry limit matters, because a full page of a thousand keys without values always fits
+  // within the byte limit.
   const { limit: pointsMax } = new PageRoom(limit);
   const points: RangeResult[] = [];
   let { at, skip, resumeAt } =
@@ -62,7 +68,10 @@ export async function splitPoints(
   });
 }
 
-/** The cursor of a page that begins at `resumeAt`, just past a key of `reply`. */
+/**
+ * Returns a cursor that continues after one of the split points in `reply`. `resumeAt` is just past
+ * that point's key.
+ */
 export function cursorAfterPoint(
   range: Listing,
   every: number,

@@ -11,14 +11,17 @@
 import type { WatchConnection } from '../watch-output.ts';
 import type { Hold } from './memory-pool.ts';
 
-/** A connection may have this much unsent without holding a reservation. */
+/** A connection may have this many unsent bytes without a `Hold`, which is a reservation of watch memory. */
 export const UNSENT_BYTES_FREE = 64 * 1024;
 /** A connection with fewer unsent bytes than this never pauses a watch. */
 const BACKED_UP_BYTES = 16 * 1024;
 /** Shorter than the default request timeout, because a request may be waiting for this memory. */
 const STALLED_MS_MAX = 3_000;
 const STALLED_MS_MIN = 200;
-/** A socket does not show how much of one write was read, so a large message gets more time. */
+/**
+ * A backlog of this size doubles the timeout of its connection. Large messages need the extra time,
+ * because a socket shows no progress within a single write.
+ */
 const BACKLOG_STEP_BYTES = 4 * 1024 * 1024;
 /**
  * Reading this many bytes takes one millisecond off a client's stall time. So a client that is seen
@@ -46,7 +49,10 @@ export class Backlogs {
   #stallTimeoutMs = STALLED_MS_MAX;
   disconnects = 0;
 
-  /** `bytesMax` limits the total of unsent bytes that have no reservation. */
+  /**
+   * `bytesMax` limits the total of unsent bytes that have no reservation. `isContended` returns
+   * whether anything is waiting for memory.
+   */
   constructor(bytesMax: number, isContended: () => boolean) {
     this.#bytesMax = bytesMax;
     this.#isContended = isContended;

@@ -3,7 +3,10 @@ import { isUtf8 } from 'node:buffer';
 import type { KvEntry, WatchedChange, WatchedRevision } from '@kvstore/cluster-client';
 import { Limits } from '@kvstore/contract';
 
-/** Size totals for a set of events. A previous entry counts as an event of its own. */
+/**
+ * Size totals for a set of events. An entry here is a key's value with its attributes, not a log
+ * entry. If an event also carries the key's previous entry, that counts as a second event.
+ */
 export class EventSizes {
   events = 0;
   /** Events that have a value. */
@@ -42,8 +45,8 @@ export class EventSizes {
 /** How a protocol encodes events. */
 export interface MessageFormat {
   /**
-   * Watches of one range and one format name share their messages. Undefined if this watch does not
-   * share messages.
+   * Watches of the same range whose formats have the same name share their encoded messages.
+   * Undefined if this watch does not share messages.
    */
   readonly name: string | undefined;
   /** The protocol's own limit on a message. */
@@ -59,8 +62,9 @@ const ESCAPE_BYTES = 6;
 /** An invalid byte of a key becomes U+FFFD. */
 const REPLACEMENT_BYTES = 3;
 /**
- * The JSON bytes of the extra field in an event of a live query (a watch of an index):
- * `,"left":true`, or `order` without its value.
+ * An event of a live query (a watch of an index) has one extra field: `,"left":true` if the key has
+ * left the result, or else its sort key, `order`. This is the field's size in JSON, without the
+ * text of the sort key.
  */
 const LIVE_FIELD_BYTES = 12;
 const ATTRIBUTE_JSON_MAX = 32 * 1024;

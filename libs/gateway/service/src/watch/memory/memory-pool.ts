@@ -5,8 +5,8 @@
  *
  * Invariants
  *   1. Reservations are granted in the order of their requests.
- *   2. A grant fits both the pool and the budget, unless the pool is empty. So every request is
- *      eventually granted.
+ *   2. A grant fits both the pool and the budget, unless the pool is empty. If no memory is held in
+ *      the pool, any size is granted, so every request is eventually granted.
  */
 import type { AnswerBudget } from '../../answers/answer-budget.ts';
 import { AnswerMemory } from '../../answers/answer-memory.ts';

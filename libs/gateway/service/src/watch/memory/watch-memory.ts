@@ -1,8 +1,9 @@
 /**
  * The memory of all watches of a gateway, as shares of its `AnswerBudget`.
  *
- * Invariant: a watch takes memory in the order `revisions`, `messages`, `largeMessages`, `copies`. A message never waits
- * for an earlier pool, so there is no deadlock.
+ * Invariant: a watch takes memory from the pools in the order `revisions`, `messages`,
+ * `largeMessages`, `copies`. A message that holds memory never waits for a pool earlier in that
+ * order, so there is no deadlock.
  */
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import { Limits } from '@kvstore/contract';
@@ -14,7 +15,10 @@ import { Backlogs } from './backlogs.ts';
 import { type Hold, MemoryPool } from './memory-pool.ts';
 
 const MIB = 1024 ** 2;
-/** Enough for one value whose every byte is escaped in JSON. */
+/**
+ * The largest message that uses the pool `messages` rather than `largeMessages`. It has room for
+ * one value whose every byte is escaped in JSON.
+ */
 const ORDINARY_BYTES_MAX = 2.5 * MIB;
 /**
  * Bounds for `messageBytesMax`. `min` has room for one change with its previous value. `max` stays
@@ -58,6 +62,7 @@ export class WatchMemory {
     this.backlogs.recordWrite(connection, { release: () => this.largeMessages.add(-bytes) });
   }
 
+  /** Reserves memory for a message. Calls with the same `key` share one reservation. */
   holdMessage(bytes: number, key: string | undefined): Hold<SharedMessage> {
     return (bytes > ORDINARY_BYTES_MAX ? this.largeMessages : this.messages).hold(bytes, key);
   }
