@@ -15,8 +15,10 @@ interface Caller<Answer> {
 
 interface Pending<Answer> {
   /**
-   * Cleared when the request is settled. After a long-lived `Map` is resized, its old hash table
-   * keeps its entries until the next full garbage collection, and would keep the answers alive.
+   * Cleared when the request is settled, although the entry is also deleted from `#pending`. When a
+   * long-lived `Map` is resized, its old hash table refers to the entries until the next full
+   * garbage collection. Through `caller` and its promise, such an entry would keep the answer in
+   * memory.
    */
   caller: Caller<Answer> | undefined;
   readonly timeoutMs: number;
@@ -34,7 +36,10 @@ export class PendingRequests<Answer = Uint8Array> {
   #timer: NodeJS.Timeout | undefined;
   #dueMs = Number.POSITIVE_INFINITY;
 
-  /** Sends a request by calling `send` with its number, and waits for the answer. */
+  /**
+   * Sends a request by calling `send` with a new request id, and waits for the answer. `send`
+   * returns false if the bus did not accept the message.
+   */
   open(subject: string, timeoutMs: number, send: (id: number) => boolean): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#lastId = (this.#lastId % ID_MAX) + 1;

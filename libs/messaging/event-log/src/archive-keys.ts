@@ -26,7 +26,10 @@ interface Stream {
   readonly epoch: number;
   readonly created: string;
   readonly bytes: number;
-  /** Undefined if the stream is plain text, or holds foreign messages. */
+  /**
+   * The data key of the stream's first message, wrapped by a master key. Undefined if the stream is
+   * plain text, or holds messages that are not from this cluster.
+   */
   readonly key: WrappedKey | undefined;
 }
 
@@ -42,7 +45,7 @@ export class ArchiveKeys {
     this.#streams = new LogStreams({ ...options, callTimeoutMs });
   }
 
-  /** The usage as of the last `refresh` that succeeded. */
+  /** The archive's bytes in plain text and under each master key, as of the last `refresh` that succeeded. */
   get usage(): Omit<SealedUsage, 'plainLeftovers'> {
     const bytesByMasterKey: Record<string, number> = {};
     let plaintextBytes = 0;
@@ -76,8 +79,8 @@ export class ArchiveKeys {
 
   /**
    * Deletes the stale streams: those that are not under the current master key. Resolves to
-   * undefined if all are gone, or else to the reason why one remains. `reasonToKeep` is the caller's reason
-   * to delete nothing, and is returned if a stale stream exists.
+   * undefined if all are gone, or else to the reason why one remains. If the caller passes
+   * `reasonToKeep`, nothing is deleted, and that reason is returned if a stale stream exists.
    */
   async deleteStale(reasonToKeep?: string): Promise<string | undefined> {
     const { source, keyring } = this.#options;

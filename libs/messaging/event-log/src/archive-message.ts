@@ -1,10 +1,10 @@
 /**
  * A message in the log archive's JetStream stream: consecutive committed entries in one
- * authenticated frame.
+ * authenticated frame of kind `archive`. The frame's body is, in order:
  *
- *   frame of kind `archive`, body: u64 index of the last entry · u16 entries × entry
+ *   u64 index of the last entry · u16 number of entries · the entries
  *
- * With a key, that body is encrypted (`encrypted-message.ts`).
+ * With encryption at rest, that body is encrypted (`encrypted-message.ts`).
  *
  * Invariants
  *   1. A message holds at least one entry, and its entries are consecutive.
@@ -64,7 +64,7 @@ export interface OpenedMessage {
   readonly kind: 'opened';
   /** Undefined if the message is not a valid one of this cluster. */
   readonly entries: readonly LogEntry[] | undefined;
-  /** Undefined for a plain text message. */
+  /** Identifies the master key that protects the message. Undefined for an unencrypted message. */
   readonly masterKey: string | undefined;
 }
 
@@ -95,7 +95,10 @@ export async function readMessage(
   return { kind: 'opened', entries, masterKey: body?.key.masterKey };
 }
 
-/** Undefined if the message is not a valid plain one of this cluster. `frames` counts such messages. */
+/**
+ * Returns the entries of an unencrypted message, or undefined if the message is invalid or from
+ * another cluster. `frames` counts the refused messages.
+ */
 export function openMessage(
   frames: FrameCodec,
   message: Uint8Array,

@@ -17,15 +17,15 @@ export interface ArchiverConfig {
   readonly retryMsMin: number;
   readonly retryMsMax: number;
   /**
-   * Delay before the loss of a stream is confirmed. Longer than two election timeouts, so that a
-   * deposed leader has noticed by then.
+   * How long the archiver waits before it confirms that a stream is lost. Longer than two election
+   * timeouts, so that a deposed leader learns that it no longer leads before it acts on the loss.
    */
   readonly confirmLossMs: number;
   /** Interval between routine inspections of the stream. */
   readonly inspectPeriodMs: number;
   /**
-   * The pause between epochs that replace lost streams doubles from `epochPauseMsMin` to
-   * `epochPauseMsMax`.
+   * A lost stream is replaced by a new one (the next epoch). The pause between such replacements
+   * doubles from `epochPauseMsMin` to `epochPauseMsMax`.
    */
   readonly epochPauseMsMin: number;
   readonly epochPauseMsMax: number;

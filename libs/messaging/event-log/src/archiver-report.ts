@@ -59,7 +59,7 @@ export interface ArchiverStatus {
 export interface ArchiverCounters {
   messages: number;
   entries: number;
-  /** Size of the frames. */
+  /** The total size of the frames that were appended to the streams. */
   bytes: number;
   inspections: number;
   /** Appends that did not land at the expected end of the stream. */

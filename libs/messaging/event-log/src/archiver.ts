@@ -14,8 +14,8 @@
  *   3. A damaged stream is never repaired or emptied. The next epoch gets a new stream, with as
  *      much of the log as a stream may hold.
  *   4. Damage counts only if it is seen again after `confirmLossMs`, while this node still leads in
- *      the same term. So neither a deposed leader nor a server that is starting starts an epoch. A
- *      budget limits such epochs.
+ *      the same term. So no epoch begins because of a deposed leader's stale view, or because the
+ *      NATS server is still starting. `EpochBudget` limits how often damage begins an epoch.
  *   5. When a stream is full, the next epoch begins, and its stream continues the log. Only these
  *      two streams are kept.
  *   6. All messages of a stream are under one master key, or all are plain text. When that would
@@ -107,7 +107,8 @@ export class Archiver {
   /**
    * The state of the current term as leader. `asked` is the epoch that this leader has requested,
    * and `begins` is that epoch's first log index. `tidied` is the last epoch for which former
-   * streams were deleted.
+   * streams were deleted. In `stream`, `sequence` is the number of the last message (0 if there is
+   * none), and `next` is the first log index that the stream lacks.
    */
   #tenure: Tenure | undefined;
   /** Consecutive failures, which determine the backoff. */
@@ -179,7 +180,10 @@ export class Archiver {
     }
   }
 
-  /** Runs one step. Returns the pause in milliseconds before the next step. */
+  /**
+   * Runs one step. Returns the pause in milliseconds before the next step, or `IDLE`. The methods
+   * that carry out a step return the same.
+   */
   async #step(): Promise<number> {
     const { state } = this.#options.source;
     if (state === undefined) {
@@ -191,7 +195,8 @@ export class Archiver {
     if (keyring !== undefined && encrypts?.() === undefined) return this.#config.idlePauseMs;
     const tenure = this.#tenureOf(state);
     if (state.epoch < tenure.asked) {
-      // Ask again, because the first proposal may have been refused.
+      // The requested epoch has not begun yet. Request it again, because the leader may have
+      // refused the earlier proposal.
       this.#options.source.beginEpoch();
       return this.#config.lingerMs;
     }
@@ -298,6 +303,7 @@ export class Archiver {
     const created = await this.#streams.create(state.epoch);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (created.kind === 'unavailable') return this.#backOff(created);
+    // A stream of this name exists, with another configuration.
     if (created.kind === 'occupied') return this.#handleLoss(tenure, state, Loss.occupied);
     const stream = this.#streams.nameOf(state.epoch);
     this.#emit({ kind: 'stream-created', epoch: state.epoch, stream });
@@ -366,8 +372,8 @@ export class Archiver {
     const bytes = stream.bytes + frame.length + MESSAGE_OVERHEAD_BYTES;
     tenure.stream = { ...stream, sequence: sequence + 1, next, bytes, masterKey };
     source.retainFrom(next);
-    // Continue only if there was a backlog before the append. Otherwise linger, so that under load
-    // new entries fill a whole message.
+    // If committed entries are left over, continue as soon as the rate limit allows. Otherwise wait
+    // for `lingerMs`, so that under load new entries fill a whole message.
     return last.index < state.commitIndex ? this.#throttleMs(frame.length, beganAtMs) : lingerMs;
   }
 

@@ -3,8 +3,8 @@
  * exceeds the size limit. All older streams are deleted, including any left behind by a crash.
  *
  * No storage loses entries that it needs: consensus keeps every entry that is not yet archived.
- * Data that consensus has truncated is on the disks of a majority of the storages, which send it as
- * a snapshot.
+ * Data that consensus has compacted out of its log is on the disks of a majority of the storages,
+ * which send it as a snapshot.
  *
  * Deleting is safe even on a deposed leader: epochs only grow, so a stream that is obsolete for
  * that leader is also obsolete for its successor.

@@ -1,9 +1,9 @@
 /**
  * Checks whether an archive stream is complete, and finds the position for the next append.
  *
- * A stream is complete if its sequences begin at 1 without a hole, and the last entry of its last
- * message is in our own log with the same chain checksum. Earlier messages need no check: the
- * server refused each append that did not come right after the message before.
+ * Each JetStream message holds Raft log entries. A stream is complete if its messages are numbered
+ * from 1 without a hole, and its last entry is in our own log with the same chain. Earlier messages
+ * need no check: the server refused each append that did not come right after the message before.
  *
  * Everything else counts as a loss. An unavailable server or key is not a loss, because it says
  * nothing about the stream.
@@ -82,11 +82,13 @@ export async function inspect(
   const { entries, masterKey } = opened;
   const last = entries?.at(-1);
   if (last === undefined) return lost(Loss.foreignMessage);
-  // An authentic frame is not enough: an older message may have been copied to the end.
+  // A valid signature does not prove that the message belongs here: an older message may have been
+  // copied to the end.
   if (known !== undefined && last.index + 1 < known.next) return lost(Loss.foreignMessage);
+  // Each message carries the creation time of the stream that the archiver meant to append to.
   if (message.streamCreated !== created) return lost(Loss.recreated);
-  // Read the state again, because an earlier or later leader may have archived what was committed
-  // meanwhile.
+  // Read our log's state again: during the requests above, more entries may have been committed,
+  // and archived by another leader.
   const currentState = source.state ?? state;
   if (last.index > currentState.commitIndex) return lost(Loss.ahead);
   if (last.index + 1 < currentState.firstIndex) return lost(Loss.overtaken);

@@ -1,9 +1,9 @@
 /**
- * The JetStream calls for the streams of one group's log. Each epoch has one stream.
+ * The JetStream calls for the streams that archive a Raft group's log. Each epoch has one stream.
  *
  * Each call is one request with a time-out, without retries. Failures are returned, not thrown.
- * Messages are never purged or deleted, only whole streams are. The streams are created so that the
- * server refuses anything else. nats-server 2.9.10 is enough.
+ * Only whole streams are deleted: a stream is configured so that the server refuses to purge or
+ * delete its messages. The calls work with nats-server 2.9.10 or later.
  */
 import {
   DiscardPolicy,
@@ -94,10 +94,11 @@ export interface LogStreamsOptions {
 }
 
 /**
- * Each message carries the creation time of the stream that it was meant for. A stream may be
- * recreated and reach the same length as the old one, which the expected-sequence check cannot
- * detect. The current archiver remembers the old creation time, and notices at its next inspection.
- * A later leader never saw the old stream, and needs this header.
+ * The header with the creation time of the stream that a message was meant for. A stream may be
+ * deleted, recreated, and reach the same length as the old one. An append then passes JetStream's
+ * check of the expected sequence, and lands in the wrong stream. The current leader's archiver
+ * notices this at its next inspection, because it remembers the old creation time. A later leader's
+ * archiver never saw the old stream, and needs this header to notice.
  */
 const STREAM_CREATED_HEADER = 'Kv-Stream-Created';
 

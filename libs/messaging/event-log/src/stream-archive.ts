@@ -6,9 +6,9 @@
  * one request per message. Any other position is found by a binary search over the messages.
  *
  * A read ends at a frame that is not authentic or does not continue the one before. The caller
- * verifies the chain checksums, because only the caller knows its own. The previous epoch's stream
- * may have been abandoned as damaged, so it is read only if its chain leads to the first entry of
- * the current stream.
+ * verifies the entries' chain, because only the caller knows the chain that they must continue. The
+ * previous epoch's stream may have been abandoned as damaged, so it is read only if its chain leads
+ * to the first entry of the current stream.
  */
 import type { NatsConnection } from 'nats';
 import type { FrameCodec, LogEntry } from '@kvstore/contract';
@@ -24,7 +24,7 @@ export interface StreamArchiveOptions {
   readonly connection: NatsConnection;
   readonly cluster: string;
   readonly group: string;
-  /** Opens frames for this storage, and counts refused ones by reason. */
+  /** Authenticates and decodes frames for this storage, and counts refused ones by reason. */
   readonly frames: FrameCodec;
   /** A read stops at the first encrypted message whose key is unavailable. */
   readonly keyring?: Keyring | undefined;

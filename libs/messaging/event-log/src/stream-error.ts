@@ -1,7 +1,7 @@
 /**
- * Classifies errors of the JetStream client. The caller handles the refusals that it expects, by
- * the server's code (`apiCodeOf`). All others become one of a few kinds for counters and log lines.
- * The message text is never used.
+ * Classifies errors of the JetStream client. Callers recognize the refusals that they expect by the
+ * server's error code (`apiCodeOf`). Every other error becomes one of a few kinds for counters and
+ * log lines. The message text is never used.
  */
 import { JetStreamApiError } from '@nats-io/jetstream';
 import {

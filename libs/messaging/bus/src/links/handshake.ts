@@ -1,24 +1,25 @@
 /**
- * The handshake of a link (a direct connection between two processes). Both sides prove that they
- * know the cluster secret with a MAC over the transcript: both nonces, the cluster, the group, the
- * lane (traffic class), both names, and the TLS channel binding, if any. So nothing can be
- * replayed, reflected or relayed by a third process.
+ * The handshake of a link (a direct connection between two processes). Each side sends a nonce, and
+ * then a proof that it knows the cluster secret. A proof is a MAC over the transcript: both nonces,
+ * the cluster, the group, the lane (traffic class), both names, and the TLS channel binding, if
+ * any. So nothing can be replayed, reflected or relayed by a third process.
  *
- * A link without certificates is then encrypted (`link-encryption.ts`) if both nonces offer it.
- * Version 0.1 treats the offer as random bytes, and makes no offer itself.
- *
- * Frames on the link carry a link tag, a secret value for this connection, in place of a MAC
- * (`link-frames.ts`) if both nonces offer that too. Version 0.2 does not offer it.
+ * A side offers features by starting its nonce with a fixed prefix. A feature is used if both sides
+ * offer it:
+ *   - Encryption of a link without certificates, by TLS with a pre-shared key
+ *     (`link-encryption.ts`). Version 0.1 takes the prefix for random bytes, and offers nothing.
+ *   - A link tag: a secret value for this connection, which frames carry in place of a MAC
+ *     (`link-frames.ts`). Version 0.2 does not offer it.
  *
  * Invariants
  *   1. The listener sends no MAC before the dialer has authenticated: an attacker gets nothing to
  *      test guesses of the secret against.
- *   2. The handshake ends within `HANDSHAKE_MS`, and buffers at most one short piece from an
- *      unauthenticated peer.
+ *   2. The handshake ends within `HANDSHAKE_MS`, and buffers at most one short message ("piece")
+ *      from an unauthenticated peer.
  *   3. Two sides that can encrypt never agree on plain text: the proofs cover the offers.
- *   4. A wrong proof is answered, so that both sides learn that they have different secrets.
- *   5. Both sides derive the same link tag, or neither has one. Only a link with TLS has one, and its
- *      session is bound to the proofs: by the channel binding, or by the pre-shared key.
+ *   4. A wrong proof is answered with `NO_PROOF`, so both sides learn that their secrets differ.
+ *   5. Both sides derive the same link tag, or neither has one. A tag requires TLS. The TLS session
+ *      is bound to the proofs, by the channel binding or by the pre-shared key.
  */
 import {
   createHmac,
@@ -82,7 +83,7 @@ const BINDING_LABEL = 'EXPORTER-kvstore-link';
 const OFFER = Buffer.from('KVLINKTL', 'latin1');
 /** The nonce prefix of a side that also accepts a link tag. The rest of a nonce is random. */
 const OFFER_WITH_TAG = Buffer.concat([OFFER, Buffer.from('FRAMETAG', 'latin1')]);
-/** Sent in place of the listener's proof. */
+/** Sent in place of the listener's proof when the dialer's proof is wrong. */
 const NO_PROOF = new Uint8Array(1);
 
 /** The dialer's side of the handshake. Rejects with `LinkError`. */
@@ -195,7 +196,10 @@ class Proofs {
     });
   }
 
-  /** `key`: the secret of the dialer's proof, which both sides have. */
+  /**
+   * Derives the pre-shared key for TLS. `key` is the secret that the dialer used for its proof,
+   * which both sides have.
+   */
   sessionKey(key: KeyObject): Uint8Array {
     return this.#mac(key, 'the key of TLS');
   }
@@ -210,7 +214,10 @@ class Proofs {
     return new Uint8Array(this.#mac(peerKey, 'the tag of frames').subarray(0, MAC_BYTES));
   }
 
-  /** Domain separation: frames are signed with the same key, and none has this prefix. */
+  /**
+   * The text prefix separates these MACs from those of frames, which use the same key: no frame
+   * starts with it.
+   */
   #mac(key: KeyObject, purpose: string): Uint8Array {
     const mac = createHmac('sha256', key).update(`kvstore link, ${purpose}\n`);
     for (const part of this.#transcript) mac.update(part);
@@ -261,8 +268,8 @@ async function nextPiece(
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   for (;;) {
-    // Why read everything: a stream that keeps a remainder would emit `readable` in an endless
-    // loop.
+    // Read everything that is buffered, because a stream that keeps a remainder would emit
+    // `readable` in an endless loop.
     const chunk = socket.read() as Buffer | null;
     if (chunk === null) {
       if (socket.destroyed) throw new LinkError('hung-up');

@@ -8,7 +8,7 @@ export type LinkFault =
   | 'malformed'
   /** The peer belongs to another cluster. */
   | 'cluster'
-  /** The peer is not the process that was dialled. */
+  /** The process that answered has a different name from the one that was dialled. */
   | 'name'
   | 'secret'
   | 'certificate'
@@ -16,7 +16,7 @@ export type LinkFault =
   | 'expired'
   /** The peer cannot encrypt, but encryption is required. */
   | 'plain'
-  /** The peer already has a link to another process with the same name as this process. */
+  /** This process's name is taken: the peer already has a link to another process of that name. */
   | 'taken'
   /** The peer did not acknowledge messages in time. */
   | 'silent';
@@ -39,8 +39,9 @@ export interface LinkCall {
 }
 
 /**
- * Thrown when the listener refuses a dialer. With code `name`, the dialer has proved that it
- * belongs to this cluster. With code `secret`, it has not, so the names in `call` are unverified.
+ * Thrown when the listener refuses a dialer. With code `name`, the dialer has proved that it knows
+ * the cluster secret, but has asked for another process. With code `secret`, that proof has failed,
+ * so the names in `call` are unverified.
  */
 export class RefusedCallError extends LinkError {
   readonly call: LinkCall;

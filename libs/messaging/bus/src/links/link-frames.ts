@@ -8,8 +8,8 @@
  *
  * Invariants
  *   1. The local tag never leaves the process, and the link tag never leaves its TLS session.
- *   2. Any other payload passes unchanged. So a link does not vouch for a frame that arrived with a
- *      MAC, valid or not.
+ *   2. A payload without the tag passes unchanged. So a link does not vouch for a frame that
+ *      arrived with a MAC, valid or not.
  *   3. A message is not changed by sending it: it may be sent again over the fallback bus.
  */
 import { endsWithTag, type FrameIdentity, frameSigner } from '@kvstore/contract';

@@ -30,7 +30,7 @@ export interface LinkListenerOptions {
   readonly identity: LinkIdentity;
   readonly host: string;
   readonly port: number;
-  /** A connection was closed because of its credentials or messages. */
+  /** Called when a connection was closed because of its credentials or messages. */
   readonly onRefused?: (refusal: LinkRefusal) => void;
 }
 
@@ -44,8 +44,8 @@ interface Lane {
   readonly onMessage: MessageHandler;
   readonly receiptMs: number;
   /**
-   * If true, a peer's new link replaces its previous one. Otherwise both stay open, and `take`
-   * decides which to refuse.
+   * If true, a peer's new link replaces its previous one. Otherwise both stay open, and `onMessage`
+   * decides whose messages to refuse.
    */
   readonly isSingle: boolean;
 }
@@ -157,7 +157,8 @@ export class LinkListener {
         this.identity,
         isServed,
       );
-      // The handshake upgrades the socket to TLS, unless the peer is too old for that.
+      // Even without configured certificates, `acceptHandshake` upgrades the socket to TLS, unless
+      // the peer is too old for that.
       if (!(socket instanceof TLSSocket)) this.#plain.set(socket, from);
       if (this.#lanes.get(lane)?.isSingle === true) this.#replaceLink(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {

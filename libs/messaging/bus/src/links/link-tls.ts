@@ -2,8 +2,8 @@
  * Mutual TLS 1.3 on links, with the certificates that processes present to the nats-servers.
  *
  * Why the dialer verifies the peer's certificate itself: these are client certificates, without the
- * server purpose or a host name, so OpenSSL rejects them from a server. The handshake proves which
- * process the peer is.
+ * server purpose or a host name, so OpenSSL rejects them from a server. No host name is needed,
+ * because the link's own handshake, which follows that of TLS, proves which process the peer is.
  */
 import { constants, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
@@ -23,7 +23,7 @@ export function linkTlsOptions({ ca, own }: NatsTls) {
     ca,
     ...(own && { cert: own.cert, key: own.key }),
     minVersion: 'TLSv1.3',
-    // No session is resumed: every connection has its chain verified.
+    // No TLS session is resumed: every connection has its chain verified.
     secureOptions: constants.SSL_OP_NO_TICKET,
     // Each side verifies the certificate itself, so that it can report the cause.
     rejectUnauthorized: false,

@@ -1,5 +1,6 @@
 /**
- * The wire format of a link: a stream of length-prefixed pieces, `u32 length · bytes`.
+ * The wire format of a link: a stream of pieces, each prefixed with its u32 length. Below, a middle
+ * dot means "followed by", and `u8+x` is `x` prefixed with its u8 length.
  *
  *   dialer sends     greeting · proof · messages
  *   listener sends   challenge · proof · receipts
@@ -11,9 +12,11 @@
  *   message     u8+subject · payload
  *   receipt     u32: count of newly received message bytes, including length prefixes
  *
- * `u8+x` is `x` prefixed with its length. An offer that is not made is filled with random bytes. If
- * both sides offer encryption, TLS starts after the proofs. The receipt `NAME_TAKEN` means that
- * another process has the sender's name, and closes the link.
+ * An offer is a fixed marker. A side that does not make the offer sends random bytes instead. If
+ * both sides offer encryption, TLS starts after the proofs. A link tag is a secret of one TLS
+ * connection, which frames carry in place of a MAC (`link-frames.ts`).
+ *
+ * The receipt `NAME_TAKEN` means that another process has the dialer's name, and closes the link.
  */
 import { Limits } from '@kvstore/contract';
 import { assert, ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kvstore/std';
@@ -75,8 +78,8 @@ export function encodePiece(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * Encodes a message as one piece, in up to three buffers. `tag` is sent in place of the payload's
- * last bytes.
+ * Encodes a message as one piece, in up to three buffers. If `tag` is given, it replaces the
+ * payload's last bytes, which authenticate the frame.
  */
 export function encodeMessage(
   { subject, payload }: LinkMessage,

@@ -6,7 +6,7 @@
  *   1. A link carries messages only while the peer acknowledges earlier ones. Messages that a link
  *      may have lost are republished on the fallback bus, so they can arrive twice.
  *   2. Links open and close transparently: `status` is that of the fallback bus.
- *   3. A lane (traffic class) that carries only idle heartbeats does not use links (`hasBeats`).
+ *   3. The infrequent heartbeats of an idle cluster take the fallback bus (`hasBeats`).
  *
  * Messages of one subject stay in order as long as they take the same path. A change of path can
  * reorder them, and requests always take the fallback bus.
@@ -43,7 +43,10 @@ export interface LinkedBusOptions {
    * and would lose the heartbeat if it had died during the silence.
    */
   readonly hasBeats?: boolean;
-  /** How long a message may stay unacknowledged before the link is suspect. */
+  /**
+   * How long a message may stay unacknowledged before the link is suspect: its `isTrusted` turns
+   * false, and the fallback bus is preferred.
+   */
   readonly ackTimeoutMs?: number;
   readonly onEvent?: (event: LinkEvent) => void;
 }
@@ -64,9 +67,15 @@ type Handler = (message: BusMessage) => void;
 
 /** Shorter than the heartbeat interval of an idle leader, longer than that of an active one. */
 const IDLE_MS = 500;
-/** A follower campaigns after 200 to 300 ms without a heartbeat, and one is sent every 100 ms. */
+/**
+ * Short enough to resend a lost heartbeat before an election starts. Heartbeats are sent every 100
+ * ms, and a follower campaigns after 200 to 300 ms without one.
+ */
 const HEARTBEAT_ACK_TIMEOUT_MS = 75;
-/** Bulk data waits longer for a busy process: the fallback bus would only add to its load. */
+/**
+ * The timeout for bulk data is longer: a late peer may only be busy, and resending over the
+ * fallback bus would add to its load.
+ */
 const ACK_TIMEOUT_MS = 150;
 
 export class LinkedBus implements Bus {

@@ -43,8 +43,9 @@ const NO_LINKS_PAUSE_MS = 30_000;
 /** A link that stayed open this long counts as stable. */
 const STABLE_MS = 10_000;
 /**
- * A secret mismatch raises an alarm that the peer belongs to another store. The report is repeated
- * at this interval, so that the alarm does not lapse.
+ * If a peer has a different cluster secret, the `failed` event raises an alarm that the peer
+ * belongs to another store. The event is repeated at this interval, so that the alarm does not
+ * lapse.
  */
 const SECRET_REPORT_MS = 30_000;
 

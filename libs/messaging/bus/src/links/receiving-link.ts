@@ -1,5 +1,6 @@
 /**
- * The receiving end of a link: accepts messages and acknowledges them.
+ * The receiving end of a link: accepts messages and acknowledges them with receipts. A receipt has
+ * the number of bytes received since the previous one.
  *
  * Invariants
  *   1. The first message after a pause is acknowledged at once, all others within `receiptMs` and
@@ -66,6 +67,7 @@ export class ReceivingLink {
     for (const message of this.#messagesOf(chunk)) {
       // An earlier message may have closed the socket.
       if (!this.#socket.writable) return;
+      // Prepares the payload, in place, for the frame codecs of this process.
       this.#options.frames.accept(message.payload);
       const result = this.#options.deliver(message);
       if (result !== true) {

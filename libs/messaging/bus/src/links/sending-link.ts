@@ -1,11 +1,12 @@
 /**
- * The sending end of an open link.
+ * The sending end of an open link. The peer acknowledges messages with receipts, each of which
+ * counts the bytes that have arrived since the previous one.
  *
  * Invariants
  *   1. At most `WINDOW_BYTES` are unacknowledged. Beyond that `send` returns false.
- *   2. A message that is not acknowledged within `ackTimeoutMs` makes the link suspect until the
- *      next receipt, and after `DEAD_MS` closes it. Messages that may be lost go to `onPossiblyLost`, up
- *      to `KEPT_BYTES`.
+ *   2. After waiting `ackTimeoutMs` for a receipt, the link is suspect (`isTrusted` is false) until
+ *      one arrives. After waiting `DEAD_MS`, the link is closed. In both cases, up to `KEPT_BYTES`
+ *      of the unacknowledged messages go to `onPossiblyLost`.
  *   3. A link without unacknowledged messages has no timer: it never wakes an idle process.
  */
 import type { Socket } from 'node:net';
@@ -38,7 +39,10 @@ interface UnackedMessage {
   readonly end: number;
 }
 
-/** Limit on unacknowledged bytes. More than Raft has in flight to a follower. */
+/**
+ * The limit on unacknowledged bytes. This is above Raft's own limit on the bytes in flight to one
+ * follower.
+ */
 const WINDOW_BYTES = 16 * 1024 * 1024;
 const KEPT_BYTES = 64 * 1024;
 const DEAD_MS = 2_000;
@@ -129,6 +133,8 @@ export class SendingLink {
   }
 
   #onReceipt(bytes: number): void {
+    // This reserved value is not a count: the peer already has a link to another process with our
+    // name.
     if (bytes === NAME_TAKEN) {
       this.destroy('taken');
       return;

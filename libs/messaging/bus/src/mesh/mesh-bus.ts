@@ -50,8 +50,8 @@ type Handler = (message: BusMessage) => void;
 
 const EMPTY = new Uint8Array(0);
 /**
- * After this long without a receipt a link is suspect, and after two seconds it is closed. See
- * `SendingLink`.
+ * A receipt is the receiver's acknowledgement of the messages on a link. After this long without
+ * one the link is suspect, and after two seconds it is closed. See `SendingLink`.
  */
 const ACK_TIMEOUT_MS = 1_000;
 /** Receipts are batched for this long, because each one wakes the sender. */
@@ -67,7 +67,7 @@ const REDIAL_MS_MAX = { sameMachine: 100, otherMachine: 1_000 };
 export class MeshBus implements Bus {
   readonly #options: MeshBusOptions;
   readonly #links = new Map<string, PeerLink>();
-  /** The subscriptions that each process last announced. */
+  /** The subjects that each peer last announced as its subscriptions (its "interest"), by peer name. */
   readonly #interests = new Map<string, ReadonlySet<string>>();
   /** For each peer name, the random id of the process that currently uses it. */
   readonly #processes = new Map<string, string>();
@@ -80,6 +80,8 @@ export class MeshBus implements Bus {
   constructor(options: MeshBusOptions) {
     this.#options = options;
     const { listener, lane, peers } = options;
+    // With `isSingle` false, a peer's new link does not replace its previous one, so that
+    // `#onAnnouncement` can decide which process keeps the name.
     listener.serve(
       lane,
       (message, from, address) => this.#onMessage(message, from, address),
@@ -170,7 +172,7 @@ export class MeshBus implements Bus {
     for (const link of this.#links.values()) link.close();
   }
 
-  /** The first reachable subscriber. */
+  /** The name of the first reachable peer that subscribes to `subject`. */
   #subscriberOf(subject: string): string | undefined {
     for (const [peer, subjects] of this.#interests) {
       if (subjects.has(subject) && this.canReach(peer)) return peer;
@@ -270,7 +272,10 @@ export class MeshBus implements Bus {
 
   // --- incoming messages ------------------------------------------------------------------------
 
-  /** Returns false if the message is not valid in a mesh. */
+  /**
+   * Returns false if the message is not valid in a mesh. A link message's subject is a "mesh name",
+   * which encodes the message kind, the request id and the bus subject.
+   */
   #onMessage({ subject: name, payload }: LinkMessage, from: string, address: string): AcceptResult {
     if (this.#isClosed) return true;
     try {

@@ -2,13 +2,14 @@
  * The processes of a mesh and their link addresses. Both lanes (traffic classes) of a process share
  * one list.
  *
- * Invariant: a process that has left permanently is not dialled, whatever others still report about
- * it. It is dialled back only after it connects by itself, to notify it of its removal.
+ * Invariant: a departed process, one that was removed from the cluster, is not dialled, even if
+ * others still report its address. The exception is a "visit": if the departed process connects to
+ * us, we dial back, so that it can learn of its removal.
  */
 import { randomBytes } from 'node:crypto';
 import type { LinkEndpoint } from '../links/dial-link.ts';
 
-/** The length of a visit: the time after a departed process has connected during which it is dialled back. */
+/** How long a visit lasts, counted from when the departed process connects. */
 export const VISIT_MS = 10_000;
 
 export class MeshPeers {
@@ -22,7 +23,10 @@ export class MeshPeers {
    */
   readonly #reportedEndpoints = new Map<string, LinkEndpoint>();
   readonly #departed = new Set<string>();
-  /** The time until which each process that has connected is kept, even if it has left. */
+  /**
+   * For each process that has connected to us, the time until which its address is kept even if it
+   * has departed.
+   */
   readonly #visitsUntilMs = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   #members: ReadonlySet<string> | undefined;

@@ -76,8 +76,8 @@ export type BusEvent =
 export interface NatsBusOptions extends NatsConnectOptions {
   /**
    * Whether this connection carries heartbeats while the process is idle. Sending normally counts
-   * as activity, and makes the liveness checks more frequent. On a connection with heartbeats it
-   * does not.
+   * as activity, and makes the liveness checks more frequent. If this option is set, sending does
+   * not count, because the connection would never look idle.
    */
   readonly hasBeats?: boolean;
   readonly onEvent?: (event: BusEvent) => void;
@@ -110,8 +110,8 @@ export class NatsBus implements Bus {
   /** The underlying connection, exposed for JetStream. Closed by `close`. */
   readonly connection: NatsConnection;
   /**
-   * Another connection of this process. Using this connection also makes the companion's liveness
-   * checks more frequent.
+   * Another bus of this process. When a send on this bus counts as activity (see `hasBeats`), it
+   * also counts for the companion, whose liveness checks then become more frequent too.
    */
   companion: NatsBus | undefined;
   readonly #counters = {
@@ -216,7 +216,10 @@ export class NatsBus implements Bus {
     socket.destroy();
   }
 
-  /** Returns a new probe for each configured server. `name` is the probes' connection name. */
+  /**
+   * Returns a new `NatsProbe` for each configured server, with `name` as its connection name.
+   * Unrelated to `probe`, which checks this bus's own connection.
+   */
   serverProbes(name: string): readonly NatsProbe[] {
     const options = { ...this.#options, name };
     return options.servers.map((server) => new NatsProbe(server, this, options));
@@ -338,7 +341,7 @@ export class NatsBus implements Bus {
 
   #onReconnect(): void {
     const socket = this.#newestSocket();
-    // Why: the library may report a reconnect twice, or late.
+    // Ignore a duplicate or late reconnect event, which the library may send.
     if (this.#closing !== undefined || this.#socket !== undefined) return;
     if (!socket.writable) return;
     this.#server = serverInfoOf(this.connection);

@@ -67,7 +67,7 @@ export interface NatsServerInfo {
   readonly version: string;
   readonly jetstream: boolean;
   readonly payloadBytesMax: number;
-  /** Features of newer servers that KVStore would use. None so far. */
+  /** Features of newer servers that KVStore would use, but this server lacks. Always empty so far. */
   readonly featuresOff: readonly string[];
 }
 
@@ -97,7 +97,8 @@ const OWN_TRANSPORT: Omit<ConnectionOptions, 'servers'> = {
     return leastRecentlyUsed(pool);
   },
   noAsyncTraces: true,
-  // Why: the transport resolves names, and shares its look-ups with all other connections.
+  // Turns off the library's DNS look-ups. `SocketTransport` resolves names itself, and shares its
+  // look-ups between all connections.
   resolve: false,
 };
 
@@ -193,7 +194,10 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
   throw new BusConnectError('UNREACHABLE', `no nats-server answers at ${servers}${why}`, cause);
 }
 
-/** Returns undefined if no server has answered, as far as is known. */
+/**
+ * Returns the error to report if the dial failed on credentials or TLS. Returns undefined for any
+ * other failure, such as no answer.
+ */
 async function refusalOf(
   error: unknown,
   options: NatsConnectOptions,

@@ -1,7 +1,7 @@
 /**
- * Detects a dead connection to a nats-server, by monitoring incoming bytes. It checks every 500 ms.
- * If hardly anything arrives and the connection is not used, it checks every 5 s, so that an idle
- * process can sleep.
+ * Detects a dead connection to a nats-server, by monitoring incoming bytes. A check (a tick) runs
+ * every 500 ms. If hardly anything arrives and the connection is not used, it checks every 5 s, so
+ * that an idle process can sleep.
  *
  * A ping is sent if nothing arrived since the last check, and every 2 s in any case. The connection
  * counts as dead in two cases:
@@ -105,6 +105,7 @@ export class Liveness {
     this.#ticksSincePing = 0;
     this.#isUsed = false;
     this.#unansweredPings += 1;
+    // `flush` of the NATS client sends a ping, and resolves when the pong arrives.
     this.#connection.flush().then(
       () => {
         if (socket !== this.#socket) return;

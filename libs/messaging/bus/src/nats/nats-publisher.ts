@@ -1,7 +1,8 @@
 /**
- * Writes PUB lines directly to the socket, so that payloads are not copied again. The library would
- * copy what is published into its own buffer. At tens of megabytes a second, this memory outside
- * the heap causes constant full garbage collections.
+ * Publishes by writing the NATS protocol's PUB commands directly to the socket, so that payloads
+ * are not copied again. The `nats` library would copy what is published into its own buffer. At
+ * tens of megabytes a second, this memory outside the heap causes constant full garbage
+ * collections.
  *
  * Everything published in one turn of the event loop is sent in one write (`cork`). Changes of
  * subscriptions that the library has buffered are sent first, so the order is kept.
@@ -38,7 +39,8 @@ export class NatsPublisher {
     if (this.#corked !== socket) this.#cork(socket);
     if (this.#mayHaveBuffered) {
       this.#mayHaveBuffered = false;
-      // `flush` writes the buffer synchronously. Its promise only waits for the pong.
+      // `flush` writes the library's buffer synchronously. Its promise only waits for the server's
+      // PONG, so it need not be awaited.
       this.#connection.flush().catch(() => undefined);
     }
     const line =

@@ -17,7 +17,7 @@ export class NatsRequests {
     this.#inbox = `${inbox}.`;
   }
 
-  /** The subject for answers. Its messages must be passed to `answered`. */
+  /** The subject for answers. Its messages must be passed to `handleReply`. */
   get subject(): string {
     return `${this.#inbox}*`;
   }

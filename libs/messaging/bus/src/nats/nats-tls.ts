@@ -1,7 +1,7 @@
 /**
- * Sets up TLS 1.3 with nats-servers, and diagnoses failures. The library reports only some causes:
- * a server that refuses this process's certificate looks unreachable. So the diagnosis makes its
- * own connection to the server.
+ * Sets up TLS 1.3 with nats-servers, and diagnoses failures. The `nats` library reports only some
+ * causes: a server that refuses this process's certificate looks unreachable. So the diagnosis
+ * makes its own connection to the server.
  */
 import { once } from 'node:events';
 import { connect as dial, type Socket } from 'node:net';
@@ -50,7 +50,7 @@ export function filesOf({ ca, own }: NatsTls): TlsFiles {
   return { ca, cert: own?.cert, key: own?.key };
 }
 
-/** Starts TLS on the connection to `host`. Its certificate may name any of `servers`. */
+/** Starts TLS on the connection to `host`. The server's certificate may name any of `servers`. */
 export function startTls(
   to: { readonly socket: Socket; readonly host: string },
   servers: readonly string[],
@@ -63,7 +63,10 @@ export function startTls(
   });
 }
 
-/** Returns undefined if TLS is not the problem, or the server does not respond. */
+/**
+ * Diagnoses a failed connection by dialling `server` again. `read` is undefined if this process has
+ * no TLS configured. Returns undefined if TLS is not the problem, or the server does not respond.
+ */
 export async function tlsFault(
   server: string,
   read: ReadTls | undefined,
@@ -88,6 +91,8 @@ export async function tlsFault(
     }
     const tls = read();
     const fault = await handshakeFault(socket, { at, server, tls, signal });
+    // If one of our own certificates is outside its validity period, report that as the cause of
+    // the failed handshake.
     return fault && (ownExpiryFault(at, tls) ?? fault);
   } catch {
     return undefined;
@@ -141,8 +146,9 @@ async function handshakeFault(
         };
   }
   try {
-    // The server checks the client certificate after the client's handshake has finished. It
-    // responds to the PING unless it refuses the certificate.
+    // In TLS 1.3, the server checks the client certificate only after the client's side of the
+    // handshake has finished. So send a PING: the server responds unless it has refused the
+    // certificate.
     encrypted.write('PING\r\n');
     await once(encrypted, 'data', { signal });
     return undefined;

@@ -19,7 +19,10 @@ export interface TransportOptions extends ConnectionOptions {
   /** The server's certificate may name any of these servers. Default: `servers`. */
   readonly certifiedServers?: readonly string[];
   readonly readTls?: ReadTls | undefined;
-  /** Resolves the names of servers. By default no address is refused. */
+  /**
+   * How the host names of servers are resolved, and which of the resulting addresses are refused.
+   * By default none is refused.
+   */
   readonly dial?: DialOptions;
   /** Called with the socket of each dial that reaches a server. */
   readonly onSocket?: (socket: Socket) => void;

@@ -3,7 +3,8 @@
  * binary payloads, which arrive in order.
  *
  * All operations of one event loop turn travel in one message, whose buffer is transferred without
- * a copy.
+ * a copy. Each operation has these fields, where `u8+subject` is the subject preceded by its
+ * length:
  *
  *   u8 kind · u32 id · u32 detail · u8+subject · u32+payload
  *
@@ -34,7 +35,8 @@ export interface Operation {
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const HEADER_BYTES = 14;
 /**
- * Slots in the shared memory: the bytes that each side has consumed, then the status of the bus.
+ * The shared memory has three Int32 slots. Slots 0 and 1 count the bytes that side 0 and side 1
+ * have consumed. This slot holds the status of the bus, as an index into `STATUSES`.
  */
 const STATUS_SLOT = 2;
 const STATUSES: readonly BusStatus[] = ['connected', 'disconnected', 'closed'];
@@ -67,7 +69,10 @@ export class PortChannel {
     port.on('message', (bytes: ArrayBuffer) => this.#onMessage(new Uint8Array(bytes)));
   }
 
-  /** The status of the bus behind the port, as last published by that side. */
+  /**
+   * One end of the channel owns a bus, which the other end uses through the channel. Returns the
+   * status of that bus, as its owner last passed it to `publishStatus`.
+   */
   get status(): BusStatus {
     return STATUSES[Atomics.load(this.#shared, STATUS_SLOT)] as BusStatus;
   }
