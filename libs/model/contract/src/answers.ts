@@ -73,7 +73,11 @@ export interface ClusterStatus {
   /** Feature level of the state. Null while no storage answers. */
   readonly feature_level: number | null;
   readonly upgrade_pending: readonly string[];
-  /** Null while no storage reports it. */
+  /**
+   * The readable history, or null while no storage reports it. `oldest` is the oldest readable
+   * revision, and `oldest_at` is its log time. `age_seconds` and `revisions` are the retention
+   * limits.
+   */
   readonly history: {
     readonly oldest: number;
     readonly oldest_at: number | null;

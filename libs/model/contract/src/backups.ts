@@ -21,7 +21,10 @@ export type AddressedBackupRequest = BackupRequest & {
   readonly clusterTag?: number | undefined;
 };
 
-/** `other-store`: the service backs up another cluster than the request names, and has done nothing. */
+/**
+ * `other-store` means that the request's `clusterTag` is not that of the cluster which the service
+ * backs up. The service has done nothing.
+ */
 export type BackupAnswer = BackupReport | { readonly kind: 'other-store' };
 
 /** Restores a range of keys to its state at an earlier point. */
@@ -47,8 +50,9 @@ export interface RestoreRequest {
    */
   readonly replace: boolean;
   /**
-   * Whether the gateway requires a token, a certificate or a group even without users. Undefined if
-   * the gateway is too old to report it.
+   * Whether the gateway's configuration requires credentials (a token, a client certificate or
+   * membership of a group) even if the store has no users. Undefined if the gateway is too old to
+   * report it.
    */
   readonly isProtected?: boolean | undefined;
   /** SHA-256 of the ticket with which a caller without credentials can check the restore's progress. */
@@ -81,7 +85,10 @@ export interface RestoreState {
   /** When the restore was requested, in ISO 8601. Unique to each restore. */
   readonly since: string;
   readonly phase: RestorePhase;
-  /** The current phase has completed `done` out of `of` units: bytes, log entries or keys. */
+  /**
+   * The progress of the current phase: `done` is the amount completed, and the field `of` is the
+   * total. The unit is bytes, log entries or keys.
+   */
   readonly done: number;
   readonly of: number | undefined;
   readonly source: RestoreSource | undefined;
@@ -100,8 +107,8 @@ export interface RestoreState {
   /** Warnings for the operator, as full sentences. */
   readonly warnings?: readonly string[] | undefined;
   /**
-   * The first key that differs or was refused, if `trouble.code` is CHANGED or REFUSED. Kept out of
-   * `trouble.message`, because not every user may see the key.
+   * The first key that differs from the backup (`trouble.code` is CHANGED), or whose write was
+   * refused (REFUSED). Kept out of `trouble.message`, because not every user may see the key.
    */
   readonly changedKey?: { readonly namespace: string; readonly key: string } | undefined;
   /** The request's `ticketHash`, while the ticket is valid. */
@@ -182,6 +189,7 @@ export interface RestoreRange {
   readonly endsAtGap: boolean;
 }
 
+/** The state of a second target, to which the backups are copied. */
 interface BackupCopy {
   readonly ranges?: readonly RestoreRange[] | undefined;
   readonly health?: BackupHealth | undefined;

@@ -158,7 +158,10 @@ function readEntryHeader(reader: ByteReader): EntryHeader {
   return { stamp, epoch: format === ENTRY_FORMAT_WITHOUT_EPOCH ? 0 : reader.u32() };
 }
 
-/** How many of the first `batches` fit one entry. At least one, unless the list is empty. */
+/**
+ * Returns how many batches from the start of the list fit in one entry. At least one, unless the
+ * list is empty.
+ */
 export function cutEntry(batches: readonly Uint8Array[]): number {
   let bytes = ENTRY_HEADER_BYTES;
   let commands = 0;

@@ -1,11 +1,19 @@
 /**
  * The beacon is a status message that every storage publishes regularly: what it has applied, what
- * is durable, and whether it is serving. Gateways use beacons to choose their preferred storage.
- * The leader uses them for back-pressure, for clock entries, and to decide how far the log may be
+ * is durable, and whether it is serving. Gateways use beacons to choose their home storage. The
+ * leader uses them for back-pressure, for clock entries, and to decide how far the log may be
  * compacted.
  *
- *   u64 cluster tag · u64 applied · u64 durable · u64 chain at applied · u64 next due ms (0: nothing expires) · u8 healthy
- *   · u64 wall clock ms · u64 needs (0: nothing)
+ * The encoded fields, in order:
+ *
+ *   u64  clusterTag
+ *   u64  applied
+ *   u64  durable
+ *   u64  chain, at the index `applied`
+ *   u64  nextDue in ms, or 0 if nothing expires
+ *   u8   healthy
+ *   u64  wallMs
+ *   u64  needs, or 0 if unset
  */
 import {
   ByteReader,

@@ -1,8 +1,12 @@
 /**
- * The messaging interface between services, which carries bytes or values (`payload.ts`). It
- * guarantees no more than core NATS. Messages may be lost, delayed, and reordered between subjects;
- * all but requests may be duplicated. A request arrives at most once, so after a refusal no copy of
- * it exists elsewhere. Adapters: `memory` and `nats`. Both pass one contract suite.
+ * The messaging interface between services. A message carries bytes, or a value that is encoded
+ * only when it leaves the thread (`payload.ts`).
+ *
+ * The bus guarantees no more than core NATS. Messages may be lost, delayed, and reordered between
+ * subjects. Only a request is never duplicated. So if a receiver refuses a request, the sender
+ * knows that no second copy can still be carried out.
+ *
+ * Adapters: `memory` and `nats`. Both pass one contract suite.
  */
 import type { Payload } from './payload.ts';
 
@@ -23,8 +27,8 @@ export interface BusSubscription {
 export type BusStatus = 'connected' | 'disconnected' | 'closed';
 
 /**
- * Functions that take a payload are declared as properties, not methods, so that the compiler
- * refuses an adapter that takes only bytes.
+ * Functions that take a payload are declared as properties, because TypeScript checks the
+ * parameters of methods less strictly. So the compiler refuses an adapter that takes only bytes.
  */
 export interface Bus {
   readonly status: BusStatus;
@@ -57,8 +61,9 @@ export interface Bus {
 /**
  * A service's two connections (lanes) to the bus. Votes, heartbeats and periodic status messages
  * use `control`, so that bulk traffic on `data` never delays them. On NATS the lanes are two
- * connections, and within one process they are the same bus. In a mesh without nats-servers,
- * messages do not cross lanes, so a subject must be sent and received on the same lane.
+ * connections, and within one process they are the same bus. On `MeshBus`, which connects processes
+ * without nats-servers, messages do not cross lanes, so a subject must be sent and received on the
+ * same lane.
  */
 export interface Lanes {
   readonly data: Bus;

@@ -30,8 +30,9 @@ export interface SumRequest extends SumPoint, SumLimits {
   readonly kind: 'sum';
   readonly clusterTag: number;
   /**
-   * The storage must have applied the log up to this index. State without revisions cannot be read
-   * in the past, so its sum must be taken at exactly this index.
+   * The storage must have applied the log up to this index. Some parts of the state keep no
+   * history, so they cannot be read at an earlier revision. To sum such a part, the storage must be
+   * at exactly this index.
    */
   readonly index: LogIndex;
   readonly from: Uint8Array;

@@ -1,13 +1,16 @@
 /**
- * Encryption at rest on the control plane. The request is part of a status request, and earlier
- * versions ignore it.
+ * The control-plane messages about encryption at rest. An `EncryptionRequest` travels as part of a
+ * status request, and processes of earlier versions ignore that part.
  */
 
 /**
- * A reseal re-encrypts the stored data, and takes up to three requests. First, `check` returns the
- * status to a caller that may reseal. Then the optional `discard-unarchived` allows the removal of
- * log entries that no backup has (0.3.0 treats it as `status`). Finally, `reseal` starts the work,
- * and returns at once.
+ * `status` only asks for the `EncryptionState`. The others are the steps of a reseal, which
+ * re-encrypts the stored data:
+ *
+ *   1. `check` is like `status`, but needs the permission to reseal.
+ *   2. `discard-unarchived` is optional, and allows the removal of log entries that no backup has.
+ *      Version 0.3.0 treats it as `status`.
+ *   3. `reseal` starts the work, and returns at once.
  */
 export type EncryptionRequest = 'status' | 'check' | 'discard-unarchived' | 'reseal';
 
@@ -22,7 +25,10 @@ export interface EncryptionState {
   readonly keyError: string | undefined;
   readonly plaintextBytes: number;
   readonly bytesByMasterKey: Readonly<Record<string, number>>;
-  /** Folders that were set aside, and may hold plain text. */
+  /**
+   * Folders of old data that were moved aside, as by a recovery. They may hold plain text, and a
+   * reseal leaves them alone.
+   */
   readonly plainLeftovers: readonly string[];
   /**
    * Files with a cluster secret in the process's data directory. Only a consensus process reports

@@ -1,13 +1,18 @@
 /**
- * Committed entries as they are sent to storages.
+ * Committed entries as they are sent to storages: pushed in a `Live` message, or requested by a
+ * `Pull`. In the layouts, `·` means "followed by".
  *
- *   entry: u64 index · u64 term · u8 kind · u64 chain · u32+body
- *   live:  u64 cluster tag · entry · u16 routes × route     one per batch of the entry, in order
- *   pull:  u64 from · u32 max bytes              reply: u64 cluster tag · u64 first index · archived
- *   archived: u64 commit index · u16 entries × entry       the body of a message of KV_LOG, too
+ *   entry:      u64 index · u64 term · u8 kind · u64 chain · u32 length · body
+ *   live:       u64 cluster tag · entry · u16 count · count × route
+ *   archived:   u64 commit index · u16 count · count × entry
+ *   pull:       u64 from · u32 max bytes
+ *   pull reply: u64 cluster tag · u64 first index · archived
  *
- * A pull is answered with entries at or below the answering replica's own commit index only. A
- * first index above the requested index means that the log was compacted there. A pull from index 0
+ * A route says which storage sends a batch's outcomes to which gateway. There is one for each batch
+ * of the entry, in order. `archived` is also the body of a message in the archive stream KV_LOG.
+ *
+ * A pull is answered only with entries at or below the answering replica's own commit index. If the
+ * reply's first index is above `from`, the requested entry was compacted away. A pull from index 0
  * is only a signal, and gets no answer: it tells the leader that the storage is serving reads.
  */
 import {
@@ -49,7 +54,10 @@ export function decodeEntry(reader: ByteReader): LogEntry {
 }
 
 export interface Live {
-  /** The tag of the log's cluster. Another cluster may share the bus, the name and the secret. */
+  /**
+   * Identifies the cluster whose log this is. The tag is needed because another cluster may share
+   * the bus, the name and the secret.
+   */
   readonly clusterTag: number;
   readonly entry: LogEntry;
   readonly routes: readonly OutcomeRoute[];

@@ -268,9 +268,12 @@ export interface Failure {
   /** One sentence that says exactly what was wrong with this request. */
   readonly detail: string;
   readonly retryAfterMs?: number;
-  /** Further members of the problem document, e.g. the actual revision. */
+  /** Further members of the problem document (the JSON body of an HTTP error), e.g. the actual revision. */
   readonly extra?: Readonly<Record<string, JsonValue>>;
-  /** Overrides the table's HTTP status. For example, a failed transaction condition is a conflict. */
+  /**
+   * Overrides the table's HTTP status. For example, a failed transaction condition is answered with
+   * 409 Conflict.
+   */
   readonly http?: number;
   /** Marks this failure as not retryable, although its code usually is. */
   readonly retryable?: false;

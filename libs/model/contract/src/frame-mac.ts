@@ -124,7 +124,10 @@ function finish(count: number, totalBytes: number): void {
   compress();
 }
 
-/** FIPS 180-4, 6.2.2. The rotations are written out, because V8 inlines too few of them. */
+/**
+ * Hashes the block in `words` into `state` (FIPS 180-4, 6.2.2). The rotations are written out,
+ * because V8 inlines too few of them.
+ */
 function compress(): void {
   for (let i = 16; i < 64; i++) {
     const x = words[i - 15] as number;

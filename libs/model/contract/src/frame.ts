@@ -1,5 +1,6 @@
 /**
- * The frame around every message on the bus.
+ * The frame around every message on the bus. In its layout, `·` separates consecutive fields,
+ * `u8+x` is `x` preceded by its length as a u8, and `group` names the Raft group.
  *
  *   u8 version · u8 kind · u64 incarnation · u64 term · u8+cluster · u8+group · u8+sender
  *   · u32+body · 16 bytes MAC
@@ -176,7 +177,8 @@ export interface FrameIdentity {
   readonly sender: Sender;
   readonly secret: FrameSecret;
   /**
-   * Shared by the services and links of a process. Any other bus that leaves the process must apply
+   * The random bytes that replace the MAC within a process. The services and links of the process
+   * share them. Any other transport that leaves the process must pass its frames through
    * `frameSigner`.
    */
   readonly localTag?: Uint8Array | undefined;
@@ -209,7 +211,10 @@ export function claimedKind(payload: Payload): number | undefined {
   return payload instanceof ValueFrame ? payload.kind : payloadBytes(payload)[1];
 }
 
-/** Seals and opens the frames of one sender in one group. */
+/**
+ * Seals (encodes and signs) the frames of one sender, and opens (verifies and decodes) the frames
+ * that this sender receives.
+ */
 export class FrameCodec {
   readonly #mac: FrameMac;
   readonly #secondMac: FrameMac | undefined;
@@ -334,7 +339,8 @@ export class FrameCodec {
       const incarnation = reader.u64();
       const atTerm = term(reader.u64());
       const { localTag } = this.#identity;
-      // `skipIfNext` consumes the names only if the next bytes equal them.
+      // Look for a recent sender whose encoded names come next in the frame. `skipIfNext` consumes
+      // the bytes only if they match.
       const known = this.#senders.find(({ bytes: names }) => reader.skipIfNext(names));
       const from = known ?? this.#readNames(reader);
       if (from === undefined) return FrameRefusal.cluster;

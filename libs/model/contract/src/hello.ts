@@ -15,7 +15,7 @@ import {
 } from './disk-start.ts';
 import { type FrameCodec, SenderRole } from './frame.ts';
 
-/** A request names the asking process, so that it does not answer itself. */
+/** A request names the asking process, so that a process can ignore its own requests. */
 export interface HelloRequest {
   readonly process: string;
   /**
@@ -51,11 +51,11 @@ export interface MemberHello {
   readonly removed?: readonly NodeId[];
   /** The highest term that the member has entered. Absent in answers of earlier versions. */
   readonly term?: number;
-  /** The start record of the member's current run. */
+  /** Identifies the member's current start, and the last start after which it took part in Raft. */
   readonly start?: OwnStart;
   /**
-   * A start that the requester's disk should know but does not, which shows that the disk is an
-   * older copy.
+   * A start of the requester that this member remembers, but the requester's disk does not. This
+   * shows that the requester's disk is an older copy.
    */
   readonly forgotten?: StartMark;
   /** The member's address for direct links, as `host:port`. Absent if it accepts none. */

@@ -26,7 +26,10 @@ export interface GrantedLease {
   readonly commitIndex: LogIndex;
 }
 
-/** A sequence lock: odd while the other words are being written. */
+/**
+ * The indexes of the words in shared memory. The word at `VERSION` is a sequence lock: it is odd
+ * while the other words are being written.
+ */
 const VERSION = 0;
 const COMMIT_INDEX = 1;
 const MONOTONIC_US = 2;
@@ -43,7 +46,7 @@ export class LeaseBoard {
   readonly #words: BigInt64Array;
   readonly #clock: Clock;
 
-  /** `clock` must give the same time in all threads of the process. `performance.now()` does not. */
+  /** `clock` must give the same time in all threads of the process. */
   constructor(
     clock: Clock,
     memory = new SharedArrayBuffer(WORDS * BigInt64Array.BYTES_PER_ELEMENT),
@@ -94,8 +97,8 @@ export class LeaseBoard {
 
   /**
    * Runs `words` under the sequence lock. There is only one writer at a time. `| 1n` is used
-   * instead of an increment, because a writer that died in the middle of a write has left the
-   * version odd.
+   * instead of an increment, because the version is already odd if an earlier writer died in the
+   * middle of a write.
    */
   #write(words: () => void): void {
     const odd = Atomics.load(this.#words, VERSION) | 1n;

@@ -18,7 +18,10 @@ export const Limits = {
   /** Mod revisions that one condition may name. */
   conditionRevisionsMax: 64,
   idempotencyKeyBytesMax: 255,
-  /** Maximum operations in both branches together. The same limit applies separately to comparisons. */
+  /**
+   * Maximum number of operations in a transaction's success and failure branches together. The same
+   * limit applies separately to comparisons.
+   */
   transactionOperationsMax: 512,
   /** Maximum encoded size of a transaction, which must fit one entry. */
   transactionBytesMax: 352 * KiB,
@@ -27,8 +30,8 @@ export const Limits = {
   /** Maximum number of items in a batch request of the API. */
   batchItemsMax: 1_000,
   /**
-   * Maximum samples, and hours, in one append to a time series. An append writes one block for each
-   * hour, and all its blocks must fit one transaction.
+   * The most samples in one append to a time series, and the most distinct hours that they may fall
+   * into. An append writes one block for each hour, and all its blocks must fit one transaction.
    */
   seriesSamplesMax: 10_000,
   seriesHoursMax: 500,
@@ -39,7 +42,11 @@ export const Limits = {
   seriesTimeEndMs: 253_402_300_800_000,
   timeoutMsDefault: 5_000,
   timeoutMsMax: 60_000,
-  /** A batch is cut when the next command would exceed one of these limits; one command always fits. */
+  /**
+   * Limits of the batches of commands that a gateway sends to the leader, not of the API's batch
+   * requests. A batch ends when the next command would exceed either limit. Its first command is
+   * always accepted, however large.
+   */
   batchBytesMax: 256 * KiB,
   batchCommandsMax: 512,
   /**
@@ -47,7 +54,10 @@ export const Limits = {
    * its next log segment.
    */
   sentBytesMax: 3.5 * 1024 * KiB,
-  /** An entry holds whole batches up to these limits; one batch always fits. */
+  /**
+   * A log entry holds whole batches up to these limits. Its first batch is always accepted, however
+   * large.
+   */
   entryBytesMax: 384 * KiB,
   entryCommandsMax: 1024,
   /** NATS payloads stay below this (server default: 1 MiB). */

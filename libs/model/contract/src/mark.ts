@@ -1,11 +1,13 @@
 /**
  * The mark is a message that the leader publishes regularly. It says what is committed, and which
  * nodes are members. Entries pushed on the `live` subject arrive sooner but may get lost; the mark
- * makes sure that storages learn of every commit. Gateways and storages learn the leader from its
- * sender.
+ * makes sure that storages learn of every commit. Gateways and storages take the sender of a mark
+ * to be the leader.
  *
- *   u64 cluster tag · u64 commit index · u64 chain at it · u64 cut point · u64 flush to · u32 epoch
- *   · u64 archive from · u16 rest ms · u8 members × u8+id
+ * The encoded fields, in order:
+ *
+ *   u64 clusterTag · u64 commitIndex · u64 chain at commitIndex · u64 cutPoint · u64 flushTo
+ *   · u32 epoch · u64 archiveFrom · u16 restMs · u8 member count · each member: u8 length and id
  */
 import {
   ByteReader,
@@ -23,8 +25,8 @@ import {
 
 /**
  * A node that is started by mistake with another cluster's directory or founders may send marks
- * under this cluster's name. A process without a disk ignores such marks until its own cluster has
- * been silent for this long.
+ * under this cluster's name. A process without a disk, such as a gateway, ignores such marks until
+ * its own cluster has been silent for this long.
  */
 export const CLUSTER_FORGOTTEN_MS = 30_000;
 
@@ -49,7 +51,7 @@ export interface Mark {
   readonly flushTo: LogIndex;
   /** Number of the stream to which the committed log is archived. 0: none yet. */
   readonly epoch: number;
-  /** The first entry that is not in this stream yet. 0: not known. */
+  /** The first entry that is not in the stream of `epoch` yet. 0: not known. */
   readonly archiveFrom: LogIndex;
   /** The leader is idle and sends its next mark after this time, unless something happens. 0: it is not idle. */
   readonly restMs: number;

@@ -8,8 +8,8 @@ import { failure, type Failure } from './errors.ts';
 
 export type MemberRequest =
   /**
-   * With `afterNewEntry`, the gateway first appends a no-op entry, so that members of an idle
-   * cluster must show that they can make progress.
+   * Lists the members. With `afterNewEntry`, the gateway first appends a no-op entry. Without a new
+   * entry, a stuck member of an idle cluster would look up to date.
    */
   | { readonly kind: 'list'; readonly afterNewEntry?: boolean }
   /** Adds a learner, which automatically becomes a voter once its log and storage have caught up. */
@@ -18,9 +18,12 @@ export type MemberRequest =
   | { readonly kind: 'remove'; readonly node: NodeId }
   /** Makes a learner a voter now, or reports why it is not ready. */
   | { readonly kind: 'promote'; readonly node: NodeId }
-  /** Leadership moves to the voter with the highest priority (0 to 2^32 - 1). */
+  /**
+   * Sets a member's priority, from 0 to 2^32 - 1. Leadership moves to the voter with the highest
+   * priority.
+   */
   | { readonly kind: 'priority'; readonly node: NodeId; readonly priority: number }
-  /** Leadership moves now. */
+  /** Moves leadership to `node` now. */
   | { readonly kind: 'transfer'; readonly node: NodeId };
 
 export interface MemberQuestion {
@@ -75,8 +78,9 @@ export type MemberReply =
   | Failure;
 
 /**
- * `extra.reason` of a transient refusal: storages have been asked to flush, and the change can be
- * made when enough of them have.
+ * The `extra.reason` of a transient refusal. Before the voters change, a majority of the new
+ * voters' storages must have the entries up to the change point on disk. The storages have been
+ * asked to flush, so a retry succeeds once enough of them have done so.
  */
 export const STORAGES_BEHIND = 'storages-behind';
 

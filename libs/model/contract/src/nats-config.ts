@@ -1,8 +1,9 @@
 /**
  * The configuration of a nats-server: one account with JetStream, one user per process, and for
  * each user exactly the subjects that `busPermissions` lists. Anonymous connections are refused,
- * and there is no monitoring port. Several servers are a NATS cluster whose routes have a password
- * of their own. With TLS, each process and each server presents a certificate, too.
+ * and there is no monitoring port. Several servers form a NATS cluster, whose routes (the
+ * connections between the servers) have a password of their own. With TLS, each process and each
+ * server presents a certificate, too.
  */
 import { assert, hostPort } from '@kvstore/std';
 import { busPermissions, type BusIdentity } from './subjects.ts';
@@ -34,7 +35,7 @@ export interface NatsServer {
 }
 
 export interface NatsClusterConfig {
-  /** The generator that the file's first line names. */
+  /** The name of the program that generates the file. It appears in the file's first line. */
   readonly writtenBy: string;
   readonly cluster: string;
   readonly servers: readonly NatsServer[];

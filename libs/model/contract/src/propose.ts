@@ -1,7 +1,9 @@
 /**
- * Proposing: gateway → leader, one batch per message.
+ * The message in which a gateway proposes one batch to the leader, and its reply. Below, `·` means
+ * "followed by", and `u8+x` is a u8 length followed by the bytes of x.
  *
- *   propose: u8+home · u8+gateway · u32+batch        reply: u8 kind · fields
+ *   propose  u8+home · u8+gateway · u32+batch
+ *   reply    u8 kind · the fields of that kind
  *
  * `home` is the storage that sends the batch's outcomes to `gateway`. Both are used only for
  * routing, and never enter the log.
@@ -80,7 +82,7 @@ export type RefusalReason = (typeof RefusalReason)[keyof typeof RefusalReason];
 export type ProposeReply =
   /** Committed at this index. */
   | { readonly kind: 'committed'; readonly index: LogIndex }
-  /** This attempt has certainly not appended the batch. */
+  /** After 'not-leader' or 'refused', this attempt has certainly not appended the batch. */
   | { readonly kind: 'not-leader'; readonly leader: NodeId | undefined }
   | { readonly kind: 'refused'; readonly reason: RefusalReason }
   /** The batch was appended before leadership was lost, and may still be committed. */

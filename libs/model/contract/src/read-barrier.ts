@@ -2,17 +2,20 @@
  * Makes busy gateways share ReadIndex rounds, as group commit makes writers share an fsync (ADR
  * 33).
  *
- * A gateway has one request for an index in flight, and a busy one sends the next as soon as it has the answer. If each
- * started a round, the leader would send as many heartbeats as its thread can, each for a few reads. So requests wait here
- * until most of the busy gateways have asked. A node uses a barrier of its own for its gateway threads.
+ * A gateway has at most one ReadIndex request in flight, and a busy gateway sends the next as soon
+ * as it has the answer. If each request started a round, the leader would send heartbeats as fast
+ * as it can, with only a few reads per round. So requests wait here until most of the busy gateways
+ * have asked. Besides the leader's barrier, a node has one for its own gateway threads.
  *
  * To Raft the barrier is just network delay, so safety depends neither on the barrier nor on its
  * clock.
  *
  * Invariants
  *   1. While fewer than `BUSY_GATEWAYS_MIN` gateways are busy, no request waits.
- *   2. Otherwise a group is released when `AWAITED_SHARE` of them have asked, `READ_BARRIER_MS`
- *      after the previous group, or when it is full.
+ *   2. Otherwise the waiting requests are released together as soon as one of these holds:
+ *      - `AWAITED_SHARE` of the busy gateways have asked.
+ *      - `READ_BARRIER_MS` have passed since the previous release.
+ *      - `HELD_MAX` requests are waiting.
  *   3. Every request is released once, and in order.
  */
 import { Alarm, type Clock, type Timers } from '@kvstore/std';

@@ -1,12 +1,15 @@
 /**
  * A batch of key reads. The storage waits up to `waitMs` until it reaches `minIndex` and
- * `minRevision`, then answers all reads from one snapshot.
+ * `minRevision`, then answers all reads from the same state.
  *
- *   read:  u64 min index · u64 min revision · u32 wait ms · u16 reads × (u8+namespace · u16+key · u64 at revision)
- *   reply: u8 status · u64 revision · u16 answers × (u8 kind · u32+record)
+ * In the encoding, `·` means "followed by", and `u8+x` means x preceded by its length as a u8.
+ *
+ *   batch: u64 min index · u64 min revision · u32 wait ms · u16 count · count × read
+ *   read:  u8+namespace · u16+key · u64 `atRevision` (0 for the current revision)
+ *   reply: u8 status · u64 revision · u16 count · count × (u8 kind · u32+record)
  *
  * A reply holds the answers in order: at least one, and as many as fit in one frame and in the
- * storage's time budget. The caller asks again for the rest. `at revision` 0 is "now".
+ * storage's time budget. The caller asks again for the rest.
  */
 import {
   ByteReader,
@@ -75,7 +78,10 @@ export const ReadStatus = {
   behind: 2,
   /** Too many reads are waiting here. */
   overloaded: 3,
-  /** The query threw an unexpected error. A gateway up to 0.3.0 cannot decode this, and asks another storage. */
+  /**
+   * The query threw an unexpected error. A gateway of version 0.3.0 or older cannot decode this
+   * status, and asks another storage.
+   */
   failed: 4,
 } as const;
 export type ReadStatus = (typeof ReadStatus)[keyof typeof ReadStatus];
@@ -84,9 +90,9 @@ export const AnswerKind = {
   /** The bytes are the stored record. */
   found: 1,
   notFound: 2,
-  /** History at that revision is gone; the bytes are the oldest revision kept, u64. */
+  /** The history at `atRevision` is gone. The answer's bytes are the oldest retained revision, as a u64. */
   compacted: 3,
-  /** `at revision` is above the store's revision. */
+  /** `atRevision` is above the store's revision. */
   future: 4,
   /** Like `ReadStatus.failed`, for one read of a batch. */
   failed: 5,
@@ -100,7 +106,7 @@ export interface ReadAnswer {
 
 export interface ReadReply {
   readonly status: ReadStatus;
-  /** Revision of the snapshot. */
+  /** The revision of the state from which all reads were answered. */
   readonly revision: Revision;
   readonly answers: readonly ReadAnswer[];
 }

@@ -1,16 +1,22 @@
 /**
- * The messages that transfer a snapshot from one storage to another: the receiver asks for pieces
- * of files, the sender answers from files that do not change while the transfer is open.
+ * The messages that transfer a snapshot from one storage to another. The receiver asks for pieces
+ * of files, and the sender answers from files that do not change while the transfer is open.
  *
- *   request: u8 1 · u64 cluster tag · u64 min index             open
- *            u8 2 · u64 transfer · u32 file · u64 offset · u32 length    read a piece
- *            u8 3 · u64 transfer                                 close: published, no answer
- *   reply:   u8 1 · u64 transfer · u64 index · u64 term · u64 chain · u64 manifest bytes   opened
- *            u8 2 · u32 CRC-32C · u32+bytes                      a piece
- *            u8 3 · u8 reason                                    refused
+ * Each line below is one message. Its first byte gives its kind, and `·` means "followed by".
  *
- * File 0 is the manifest, in the engine's own encoding; it names the others, 1, 2, 3…, in its order. A
- * piece is shorter than asked for only where its file ends.
+ * Requests
+ *   open:    u8 1 · u64 cluster tag · u64 min index
+ *   read:    u8 2 · u64 transfer id · u32 file · u64 offset · u32 length
+ *   close:   u8 3 · u64 transfer id   (published; gets no reply)
+ *
+ * Replies
+ *   opened:  u8 1 · u64 transfer id · u64 index · u64 term · u64 chain · u64 manifest size
+ *   piece:   u8 2 · u32 CRC-32C · u32 length · bytes
+ *   refused: u8 3 · u8 reason
+ *
+ * File 0 is the manifest, in the engine's own encoding. The other files are numbered from 1, in the
+ * order in which the manifest lists them. A piece is shorter than requested only where its file
+ * ends.
  */
 import {
   ByteReader,

@@ -20,7 +20,7 @@ export { FEATURE_LEVEL } from '@kvstore/state-machine';
 
 /**
  * A gateway's report of the session in which it writes. `knows` is the highest feature level that
- * its build supports.
+ * the gateway's build supports.
  */
 export interface GatewayClaim {
   readonly name: string;
@@ -70,7 +70,10 @@ export interface StatusRequest {
   readonly featureLevel?: number;
   /** The requesting gateway's claim, once it has a session. */
   readonly gateway?: GatewayClaim | undefined;
-  /** Indexes of entries whose times a trace needs. */
+  /**
+   * The indexes of log entries whose timings the sender needs for a request trace. The answer has
+   * them in `times`.
+   */
   readonly timesOf?: readonly number[];
   /**
    * Asks the leader to have the storages flush up to this entry, so that the sender can compact its
@@ -113,7 +116,10 @@ export interface ConsensusStatus {
    * itself, or is too old to report this.
    */
   readonly foundsWith?: readonly string[] | undefined;
-  /** Describes another store with the same name, while its messages are being received. */
+  /**
+   * Describes another running store with the same cluster name. Set as long as this process
+   * receives messages from that store.
+   */
   readonly otherStore?: string | undefined;
   readonly time?: ClusterTime | undefined;
   /** Reported only by the leader. */
@@ -136,7 +142,10 @@ export interface ConsensusStatus {
     readonly healthy: boolean;
     /** True if the disk has no more space for the member's log. */
     readonly isDiskFull?: boolean;
-    /** The member's log, or its storage, is missing committed entries and makes no progress. */
+    /**
+     * True if the member's log is missing committed entries and makes no progress. `isStorageStuck`
+     * says the same of its storage.
+     */
     readonly isStuck?: boolean;
     readonly isStorageStuck?: boolean;
   }[];
@@ -176,7 +185,10 @@ export interface StorageStatus {
   readonly knows?: number;
   /** The feature level of the storage's state. */
   readonly featureLevel?: number;
-  /** Reported while the state's level is below the build's. */
+  /**
+   * The gateways' live sessions. Reported only while `featureLevel` is below `knows`, because
+   * raising the level requires that every session's gateway supports the new one.
+   */
   readonly sessions?: readonly LiveSession[];
   readonly appliedIndex: number;
   /** Hash chain of the log up to the applied index: equal on every storage at the same index. */

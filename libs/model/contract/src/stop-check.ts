@@ -3,8 +3,8 @@
  * status, so a client can decide by itself if its gateway is too old.
  *
  * Invariant: a voter may be stopped only if the other voters that are fit form a majority. A voter
- * is fit if its consensus and storage are healthy, and have the leader's log as it was when the
- * check began.
+ * is fit if its consensus and storage are healthy, and both have reached the entry at which the
+ * leader's log ended when the check began.
  */
 import { faultLineOf, isDirectoryFault, type MemberHealth } from './member-faults.ts';
 import type { ProcessWarning } from './status.ts';
@@ -37,7 +37,7 @@ type Report = MemberHealth & {
 
 /** The fields of `StatusResponse` that the check reads. */
 interface Status {
-  /** The warnings of the node in question. An old gateway does not report them. */
+  /** The warnings of the node that is to be stopped. An old gateway does not report them. */
   readonly ownWarnings?: readonly ProcessWarning[];
   readonly capacity?: readonly {
     readonly node?: string;
@@ -57,8 +57,8 @@ export interface StopEvidence {
 }
 
 /**
- * Under load a follower always trails the leader. These pauses give it time to reach the leader's
- * earlier position.
+ * The pauses before the status is fetched again. Under load a follower always trails the leader,
+ * and needs time to reach the position that the leader had when the check began.
  */
 const PAUSES_MS = [250, 1_000];
 
@@ -74,6 +74,7 @@ export async function checkStop(
   const { members = [] } = list;
   if (!members.some((each) => each.node === node)) return undefined;
   const targetIndex = Math.max(...members.map((each) => each.match_index ?? 0));
+  // A member is catching up if it is healthy (`faultLineOf` finds no fault) but still behind.
   const isCatchingUp = (report: Report): boolean =>
     faultLineOf(report) === undefined && reachedIndexOf(report) < targetIndex;
   let latestStatus = await status();

@@ -1,6 +1,6 @@
 /**
  * The subject grammar: `kv.<cluster>.<group>.…`, so that clusters and groups can share one NATS
- * deployment.
+ * deployment. All lines below except the last leave out that prefix.
  *
  *   live, mark, beacon                      broadcasts: entries, leader status, storage status
  *   consensus.<node>.{propose,read-index,pull,raft,vote,hello,status,members}
@@ -62,8 +62,8 @@ export class Subjects {
   readonly #cluster: string;
   readonly #prefix: string;
   /**
-   * Subjects are cached, because a new string for each message would be flattened and hashed on
-   * every lookup.
+   * Subjects are cached, because a new string for each message would have to be flattened and
+   * hashed by V8 when the bus looks it up.
    */
   readonly #cache = {
     consensus: new Map<string, Map<string, string>>(),

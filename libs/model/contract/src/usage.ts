@@ -48,7 +48,7 @@ export interface StorageUsage {
   /** Block cache misses. Absent in older versions. */
   readonly cacheMisses?: number;
   readonly compactions: number;
-  /** CPU time of the storage's thread, in percent of a minute. Absent up to 0.3.0. */
+  /** CPU time of the storage's thread, as a percentage of the minute. Absent in version 0.3.0 and older. */
   readonly threadCpuPercent?: number;
   readonly minutes?: Minutes<Pick<StorageUsage, 'reads' | 'writes'>>;
 }
@@ -67,7 +67,7 @@ export interface StorageMemory {
   readonly cacheSizedBy: 'option' | 'limit' | 'default';
   readonly cacheLimitBytes: number;
   readonly cacheBytes: number;
-  /** The gateway threads in use, and how many `auto` would choose. Absent up to 0.3.0. */
+  /** The gateway threads in use, and how many `auto` would choose. Absent in version 0.3.0 and older. */
   readonly gatewayThreads?: { readonly used: number; readonly auto: number };
 }
 
@@ -87,9 +87,12 @@ export interface Capacity {
   readonly warning: number;
   readonly critical: number;
   readonly horizonDays: number;
-  /** Absent while its growth is not known. */
+  /** The forecast for the next `horizonDays`. Absent while the resource's growth is not known. */
   readonly projection?: {
-    /** Bytes per month for storage, or fractional growth per quarter for requests. */
+    /**
+     * For `storage`, the growth in bytes per month. For `requests`, the growth per quarter as a
+     * fraction: 0.1 means 10 %.
+     */
     readonly growth: number;
     /** The projected use at the horizon. */
     readonly used: number;

@@ -1,15 +1,15 @@
 /**
- * The access rules: one document, which only gateways understand. They check it before they send a
- * command, and the command names the revision of the rules that allowed it. Apply refuses commands
- * under older rules, so rules are in effect as soon as the command that sets them is applied.
+ * The access rules: one document, which only gateways understand. A gateway checks each command
+ * against the rules, and puts their revision into the command. The state machine refuses a command
+ * that names an older revision, so new rules are in effect as soon as they are applied.
  *
- * Invariants
- *   1. The revision grows with each document: by one, or past the id base (`ids.ts`) after a
- *      restore. It is 0 until the first document is set.
- *   2. This revision is separate from the store's: changing the rules changes no key, and no watch
- *      sees it.
+ * The revision of the rules is a counter of its own, not the store's revision: changing the rules
+ * changes no key, and no watch sees it. The counter is 0 until the first document is set, and grows
+ * by one with each document. After a restore, it jumps past the id base (`ids.ts`), so that it
+ * never repeats a number that the lost state had used.
  *
- *   stored: u64 revision · u64 log time · u8+principal · u32+document
+ * The stored form is, in order: u64 revision, u64 log time, the principal (after its u8 length),
+ * and the document (after its u32 length).
  */
 import {
   ByteReader,

@@ -22,7 +22,10 @@ export interface DefinitionKind {
   invalidReason(id: DefinitionId, body: Uint8Array): string | undefined;
   /** Names a definition within its namespace for messages, such as "the index by-team". */
   describe(id: DefinitionId): string;
-  /** Undefined if apply only stores the definition. */
+  /**
+   * Further work for the state machine when a definition is set or deleted. Undefined if the
+   * definition is only stored.
+   */
   readonly effects: DefinitionEffects | undefined;
   readonly restore: RestorePolicy;
   readonly mirror: MirrorPolicy;
@@ -33,7 +36,10 @@ export interface DefinitionKind {
   readonly permissions: Readonly<Record<'read' | 'change', 'read' | 'write' | 'access'>>;
   /** The text fields of administrative requests that the audit log records. List none that can hold a secret or a value. */
   readonly audit: { readonly textFields: readonly string[] };
-  /** Encodes the state that apply maintains for a definition. Readers get it as `FoundDefinition.state`. */
+  /**
+   * Encodes the state that the state machine maintains for a definition. Readers get it as
+   * `FoundDefinition.state`.
+   */
   readonly status: ((keyspace: Keyspace, id: DefinitionId) => Uint8Array) | undefined;
 }
 
@@ -50,9 +56,15 @@ interface DefinitionEffects {
  * that the cluster does not have.
  */
 interface RestorePolicy {
-  /** Undefined if the definitions stay in force during a restore, and are added unchanged. */
+  /**
+   * How a restore pauses these definitions. Undefined if they stay in force during a restore, and
+   * are added unchanged.
+   */
   readonly pause: RestorePause | undefined;
-  /** The name of this kind's field in `RestoredSettings`, if it has one. */
+  /**
+   * The field of `RestoredSettings` in which a restore reports what it did with this kind, such as
+   * "restored" or "kept". Undefined if this kind is not reported.
+   */
   readonly setting: string | undefined;
   /**
    * Whether the two bodies are equivalent. If not, the restore warns that the cluster has kept a
@@ -94,6 +106,10 @@ interface MirrorPolicy {
    * write its own.
    */
   isCopied(id: DefinitionId): boolean;
+  /**
+   * Whether these definitions may still be changed in a demoted store: a former primary, which
+   * refuses writes to keys.
+   */
   readonly isWritableWhenDemoted: boolean;
   /**
    * Derives a definition's phase from the result of `status`. A standby copies a definition once it
@@ -101,7 +117,7 @@ interface MirrorPolicy {
    */
   readonly phase: ((state: Uint8Array) => 'building' | 'ready' | 'failed') | undefined;
   /**
-   * Returns the part of this definition that an active-active namespace cannot support, if any. The
+   * Names the part of this definition that an active-active namespace cannot support, if any. The
    * field is undefined if all definitions of this kind are supported.
    */
   readonly unsupportedIfActive: ((body: Uint8Array) => string | undefined) | undefined;

@@ -1,6 +1,10 @@
 /**
- * Stored definitions: small named records that configure a feature, such as a quota. Only the feature
- * understands the body. They are not keys: they take no revision, and no list or watch sees them.
+ * Stored definitions: small named records that configure a feature, such as a quota. Only the
+ * feature understands the body. They are not keys: they take no revision, and no list or watch sees
+ * them. A claim is a time-limited lock on a definition.
+ *
+ * In the formats below, `·` means "followed by", and `u8+x` is a u8 length followed by the bytes of
+ * x. The claim's expiry is present only if its holder is not empty.
  *
  *   definition  id · u64 version · u64 changed at · u8+claim holder · [u64 claim expiry] · u32+body
  *   id          u8+kind · u8+namespace · u8+name
@@ -31,7 +35,7 @@ export const DEFINITIONS_PER_KIND_MAX = 10_000;
 const KINDS_MAX = 32;
 
 export interface DefinitionId {
-  /** The feature that owns the definition. The name has the same syntax as a namespace. */
+  /** The feature that owns the definition. A kind has the same syntax as a namespace. */
   readonly kind: string;
   /** Empty if the definition applies to the whole store. */
   readonly namespace: string;
@@ -49,7 +53,10 @@ export interface Definition {
 }
 
 export interface FoundDefinition extends Definition {
-  /** See `DefinitionKind.status`. Empty for most kinds. */
+  /**
+   * The state that the feature maintains for this definition, as encoded by
+   * `DefinitionKind.status`. Empty for most kinds.
+   */
   readonly state: Uint8Array;
 }
 
@@ -99,7 +106,7 @@ export class DefinitionTable {
     return this.#write(definition, existing === undefined ? 1 : 0);
   }
 
-  /** Whether another holder has an unexpired claim. A claim is a time-limited lock on the definition. */
+  /** Whether another holder has an unexpired claim. */
   isHeldByOther({ claim }: Definition, holder: string): boolean {
     return claim !== undefined && claim.holder !== holder && claim.expiresAt > this.#state.logTime;
   }

@@ -1,14 +1,17 @@
 /**
- * Replacing or deleting a large value releases its chunks. This table lists the released chunks,
- * ordered by the revision that released them. The chunks are removed when the watermark (the oldest
- * readable revision) has reached that revision: then no read can need them.
+ * A table of the chunks that were released ("ended") because their large value was replaced or
+ * deleted. An upload id names the chunks of one value. The table is ordered by the revision that
+ * released them:
  *
- * The expiry index cannot be used: history is dropped by age, by the number of revisions, or by a
- * command, so it is not known in advance when the watermark will reach a revision.
+ *   key:   revision, upload id
+ *   value: u64 log time of the revision, u32 number of chunks that are not removed yet
  *
- *   (revision, upload) → u64 log time of the revision · u32 number of remaining chunks
+ * Reads of history still need released chunks. So they are removed only when the watermark (the
+ * oldest readable revision) has reached the releasing revision. Removal depends only on this table,
+ * so all replicas remove the same chunks, whichever old versions they still have on disk.
  *
- * Removal depends only on this table, so it does not matter which old versions a replica still has.
+ * The expiry index cannot be used instead, because it needs a time of removal. That time is
+ * unknown: history is dropped by age, by the number of revisions, or by a command.
  */
 import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
 import { readU32, readU64, writeU32, writeU64 } from './fixed-fields.ts';
@@ -106,7 +109,7 @@ export class EndedChunks {
   }
 }
 
-/** Throws `DecodeError`. */
+/** Decodes a row of the table. The first two bytes of `key` identify the table. Throws `DecodeError`. */
 export function decodeEnded(key: Uint8Array, value: Uint8Array): ReleasedEntry {
   return {
     key,

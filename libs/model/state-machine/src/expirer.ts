@@ -15,7 +15,7 @@ import { STEP_WORK } from './work/work-meter.ts';
 
 /** How many keys, idempotency keys and stored outcomes of sessions one entry removes. */
 const ItemsMax = {
-  /** Up to feature level 2, for every entry. */
+  /** The limit up to feature level 2, whether or not the entry has commands. */
   anyEntry: 1000,
   entryWithCommands: 32,
   clockEntry: 500,
@@ -46,6 +46,8 @@ export class Expirer {
       itemsLeft -= this.#expire(item, itemsLeft);
       if (itemsLeft === 0 || keyspace.work.isStepBudgetSpent) return true;
     }
+    // Spend the rest of the limit on chunks that no read can reach. If that uses it up, more may be
+    // left.
     return keyspace.uploads.removeEnded(itemsLeft) === itemsLeft;
   }
 

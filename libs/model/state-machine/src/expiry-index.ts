@@ -1,14 +1,15 @@
 /**
- * User keys, sessions and idempotency keys that expire by log time, ordered by their expiry. Leases have
- * an index of their own.
+ * User keys, sessions and idempotency keys that expire by log time, ordered by their expiry. Leases
+ * have a second instance, with another `table`. In this file, an entry is a row of the index, not a
+ * log entry.
  *
- * Entries of keys and idempotency keys are exact: they are removed together with the item. A
- * session's entry may be too early, because extending a session does not change the index. When
- * such an entry is due, it is moved to the session's real expiry (`session-table.ts`).
+ * Entries of user keys and idempotency keys have the right time, and are removed together with
+ * their item. A session's entry may be too early, because extending a session does not change the
+ * index. When such an entry is due, it is moved to the session's real expiry (`session-table.ts`).
  *
- * The key of the first entry is cached as a lower bound. This saves a lookup each time a log entry
- * is applied. It also lets a scan skip the tombstones of items that have already expired, which
- * matters when thousands expire together.
+ * The store key of the first entry is cached as a lower bound. This saves a lookup each time a log
+ * entry is applied. It also lets a scan skip the tombstones of items that have already expired,
+ * which matters when thousands expire together.
  */
 import { assert, compareBytes, equalBytes } from '@kvstore/std';
 import {

@@ -1,7 +1,8 @@
 /**
- * The feature level of this build. Each new kind of command or record, and each changed limit of
- * apply, needs a new level. While the state has an older level, apply behaves like builds of that
- * level.
+ * The feature level of this build. Each new kind of command or record, and each changed limit on
+ * applying entries, needs a new level. While the state has an older level, entries are applied as
+ * builds of that level would apply them. The list says what each level added, and for some levels
+ * names a Git commit that has it.
  *
  * 1: commit 66b2b92. 2: transactions, deletes of ranges, changes of a time to live, content
  * encodings. 3: leases and locks, compaction of history, expiry in slices. 4: idempotency keys with

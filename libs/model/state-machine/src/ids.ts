@@ -3,8 +3,8 @@
  * revisions. All lie above the state's id base, which is 0 in a new store.
  *
  * A restore or a recovery continues from an older state, while clients still hold ids of the lost
- * entries. So both move the base far ahead. Otherwise the holder of a lost lease could renew and
- * revoke the lease of another client.
+ * entries. So both move the base far ahead. Otherwise the id of a lost lease could be issued again,
+ * and its former holder could renew or revoke another client's lease.
  *
  * A store does not always know that ids were issued before: its directory may be an older copy, or
  * it may be a new store that is not restored yet. The base has not moved in those cases, but the
@@ -29,7 +29,10 @@ const RANDOM_SKIP_MAX = 2 ** 42;
 const EPOCH_MS = 1_577_836_800_000;
 /** The ids allotted to each millisecond. In a faster burst, ids temporarily run ahead of the clock. */
 const IDS_PER_MS = 128;
-/** Reached after 557 years. It keeps ids safe integers under any clock. */
+/**
+ * The cap on `elapsedIds`, reached 557 years after `EPOCH_MS`. With it, ids remain safe integers
+ * whatever the clock shows.
+ */
 const ELAPSED_IDS_MAX = 2 ** 51;
 
 /** How many ids above the base count as used at this time. It is 0 if the clock has not been set. */

@@ -1,7 +1,7 @@
 /**
  * Finds the members that JSON pointers name, in one pass that checks the whole text (RFC 8259) and
- * builds no tree. Apply cannot use `JSON.parse`: it rounds numbers, hides repeated members, and its
- * limits differ between versions of Node.js.
+ * builds no tree. The state machine cannot use `JSON.parse`, which rounds numbers, hides repeated
+ * members, and has limits that differ between versions of Node.js.
  *
  * The set of texts that this scanner accepts is part of a feature level, and must never change. It
  * refuses more than `JSON.parse`: deep nesting, and a repeated member on the path of a pointer. It
@@ -12,6 +12,7 @@ import { encodeUtf8 } from '@kvstore/std';
 /** The maximum nesting depth of objects and arrays. */
 export const DEPTH_MAX = 64;
 
+/** One step of a JSON pointer. `/a/0` has the segments `a` and `0`. */
 interface Segment {
   readonly name: Uint8Array;
   /** The array index that this segment names, or -1. */
@@ -98,6 +99,8 @@ export class JsonScanner {
     const close = isObject ? CLOSE_OBJECT : CLOSE_ARRAY;
     let at = this.#skipSpace(open + 1);
     if (bytes[at] === close) return at + 1;
+    // `seen` has a bit for each pointer that an earlier member has matched. A second match means
+    // that the member is repeated.
     for (let position = 0, seen = 0; ; position++) {
       let matchedPointers: number;
       if (isObject) {
@@ -201,8 +204,9 @@ export function numberEnd(bytes: Uint8Array, from: number): number {
 }
 
 /**
- * The UTF-8 of a string that was scanned, between its quotes. A lone surrogate is written like any other
- * code point, so it equals no well-formed text.
+ * Returns the UTF-8 bytes of a scanned string, with its escapes resolved. `from` and `to` exclude
+ * the quotes. A lone surrogate is encoded like any other code point, so the result then equals no
+ * well-formed text.
  */
 export function unescaped(bytes: Uint8Array, from: number, to: number): Uint8Array {
   const text: number[] = [];
@@ -224,6 +228,7 @@ export function unescaped(bytes: Uint8Array, from: number, to: number): Uint8Arr
   return Uint8Array.from(text);
 }
 
+/** Appends a code point in UTF-8. Shifting 0xff80 gives the first byte's prefix: 110, 1110 or 11110. */
 function pushUtf8(text: number[], code: number): void {
   const continuationBytes = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x1_0000 ? 2 : 3;
   text.push(
@@ -271,6 +276,8 @@ function hexAt(bytes: Uint8Array, from: number): number {
 function sequenceLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at] as number;
   if (!isWithin(first, 0xc2, 0xf4)) return 0;
+  // `low` and `high` bound the second byte. They exclude overlong encodings, surrogates, and code
+  // points above U+10FFFF.
   const low = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
   const high = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
   const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;

@@ -7,7 +7,10 @@ import type { Chunks, Version } from './stored-record.ts';
 export interface LoadedKey extends UserKey {
   /** The newest version. Undefined if there is none or it is a tombstone. */
   readonly live: Version | undefined;
-  /** The record of `live` if it is small: a view, valid until the next write of any key. */
+  /**
+   * The encoded record of `live`, or undefined if it is large. The bytes are a view, valid until
+   * the next write of any key.
+   */
   readonly stored: Uint8Array | undefined;
   /** Size of the record of `live`, or 0. */
   readonly recordBytes: number;
@@ -15,7 +18,10 @@ export interface LoadedKey extends UserKey {
   readonly derived: object | undefined;
 }
 
-/** The new value of a key. If it consists of chunks, its own bytes are empty. */
+/**
+ * The new value of a key. A large value is stored separately in `chunks`, and the inherited `value`
+ * is then empty.
+ */
 export interface NewValue extends Content {
   readonly chunks?: Chunks;
   readonly checksum?: number;
@@ -24,7 +30,7 @@ export interface NewValue extends Content {
 export interface KeyChange {
   /** The key, with its state before the change. */
   readonly at: LoadedKey;
-  /** Undefined if the key is deleted. */
+  /** Undefined if the key is deleted. In a `KeyWrite`, also undefined if `isRead` or `keepsValue` is set. */
   readonly content: NewValue | undefined;
 }
 

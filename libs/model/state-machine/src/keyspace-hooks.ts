@@ -10,8 +10,8 @@ import type { RetentionHooks } from './retention.ts';
 export interface KeyspaceHooks extends RetentionHooks {
   /**
    * Checks new values before they are written (`write-checks.ts`). Called when a key with derived
-   * data, such as index rows, gets a value. With `namesOperations`, a refusal names the position of
-   * the change.
+   * data, such as index rows, gets a value. If `namesOperations` is true, the refusal says which
+   * operation of a transaction caused it.
    */
   readonly refuseValues: (changes: KeyChanges, namesOperations: boolean) => Rejected | undefined;
   /** Whether the growth of this namespace has to be computed and checked. */
@@ -26,7 +26,11 @@ export interface KeyspaceHooks extends RetentionHooks {
     chargedBytes: number,
   ) => Rejected | undefined;
 
-  /** Supplies `LoadedKey.derived`. At most one feature has this hook. `live` is the key's record, if it is a value. */
+  /**
+   * Returns the data that a feature derives from a key, which becomes `LoadedKey.derived`. At most
+   * one feature has this hook. `live` is the key's stored record, or undefined if the key has no
+   * value.
+   */
   readonly lookUpDerived: (
     namespace: string,
     key: Uint8Array,
@@ -48,7 +52,10 @@ export interface KeyspaceHooks extends RetentionHooks {
     loadedKey: LoadedKey,
     content: NewValue | undefined,
   ) => number | undefined;
-  /** The number of key-value pairs that `keyWritten` stores for one key of this namespace. */
+  /**
+   * The number of extra key-value pairs that the feature's `keyWritten` hook stores whenever a key
+   * of this namespace is written.
+   */
   readonly pairsPerWrite: (namespace: string) => number | undefined;
   /** Called when a command has written or deleted the key. Expiry does not call this. */
   readonly keyWritten: (namespace: string, key: Uint8Array) => void;
@@ -69,7 +76,7 @@ export interface KeyspaceHooks extends RetentionHooks {
   readonly isStandby: () => boolean;
   /**
    * Called when a standby becomes the primary, and checks its own writes from now on. Not called
-   * below `REGION_CHECKS_LEVEL`.
+   * while the feature level is below `REGION_CHECKS_LEVEL`.
    */
   readonly promoted: () => void;
   /**

@@ -1,8 +1,9 @@
 /**
  * User keys and their versions. Every write adds a version and an entry in the change list, which
  * is ordered by revision. A removal is also a version (a tombstone). Nothing is overwritten, so
- * every revision from the watermark (the oldest one kept) on can be read. A key's identity is its
- * encoded namespace and key, without a revision.
+ * every revision from the watermark (the oldest revision kept) on can be read. A key's live version
+ * is its newest version, unless that is a tombstone. A key's identity is its encoded namespace and
+ * key, without a revision.
  *
  * Invariants
  *   1. The newest version of a key has the highest revision of all its versions, at most
@@ -94,6 +95,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly counts: CountCache;
   readonly definitions: DefinitionTable;
   readonly features: Features;
+  /**
+   * The revision up to which etcd clients have compacted each namespace. Unrelated to the leader's
+   * marks.
+   */
   readonly marks: CompactionMarks;
   readonly retention: Retention;
   readonly uploads: UploadTable;
@@ -196,7 +201,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return this.#state.keys;
   }
 
-  /** Ensures that all later ids are above `base`. */
+  /** Ensures that all later ids of sessions, leases and uploads are above `base`. */
   skipIdsTo(base: number): void {
     this.#state.idBase = Math.max(this.#state.idBase, base);
   }
@@ -251,7 +256,12 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return value;
   }
 
-  /** Writes a new version of the key. `keyState` cannot be used afterwards. */
+  /**
+   * Writes a new version of the key. `keyState` cannot be used afterwards.
+   *
+   * If `content.ttlMs` is 'keep', the key keeps its expiry time or lease. Only a restore sets
+   * `content.restored`, which has the key's original version number and times.
+   */
   put(keyState: LoadedKey, content: NewValue): PutOutcome {
     const { live } = keyState;
     const { chunks, checksum, restored } = content;
@@ -309,9 +319,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * The keys of a range that every replica stores, in order: live ones, expired ones, and ones that
-   * were removed since the watermark. The store must not be written meanwhile. `to` is exclusive,
-   * and undefined means no bound.
+   * Yields the keys of a range in order: live keys, expired keys, and keys that were removed since
+   * the watermark. Every replica stores all of these. The store must not be written during the
+   * iteration. `to` is exclusive, and undefined means no bound.
    */
   *storedKeys(
     namespace: string,
@@ -321,8 +331,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const end = to === undefined ? namespaceEnd(namespace) : newestVersionKey(namespace, to);
     const bounds = { from: newestVersionKey(namespace, from), to: end, reverse: false };
     const keyOffset = namespacePrefix(namespace).length;
-    // Walk without a limit. Replicas store different amounts of old history, so a limit would stop
-    // them at different keys.
+    // Give the walk an unlimited budget (`Slice`). Replicas store different amounts of old history,
+    // so a limit would stop them at different keys.
     const slice = new Slice(() => false, Infinity);
     const walk = new KeyWalk(this.#store, bounds, this.#state, slice);
     try {
@@ -446,8 +456,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * The work that the key adds to its lease. Undefined if it has no lease or the work limit is not
-   * enforced.
+   * The work that the key adds to the removal of its lease. Undefined if the key has no lease or
+   * the work limit is not enforced.
    */
   #leasedWork(
     lease: number | undefined,

@@ -11,9 +11,9 @@
  *   5. No two live leases of a namespace have the same wide id (`wide-ids.ts`).
  *   6. A lease's `work` (the cost of removing it) is the sum of the work recorded for its keys.
  *
- * A lease's entry in the expiry index may be too early, because extending a lease does not change
- * the index. When the entry is due, it is moved to the real expiry. Leases have their own index, so
- * they never wait for many keys that expire at the same time.
+ * A lease's due time in the expiry index may be too early, because extending a lease does not
+ * change the index. When that time comes, the lease is indexed again at its real expiry. Leases
+ * have their own index, so they never wait for many keys that expire at the same time.
  */
 import {
   assert,
@@ -47,8 +47,8 @@ import { type LeaseId, readWideId, nonZeroId, writeWideId } from './wide-ids.ts'
 
 const KeysMax = { plain: 1_000, wide: 100_000 } as const;
 /**
- * After an election, each lease lasts at least its time to live from the new leader's first
- * (opening) entry. That time is capped at this limit, except for wide leases.
+ * An election extends every lease: it lasts at least its time to live, counted from the new
+ * leader's opening entry. This constant caps that extension, except for wide leases.
  */
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** The first feature level at which a lease records its owner. */
@@ -79,8 +79,8 @@ export interface Lease {
   /** When `lease-import` set the lease's times. Only a later opening entry extends the lease. */
   readonly importedAt?: LogTimeMs;
   /**
-   * The work of deleting the lease's keys. A key written before `WORK_LIMIT_LEVEL` is not included
-   * until it is written again.
+   * The work of deleting the lease's keys. A key written below the feature level `WORK_LIMIT_LEVEL`
+   * is not included until it is written again.
    */
   readonly work?: number;
 }
@@ -126,7 +126,7 @@ export class LeaseTable {
     return this.#last;
   }
 
-  /** Number of keys that belong to a lease. It reads every lease. */
+  /** Counts the keys of all leases, by reading every lease. */
   countKeys(): number {
     const bounds = { from: leaseKey(0), to: leaseKey(this.#last + 1) };
     let keys = 0;
@@ -185,7 +185,10 @@ export class LeaseTable {
     return stored && decodeLease(id, stored);
   }
 
-  /** The lease with this id, if it belongs to the namespace. */
+  /**
+   * The lease with this id, if it belongs to the namespace. A number is an assigned id, and a
+   * bigint is a wide id. For a lease with an alias, the alias is its only wide id.
+   */
   findIn(namespace: string, id: LeaseId): Lease | undefined {
     if (typeof id === 'number') {
       const lease = this.find(id);
@@ -292,8 +295,8 @@ export class LeaseTable {
   }
 
   /**
-   * Yields the identities of the lease's keys in order, beginning with key `from` if given. The
-   * caller owns them. The store must not be written meanwhile.
+   * Yields the identities of the lease's keys in order, beginning with key `from` if given. Each
+   * identity is a copy, which the caller may keep. The store must not be written meanwhile.
    */
   *membersOf({ id, namespace }: Lease, from?: Uint8Array): Iterable<Uint8Array> {
     const first = from === undefined ? NOTHING : identityOf(newestVersionKey(namespace, from));
@@ -361,7 +364,10 @@ function memberKeyOf(id: number, { namespace, key }: UserKey): Uint8Array {
   return leaseMemberKey(id, identityOf(newestVersionKey(namespace, key)));
 }
 
-/** The optional fields at the end, u64 imported at and u48 work, are distinguished by their sizes. */
+/**
+ * Encodes a lease. Two optional fields come last: `importedAt` (8 bytes) and `work` (6 bytes). The
+ * decoder tells which are present from the number of bytes that remain.
+ */
 export function encodeLease(lease: Lease): Uint8Array {
   const { namespace, ttlMs, expiresAt, indexedAt, work = 0 } = lease;
   const writer = new ByteWriter(64).bytes8(encodeUtf8(namespace)).u64(ttlMs).u64(expiresAt);
@@ -390,7 +396,8 @@ export function decodeLease(id: number, bytes: Uint8Array): Lease {
 }
 
 /**
- * u32 number of keys, plus 2^31 if there is an owner, plus 2^30 if it is wide · [u16+owner] · [i64 wide id]
+ * Writes a u32: the number of keys, plus the flags `HAS_OWNER` and `IS_WIDE`. The owner (u16
+ * length, then text) and the wide id (i64) follow, each only if its flag is set.
  *
  * Without an owner the encoding is the same as at feature level 7.
  */

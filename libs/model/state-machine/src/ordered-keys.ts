@@ -1,5 +1,8 @@
 /**
- * Keys of the ordered store. The first byte is the key space:
+ * Keys of the ordered store. The first byte is the key space. In the table, bytes are in hex, a
+ * middle dot means "followed by", and the last column says what the key stores. `text` is a
+ * terminated string, `~` is the bitwise complement, and `identity` is a namespace and a user key.
+ * Details follow the table.
  *
  *   00 system    01                                          meta
  *                02 · u64 session                            session header
@@ -76,7 +79,7 @@ export const System = {
 } as const;
 
 const REVISION_BYTES = 8;
-/** The record kinds of a removed key (`stored-record.ts`). */
+/** The kinds of stored record that mark a key as removed (`stored-record.ts`). */
 const REMOVED_KINDS = [2, 3] as const;
 const ESCAPE = 0x00;
 const ESCAPED_ZERO = 0xff;
@@ -390,7 +393,7 @@ export function endedChunksKey(at: Revision, upload: number): Uint8Array {
 /** The first key after all records of released ("ended") chunks. */
 export const ENDED_CHUNKS_END: Uint8Array = Uint8Array.of(Space.system, System.endedChunks + 1);
 
-/** 00 · u8 kind · u64 number, and room for `more` bytes. */
+/** Builds a system key: the byte 00, `kind` as a u8, `number` as a u64, and room for `more` bytes. */
 export function systemKey(kind: number, number: number, more = 0): Uint8Array {
   const bytes = new Uint8Array(10 + more);
   bytes[1] = kind;
@@ -442,8 +445,8 @@ function textEnd(bytes: Uint8Array, offset: number): number {
 }
 
 /**
- * Decodes one character at a time, because passing a very long text as arguments would overflow the
- * stack.
+ * Decodes one character at a time, because passing a very long text as arguments of
+ * `String.fromCharCode` would overflow the stack.
  */
 function readAsciiText(bytes: Uint8Array, offset: number, end: number): string {
   let text = '';

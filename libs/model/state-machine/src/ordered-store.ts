@@ -45,8 +45,8 @@ export interface PairView {
 /** A scan that allocates no object per pair. */
 export interface PairCursor {
   /**
-   * The next pair, or undefined at the end. `skipPrefixLength` is 0 at first and when descending. Otherwise
-   * all pairs that share the first `skipPrefixLength` bytes with the last key are skipped.
+   * The next pair, or undefined at the end. A positive `skipPrefixLength` skips all keys that share
+   * that many leading bytes with the previous key. Pass 0 in the first call, and when descending.
    */
   next(skipPrefixLength: number): PairView | undefined;
   /** Must be called unless `next` came to the end: the store keeps the files that a cursor reads. */
@@ -56,8 +56,9 @@ export interface PairCursor {
 export interface OrderedStore {
   get(key: Uint8Array): Uint8Array | undefined;
   /**
-   * The first pair at or after `from` that shares its first `prefixLength` bytes. `ordered-keys.ts`
-   * defines these prefixes. A store can have filters over them, which make this cheap.
+   * The first pair at or after `from` whose key has the same first `prefixLength` bytes as `from`.
+   * `ordered-keys.ts` defines which prefixes are used. A store can keep Bloom filters over those
+   * prefixes, which make this lookup cheap.
    */
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined;
   /**

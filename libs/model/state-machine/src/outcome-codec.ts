@@ -2,8 +2,12 @@
  * Encodes and decodes command outcomes. The session table stores exactly what replicas send and
  * gateways decode.
  *
- *   batch:   u8 kind · applied: u32 outcomes × outcome
- *   outcome: u8 kind
+ * Notation: `·` means "followed by". `u16+x` is a u16 length followed by the bytes of x. `u16 items
+ * × y` is a u16 count followed by that many y. A field without a type is a u64, except `integer`
+ * (see `writeInteger`). The rows indented under `transaction` are the kinds of its results.
+ *
+ *   batch:   u8 kind · (only if the kind is `applied`) u32 outcomes × outcome
+ *   outcome: u8 kind · the fields of that kind:
  *     put                 u64 revision · version · create revision · created · updated · expires (0: never)
  *     deleted             u64 revision · u8 existed
  *     session-registered  u64 session

@@ -13,7 +13,8 @@ export const RejectCode = {
   /** An addition to a value that is not an integer, or with a result out of range. */
   notAnInteger: 5,
   /**
-   * The command needs a higher feature level than the state has, or the gateway knows a lower one.
+   * The command needs a higher feature level than the state has, or the gateway does not support
+   * the state's level.
    */
   featureLevel: 6,
   leaseNotFound: 7,
@@ -68,7 +69,10 @@ export const RejectCode = {
    * idempotency key.
    */
   valueChanged: 32,
-  /** An inherited unique index cannot check the value yet. Not stored under an idempotency key. */
+  /**
+   * A unique index cannot check the value yet: the index was ready at the former primary, but this
+   * promoted standby is still building it. Not stored under an idempotency key.
+   */
   indexBuilding: 33,
   /**
    * The entry's work budget was used up before this command. The command had no effect, and the
@@ -123,7 +127,10 @@ export interface RangeDeletedOutcome {
   readonly revision: Revision;
   /** Number of deleted keys. */
   readonly deleted: number;
-  /** The revision before the command. Later commands for the same range pass it as `notAfter`. */
+  /**
+   * The revision before the command. Later commands for the same range pass it as `notAfter`, so
+   * that keys written since then are not deleted.
+   */
   readonly before: Revision;
   /** Where the next command continues. Undefined if the range is complete. */
   readonly next: Uint8Array | undefined;
@@ -146,7 +153,10 @@ export interface NestedOutcome {
   readonly before: { readonly revision: Revision; readonly logTime: LogTimeMs };
   /** The revision of all changes of the transaction, or `before.revision` if it changed nothing. */
   readonly revision: Revision;
-  /** Whether the comparisons held: of the transaction, then of each branch in the order in which it was entered. */
+  /**
+   * Whether the comparisons held: first those of the outer transaction, then those of each nested
+   * transaction that ran, in order.
+   */
   readonly branches: readonly boolean[];
   /** For each delete that ran, the number of keys deleted, excluding those that an earlier delete covered. */
   readonly deleted: readonly number[];
@@ -206,7 +216,10 @@ export interface Rejected {
   readonly code: RejectCode;
   /** The current revision when the command was rejected. */
   readonly revision: Revision;
-  /** For conditionFailed: attributes of the key. Both are 0 if it does not exist. */
+  /**
+   * For conditionFailed: attributes of the key. Both are 0 if it does not exist. Some other codes
+   * reuse these two fields: see `RejectCode`.
+   */
   readonly actualModRevision: Revision;
   readonly actualVersion: number;
   readonly detail: string;
@@ -221,7 +234,10 @@ export interface WorkLimitOutcome extends WorkLimit {
   readonly kind: 'work-limit';
 }
 
-/** The compaction mark of a namespace has moved. */
+/**
+ * The compaction mark of a namespace (its oldest readable revision, unrelated to the leader's
+ * marks) has moved.
+ */
 export interface MarkedOutcome {
   readonly kind: 'marked';
   /** The current revision of the store. */

@@ -2,8 +2,8 @@
  * Decides how much history can be read. The watermark is the oldest readable revision. Below it, no
  * replica reads anything, even if its files still hold older versions.
  *
- * The changes above the watermark show when each revision was written, so no further index of time
- * is needed.
+ * A change is a stored record that points from a revision to a key version written in it. That
+ * version has its write time, so no separate index of time is needed.
  *
  * Invariants
  *   1. The watermark never decreases. Every state that was current within the last two minutes of
@@ -38,7 +38,10 @@ export const HISTORY_AGE_MS_MIN = 120_000;
 const CHECK_PERIOD_MS = 10_000;
 /** Must never change: from feature level 3 on, this is the rule of every store that has none. */
 export const DEFAULT_RETENTION: RetentionRule = { ageMs: 86_400_000, revisions: 1_000_000 };
-/** The rule below feature level 3. Stores that have some history when they reach level 3 keep this rule. */
+/**
+ * The rule below feature level 3. A store keeps this rule at level 3 if its history is older than
+ * `NEW_STORE_MS_MAX` by then.
+ */
 const KEEP_ALL: RetentionRule = { ageMs: 0, revisions: 0 };
 /**
  * A store with at most this much history when it reaches level 3 counts as new, and gets the
@@ -52,11 +55,14 @@ const HISTORY_LEVEL = 3;
  */
 export const REVISIONS_AHEAD = 1_000_000_000;
 
-/** History is dropped if either field allows it, except for the last two minutes. */
+/**
+ * Limits on history. A revision is dropped once it exceeds either limit, unless it was current
+ * within the last two minutes.
+ */
 export interface RetentionRule {
   /** States that were current within this time can be read. 0 means no age limit. */
   readonly ageMs: number;
-  /** Number of revisions before the present one that can be read, whatever their age. 0 means no limit. */
+  /** Number of revisions before the present one that are kept at most. 0 means no limit. */
   readonly revisions: number;
 }
 

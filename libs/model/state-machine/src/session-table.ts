@@ -14,8 +14,9 @@
  *      deferred until its gateway has that outcome. So no write overtakes a deferred one, and no
  *      heavy entries queue up in the log.
  *
- * Headers change with nearly every batch. So they are changed in memory and written once per entry.
- * Between entries, memory is only a bounded cache of the store.
+ * A session's header (its stored record, without the outcomes) changes with nearly every batch. So
+ * headers are changed in memory and written once per entry. Between entries, memory is only a
+ * bounded cache of the store.
  */
 import {
   assert,
@@ -36,9 +37,12 @@ import type { SystemState } from './system-state.ts';
 
 /** Batches of one session that may be outstanding. */
 const OUTSTANDING_MAX = 4096;
-/** A new leader's first (opening) entry extends sessions by their time to live, but by no more than this. */
+/**
+ * After a new leader's opening entry (at `state.openedAt`), every session lives for at least this
+ * long, or for its time to live if that is shorter.
+ */
 const OPENING_EXTENSION_MS_MAX = 5_000;
-/** A session's header is its stored record, without the outcomes of its batches. */
+/** The size of an encoded header, without the optional `pausedAt`. */
 const HEADER_BYTES = 32;
 
 /**
@@ -128,12 +132,20 @@ export class SessionTable {
     return batchNo >= doneBelow + OUTSTANDING_MAX ? WINDOW_EXCEEDED : undefined;
   }
 
-  /** Whether the writes of this batch must be deferred (invariant 4). */
+  /**
+   * Whether the writes of this batch must be deferred: not applied, but left for the gateway to
+   * send again. That is so until `doneBelow` shows that the gateway has the outcome of batch
+   * `pausedAt` (invariant 4).
+   */
   isPaused(session: Session, batch: BatchNumbers): boolean {
     return session.pausedAt >= doneBelowAfter(session, batch);
   }
 
-  /** Records an applied batch and stores its encoded outcomes. For `pauses`, see invariant 4. */
+  /**
+   * Records an applied batch and stores its encoded outcomes. `pauses` is true if the batch was
+   * deferred or used up its entry's work budget, so that the session's later writes must be
+   * deferred (invariant 4).
+   */
   recordApplied(
     session: Session,
     batch: BatchNumbers,
@@ -257,8 +269,8 @@ export class SessionTable {
 }
 
 /**
- * Returns the session's `doneBelow` after the batch. The batch's value is capped at its own number,
- * so that it cannot discard its own outcome or later ones.
+ * Returns the session's `doneBelow` after the batch. `batch.doneBelow` is capped at
+ * `batch.batchNo`, so that a batch cannot discard its own outcome or later ones.
  */
 function doneBelowAfter(session: Session, batch: BatchNumbers): number {
   return Math.max(session.doneBelow, Math.min(batch.doneBelow, batch.batchNo));

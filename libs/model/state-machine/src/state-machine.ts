@@ -10,8 +10,8 @@
  *   3. Everything that apply reads was written to the store by apply. Memory holds only bounded
  *      caches.
  *   4. Apply never throws because of a command. The outcome of an invalid one is `invalidArgument`.
- *   5. The revision grows by one per command that changes something, per expiry, and per step of an
- *      index. Only the commands of restores and mirrors move it further, and `skipLostEntries`.
+ *   5. The revision grows by one per command that changes something, per expiry, and per step of a
+ *      secondary index. Only restores, mirrors and `skipLostEntries` make it jump.
  *   6. A command has the same effect on every build that knows the state's feature level.
  *   7. The work of an entry is bounded (`work/DESIGN.md`).
  *
@@ -117,7 +117,10 @@ export class StateMachine {
   readonly #expirer: Expirer;
   readonly #lastRevision: number;
   #isBehind = false;
-  /** Whether the session of the present batch is paused, and whether a command of the batch was deferred. */
+  /**
+   * Whether the writes of the current batch must be deferred, because an earlier batch of its
+   * session ran out of work budget (see `#mustWait`).
+   */
   #isPaused = false;
   #hasDeferred = false;
   readonly #outcomes = new ByteWriter(4096);
@@ -336,8 +339,9 @@ export class StateMachine {
 
   /**
    * Recovers a store whose later entries may be lost, and counts as the next entry. The revision
-   * jumps to `first`, and earlier revisions become unreadable. Ids continue above `idBase`, which
-   * requires raising the feature level to this build's. Values are unchanged.
+   * jumps to `first`, and earlier revisions become unreadable. The ids of sessions, leases and
+   * uploads continue above `idBase`. To allow that, the feature level is raised to the highest that
+   * this build knows. Values are unchanged.
    */
   skipLostEntries(first: Revision, idBase: number): void {
     const state = this.#state;
@@ -350,6 +354,7 @@ export class StateMachine {
   }
 
   #applyBatch(batch: Batch, position: number): Uint8Array {
+    // Session 0 means no session. Such a batch may only register one.
     if (batch.session === 0) return this.#applyCommands(batch, position);
     if (!isCount(batch.batchNo) || !isCount(batch.doneBelow)) return STALE;
     const session = this.#sessions.findLive(batch.session);

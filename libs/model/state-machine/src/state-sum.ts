@@ -10,8 +10,9 @@
  *   changes   The changes after `oldest`, up to `revision`.
  *
  * Versions and changes never change, and log time plays no part in them. So a replica can sum them
- * in several steps while entries are applied, as long as its watermark is not above `oldest`. Data
- * that is needed only by reads below `oldest` is left out: replicas drop it at different times.
+ * in several steps while entries are applied, as long as its oldest readable revision is not above
+ * `oldest`. Data that is needed only by reads below `oldest` is left out: replicas drop it at
+ * different times.
  */
 import { compareBytes, type Revision, xxh32 } from '@kvstore/std';
 import {
@@ -33,8 +34,8 @@ const STATE_END = Uint8Array.of(Space.changes + 1);
 export interface SumPoint {
   readonly revision: Revision;
   /**
-   * The oldest revision that the sum covers. At most `revision`, and at least the watermark, the
-   * replica's oldest readable revision.
+   * The oldest revision that the sum covers. It lies between the replica's oldest readable revision
+   * and `revision`, inclusive.
    */
   readonly oldest: Revision;
 }
@@ -47,9 +48,9 @@ export interface SumLimits {
 
 /** The number of pairs examined between clock checks. */
 const PAIRS_PER_CLOCK_CHECK = 32;
-/** Pairs that are stepped over before a seek skips the rest. */
+/** After stepping over this many excluded pairs, the scan is restarted at the next wanted key. */
 const STEPS_MAX = 16;
-/** Sorts after all versions of a key. */
+/** A key's versions are sorted newest first, so this revision sorts after all of them. */
 const BELOW_ALL = 0 as Revision;
 
 /** Whether a slice that begins at `from` can be compared only at the same applied index. */
@@ -121,8 +122,8 @@ export class StateSum {
       return compareBytes(from, first) < 0 ? first : from;
     }
     // The previous slice may have ended among the versions of one key. Of the versions up to
-    // `oldest`, only the newest is summed. If `from` is below `oldest`, the previous slice has
-    // passed that version, so skip the rest of the key.
+    // `oldest`, only the newest is summed. If the revision in `from` is below `oldest`, the
+    // previous slice has passed that version, so skip the rest of the key.
     const isWithinVersions = this.#space === Space.versions && from.length > VERSIONS_START.length;
     return isWithinVersions && revisionOf(from) < oldest ? withRevision(from, BELOW_ALL) : from;
   }

@@ -1,21 +1,24 @@
 /**
  * The stored record of one version of a key. Replicas send these bytes unchanged and gateways
- * decode them, so this is also a wire format. Below, a leading number is a byte offset, and `[n:
- * field]` is present only if flag n is set.
+ * decode them, so this is also a wire format.
  *
- *   0 u8 kind   1 u64 mod revision
- *   tombstone:  9 u64 log time
- *   value:      9 u64 create revision · 17 u64 version · 25 u64 created at · 33 u64 updated at
- *               41 u64 expires at (0: never) · 49 u32 value length · 53 value
- *               u8+content type · u8 tags × (u8+name · u16+value)
- *   more:       a value with attributes that builds of feature level 1 do not know. As above up to 49; then
- *               49 u32 length of the whole value · 53 u8 flags · [1: u8+content encoding] · [2: u64 lease]
- *               · [4: u32 CRC-32C of the whole value] · [8: u64 upload · u32 chunks, of which the value consists]
- *               · [16: i64 alias of the lease] · [32: u64 restored at]
- *               · u32+value (empty where it consists of chunks) · content type and tags as above
+ * Notation: `@n` is a byte offset, and `·` means "followed by". `u8+x` is a u8 length followed by
+ * the bytes of x. `[flag n: x]` is present only if that flag is set. The kind `more` is a value
+ * with attributes that builds of feature level 1 do not know.
  *
- * Everything that apply reads from an earlier version has a fixed offset, except the lease
- * (`readVersion`).
+ *   all kinds:  @0 u8 kind · @1 u64 mod revision
+ *   tombstone:  @9 u64 log time
+ *   value:      @9 u64 create revision · @17 u64 version · @25 u64 created at · @33 u64 updated at
+ *               · @41 u64 expires at (0: never) · @49 u32 value length · @53 value
+ *               · u8+content type · u8 tag count · for each tag (u8+name · u16+value)
+ *   more:       like `value` before @49 · @49 u32 length of the whole value · @53 u8 flags
+ *               · [flag 1: u8+content encoding] · [flag 2: u64 lease]
+ *               · [flag 4: u32 CRC-32C of the whole value] · [flag 8: u64 upload id · u32 chunk count]
+ *               · [flag 16: i64 alias of the lease] · [flag 32: u64 restored at]
+ *               · u32+value (empty if stored in chunks) · content type and tags as in `value`
+ *
+ * The fields that the state machine reads from an earlier version (`readVersion`) have fixed
+ * offsets, except the lease and the chunks.
  */
 import {
   type ByteReader,
@@ -363,12 +366,15 @@ export function decodeRecord(bytes: Uint8Array): StoredRecord {
   return { kind: 'tombstone', modRevision, cause, removedAt };
 }
 
-/** Reads u32+stored record. Throws `DecodeError`. */
+/** Reads a stored record that is preceded by its length as a u32. Throws `DecodeError`. */
 export function readRecord32(reader: ByteReader): StoredRecord {
   return decodeRecord(reader.bytes32());
 }
 
-/** Decodes one value record after another into the same fields, which are those of `ValueRecord`. */
+/**
+ * A reusable decoder of value records. Each `read` overwrites the fields, which are those of
+ * `ValueRecord`.
+ */
 export class RecordView {
   modRevision = 0 as Revision;
   createRevision = 0 as Revision;

@@ -3,7 +3,8 @@
  * created, and written at the end of every entry together with the entry's other writes.
  *
  * Invariants
- *   1. No field ever decreases, except `keys` and `bytes`, and the times in `startOver`.
+ *   1. No field ever decreases, except `keys` and `bytes`. The times may also go back when a
+ *      restore turns the state into a new store (`startOver`).
  *   2. watermark <= revision; openedAt <= logTime.
  */
 import {
@@ -30,8 +31,8 @@ export class SystemState {
   /** Raised by a command when every process of the cluster knows the next level. */
   featureLevel = 1;
   /**
-   * The last applied entry. The store has the same index as its own position; otherwise it is
-   * damaged.
+   * The index of the last applied entry. The store records its own log position too, and is damaged
+   * if the two differ.
    */
   appliedIndex: LogIndex = logIndex(0);
   appliedTerm: Term = term(0);
@@ -112,9 +113,10 @@ export class SystemState {
    * Issues the id of a session, lease or upload.
    *
    * From `TIMED_IDS_LEVEL` on, ids are normally derived from log time, and each call returns a
-   * higher one. Otherwise the id is derived from the entry's index and the command's `position` in
-   * the entry. Two calls without a position can then return the same id, so such a caller must
-   * itself make sure that its ids increase.
+   * higher one. Below that level, or while the clock has never been set (`elapsedIds` is 0), the id
+   * is derived from the entry's index and the command's `position` in the entry. Two calls without
+   * a position can then return the same id, so such a caller must itself make sure that its ids
+   * increase.
    */
   nextId(position = 0): number {
     const elapsed = this.featureLevel < TIMED_IDS_LEVEL ? 0 : elapsedIds(this.logTime);

@@ -3,6 +3,9 @@
  * here, until a final command makes them the value of a key. Only small uploads are concatenated
  * into one record (`uploaded-values.ts`).
  *
+ * In the stored formats, `·` means "followed by", `u8+x` is a u8 length followed by the bytes of x,
+ * and brackets mark an optional field.
+ *
  *   upload  u8+namespace · u32 chunks · u64 bytes · u64 due at · [u64 bytes that it replaces]
  *   totals  u64 last id · u32 uploads · u64 bytes that are staged · u64 stored chunks
  *
@@ -62,8 +65,8 @@ export interface Upload {
 }
 
 /**
- * What an upload adds to the usage of its namespace. The replaced value is subtracted, so a full
- * namespace can still replace a large value.
+ * The bytes that an upload adds to the quota usage of its namespace. The replaced value is
+ * subtracted, so a full namespace can still replace a large value.
  */
 export function chargeOf({ bytes, replaces = 0 }: Pick<Upload, 'bytes' | 'replaces'>): number {
   return Math.max(0, bytes - replaces);
@@ -174,7 +177,7 @@ export class UploadTable {
     if (upload.chunks > 0) this.ended.add(NEVER_READ, upload.id, upload.chunks);
   }
 
-  /** Removes an abandoned upload that is due in the expiry index. */
+  /** Removes an abandoned upload that is due in the expiry index. `indexId` is the upload's id as a u64. */
   expire(indexId: Uint8Array, dueAt: LogTimeMs): void {
     const upload = this.#find(readU64(indexId, 0));
     assert(upload?.dueAt === dueAt, 'the expiry index disagrees with the upload');
@@ -265,8 +268,9 @@ export class UploadTable {
 }
 
 /**
- * The release revision of discarded chunks. No version ever referred to them, so they can be
- * removed without waiting for the watermark.
+ * Chunks are normally kept until the oldest readable revision reaches the revision that replaced
+ * their value. Discarded chunks get revision 0 instead: no version ever referred to them, so they
+ * can be removed at once.
  */
 const NEVER_READ = 0 as Revision;
 

@@ -1,14 +1,18 @@
 /**
- * Values that were uploaded for a transaction, because together they do not fit its command.
+ * Values that are uploaded in chunks before their transaction, because together they do not fit in
+ * its command.
  *
- * A value of up to 320 KiB is concatenated from its chunks and stored in its record, as if it had
- * come in the command. So lists, watches and indexes treat a value the same regardless of how it
- * was sent. A larger one keeps its chunks.
+ * A value of up to 320 KiB is "joined": its chunks are concatenated and stored in the key's record,
+ * as if the value had come in the command. So lists, watches and indexes treat it like any other
+ * value. A larger value stays in chunks.
  *
- *   command:   u16 uploads × u64 upload, outside the digest, because a retry has new upload ids
- *   operation: u64 bytes · u32 chunks · u32 CRC-32C. The operations take the uploads in order
+ * The command holds a u16 count, followed by a u64 id for each upload. These ids are left out of
+ * the digest that identifies a retried request, because a retry has new upload ids. Each operation
+ * with an uploaded value takes the next id, and holds the value's size (u64), chunk count (u32) and
+ * CRC-32C (u32).
  *
- * Invariant: after a transaction that was carried out, none of its uploads is staged.
+ * Invariant: once a transaction is carried out, each of its uploads has become a key's value or is
+ * discarded.
  */
 import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
 import type { NewValue } from './key-change.ts';
@@ -19,7 +23,7 @@ import { chargeOf, type Upload } from './upload-table.ts';
 import { uploadNotFound } from './uploads.ts';
 
 const INLINE_BYTES_MAX = 320 * 1024;
-/** The limit on the total size of the values that apply joins for one command. */
+/** The limit on the total size of the values that are joined for one command. */
 export const JOINED_BYTES_MAX = 4 * 1024 * 1024;
 /** The bytes that an uploaded value adds to a command. */
 export const UPLOADED_BYTES = 24;

@@ -1,10 +1,11 @@
 /**
- * The chain of checks that every command must pass to store values: leases, then the work limit,
- * then value constraints such as indexes, then quotas.
+ * The checks that every command must pass to store values: leases, then the work limit, then value
+ * constraints such as indexes, then quotas.
  *
  * Invariants
- *   1. The chain runs before the first write of a command, because nothing is rolled back.
- *   2. Its order must never change. The first refusal is the stored outcome of the command.
+ *   1. The checks run before the first write of a command, because nothing is rolled back.
+ *   2. Their order must never change. The first refusal is stored as the command's outcome, so
+ *      replicas of all versions must find the same one.
  */
 import {
   type Growth,
@@ -23,9 +24,9 @@ import { refusedByWork } from './work/work-refusals.ts';
  * its result.
  */
 export interface WritePlan {
-  /** Fills in the values that the command does not carry, such as sums. */
+  /** Fills in the values that the command does not carry, such as the result of adding to a counter. */
   resolveValues?(): Rejected | undefined;
-  /** The work of the changes that are not among the writes. */
+  /** The work of the command's changes that are not listed in `writes`, such as the deletes of a range. */
   readonly otherWork?: number;
   /** The keys whose values change. Default: all of the writes. */
   changes?(): KeyChanges;
@@ -39,8 +40,8 @@ export interface WritePlan {
 }
 
 /**
- * Returns the first refusal of writes that share a revision. Returns undefined if they may be
- * carried out.
+ * Checks `writes`, which are all made in one revision. Returns the first refusal, or undefined if
+ * they may be carried out.
  */
 export function refusedByChecks(
   keyspace: Keyspace,

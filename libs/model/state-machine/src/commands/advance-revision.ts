@@ -6,10 +6,10 @@
  *
  * From level 18 on, a restore sends `skip-ahead` instead.
  *
- * The namespace is used only for routing. A retried command is refused, because the revision has
- * already been reached.
+ * The command affects the whole store: its namespace is used only for routing. A retried command is
+ * refused, because the revision has already been reached.
  *
- *   u64 revision
+ * The encoded body is `to`, as a u64.
  */
 import { revision, type Revision } from '@kvstore/std';
 import { rejected, RejectCode } from '../outcome.ts';
@@ -49,7 +49,8 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
       return rejected(RejectCode.invalidArgument, current, detail);
     }
     const keys = totalKeys - (featureLevel < LEASED_KEYS_LEVEL ? 0 : leases.countKeys());
-    // Expired keys count too, because their removal needs a revision of its own.
+    // Keys that have expired but are not yet removed count too, because removing them would take a
+    // further revision.
     if (keys > 0)
       return rejected(RejectCode.notEmpty, current, `the store is not empty (keys: ${keys})`);
     retention.beginAt(to);

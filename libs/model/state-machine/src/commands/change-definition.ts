@@ -1,9 +1,13 @@
 /**
- * Sets, deletes or claims a stored definition (`definition-table.ts`). The command's namespace is
- * used only for routing.
+ * Sets, deletes or claims a stored definition (`definition-table.ts`). The command's own namespace
+ * is used only for routing: the definition's namespace is part of its id.
  *
- *   id · u8 has a version to compare · [u64 version] · u8 action
- *   set: u32+body   delete: nothing   claim: u8+holder · u64 ttl ms
+ * The encoding, in order:
+ *   1. The id.
+ *   2. A u8 that is 1 if `ifVersion` follows as a u64, and otherwise 0.
+ *   3. The u8 `Action`.
+ *   4. For `set`: the body, with a u32 length. For `claim`: the holder, with a u8 length, and then
+ *      `ttlMs` as a u64. For `delete`: nothing.
  */
 import {
   assertNever,

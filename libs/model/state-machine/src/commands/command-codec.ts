@@ -1,14 +1,19 @@
 /**
- * The format of one command, on the wire and in the log.
+ * The format of one command, on the wire and in the log. A command has these parts, in order:
  *
- *   u8 feature level · u8 kind · fields
- *   from level 2 on: u8 level · u8 kind · header · fields
- *   header: u8 flags · [1: u64 revision of the access rules that allowed it] · [2: trace context: 16 bytes trace
- *           · 8 bytes span · u8 flags] · [4: u64 digest of the schemas that it was validated with]
- *   fields of a write: u8+principal · u8+namespace · kind-specific fields
+ *   level    u8 feature level
+ *   kind     u8
+ *   header   only from level 2 on
+ *   fields   for a write: principal and namespace, each with a u8 length, then those of its kind
+ *
+ * The header is a byte of flags, followed by one field for each flag that is set:
+ *
+ *   flag 1   u64 revision of the access rules that allowed the command
+ *   flag 2   trace context: 16 bytes trace id, 8 bytes span id, u8 trace flags
+ *   flag 4   u64 digest of the schemas that the command was validated with
  *
  * A command carries the lowest feature level that can express it, so that older builds can read as
- * much as possible. Apply ignores the trace context.
+ * much as possible. The state machine ignores the trace context.
  *
  * Decoding never throws on malformed bytes: they become a `malformed` command, the same on every
  * replica. A command above this build's feature level throws `FeatureLevelError`, and the replica
@@ -169,7 +174,7 @@ function decodeFields(reader: ByteReader, level: number): Command {
   return header === undefined ? command : Object.assign(command, header);
 }
 
-/** Returns the fields that apply needs, if there are any. */
+/** Returns the header fields that the state machine needs, if there are any. Skips the trace context. */
 function readHeader(reader: ByteReader, level: number): object | undefined {
   const flags = reader.u8();
   const known =

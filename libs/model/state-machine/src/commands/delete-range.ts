@@ -3,6 +3,8 @@
  * they are expensive to delete, so that other entries need not wait long. Its outcome says where
  * the next command continues. `notAfter` protects keys that were written after the first command.
  *
+ * The encoded fields follow in this order. `u16+x` is `x` preceded by its length.
+ *
  *   u16+from · u16+to (empty: the end of the namespace) · idempotency key · u64 not after (0: no limit)
  */
 import { compareBytes, DecodeError, revision, type Revision } from '@kvstore/std';
@@ -19,6 +21,7 @@ import {
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
+/** The number that identifies this command type in the log. */
 const NUMBER = 6;
 export const RANGE_KEYS_MAX = 1_000;
 /**
@@ -55,7 +58,8 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const notAfter = reader.u64();
-    // For the request's digest, the two bounds joined by a zero byte stand in for a key.
+    // The digest identifies the request when its idempotency key is used again. `digestOf` expects
+    // a single user key, so the two bounds, joined by a zero byte, stand in for one.
     const key = new Uint8Array(from.length + 1 + to.length);
     key.set(from);
     key.set(to, from.length + 1);
@@ -77,8 +81,8 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     const { doomed, next } = planStep(keyspace, command);
     const { length: deleted } = doomed;
     keyspace.atOnce(() => {
-      // Remove each key from the list as it is deleted. Otherwise its index terms would stay in
-      // memory.
+      // Remove each key from the list as it is deleted. A loaded key holds its terms for the
+      // secondary indexes, which would otherwise stay in memory until the end.
       for (let at = doomed.shift(); at !== undefined; at = doomed.shift()) keyspace.delete(at);
     });
     const { revision: at } = keyspace;

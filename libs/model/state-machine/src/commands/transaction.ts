@@ -1,11 +1,15 @@
 /**
- * Evaluates comparisons, then carries out one of two lists of operations. All of it happens in one
- * revision. `transactions/flat-run.ts` applies it.
+ * The transaction command: evaluates comparisons, then carries out one of two lists of operations,
+ * all in one revision. `transactions/flat-run.ts` applies the command. Its encoding is, in order:
  *
- *   idempotency key · (from level 17 on) uploads · u16 compares × compare
- *   · u16 operations × operation (success) · u16 operations × operation (failure)
- *   compare:   u16+key · u8 target · u8 relation · value: u32+bytes, others: u64
- *   operation: `transactions/operation-codec.ts`
+ *   1. The idempotency key.
+ *   2. From feature level 17 on, the ids of the uploads that hold its large values.
+ *   3. The comparisons, the operations for success, and the operations for failure. Each of these
+ *      three lists begins with a u16 count.
+ *
+ * A comparison is a key (after its u16 length), a u8 target, a u8 relation, and an operand. If the
+ * target is the key's value, the operand is bytes (after their u32 length), and otherwise a u64.
+ * For operations, see `transactions/operation-codec.ts`.
  */
 import { invalidContent, invalidKey, invalidTtl } from '../command-validity.ts';
 import { compareLevel, readCompare, writeCompare } from '../compare.ts';
@@ -47,7 +51,10 @@ import type { Write } from './write.ts';
 const COMMAND_NUMBER = 7;
 /** Limit for the operations of both lists together, and for the comparisons. */
 const OPERATIONS_MAX = 512;
-/** Upper bounds for the size of a failed comparison and of a result in the outcome. */
+/**
+ * Upper bounds for the bytes that the outcome needs for one failed comparison, and for one
+ * operation's result.
+ */
 const FAILED_BYTES = 18;
 const RESULT_BYTES = 50;
 const NO_KEY = new Uint8Array(0);
@@ -63,8 +70,8 @@ export const transaction: WriteType<TransactionCommand> = {
     for (const each of compares) level = Math.max(level, compareLevel(each));
     return level;
   },
-  // The bound must cover both the command and its outcome, so each part counts with the larger of
-  // its two sizes.
+  // The bound must cover both the command and its outcome, so each comparison and operation counts
+  // with its size in the command or in the outcome, whichever is larger.
   bytesMax({ compares, success, failure }) {
     let bytes = keyWriteBytesMax(NO_KEY, []);
     for (const { key, operand } of compares) {
@@ -116,8 +123,9 @@ export const transaction: WriteType<TransactionCommand> = {
       (uploads && invalidUploads(uploads))
     );
   },
-  // `runInterruptibly` defers the transaction if its lookups spend too much work on removing expired
-  // keys.
+  // Looking up an expired key removes it. If such removals cost too much work, `runInterruptibly`
+  // abandons the transaction with a rejection that asks for a retry. The removals stay, so the next
+  // attempt gets further.
   apply: (keyspace, command) =>
     keyspace.work.runInterruptibly(() => runFlatTransaction(keyspace, command.namespace, command)),
 };

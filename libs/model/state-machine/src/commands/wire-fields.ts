@@ -1,6 +1,7 @@
 /**
- * Wire formats of fields that several commands share. `u16+x` is x with a u16 length prefix, and
- * `[2: x]` is present if flag 2 is set.
+ * Wire formats of fields that several commands share. A middle dot means "followed by". `u16+x` is
+ * x with a u16 length prefix, `u8 × (x)` is a u8 count followed by that many x, and `[2: x]` is
+ * present if flag 2 is set.
  *
  *   key:        u16+key, 1 to 1,024 bytes
  *   idempotency key: u8+text (empty: none)
@@ -230,7 +231,7 @@ function readRestored(reader: ByteReader): RestoredMetadata {
   };
 }
 
-/** Writes a signed integer: u8 sign (1: negative) · u64 absolute value. */
+/** Writes a signed integer: u8 sign (1: negative), then u64 absolute value. */
 export function writeInteger(writer: ByteWriter, value: number): ByteWriter {
   return writer.u8(value < 0 ? 1 : 0).u64(Math.abs(value));
 }
@@ -250,8 +251,8 @@ interface Digested {
 
 /**
  * Computes a 53-bit digest of the request: its kind, namespace and key, and the bytes that `reader`
- * has read since `start`. Two requests with the same digest count as the same request. Returns 0 if
- * there is no idempotency key.
+ * has read since `start`. When an idempotency key is used again, the digest tells a retry from a
+ * different request. Returns 0 if there is no idempotency key.
  */
 export function digestOf(
   reader: ByteReader,

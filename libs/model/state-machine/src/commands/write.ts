@@ -28,9 +28,15 @@ export interface Write {
    * applied.
    */
   readonly idempotencyKey: string | undefined;
-  /** 53-bit digest of the request. It is compared when the idempotency key is used again. */
+  /**
+   * A 53-bit digest of the request. When the idempotency key is used again, the digest tells a
+   * retry from a different request.
+   */
   readonly digest: number;
-  /** The revision of the access rules that allowed the write. Absent if there were no rules. */
+  /**
+   * The revision of the access rules that allowed the write. Absent if there were no rules. The
+   * write is refused if the rules have changed since.
+   */
   readonly allowedBy?: number;
   /**
    * The digest of the schemas that the write was validated with (`schema-digest.ts`). Absent if
@@ -38,8 +44,8 @@ export interface Write {
    */
   readonly schemas?: number;
   /**
-   * Identifies a request with many writes, so that they can be interleaved with other requests.
-   * Used only in the gateway.
+   * An object that all writes of one large request share. The gateway recognises those writes by
+   * it, and interleaves them with the writes of other requests. Never leaves the gateway.
    */
   readonly partOf?: object;
 }

@@ -2,12 +2,15 @@
  * The command that turns active-active replication on or off for its namespace, or applies one step
  * of the exchange with the peer region. `active-state.ts` explains the fields.
  *
- *   u8 action
- *     add     u64 epoch · u8+peer · u8 wins ties · u64 limit of the backlog · u8 was empty · [u64 at revision]
- *     remove
- *     merge   u64 step · u8+holder · u8 is first · u64 synced at · u32+part
+ * In the encoding below, `·` means "followed by", and `u8+x` is a u8 length followed by the bytes
+ * of x. `emptyAt` is present only if the flag before it is 1.
+ *
+ *   u8 action, then the fields of that action:
+ *     add     u64 epoch · u8+peer · u8 winsTies · u64 backlogMax · u8 flag · [u64 emptyAt]
+ *     remove  no fields
+ *     merge   u64 step · u8+holder · u8 isFirst · u64 syncedAt · u32+part
  *     report  u64 step · u8+holder · u16+problem
- *     offer
+ *     offer   no fields
  */
 import {
   assertNever,
@@ -34,11 +37,14 @@ export type ActiveAction =
   | (Step & {
       readonly kind: 'merge';
       /**
-       * Whether this part starts a new page of the peer's writes. If so, chunks left over from an
-       * earlier page are dropped.
+       * The peer's writes arrive in pages, which are merged one `part` at a time. This flag says
+       * whether `part` starts a new page. If so, chunks left over from an earlier page are dropped.
        */
       readonly isFirst: boolean;
-      /** See `ActiveState.syncedAt`. 0 if the peer has more writes to send. */
+      /**
+       * The time in Unix ms at which the peer had nothing newer to send (`ActiveState.syncedAt`). 0
+       * if the peer has more writes to send.
+       */
       readonly syncedAt: number;
       readonly part: Uint8Array;
     })
@@ -48,8 +54,9 @@ export type ActiveAction =
 type Step = Pick<ActiveState, 'step' | 'holder'>;
 
 /**
- * Turns replication on. If `winsTies` is set, the local write wins a conflict between writes with
- * equal timestamps.
+ * Turns replication on. `epoch` is a random number that is new each time, and is unrelated to the
+ * archive's epoch. If `winsTies` is set, the local write wins a conflict between writes with equal
+ * timestamps.
  */
 export interface AddActiveAction extends Pick<
   ActiveState,

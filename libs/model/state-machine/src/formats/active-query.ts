@@ -1,11 +1,18 @@
 /**
  * The `active` query: returns the states of all active-active namespaces, or the state of one
- * namespace and the next writes to send to its peer region. The state says which of the peer's
- * writes have been received. It is safe to send as an acknowledgement only because it is read from
- * the same snapshot as the writes. The result ends at the first large value.
+ * namespace and the next local writes to send to its peer region. The list of writes ends at the
+ * first large value.
+ *
+ * The state says which of the peer's writes have been received, and is sent to the peer as an
+ * acknowledgement. The peer then forgets the stamps of those writes, so an older local write of the
+ * same key would win there if it arrived later. To rule that out, the state and the writes are read
+ * from the same snapshot.
+ *
+ * Below, `·` separates consecutive fields, and `u16+key` is a key preceded by its length.
  *
  *   query:  u8+namespace (empty: all) · u8 has a position · [position]
- *   result: u8 states × state · u16 writes × (u64 stamp · u16+key · u32+stored record, empty: none) · position · u8 more
+ *   result: u8 count × state · u16 count × write · position · u8 more
+ *   write:  u64 stamp · u16+key · u32+stored record (empty: none)
  */
 import { type ByteReader, type ByteWriter, decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { decodeRecord, type StoredRecord } from '../stored-record.ts';

@@ -1,13 +1,20 @@
 /**
- * The state of an active-active namespace, as stored and as the query `active` returns it. A stamp
- * is the logical timestamp of a write. The backlog lists the local writes that the peer region has
- * not acknowledged.
+ * The state of an active-active namespace, as stored and as the query `active` returns it. Two
+ * regions accept writes to such a namespace, and send them to each other. A namespace is "added"
+ * when this replication is set up for it.
  *
- *   state    u8+namespace · u8 phase · u64 epoch · u8+peer · u64 its epoch · u8 wins ties · u8 is the seed · u64 since
- *            · u64 lineage · u64 clock · u64 acknowledged · u64 freed · u64 backlog · u64 its limit · position
- *            · u64 step · u8+holder · u64 synced at · u8 is behind · u16+problem · u64 conflicts · u64 upload (0: none)
- *            · [u64 offered, if the phase has 128 added]
- *   position u64 stamp · u8 is within the copy · [u16+next key]
+ * A stamp is the logical timestamp of a write. The backlog lists the local writes that the peer
+ * region has not acknowledged.
+ *
+ * The encoding uses the field names of `ActiveState`. `·` means "followed by", and `u8+x` means x
+ * preceded by its length as a u8.
+ *
+ *   state   u8+namespace · u8 phase · u64 epoch · u8+peer · u64 peerEpoch · u8 winsTies
+ *           · u8 isSeed · u64 since · u64 lineage · u64 clock · u64 acknowledged · u64 freed
+ *           · u64 backlog · u64 backlogMax · cursor · u64 step · u8+holder · u64 syncedAt
+ *           · u8 isBehind · u16+problem · u64 conflicts · u64 upload (0: none)
+ *           · u64 offered (only if the phase has `HAS_OFFERED` added)
+ *   cursor  u64 stamp · u8 flag · u16+key (only if the flag is 1)
  */
 import {
   type ByteReader,
@@ -22,8 +29,8 @@ import {
 export const ACTIVE_LEVEL = 15;
 
 /**
- * In every phase but `running` the namespace behaves like an ordinary namespace. A `removed` state
- * is deleted once its backlog is freed.
+ * Every phase but `running` names a reason why replication has stopped. The namespace then behaves
+ * like an ordinary one. A `removed` state is deleted once its backlog is freed.
  */
 const PHASES = ['running', 'restored', 'overflowed', 'removed', 'rolled-back'] as const;
 /** Added to the encoded phase if the field `offered` is present. */
@@ -40,7 +47,7 @@ export interface ActivePosition {
 export interface ActiveState {
   readonly namespace: string;
   readonly phase: (typeof PHASES)[number];
-  /** Random, and new whenever the namespace is added. */
+  /** A random id, chosen each time the namespace is added. Unrelated to the epoch of the log archive. */
   readonly epoch: number;
   /** The id of the other cluster. */
   readonly peer: string;
@@ -59,8 +66,8 @@ export interface ActiveState {
   /** The highest stamp so far. */
   readonly clock: number;
   /**
-   * The value of `clock` when writes were last sent to the peer. Undefined if none have been sent
-   * since feature level 21.
+   * The value of `clock` when writes were last sent to the peer. Recorded only from feature level
+   * 21 on, and undefined until the first such send.
    */
   readonly offered: number | undefined;
   /** The peer has acknowledged the local writes up to this stamp. */

@@ -1,13 +1,20 @@
 /**
  * The `index` query: a page of the keys that match in an index, with their entries, at one read
- * point. Results are ordered by term (the encoded values of the indexed fields), then by key. The
- * query's values are strings, because only a storage knows the types of the fields.
+ * point (a revision and a log time). Results are ordered by term (the encoded values of the indexed
+ * fields), then by key. The query's values are strings, because only a storage knows the types of
+ * the fields.
  *
- *   query:  u8+namespace · u8+name · u8 equal × u16+text · twice, from and to: u8 flag · [u16+text]
- *           · u8 flag reverse · u8 QueryFlag · u32 limit · u32 bytes max · point · u16+resume at (empty: none)
- *           · [u16+prefix]
- *   result: u8 status + ResultFlag · u16+definition · u64 ready at · u16+why invalid · [u64 left out]
- *           · if found: the result of a range, which resumes at the key of a row · [u8 flag resumes outside]
+ * In the formats, `·` separates consecutive fields, `u8+x` is `x` preceded by its length, and `[…]`
+ * is present only if its flag is set.
+ *
+ *   query:  u8+namespace · u8+name · u8 count · count × u16+value of `equal`
+ *           · u8 flag · [u16+from] · u8 flag · [u16+to] · u8 reverse · u8 QueryFlag
+ *           · u32 limit · u32 bytesMax · read point · u16+resumeAt (empty: none) · [u16+prefix]
+ *   result: u8 status, with the bits of ResultFlag · u16+spec · u64 readyAt · u16+detail
+ *           · [u64 leftOut] · page, if the status is `found` · [u8 resumesOutside]
+ *
+ * The page is encoded like the result of a range query. Its resume position is the key of an index
+ * row.
  */
 import {
   type ByteReader,
@@ -43,7 +50,10 @@ export interface IndexQuery {
   readonly prefix?: Uint8Array | undefined;
   /** The maximum number of keys in the page. With 0, the query only advances to the next match. */
   readonly limit: number;
-  /** This and the following members have the same meaning as in `RangeQuery`. */
+  /**
+   * The page's size limit, the read point (`at`), and the position that the previous page returned
+   * (`resumeAt`), as in `RangeQuery`.
+   */
   readonly bytesMax: number;
   readonly at: ReadPoint | undefined;
   readonly resumeAt: Uint8Array | undefined;
@@ -74,7 +84,10 @@ export interface IndexResult {
 }
 
 const QueryFlag = { keysOnly: 1, countOnly: 2, prefix: 4, all: 7 } as const;
-/** Each flag says that an optional field of the result is present. */
+/**
+ * Each flag says that an optional field of the result is present. The field for `partial` is
+ * `resumesOutside`, and `all` is the mask of both flags.
+ */
 const ResultFlag = { leftOut: 64, partial: 128, all: 192 } as const;
 const NONE = new Uint8Array(0);
 

@@ -9,6 +9,7 @@
  */
 import { ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kvstore/std';
 
+/** The feature levels that introduce indexes, and the field options `each` and `nocase`. */
 export const INDEXES_LEVEL = 14;
 export const INDEX_OPTIONS_LEVEL = 22;
 
@@ -16,7 +17,10 @@ export const INDEX_FIELD_TYPES = ['string', 'number', 'boolean', 'tag'] as const
 const TypeFlag = { nocase: 64, each: 128 } as const;
 
 export interface IndexField {
-  /** The JSON type of a member. The value of a tag is a string. */
+  /**
+   * The JSON type of the indexed member of the value, or `tag` to index one of the key's tags,
+   * which are strings.
+   */
   readonly type: (typeof INDEX_FIELD_TYPES)[number];
   /** A JSON pointer (RFC 6901), or the name of a tag. */
   readonly path: string;
@@ -50,7 +54,7 @@ function flagsOf({ isArray, ignoresCase }: IndexField): number {
   return (isArray ? TypeFlag.each : 0) | (ignoresCase ? TypeFlag.nocase : 0);
 }
 
-/** Throws `DecodeError`. The prefix is a view. */
+/** Throws `DecodeError`. The prefix is a view into `body`. */
 export function decodeIndexSpec(body: Uint8Array): IndexSpec {
   const reader = new ByteReader(body);
   const isUnique = reader.flag();

@@ -3,6 +3,10 @@
  * deleted and built again, so each read names one build, and returns no data if that build is gone.
  * A term is the encoded value of a key's indexed fields.
  *
+ * In the formats, `·` separates consecutive fields, `u8+x` is `x` preceded by its length, and `u16
+ * n × (…)` is a count followed by that many items. `[…]` is present only if the flag is set, and
+ * `point` is a `ReadPoint`.
+ *
  *   build:          u8+namespace · u8+name · u16+definition · u64 ready at
  *   index-changes:  build · u16+first term · u16+end of terms · the query `changes`
  *     result:       u8 flag: the build exists · [the result of `changes`]
@@ -47,7 +51,7 @@ export interface IndexChangesQuery {
   readonly kind: 'index-changes';
   readonly build: IndexBuild;
   readonly terms: TermRange;
-  /** The position must be after `build.readyAt`. */
+  /** The query for the changes that are filtered. It must start after the revision `build.readyAt`. */
   readonly changes: ChangesQuery;
 }
 
@@ -72,8 +76,8 @@ export interface IndexTermsQuery {
 
 export interface IndexTermsResult {
   /**
-   * The terms for each of the leading `versions`: as many as fit, and at least one. Undefined if
-   * the build is gone.
+   * One list of terms for each of the query's `versions`, in order. If not all lists fit, only the
+   * first ones are returned, but at least one. Undefined if the build is gone.
    */
   readonly terms: readonly (readonly Uint8Array[])[] | undefined;
 }

@@ -1,11 +1,14 @@
 /**
- * Changes the role of the store, or claims its mirror for a gateway. A standby mirrors a whole
- * store, and an edge mirrors one key range. The command's namespace is used only for routing.
+ * Changes the role of the store, or lets a gateway claim the job of copying the source. A standby
+ * mirrors a whole store, and an edge mirrors one key range. The command's namespace is used only
+ * for routing.
+ *
+ * Below, `·` separates consecutive fields, and `u8+source` is `source` preceded by its length.
  *
  *   u8 action
- *     follow   u8 is an edge · u8+source · u64 its lineage · u8+namespace · u16+prefix · u64 base · u8 discards
+ *     follow   u8 is an edge · u8+source · u64 source's lineage · u8+namespace · u16+prefix · u64 base · u8 discards
  *     claim    u8+holder
- *     promote  u8 how · drained: u64 turn
+ *     promote  u8 kind of promotion · u64 turn (only for `drained`)
  *     demote   u64 copied
  *     restore
  *     advance  u64 base
@@ -34,13 +37,16 @@ export type MirrorAction =
    */
   | { readonly kind: 'claim'; readonly holder: string }
   | { readonly kind: 'promote'; readonly how: Promotion }
-  /** `copied` is the last revision that the successor has copied, or 0 if unknown. */
+  /** `copied` is the last revision of this store that the new primary has copied, or 0 if unknown. */
   | { readonly kind: 'demote'; readonly copied: Revision }
-  /** A restore is about to remove all keys. Mirrors must not copy that. */
+  /**
+   * Announces that a restore is about to remove all keys. Starts a new lineage, so that mirrors do
+   * not copy the removal.
+   */
   | { readonly kind: 'restore' }
   /**
-   * Makes a primary continue with revisions and ids above `base`. It keeps its keys and its
-   * lineage, and drops its history.
+   * Makes a primary continue with revisions and lease ids above `base` (a revision, not the log's
+   * base). The store keeps its keys and its lineage, and drops its history.
    */
   | { readonly kind: 'advance'; readonly base: Revision };
 

@@ -2,6 +2,9 @@
  * The stream of items that a mirror applies. The source encodes most of them, and the mirror's
  * gateway passes them on unread. So this is also the format between two clusters.
  *
+ * Below, `·` separates consecutive fields, `u16+key` is a key preceded by its length as a u16, and
+ * `[…]` is optional. `commands/wire-fields.ts` defines `content` and `extras`.
+ *
  *   item: u8 kind
  *     put         u8+namespace · u16+key · content · extras; the ttl field holds the expiry log time
  *     put-chunks  the same, with an empty value · u64 bytes · u32 CRC-32C
@@ -57,8 +60,8 @@ export type MirroredChange = UserKey &
         readonly checksum: number;
       }
     /**
-     * The staged form of a `put-chunks`. Its chunks stay in `upload`, so that the chunks of another
-     * value can follow.
+     * The form in which the mirror stages a `put-chunks`. `upload` is the id of the upload that
+     * keeps this value's chunks, so that the chunks of another value can follow.
      */
     | {
         readonly kind: 'put-upload';
@@ -97,9 +100,9 @@ export type MirrorItem =
     };
 
 /**
- * `syncedAt` is the last time at which the source had nothing newer. `drained` is 0 until the
- * source is demoted and all its writes are copied; it then holds the source's `turn` at that
- * demotion.
+ * `syncedAt` is the last time at which the source had nothing newer than the mirror. `drained` is 0
+ * until the source has given up the primary role and all its writes are copied. From then on,
+ * `drained` holds the source's `turn` (its count of role changes) at that demotion.
  */
 type Progress = Pick<MirrorState, 'sourceRevision' | 'syncedAt' | 'drained' | 'problem'>;
 
@@ -166,7 +169,7 @@ export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
   }
 }
 
-/** Throws `DecodeError`. Byte strings are views. */
+/** Throws `DecodeError`. Byte strings in the result are views into `bytes`. */
 export function decodeMirrorItems(bytes: Uint8Array): readonly MirrorItem[] {
   const reader = new ByteReader(bytes);
   const items: MirrorItem[] = [];

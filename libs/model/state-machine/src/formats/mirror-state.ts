@@ -46,7 +46,10 @@ export interface MirrorState {
   /** The namespace of the range that an edge mirrors. */
   readonly namespace: string;
   readonly prefix: Uint8Array;
-  /** The last copied revision of the source. At a demoted store: its last revision that the successor has copied. */
+  /**
+   * At a mirror: the last revision of the source that has been copied. At a demoted store (a former
+   * primary): the last of its own revisions that its successor has copied.
+   */
   readonly cursor: Revision;
   /** The newest revision of the source that the mirror has seen. */
   readonly sourceRevision: Revision;
@@ -71,8 +74,8 @@ export interface MirrorState {
 
 interface Copy {
   /**
-   * This store's revision when the copy began. A key that the copy has not rewritten since then no
-   * longer exists at the source.
+   * This store's revision when the copy began. The copy rewrites every key of the source. So when
+   * it ends, a key that was not written after this revision no longer exists at the source.
    */
   readonly notAfter: Revision;
   /** Where the copy continues. Only the source interprets this value. */

@@ -1,7 +1,7 @@
 /**
  * The `usage` query: the number and size of the keys with a prefix, grouped by folder. The query
- * visits every key, one slice at a time, and sends no value. All slices use the same read point, so
- * their sum is consistent.
+ * visits every key, one slice at a time, and sends no value. All slices use the same read point (a
+ * revision and a log time; `point` below), so their sum is consistent.
  *
  *   query:  u8+namespace · u16+prefix · u16+delimiter (empty: none) · point · u16+resume at (empty: none)
  *   result: point · u32 groups × (u16+name · u32 keys · u64 bytes) · u16+resume at (empty: last slice)

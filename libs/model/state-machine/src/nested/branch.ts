@@ -1,14 +1,20 @@
-/** The parts of a nested transaction, and their limits. */
+/**
+ * The parts of a nested transaction, and their limits. As in etcd's Txn, a `Branch` is a whole
+ * if-then-else, and its operations may be further branches.
+ */
 import type { Relation } from '../compare.ts';
 import type { Uploaded } from '../uploaded-values.ts';
 
 export const NestedLimits = {
-  /** The limit on the operations in all lists together. The same limit applies separately to comparisons. */
+  /**
+   * The limit on the operations in all `success` and `failure` lists together. The same limit
+   * applies separately to comparisons.
+   */
   operationsMax: 4_096,
   depthMax: 128,
   /**
-   * One more than the maximum key length. Truncating a longer bound to this length does not change
-   * its meaning.
+   * The maximum length of a range's start or end: one more than that of a key. Truncating a longer
+   * bound to this length does not change which keys it selects.
    */
   boundBytesMax: 1_025,
   deletedKeysMax: 100_000,
@@ -23,8 +29,8 @@ export const NestedLimits = {
 export interface Span {
   readonly key: Uint8Array;
   /**
-   * The exclusive end of the range, which may contain no keys. Undefined selects only `key`, and an
-   * empty value selects all keys from `key` on.
+   * The exclusive end of the range. Undefined selects only `key`, and an empty array selects all
+   * keys from `key` on. A range that contains no keys is valid.
    */
   readonly end: Uint8Array | undefined;
 }
@@ -44,7 +50,7 @@ export interface NestedPut {
   readonly kind: 'put';
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** A wide id (`wide-ids.ts`), or 0n for no lease. */
+  /** The lease's signed 64-bit id, as etcd's API shows it (`wide-ids.ts`), or 0n for no lease. */
   readonly lease: bigint;
   /** The key must exist, and keeps its value with all attributes. */
   readonly keepsValue: boolean;
@@ -64,7 +70,10 @@ export interface NestedDelete extends Span {
   readonly withPrevious: boolean;
 }
 
-/** A range that the gateway reads after the transaction. Apply only checks that its revision can be read. */
+/**
+ * A range that the gateway reads after the transaction. The state machine only checks that its
+ * revision can be read.
+ */
 export interface NestedRange extends Span {
   readonly kind: 'range';
   /** 0 means the current revision. */

@@ -1,6 +1,7 @@
 /**
- * Applies one nested transaction: evaluates the comparisons, checks the operations in the chosen
- * branches, and commits those operations (`transactions/commit.ts`).
+ * Applies one nested transaction, whose branches may contain further transactions, as in etcd's
+ * Txn. A run evaluates the comparisons, checks the operations in the chosen branches, and commits
+ * those operations (`transactions/commit.ts`).
  */
 import { compareBytes, type Revision } from '@kvstore/std';
 import {
@@ -37,8 +38,9 @@ import { SpanReader } from './span-reader.ts';
 
 const CONTENT_TYPE = 'application/octet-stream';
 /**
- * Placeholder fields for a key that is to be deleted. The checks need only its name, and the
- * records of up to 100,000 keys would not fit in memory.
+ * Placeholders for the fields of a `LoadedKey` that is to be deleted. The checks in
+ * `commitTransaction` need only the key's name, and the records of up to 100,000 keys would not fit
+ * in memory.
  */
 const NOT_LOOKED_UP = { live: undefined, stored: undefined, recordBytes: 0, derived: undefined };
 
@@ -154,6 +156,8 @@ export class NestedRun {
         contentEncoding: undefined,
         lease,
       };
+      // `uploaded` is set if the value was too large for the command, and was stored in chunks
+      // beforehand.
       const content = (uploaded && this.#uploads?.valueOf(inline, uploaded)) ?? inline;
       if (isRejected(content)) return content;
       this.#puts.push({ at, lease, ttlMs, keepsValue, content: keepsValue ? undefined : content });
@@ -164,6 +168,7 @@ export class NestedRun {
     return undefined;
   }
 
+  /** Rejects a range read at a compacted or future revision. Revision 0 means the current one. */
   #refusalOfReads(present: Revision): Rejected | undefined {
     for (const leaf of this.#chosenOperations) {
       if (leaf.kind !== 'range' || leaf.revision === 0 || leaf.revision === present) continue;
@@ -221,7 +226,10 @@ export class NestedRun {
     this.#growth.bytes += bytes;
   }
 
-  /** Leaves out the keys that keep their value, because their derived data stays as it is. */
+  /**
+   * The changes that may affect data that features derive from values, such as index rows. Leaves
+   * out the keys that keep their value, because their derived data stays as it is.
+   */
   #derivedChanges(): KeyChanges {
     const writes: KeyChange[] = this.#puts.filter(changesDerivedData);
     for (const key of this.#deletes.flat()) {

@@ -3,10 +3,12 @@
  * catch up, to follow new changes and to continue at another storage, a client sends the same query
  * with the position from the last answer.
  *
- *   query:    u8+namespace (empty: all) · u16+from · u16+to (empty: none) · u8 flag: from a position
- *             [1: position] · u32 bytes max
- *   result:   u32 changes × (u16+identity · u32+stored record) · position
- *   position: u64 revision · u32 changes of it already read
+ * In the encoding, `·` means "followed by", and `u8+x` means x preceded by its length as a u8. An
+ * identity is a namespace and a key, encoded together.
+ *
+ *   query:    u8+namespace · u16+from · u16+to · u8 flag · position (if the flag is 1) · u32 bytesMax
+ *   result:   u32 count · count × (u16+identity · u32+stored record) · position
+ *   position: u64 revision · u32 number of that revision's changes that were already read
  */
 import {
   assert,
@@ -48,8 +50,8 @@ export interface ChangesQuery {
   /** The position to read from. If undefined, the answer has no changes, only the current position. */
   readonly at: ChangePosition | undefined;
   /**
-   * The byte limit for keys and records. The first change always fits. `RESULT_BYTES_MAX` applies
-   * in any case.
+   * The byte limit for keys and records. A limit above `RESULT_BYTES_MAX` counts as that. The first
+   * change is returned even if it exceeds the limit.
    */
   readonly bytesMax: number;
 }
@@ -162,6 +164,8 @@ export function runChanges(
       isInRange(identity) &&
       (selects?.(decodeIdentity(identity).key, position.revision) ?? true)
     ) {
+      // The change log holds only the key's identity. The record is that key's version at the
+      // change's revision.
       const versionKey = newestVersionKeyOf(identity);
       setRevision(versionKey, position.revision);
       const record = store.newest(versionKey, versionPrefixLength(versionKey));
@@ -185,11 +189,13 @@ export function runChanges(
  * encoded namespace and key), which sorts like the key itself.
  */
 function filterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
-  // Skip the reserved namespaces, which belong to indexes. Their changes exist only to record the
-  // time of revisions in which an index was worked on.
+  // Skip the reserved namespaces, which belong to indexes, and begin with `~`
+  // (`RESERVED_START[1]`). Their changes exist only to record the time of revisions in which an
+  // index was worked on.
   if (namespace === '') return (identity) => identity[0] !== RESERVED_START[1];
   const rangeStart = identityOf(newestVersionKey(namespace, from));
   const hasNoUpperBound = to === undefined || to.length === 0;
+  // `subarray(1)` drops the byte that begins every version key, because identities do not have it.
   const rangeEnd = hasNoUpperBound
     ? namespaceEnd(namespace).subarray(1)
     : identityOf(newestVersionKey(namespace, to));

@@ -2,7 +2,7 @@
  * Counts the keys of a range without rescanning them, because etcd's API returns that count with
  * every page. The store holds each version of a key under a "version key". The cache divides the
  * version keys into blocks, and remembers each block's count until one of its keys is created or
- * removed. The cache is empty unless a query asks for it, and apply never reads it.
+ * removed. Only queries fill and read the cache, so it never affects how entries are applied.
  *
  * Invariant: a block has had `count` live keys at every revision from `since` to the present.
  */
@@ -20,7 +20,10 @@ const BYTES_MAX = 16 * 1024 * 1024;
 
 /** A range of version keys that ends where the next block begins. */
 interface Block {
-  /** Sorts before all versions of a key. */
+  /**
+   * The version key at which the block begins. It sorts before all versions of the block's first
+   * key, so the versions of one key are never in two blocks.
+   */
   readonly from: Uint8Array;
   count: number;
   /** The revision since which `count` has been valid. Infinity if the count is unknown. */
@@ -85,6 +88,8 @@ export class CountCache {
       if (nextVersionKey !== undefined) {
         // If keys remain although the block is not full, the work budget has run out.
         if (keys < BLOCK_KEYS) return { count, ahead: nextVersionKey };
+        // Split before all versions of the next key. Versions sort newest first, so `ABOVE_ALL`
+        // precedes them.
         setRevision(nextVersionKey, ABOVE_ALL);
         this.#splitAt(nextVersionKey);
       }

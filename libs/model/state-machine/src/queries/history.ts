@@ -1,8 +1,11 @@
 /**
- * The versions of one key, including its removals, newest first.
+ * The query for the versions of one key, including its removals, newest first.
  *
- *   query:  u8+namespace · u16+key · u64 below (0: the newest first) · u32 limit · u32 bytes max
- *   result: u64 oldest · u32 records × u32+stored record · u64 resume below (0: last page)
+ * In the wire formats below, a middle dot means "followed by", and `u8+x` is x prefixed with its u8
+ * length.
+ *
+ *   query:  u8+namespace · u16+key · u64 below (0: no bound) · u32 limit · u32 bytes max
+ *   result: u64 oldest · u32 count · that many u32+record · u64 resume below (0: last page)
  */
 import {
   type ByteReader,
@@ -117,8 +120,9 @@ export function runHistory(
 }
 
 /**
- * Yields the key's retained versions, newest first. Replicas drop older history at different times,
- * so it is skipped even if it is still stored.
+ * Yields the key's retained versions, newest first. Versions that are no longer retained are
+ * skipped even if they are still stored. Replicas drop them at different times, and must all give
+ * the same answer.
  */
 function* keptVersions(
   store: OrderedStore,
@@ -128,9 +132,10 @@ function* keptVersions(
   if (!isNamespace(namespace) || !isKey(key)) return;
   const from = newestVersionKey(namespace, key);
   const to = from.slice();
+  // Versions sort newest first, so revision 0 comes after all versions of the key.
   setRevision(to, 0 as Revision);
-  // Never start below `oldest`: of the versions up to that revision, only the newest is kept on
-  // every replica.
+  // Never start below `oldest`. Of the versions up to `oldest`, only the newest is retained, and a
+  // scan that started past it would mistake an older leftover for that version.
   if (below !== undefined) setRevision(from, Math.max(below - 1, oldest) as Revision);
   for (const { value: record } of store.scan({ from, to })) {
     // Read the revision from the record. After a restore, the record has the revision of the

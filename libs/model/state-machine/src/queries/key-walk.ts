@@ -120,7 +120,7 @@ export class KeyWalk {
     return count;
   }
 
-  /** Must be called after the last use: the store keeps the files that an open cursor reads. */
+  /** Must be called after the last use: the store cannot delete the files that an open cursor reads. */
   close(): void {
     this.#cursor?.close();
   }
@@ -153,8 +153,9 @@ export class KeyWalk {
       // Of the versions at or below the point, the newest comes first when ascending, and last
       // when descending.
       if (revisionOf(pair.key, pair.keyLength) <= this.#revision) {
-        // A separated value is in another file, and must be loaded. When descending, a newer
-        // version may still follow, so loading is left to one lookup at the end.
+        // `isSeparated` means that the value is large, and must be loaded from a separate file.
+        // When descending, a newer version may still follow, so loading is left to one lookup at
+        // the end.
         needsLookup = pair.isSeparated;
         if (needsLookup && !reverse) pair.load();
         this.#setRecord(pair.bytes, pair.valueAt, pair.valueLength);
@@ -171,6 +172,7 @@ export class KeyWalk {
     }
     this.#lookUp();
     const probe = this.versionKey;
+    // The key has too many versions to step over, so seek past the rest.
     setRevision(probe, reverse ? ABOVE_ALL : BELOW_ALL);
     this.skipTo(probe);
   }
@@ -206,6 +208,10 @@ export class KeyWalk {
     this.#step(0);
   }
 
+  /**
+   * Moves to the next pair. A `skipPrefixLength` above 0 skips all pairs that share that many
+   * leading bytes with the current one, which are the key's remaining versions.
+   */
   #step(skipPrefixLength: number): PairView | undefined {
     this.#lookahead = this.#cursor?.next(skipPrefixLength);
     if (this.#lookahead !== undefined) this.#slice.spend(1);

@@ -22,7 +22,7 @@ import { Slice } from './slice.ts';
 export interface NamespaceCount {
   readonly name: string;
   readonly keys: number;
-  /** Size of keys and values. */
+  /** The total size of the keys and values. */
   readonly bytes: number;
 }
 
@@ -68,8 +68,8 @@ export function knownCounts(
 }
 
 /**
- * Counts the keys of a namespace from the version key `from` on. `resumeAt` is set if the work
- * budget of `slice` ran out first.
+ * Counts the keys of a namespace from the version key `from` on. If the work budget of `slice` runs
+ * out first, `resumeAt` is the user key at which counting must continue.
  */
 export function countFrom(
   store: OrderedStore,

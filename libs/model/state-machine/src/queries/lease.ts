@@ -2,10 +2,13 @@
  * The `lease` query: returns a lease and a page of its keys. A wide id is a 64-bit lease id of
  * etcd's API.
  *
- *   query:  u8+namespace · u64 lease · u16+from
- *           with a wide id: u8+namespace · i64 id · u8 without keys · u16+from
- *   result: u8 exists · then: u64 ttl ms · u64 expires at · key count and owner (`writeKeysAndOwner`)
- *           · u32 keys × u16+key · u16+next (empty: last page)
+ * Below, `·` means "followed by", and `u8+x` is a u8 length followed by the bytes of x.
+ *
+ *   query:            u8+namespace · u64 lease · u16+from
+ *   query, wide id:   u8+namespace · i64 lease · u8 withoutKeys · u16+from
+ *   result, no lease: u8 0
+ *   result:           u8 1 · u64 ttlMs · u64 endsAt · total key count and owner (`writeKeysAndOwner`)
+ *                     · u32 n · n times u16+key · u16+next (empty on the last page)
  */
 import {
   type ByteReader,

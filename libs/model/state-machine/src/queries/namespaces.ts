@@ -1,10 +1,16 @@
 /**
- * The namespaces that have live keys, with the number and the size of their keys. Each query does a
- * bounded part of the counting, called a slice. All slices use the same read point (revision and
- * log time), so their sum is consistent.
+ * Counts the live keys of each namespace, and their bytes. Each query does a bounded part of the
+ * counting, called a slice. All slices use the same read point (revision and log time), so their
+ * sum is consistent.
  *
- *   query:  point · u8+namespace · u16+key  (both empty: from the first one on)
- *   result: point · u16 namespaces × (u8+name · u64 keys · u64 bytes) · u8+namespace · u16+key (empty: last slice)
+ * In the encoding, `·` means "followed by", and `u8+x` means x preceded by its length as a u8.
+ *
+ *   query:    read point · position
+ *   result:   read point · u16 count · count × (u8+name · u64 keys · u64 bytes) · position
+ *   position: u8+namespace · u16+key
+ *
+ * The position says where counting resumes. Both its parts are empty in the first query and in the
+ * last result.
  */
 import {
   type ByteReader,
@@ -76,8 +82,9 @@ function readPosition(reader: ByteReader): NamespacesPosition | undefined {
 const NONE = new Uint8Array(0);
 
 /**
- * Runs the query, and appends the encoded result to `writer`. The first query for the current state
- * tries a shortcut, `knownCounts`, which derives the counts from the store's totals.
+ * Runs the query, and appends the encoded result to `writer`. `at` is the point to read: the
+ * requested one, or else the current one. The first query for the current state tries a shortcut,
+ * `knownCounts`, which derives the counts from the store's totals.
  */
 export function runNamespaces(
   source: Source,

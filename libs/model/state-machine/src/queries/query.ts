@@ -3,11 +3,11 @@
  * the application of two log entries. Its result is encoded directly from the store, so each record
  * is copied only once.
  *
- *   query:  u8 kind · fields of that kind
- *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
- *   11 definitions, 12 mirror, 14 index, 17 usage, 18 active, 19 leases, 20 compaction,
- *   21 lease by its wide id, whose result is of kind 7, 22 index-changes, 23 index-terms.
- *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
+ * A query is encoded as a u8 kind (`QueryKind`), followed by the fields of that kind. Its result
+ * starts with the same kind, followed by the result's fields. The exceptions:
+ *   - A `WIDE_LEASE` query gets a result of the kind `lease`.
+ *   - If the revision is compacted, the result is kind 4, followed by the oldest revision as a u64.
+ *   - If the revision is in the future, the result is only the kind 5.
  */
 import {
   assertNever,
@@ -345,8 +345,12 @@ function readQuery(reader: ByteReader): Query {
 
 /** The context in which a feature runs a query. */
 export interface QueryRun {
-  /** The read point that the query names, or else the current one. It is known to be readable. */
+  /**
+   * The read point (revision and log time) that the query names, or else the current one. It is
+   * known to be readable.
+   */
   readonly at: ReadPoint;
+  /** The query's work budget. The page ends when it is used up. */
   readonly slice: Slice;
   readonly writer: ByteWriter;
 }

@@ -2,8 +2,13 @@
  * A page of a range as a storage sends it. A gateway writes its answer straight from these bytes,
  * so decoding checks the items but keeps no object for them.
  *
- *   result: point · u32 count · u32 items × item · u16+resume at (empty: none)
- *   item:   1 · u16+key · u32+stored record   2 · u16+key · u64 mod revision · u64 version   3 · u16+prefix
+ * Below, `·` means "followed by", and `u16+x` is a u16 length followed by the bytes of x. An item
+ * is an entry, a key or a prefix, and begins with its `ItemKind`.
+ *
+ *   result  read point · u32 count · u32 number of items · items · u16+resumeAt (empty: none)
+ *   entry   u8 1 · u16+key · u32+stored record
+ *   key     u8 2 · u16+key · u64 mod revision · u64 version
+ *   prefix  u8 3 · u16+prefix
  */
 import { assert, type ByteReader, DecodeError, type Revision } from '@kvstore/std';
 import { readU32, readU64 } from '../fixed-fields.ts';
@@ -23,7 +28,10 @@ export interface RangeEntry {
 export class RangeResult {
   /** The revision and log time that were read. Later pages read at the same point. */
   readonly at: ReadPoint;
-  /** Number of keys and common prefixes in this page. See also `countsRest` of the query. */
+  /**
+   * Number of keys and common prefixes in this page. If the query sets `countsRest`, the keys after
+   * the page may be included too.
+   */
   readonly count: number;
   /**
    * The common prefixes, in the order of the range. Each stands for all keys that are equal up to
@@ -64,8 +72,8 @@ export class RangeResult {
    * Drops the references to the storage's frame. Call it after the last use of the items.
    *
    * The objects of a request that waits long move to V8's old generation. From there they would
-   * keep the frame alive until a full garbage collection, and the retained memory would trigger
-   * one.
+   * keep the frame alive until a full garbage collection, and the retained memory would make such
+   * collections more frequent.
    */
   release(): void {
     this.#items = this.#entries = undefined;

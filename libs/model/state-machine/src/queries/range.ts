@@ -1,11 +1,13 @@
 /**
- * The keys of a range in one namespace, as they were at one read point. Results come in pages,
- * ascending or descending.
+ * The keys of a range in one namespace, as they were at one read point (a revision and a log time).
+ * Results come in pages, ascending or descending. `range-result.ts` has their format.
  *
- *   query:  u8+namespace · u16+prefix · u16+from · u16+to (empty: none) · u8 flag reverse · u8 give,
- *           plus 128 if it counts the rest
- *           · u16+delimiter (empty: none) · u32 limit · u32 bytes max · point · u16+resume at (empty: none)
- *   result: `range-result.ts`
+ * In the format of the query, `·` means "followed by", and `u16+x` is a u16 length followed by the
+ * bytes of x. An absent `to`, `delimiter` or `resumeAt` is encoded as empty. The high bit of `give`
+ * holds `countsRest`.
+ *
+ *   u8+namespace · u16+prefix · u16+from · u16+to · u8 reverse · u8 give · u16+delimiter
+ *   · u32 limit · u32 bytesMax · read point · u16+resumeAt
  */
 import {
   type ByteReader,
@@ -52,8 +54,9 @@ export interface RangeQuery {
   readonly to: Uint8Array | undefined;
   readonly reverse: boolean;
   /**
-   * The data returned for each key: the whole entry, or its revision and version, or only the
-   * number of keys. `attributes`: an entry with an empty value, and without content type and tags.
+   * Selects the data returned for each key. `entries` gives the whole entry. `attributes` gives an
+   * entry with an empty value, and without content type and tags. `keys` gives the key with its
+   * revision and version. `count` gives only the number of keys.
    */
   readonly give: RangeProjection;
   /**
@@ -68,8 +71,8 @@ export interface RangeQuery {
    */
   readonly limit: number;
   /**
-   * The byte limit for keys and records in a page. The first one always fits. `RESULT_BYTES_MAX`
-   * applies in any case.
+   * The byte limit for keys and records in a page. The first item is included even if it exceeds
+   * the limit. `RESULT_BYTES_MAX` applies in any case.
    */
   readonly bytesMax: number;
   /** Undefined reads the current state. Later pages pass the read point of the first page. */
@@ -174,7 +177,10 @@ class RangePage {
   readonly #writer: ByteWriter;
   readonly #itemWriter: ItemWriter;
   readonly #at: ReadPoint;
-  /** The offset of the user's key within a version key, the store's key for one version of it. */
+  /**
+   * The store keeps each version of a user's key under a "version key". This field is the offset of
+   * the user's key within a version key.
+   */
   readonly #keyOffset: number;
   /** A buffer that starts with the current key. */
   #key = new Uint8Array(64);
@@ -200,7 +206,10 @@ class RangePage {
     this.#writer.bytes16(resumeAt ?? NONE);
   }
 
-  /** Returns where the next page begins. */
+  /**
+   * Fills the page, and returns where the next one begins. `slice` is the work budget. If it runs
+   * out while counting, `ahead` is the version key of the first key that was not counted.
+   */
   #read({ store, counts }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
     const { revision, logTime } = this.#at;

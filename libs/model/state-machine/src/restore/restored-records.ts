@@ -1,17 +1,19 @@
 /**
  * A store that was made from the files of a backup (`start-over.ts`) has records with the revisions
- * of the old cluster. The state machine reads each of them as created at the revision of the
+ * of the old cluster. The state machine reads each such record as created at the revision of the
  * restore. So a revision that a client saw in the old cluster never matches a restored key, and the
  * restore need not rewrite a file.
  *
- * A restore below feature level 26 also reset versions and times. Its records are still read that way,
- * also after later restores.
+ * A record's key in the `OrderedStore` also contains the old revision, and is not adjusted. That is
+ * harmless: those revisions are below the oldest readable revision, where only their order matters.
  *
- * The store keys of these records still contain the old revisions. That is harmless: they are below
- * the oldest readable revision, where only their order matters.
+ * Below feature level 26, a restore also reset each key's version to 1, and its times to that of
+ * the restore. Records from such a restore are still read that way, even after later restores.
  *
- *   restored: u64 revision
- *   reset:    u64 revision · u64 log time
+ * Two system keys record the restores:
+ *
+ *   RESTORED_KEY:          u64 revision
+ *   RESET_BY_RESTORE_KEY:  u64 revision, then u64 log time
  */
 import {
   ByteReader,
@@ -65,7 +67,7 @@ function decoded<Value>(
 
 /**
  * A store that adjusts restored records as they are read. Every method that returns a record must
- * pass it through the method `value`.
+ * pass it through `adjustRecord`.
  */
 class RestoredRecords implements OrderedStore {
   readonly #store: OrderedStore;
@@ -115,7 +117,8 @@ class RestoredRecords implements OrderedStore {
 
   /**
    * Returns `stored` as readers must see it: a value from before the restore gets the restore's
-   * revision. Only the first byte of `key` is read, so a search key will do.
+   * revision. Only the first byte of `key` is read, so the key at which a search started can stand
+   * in for the record's own key.
    */
   adjustRecord(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { revision: restoreRevision, reset } = this.#restore;

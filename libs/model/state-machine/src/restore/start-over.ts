@@ -2,11 +2,13 @@
  * Turns the state of a backup into the first state of a new cluster, without rewriting its keys.
  * The result is the same as writing the keys, settings and definitions into an empty store.
  *
- * Removed: leases with their keys, expired keys, unfinished uploads, sessions, idempotency keys, the
- * claims of definitions, all history, and the role: the store is a primary.
+ * Removed: leases with their keys, expired keys, unfinished uploads, sessions, idempotency keys,
+ * the claims that gateways hold on definitions such as sinks, and all history. The store becomes a
+ * primary, whatever its role was.
  *
- * Invariant: these steps are not in any log. So the store must not be served before the last one is
- * durable, and the new log has to begin after it.
+ * Invariant: the steps of this conversion are not in any log, so they cannot be replayed after a
+ * crash. The store must not be served before the last step is durable, and the new log has to begin
+ * after that step's index.
  */
 import { assert, logIndex, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { ApplyFeature } from '../apply-feature.ts';
@@ -48,8 +50,9 @@ export interface StartedOver {
 const PAGE_PAIRS = 128;
 
 /**
- * Converts the store in steps of bounded work, and yields after each. A step counts as one log
- * entry, which the caller must finish in the store before it resumes the generator.
+ * Converts the store in steps of bounded work, and yields after each. A step takes one log index,
+ * like an applied entry. So the caller must call the engine's `endEntry` before it resumes the
+ * generator.
  */
 export function* startOver(
   store: OrderedStore,
@@ -119,7 +122,7 @@ export function* startOver(
   return { keys: state.keys, expiredKeys, leasedKeys };
 }
 
-/** Bounds of the system keys of these kinds, and of those between them. */
+/** The bounds of the system keys of all kinds from `first` to `last`, inclusive. */
 function systemKeyBounds(first: number, last = first): KeyBounds {
   return { from: Uint8Array.of(Space.system, first), to: Uint8Array.of(Space.system, last + 1) };
 }

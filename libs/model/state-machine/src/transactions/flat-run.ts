@@ -1,6 +1,7 @@
 /**
- * Applies a flat transaction: it evaluates all comparisons, looks up the keys of the chosen operations,
- * and commits them (`commit.ts`). The outcome has a result for each operation.
+ * Applies a flat transaction, which has no nested branches: evaluates all comparisons, looks up the
+ * keys of the chosen operations, and commits them (`commit.ts`). The outcome has a result for each
+ * operation.
  */
 import { encodeUtf8, type Revision } from '@kvstore/std';
 import type { Content } from '../commands/content.ts';
@@ -23,8 +24,8 @@ import { earlierWrites } from './earlier-writes.ts';
 import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './operation.ts';
 
 /**
- * The largest record that a get returns in the outcome, which every replica stores. The gateway
- * fetches a larger record with a separate read.
+ * The size limit of a record that a get returns in the outcome. The limit is low, because every
+ * replica stores the outcome. The gateway fetches a larger record with a separate read.
  */
 export const RECORD_BYTES_MAX = 1024;
 /** The limit for all records in one outcome. */
@@ -81,7 +82,7 @@ interface Step {
   readonly isRead: boolean;
   /** The record that a get has found before the transaction, if it is small. */
   readonly record: Uint8Array | undefined;
-  /** The value that a put or an addition stores. */
+  /** The value that a put or an addition (`add`, which increments an integer value) stores. */
   content: NewValue | undefined;
   /** The result of an addition. */
   sum: number;

@@ -2,7 +2,7 @@
  * Counts the work of the entry that is being applied (`prices.ts`), and says when to stop.
  *
  * Invariants
- *   1. Only what every replica stores is counted, so all replicas stop at the same point.
+ *   1. The count depends only on data that every replica has, so all stop at the same point.
  *   2. Below `WORK_LIMIT_LEVEL` the count is not enforced.
  *   3. The count begins at 0 in every entry, so a restart loses nothing.
  */
@@ -13,8 +13,9 @@ import type { SystemState } from '../system-state.ts';
 import { loadWorkLimit, saveWorkLimit, type WorkLimit } from './work-limit.ts';
 
 /**
- * The work budget of one step. Divisible work, such as a series of expiries or commands, stops at
- * this amount and continues in a later entry.
+ * The work budget of one step. A step is a part of a log entry with its own budget: one begins with
+ * the entry, and another with its commands. Divisible work, such as a series of expiries or
+ * commands, stops at this amount and continues in a later entry.
  */
 export const STEP_WORK = 4 * 1024 ** 2;
 
@@ -91,8 +92,9 @@ export class WorkMeter {
   }
 
   /**
-   * Returns the outcome of a command that has had no effect, and that its gateway sends again. The step
-   * ends, so that no later command overtakes this one.
+   * Defers the current command, which must not have had any effect. Returns the outcome that makes
+   * its gateway send it again. Also marks the step's budget as spent, so that no later command
+   * overtakes this one.
    */
   defer(): Rejected {
     this.#spentBeforeStep = -Infinity;
