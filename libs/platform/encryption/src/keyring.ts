@@ -1,4 +1,7 @@
-/** The interfaces between a process's keys and its encrypted data: the log, the store and the archive. */
+/**
+ * The interfaces between a process's encryption keys and its encrypted data: the log, the store and
+ * the archive. A data key encrypts files, and is stored "wrapped": encrypted with a master key.
+ */
 import { sizeText } from '@kvstore/std';
 import { KeyUnavailableError, missingKey } from './key-unavailable-error.ts';
 import { keyIdText, type WrappedKey } from './wrapped-key.ts';
@@ -16,8 +19,9 @@ export interface Keyring {
   /** Unwraps a data key, and caches the result. Rejects with `KeyUnavailableError`. */
   open(key: WrappedKey): Promise<DataKey>;
   /**
-   * Whether `key` is wrapped by the current master key. A key service can reuse a name for a new
-   * master key, so a matching name does not count once unwrapping `key` has failed.
+   * Whether `key` is wrapped by the current master key, judging by the master key's name. Returns
+   * false once unwrapping `key` has failed, because a key service can reuse a name for a different
+   * master key.
    */
   isCurrentMaster(key: WrappedKey): boolean;
   /**
@@ -31,14 +35,17 @@ export interface Keyring {
 export interface SealedUsage {
   readonly plaintextBytes: number;
   readonly bytesByMasterKey: Readonly<Record<string, number>>;
-  /** Folders that were set aside. They may hold plain text, and `reseal` leaves them alone. */
+  /**
+   * Folders of old data that were set aside, for example by `kvstore recover`. They may hold plain
+   * text, and `reseal` leaves them alone.
+   */
   readonly plainLeftovers: readonly string[];
 }
 
 /** Data at rest that can be encrypted: a log, an archive or a store. */
 export interface SealedData {
   usage(): SealedUsage;
-  /** The data keys that its files hold, possibly repeated. */
+  /** The data keys stored in this data's files, possibly repeated. */
   keys(): readonly WrappedKey[];
   /**
    * Re-encrypts the data under the current master key. Runs while serving, and is safe to repeat or

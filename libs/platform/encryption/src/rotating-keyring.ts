@@ -1,6 +1,11 @@
 /**
- * The keyring of a process. It rotates the data key, checks the master key periodically, and
- * reseals data (re-encrypts it under the current master key).
+ * The keyring of a process. Data keys encrypt files, and are stored wrapped (encrypted) by a master
+ * key. The keyring rotates the data key, checks the master key periodically, and reseals data
+ * (re-encrypts it under the current master key).
+ *
+ * A master key is "unavailable" during an outage of its key service. It is "lost" if the service
+ * works, but refuses to unwrap existing data keys, as when the key was recreated under the same
+ * name.
  *
  * Invariants
  *   1. A data key becomes current only after a test unwrap by its master key has succeeded.
@@ -10,11 +15,11 @@
  *      `reseal`, and `open` of an uncached key need the master key.
  *   4. A reseal succeeds only after the master key has unwrapped every data key of the resealed
  *      files.
- *   5. The data keys of monitored files stay in memory, so a reseal can rescue the files if their
- *      master key is lost.
- *   6. Only a reseal moves stored data away from a lost master key. A rotation would leave files
- *      under two master keys with the same name, and restoring the lost key would no longer open
- *      them all.
+ *   5. The data keys of files passed to `monitor` stay in memory, so a reseal can rescue the files
+ *      if their master key is lost.
+ *   6. Only a reseal moves stored data away from a lost master key. A rotation would put new files
+ *      under the recreated key, and leave old files under the lost key of the same name. Restoring
+ *      the lost key would then lock out the new files.
  */
 import { randomBytes } from 'node:crypto';
 import { type Clock, crash, equalBytes, type Timer, type Timers } from '@kvstore/std';
@@ -39,14 +44,20 @@ export interface KeyringOptions {
 
 const RETRY_MS = 5_000;
 const CACHED_KEYS_MAX = 4_096;
-/** A periodic check unwraps this many stored keys, and the next one continues. KMS bills each request. */
+/**
+ * A periodic check unwraps at most this many stored keys, because KMS bills each request. The next
+ * check continues with the others.
+ */
 const CHECKED_KEYS_MAX = 32;
-/** A compaction or a snapshot that was under way can add files with an old key during a reseal. */
+/**
+ * A reseal is repeated up to this many times, because a compaction or a snapshot that was under way
+ * can add files with an old key meanwhile.
+ */
 const RESEAL_ROUNDS_MAX = 3;
 
 export class RotatingKeyring implements Keyring {
   readonly #options: KeyringOptions;
-  /** The cache of unwrapped data keys, by `wrappingText`. */
+  /** The cache of unwrapped data keys, by `wrappingText`: the master key's name and the wrapped bytes. */
   readonly #secrets = new Map<string, Promise<Uint8Array>>();
   readonly #stored = new StoredKeys(() => this.#current.wrapped);
   #current: DataKey;
@@ -70,7 +81,10 @@ export class RotatingKeyring implements Keyring {
     return this.#failure;
   }
 
-  /** The keyring opens the keys whose `masterKey` begins with one of these prefixes. */
+  /**
+   * The name prefixes of this process's master keys. The keyring can open a data key whose
+   * `masterKey` name begins with one of them.
+   */
   get prefixes(): readonly string[] {
     return this.#masters.map(({ prefix }) => prefix);
   }
@@ -208,7 +222,7 @@ export class RotatingKeyring implements Keyring {
       this.#stored.record(key, await this.#refusalOf(key));
       if (this.#stored.hasFailed(key)) break;
     }
-    // Do not rotate away from a lost master key (invariant 6).
+    // Do not rotate away from a lost master key while stored data depends on it (invariant 6).
     if (isCurrentLost && this.#stored.failure() !== undefined) return;
     // Use the absolute difference: a clock that was set back must not postpone the rotation.
     const isDue = Math.abs(next.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;

@@ -9,10 +9,11 @@ const QUIET_TRIES = 5;
 const QUIET_UTILIZATION = 0.02;
 
 /**
- * Runs a full GC that marks on V8's helper threads, so this thread pauses only for the last step.
- * Resolves when it is done. If V8 is marking already, it does all the rest in one pause.
+ * Runs a full GC whose marking phase runs on V8's helper threads, so this thread pauses only for
+ * the last step. Resolves when the GC is done. If a marking phase is already under way, V8 finishes
+ * that GC in one pause.
  *
- * A memory measurement is used because it is the only call that starts such a collection.
+ * `measureMemory` is called because it is the only API that starts such a collection.
  */
 export async function collectConcurrently(): Promise<void> {
   // Suppress Node's warning that this API is experimental, which would end up in the log.

@@ -14,8 +14,8 @@ import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { assert, crash, crashIfInvariant } from '@kvstore/std';
 
 /**
- * A thread's links to the others. They can be passed to a new thread, with the ports in the
- * transfer list.
+ * A thread's ports to the other threads, and the memory that they all share. This object can be
+ * passed to a new thread, with the ports in the transfer list.
  */
 export interface ThreadLinks {
   readonly index: number;

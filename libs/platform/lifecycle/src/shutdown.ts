@@ -49,7 +49,10 @@ export class Shutdown {
     this.#steps.push({ name, close });
   }
 
-  /** Listens to SIGTERM, SIGINT and SIGHUP from now on. */
+  /**
+   * SIGTERM and SIGINT stop the process from now on. So does SIGHUP if the process has a terminal.
+   * Without one, SIGHUP means "reopen the audit files", and is only logged here.
+   */
   listenForSignals(): void {
     for (const signal of stopSignals()) process.on(signal, () => this.handleSignal(signal));
     onReopenSignal(() =>

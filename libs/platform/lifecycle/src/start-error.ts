@@ -61,7 +61,7 @@ export function asStartError(error: unknown): StartError | undefined {
 
 /**
  * Converts a `listen` failure, which has only a system error code, to an error that names the
- * option to fix.
+ * option to fix. `what` is that option, such as `metrics_port`.
  */
 export function listenError(error: unknown, what: string, host: string, port: number): StartError {
   const code = errorCode(error);

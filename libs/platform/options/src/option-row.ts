@@ -42,7 +42,7 @@ export function optionalRow<T>(key: string, type: OptionType<T>, doc: string): O
   return { key, section: undefined, type, default: undefined, secret: false, doc };
 }
 
-/** An option that is given as a file or a variable, never as the value of a flag. */
+/** A secret option. Its value comes from a file or an environment variable, never from the command line. */
 export function secretRow(key: string, doc: string): OptionRow<string> {
   return { key, section: undefined, type: secret, default: undefined, secret: true, doc };
 }
@@ -57,7 +57,7 @@ export function badgerRow<T>(
   return { ...row(key, type, defaultText, doc), section: 'badger_config' };
 }
 
-/** Places an option in a section of `kvstore.yaml`. */
+/** Returns the fields to spread into a row to place its option in a section of `kvstore.yaml`. */
 export function within(section: string, nameInSection: string) {
   return { section, nameInSection };
 }

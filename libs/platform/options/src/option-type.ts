@@ -1,6 +1,6 @@
 /**
- * The types an option can have: how its value is read and validated,
- * and how the reference describes it. YAML may give numbers where text is expected.
+ * The types an option can have: how its value is read and validated, and how the reference manual
+ * describes it. A number or boolean from YAML is converted to text before it is parsed.
  */
 import { isIP } from 'node:net';
 import { isNodeId, parseHostPort, parseJsonText } from '@kvstore/std';
@@ -94,7 +94,7 @@ function parsedJson(text: string): unknown {
   }
 }
 
-/** The loader expands `~` to the home folder. */
+/** A file path. The configuration loader, not this type, expands `~` to the home folder. */
 export const path = text('path');
 
 export const host = optionType('address', HOST_EXPECTED, hostValue);
@@ -152,7 +152,10 @@ export function alwaysTrue(reason: string): OptionType<true> {
   return optionType('true', `true: ${reason}`, (value) => (value === 'true' ? true : undefined));
 }
 
-/** Cluster and node names go into file names and bus subjects. */
+/**
+ * The name of a cluster or a node. Its characters are restricted, because it becomes part of file
+ * names and bus subjects.
+ */
 export const name = optionType('name', 'a name matching [a-z0-9][a-z0-9-]{0,31}', (value) =>
   isNodeId(value) ? (value as string) : undefined,
 );
@@ -311,7 +314,10 @@ export const interval = optionType('duration', 'a duration from 1s to 1d', (valu
 
 const SECRET_LENGTH_MIN = 16;
 
-/** At least 16 characters, so that a mistyped file name does not become a guessable secret. */
+/**
+ * A secret of at least 16 characters. Because of that minimum, a mistyped file name does not become
+ * a guessable secret.
+ */
 export const secret = optionType('secret', `at least ${SECRET_LENGTH_MIN} characters`, (value) =>
   value.length >= SECRET_LENGTH_MIN ? value : undefined,
 );

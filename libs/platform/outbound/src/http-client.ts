@@ -83,6 +83,7 @@ export class HttpClient {
 
   #addAgent(protocol: string): Agent {
     const { tls, allow, keepAlive, connectionsMax: maxSockets } = this.#options;
+    // By default, plain HTTP may reach only this machine, so it also bypasses the proxy.
     const isLocal = protocol === 'http:' && allow === undefined;
     const dial = allow === 'any' ? dialOptions() : checkedDialOptions({ isLocal });
     const options = { keepAlive, maxSockets, ...dial, maxCachedSessions: 0 };

@@ -4,7 +4,7 @@
  * Invariants
  *   1. Only the constructor reads synchronously.
  *   2. Each thread runs one background read at a time. A read that hangs occupies a thread of
- *      libuv's pool, which the log needs too.
+ *      libuv's pool, which the Raft log also needs for its disk writes.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -14,7 +14,10 @@ import { crash } from '@kvstore/std';
 export type ReadFile = (path: string) => Buffer;
 
 interface PolledOptions<Content> {
-  /** Reads the same paths at each call, and throws if their content cannot be used. */
+  /**
+   * Builds the content from files that it reads through `read`, and throws if they cannot be used.
+   * The function must read the same paths at each call. `current` is its previous result.
+   */
   readonly parse: (read: ReadFile, current?: Content) => Content;
   /** Called when `fault` changes. */
   readonly onFault: (fault: string | undefined) => void;
@@ -42,6 +45,7 @@ export class PolledFiles<Content> {
   readonly #paths: readonly string[];
   /** The bytes that `current` was parsed from. */
   #snapshot: Snapshot;
+  /** When the read in progress began. Undefined if there is none. */
   #pollBeganMs: number | undefined;
   #lastPollMs = 0;
   #pathBeingRead: string | undefined;
@@ -70,6 +74,7 @@ export class PolledFiles<Content> {
     this.#lastPollMs = nowMs;
     if (this.#pollBeganMs === undefined) return void this.#reload().catch(crash);
     if (wasPaused || nowMs - this.#pollBeganMs < READ_MS_MAX) return;
+    // Without a path, this read is still queued behind that of another `PolledFiles`.
     const file = this.#pathBeingRead ?? 'another certificate or secret';
     this.#setFault(`reading ${file} takes more than ${READ_MS_MAX / 1_000} s`);
   }

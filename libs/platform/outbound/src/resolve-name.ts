@@ -9,16 +9,19 @@ import { callbackify } from 'node:util';
 import { publishNameEvent } from './name-events.ts';
 import { type Addresses, SharedLookups } from './shared-lookups.ts';
 
-/** Options of `node:net`, `node:tls` and agents. They do not call `lookup` for an IP address. */
+/**
+ * Options for `node:net`, `node:tls` and HTTP agents. `lookup` is not called if the host is an IP
+ * address.
+ */
 export interface DialOptions {
   readonly lookup: LookupFunction;
   readonly autoSelectFamilyAttemptTimeout: number;
 }
 
 /**
- * After this time Node.js abandons an address for the next one. Its default of 250 ms is less than
- * a round trip between some continents. It cannot be longer, because a NATS connection attempt has
- * two seconds for all addresses.
+ * After this time Node.js abandons an address for the next one. The default of 250 ms is less than
+ * a round trip between some continents. More than a second would be too long, because a NATS
+ * connection attempt has two seconds for all addresses.
  */
 const ATTEMPT_MS = 1_000;
 

@@ -4,7 +4,8 @@
  * Invariants
  *   1. Every authority in `ca` is a trust anchor. An intermediate CA is trusted without its root,
  *      which does not make that root or its other intermediates trusted.
- *   2. New connections use replaced files within a second, unless an invalid certificate would replace a valid one.
+ *   2. When the files change, new connections use the new content within a second. A valid
+ *      certificate is never replaced by an invalid one.
  *   3. No connection waits for a file.
  */
 import { X509Certificate } from 'node:crypto';
@@ -19,7 +20,10 @@ import { trustAnchorsIn } from './trust-anchors.ts';
 export interface TlsFiles {
   /** Defaults to the authorities that Node.js trusts. */
   readonly ca?: string | Buffer | undefined;
-  /** Allows `ca` to hold the server's own certificate instead of a CA. Used between two stores. */
+  /**
+   * Allows `ca` to hold the server's own certificate instead of a CA. Used for connections from one
+   * KVStore cluster to another.
+   */
   readonly allowsPinning?: boolean;
   readonly cert?: string | Buffer | undefined;
   readonly key?: string | Buffer | undefined;
@@ -44,10 +48,13 @@ export interface ReloadLog {
 }
 
 /**
- * Calls `parse` immediately, so that invalid files abort startup, and again whenever they change.
- * If they become invalid later, the last valid content stays in use, because a certificate and its
- * key are not replaced atomically. Each reason for a failed reload is logged once, under the name
- * `owner`. The returned function yields the same object until the files change.
+ * Returns a function that gives the current content of the TLS files: the same object until they
+ * change.
+ *
+ * `parse` runs immediately, so that invalid files abort startup, and again whenever the files
+ * change. If they become invalid later, the last valid content stays in use. That happens even in
+ * normal operation, because a certificate and its key are not replaced atomically. Each reason for
+ * a failed reload is logged once, under the name `owner`.
  */
 export function reloading<Files extends TlsFiles>(
   parse: (read: ReadFile) => Files,
@@ -81,8 +88,9 @@ export function reloading<Files extends TlsFiles>(
 }
 
 /**
- * `ca` is validated separately: OpenSSL skips what it cannot parse there, and would then trust no
- * certificate.
+ * Returns `files` if they may replace `current`, and throws otherwise. `ca` is checked separately
+ * from `cert` and `key`, because OpenSSL silently skips what it cannot parse in `ca`, and would
+ * then trust no certificate.
  */
 function validatedReplacement<Files extends TlsFiles>(files: Files, current: TlsFiles): Files {
   const { ca, cert, key } = files;

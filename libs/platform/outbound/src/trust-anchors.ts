@@ -1,8 +1,8 @@
 /**
  * Converts the certificates in a `ca_file` to OpenSSL trust anchors. OpenSSL ends a chain only at a
  * self-signed root or at a certificate that is marked as trusted, so this module marks each
- * intermediate authority whose root is not in the file (`openssl x509 -addtrust`). Its root and its
- * siblings stay untrusted.
+ * intermediate authority whose root is not in the file (`openssl x509 -addtrust`). That root, and
+ * the other authorities that it has issued, stay untrusted.
  *
  * Why not `allowPartialTrustChain`: servers of `node:tls` do not pass that option on, and it also
  * trusts a certificate that is not a CA.
@@ -45,11 +45,14 @@ export function trustAnchorsIn(pem: string): string {
 
 function markedAsTrusted(certificate: X509Certificate): string {
   // The trust mark overrides the certificate's extended key usage, so list only the purposes that
-  // the certificate already has.
+  // the certificate already has. Node's `keyUsage` is that extended usage, and is undefined if the
+  // certificate does not restrict it.
   const usage = certificate.keyUsage as readonly string[] | undefined;
   const purposes = PURPOSES.filter(([oid]) => usage?.includes(oid) ?? true);
   if (purposes.length === 0) return String(certificate);
   const oids = Buffer.from(purposes.map(([, der]) => der).join(''), 'hex');
+  // The trust mark follows the certificate: a DER sequence that holds the sequence of trusted
+  // purposes.
   const mark = Buffer.from([SEQUENCE, oids.length + 2, SEQUENCE, oids.length, ...oids]);
   const base64 = Buffer.concat([certificate.raw, mark]).toString('base64');
   const lines = base64.replaceAll(/.{1,64}/g, '$&\n');

@@ -42,8 +42,8 @@ export function withoutBrackets(host: string): string {
 }
 
 /**
- * The address at which a server that listens on `host` can be reached: `via` if it listens on all
- * interfaces.
+ * Returns the address at which a server that listens on `host` can be reached. That is `host`
+ * itself, or `via` if `host` stands for all interfaces.
  */
 export function reachableHost(host: string, via = '127.0.0.1'): string {
   return host === '0.0.0.0' || /^[0:]*::[0:]*$/.test(host) ? via : host;

@@ -53,7 +53,7 @@ export class ByteWriter {
     this.#bytes = capacity === 0 ? EMPTY : new Uint8Array(capacity);
   }
 
-  /** Creates a writer for a short-lived message: see `pooledBytes`. */
+  /** Creates a writer for a short-lived message. The buffer comes from a shared slab (`pooledBytes`). */
   static pooled(capacity: number): ByteWriter {
     const writer = new ByteWriter(0);
     writer.#bytes = pooledBytes(capacity);

@@ -7,9 +7,12 @@
  * to the caller.
  */
 export interface Disk {
-  /** Opens an existing file for reading and writing. Code NOT_FOUND if it does not exist. */
+  /**
+   * Opens an existing file for reading and writing. Rejects with `DiskError` NOT_FOUND if it does
+   * not exist.
+   */
   open(path: string): Promise<DiskFile>;
-  /** Creates an empty file for reading and writing. Code EXISTS if it exists. */
+  /** Creates an empty file for reading and writing. Rejects with `DiskError` EXISTS if it exists. */
   create(path: string): Promise<DiskFile>;
   /** Replaces `to` atomically. Durable after `syncDirectory` of both directories. */
   rename(from: string, to: string): Promise<void>;
@@ -35,9 +38,9 @@ export interface DiskFile {
   /**
    * Makes contents and size durable (fdatasync).
    *
-   * After a `retryable` error, everything written since the last sync counts as lost, even if it
-   * can be read, and must be written again before the next sync. After any other error the process
-   * must stop.
+   * After a `retryable` `DiskError` (a lack of space or resources), everything written since the
+   * last sync counts as lost, even if it can be read, and must be written again before the next
+   * sync. After any other error the process must stop.
    */
   sync(): Promise<void>;
   close(): Promise<void>;

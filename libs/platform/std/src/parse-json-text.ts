@@ -1,8 +1,9 @@
 /**
- * Parses user-supplied JSON. `JSON.parse` alone is unsafe in Node.js 24 and 25: it may replace a
- * member name that has an escape by a name from an earlier text (nodejs/node#63785). For texts with
- * such a name `JSON.parse` only checks the syntax, and the value is built here. `parseJsonText` and
- * `parseExactJson` throw the `SyntaxError` of `JSON.parse`.
+ * Parses user-supplied JSON. `JSON.parse` alone is unsafe in Node.js 24 and 25: if a member name
+ * contains a backslash escape, it may return a name from a previously parsed text instead
+ * (nodejs/node#63785). For texts with such a name `JSON.parse` only checks the syntax, and the
+ * value is built here. `parseJsonText` and `parseExactJson` throw the `SyntaxError` of
+ * `JSON.parse`.
  */
 import { skipJsonString, skipJsonValue, unquote } from './json-text.ts';
 
@@ -47,6 +48,7 @@ export function parseJsonText(text: string): unknown {
  * are parsed this way.
  */
 export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
+  // The member's name may also be spelled with Unicode escapes.
   const mayHaveMember =
     within === WHOLE_TEXT || text.includes(`"${within}"`) || text.includes('\\u00');
   const mayChange = mayHaveMember && (hasLossyNumber(text) || INTEGER_NAME.test(text));
@@ -72,7 +74,11 @@ interface OpenContainer {
   readonly items: unknown[];
 }
 
-/** The text must be valid JSON. Avoids recursion, because the text may be nested to any depth. */
+/**
+ * Builds the value of a valid JSON text. Numbers and member order are preserved everywhere if
+ * `isExact`, and otherwise only inside members named `exactMember`. Avoids recursion, because the
+ * text may be nested to any depth.
+ */
 function build(text: string, isExact: boolean, exactMember?: string): unknown {
   const outer: OpenContainer[] = [];
   let open: OpenContainer = { isObject: false, isExact, items: [] };

@@ -5,8 +5,8 @@
 type Environment = Record<string, string | undefined>;
 
 /**
- * An environment variable that the processes of a cluster inherit. It is not an option, so it has
- * no KVSTORE_ prefix.
+ * The environment variable that records whether the user ran `kvstore`. The processes of a cluster
+ * inherit it. It is not an option, so it has no KVSTORE_ prefix.
  */
 const CALLED_BY_VARIABLE = 'KV_CALLED';
 
@@ -34,8 +34,8 @@ export function programLine(
 }
 
 /**
- * If its node is a member of a cluster, `start` replaces itself with another program. This
- * environment variable tells that program that the user ran `start`.
+ * For a member of a cluster, the `start` command replaces its own process with the member's
+ * program. This environment variable tells that program that the user ran `start`.
  */
 const STARTED = 'KV_STARTED';
 

@@ -77,7 +77,8 @@ export class TlsListener {
   /** Begins a handshake. */
   accept(socket: Socket): void {
     this.#sockets.add(socket);
-    // Otherwise the server would keep waiting for a peer that disconnects during the handshake.
+    // Disallow half-open sockets during the handshake, or the server would keep waiting for a peer
+    // that has disconnected.
     socket.allowHalfOpen = false;
     socket.once('close', () => this.#sockets.delete(socket));
     this.#server.emit('connection', socket);

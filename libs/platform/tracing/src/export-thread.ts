@@ -3,8 +3,9 @@
  * entry point, which is never loaded if tracing is off. The `OTEL_*` variables that it sees have
  * been validated.
  *
- * Invariant: the SDK connects only to the receiver of traces. It is given every component that it would otherwise choose
- * itself, because by default it also exports metrics and logs, and reports the command line of the process.
+ * Invariant: the SDK connects only to the receiver of traces. Every component of the SDK is
+ * configured explicitly, because by default the SDK also exports metrics and logs, and reports the
+ * command line of the process.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import {
@@ -56,7 +57,8 @@ const sdk = new NodeSDK({
   resourceDetectors: [envDetector],
   metricReaders: [],
   logRecordProcessors: [],
-  // The serving thread has read the trace context and sampled already.
+  // No propagator or sampling is needed here: the thread that serves requests has already read the
+  // trace context, and sends only sampled spans.
   textMapPropagator: null,
   sampler: new AlwaysOnSampler(),
   idGenerator: {
@@ -127,6 +129,7 @@ function timeOf(ms: number): [seconds: number, nanoseconds: number] {
   return [Math.floor(ms / 1_000), Math.floor((ms % 1_000) * 1e6)];
 }
 
+/** Wraps `exporter` to keep `queued` up to date, and to report the spans of a failed export as lost. */
 function counting(exporter: SpanExporter): SpanExporter {
   return {
     export: (spans, done) =>

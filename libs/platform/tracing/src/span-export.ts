@@ -1,6 +1,7 @@
 /**
- * The serving thread's side of the export: it hands spans over in batches. If the receiver is slow
- * or down, or the export thread exits, spans are lost but nothing else is affected.
+ * Hands spans in batches to the export thread, which sends them to an OTLP receiver. This class
+ * runs on the thread that serves requests. If the receiver is slow or down, or the export thread
+ * exits, spans are lost but nothing else is affected.
  */
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -88,7 +89,8 @@ export class SpanExport {
 
 /**
  * Advice for when the receiver answers 404. Many receivers document a base URL, to which other
- * programs append the path.
+ * programs append `/v1/traces`. This exporter does not append it to an endpoint that already has a
+ * path.
  */
 function pathHint(receiver: string): string {
   const base = receiver.replace(/\/$/, '');

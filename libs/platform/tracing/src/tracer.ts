@@ -20,6 +20,7 @@ const TRACEPARENT =
 /** The final hex digits for which the lowest bit of the flags, `sampled`, is set. */
 const SAMPLED = '13579bdf';
 const TRACE_ID_START = 3;
+/** The offset of the last digit of the flags in a `traceparent`. */
 const FLAGS_END = 54;
 const TRACESTATE_MAX = 512;
 
@@ -48,6 +49,10 @@ export class Trace {
   readonly #originMs = originMs();
   #isOver = false;
 
+  /**
+   * `parent` and `state` are the request's `traceparent` and `tracestate` headers. Without
+   * `parent`, a new trace begins.
+   */
   constructor(parent: string | undefined, state: string | undefined, emit: (span: Span) => void) {
     this.traceId = parent?.slice(3, 35) ?? randomId(16);
     this.#parentId = parent?.slice(36, 52);
@@ -97,8 +102,9 @@ export class Tracer {
   #countThisSecond = 0;
 
   /**
-   * `sampleRate`: the fraction of requests that is traced. With `isParentBased`, a caller's
-   * decision overrides it. The limit on traces per second is split among the gateway's `threads`.
+   * `sampleRate`: the fraction of requests that is traced. With `isParentBased`, the `sampled` flag
+   * in a caller's `traceparent` decides instead. The limit on traces per second is split among the
+   * gateway's `threads`.
    */
   constructor(
     sampleRate: number,
@@ -149,7 +155,10 @@ export class Tracer {
   }
 }
 
-/** Maps the trace id to [0, 1) as the SDK's ratio sampler does, so that all gateways keep the same traces. */
+/**
+ * Maps the trace id to [0, 1) by XORing its four 32-bit words, as OpenTelemetry's ratio sampler
+ * does. So all gateways keep the same traces.
+ */
 function traceIdRatio(traceparent: string): number {
   let folded = 0;
   for (let i = 0; i < 32; i++) {

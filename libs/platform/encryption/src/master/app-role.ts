@@ -35,7 +35,10 @@ const REFUSED_RETRY = { pauseMsMin: 3_600_000, pauseMsMax: 24 * 3_600_000 };
  * the lockout.
  */
 const LOCKED_PAUSE_MS = 30_000;
-/** Vault's `Date` has whole seconds, and a login takes time to arrive. */
+/**
+ * A secret id counts as expired this much early, because Vault's `Date` header has only whole
+ * seconds, and a login takes time to arrive.
+ */
 const EXPIRY_MARGIN_MS = 2_000;
 const REPLACE_ADVICE = 'put a valid secret id into secret_id_file';
 
@@ -111,6 +114,7 @@ export class AppRole {
         'is not sent',
       );
     }
+    // A refusal that is dated in the future, as after the clock was set back, is ignored.
     if (refusal === undefined || clock.wallMs() < refusal.atMs) return;
     const nextMs = refusal.atMs + backoffMs(REFUSED_RETRY, refusal.count - 1);
     if (clock.wallMs() >= nextMs) return;

@@ -14,7 +14,10 @@ import { fieldOf } from './request-json.ts';
 
 /** Times are Unix times by the clock of this machine. */
 export interface SecretIdFacts {
-  /** When the secret id expires, or was found to be gone. Undefined if Vault has never reported on it. */
+  /**
+   * When the secret id expires or, if Vault no longer has the id, when that was noticed. Undefined
+   * if Vault has never reported on the id.
+   */
   readonly validUntilMs?: number | undefined;
   readonly refusal?: Refusal | undefined;
 }

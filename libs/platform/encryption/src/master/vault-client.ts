@@ -1,7 +1,8 @@
 /**
  * Authenticated requests to HashiCorp Vault or OpenBao. The token is renewed as a side effect of
- * requests, so the client must be used a few times within its TTL. An AppRole logs in again when
- * its token is refused.
+ * requests, so the client must be used a few times within its TTL. The token is either configured,
+ * or obtained by logging in with an AppRole (a role id and a secret id). With an AppRole, the
+ * client logs in again when its token is refused.
  */
 import { AppRole, type AppRoleSettings } from './app-role.ts';
 import { fieldOf, type JsonAnswer, type KeyService, requestJson } from './request-json.ts';
@@ -68,6 +69,7 @@ export class VaultClient {
         this.#storeToken(token, body);
         this.#renewalFault = renewalFaultOf({ status, body });
       }
+      // Record when the AppRole's secret id expires.
       if (status === 200) await role?.lookUpSecretId(token);
     }
     return token;

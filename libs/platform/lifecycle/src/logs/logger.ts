@@ -64,8 +64,8 @@ export class KvLogger implements EventLog {
   }
 
   /**
-   * Drops `info` lines for this long. A warning ends the quiet period early, so that the line about
-   * its recovery is logged.
+   * Drops `info` lines for this long. A warning ends the quiet period early, so that a later `info`
+   * line, which says that the problem is over, is not dropped.
    */
   quietFor(durationMs: number): void {
     this.#isQuiet = true;

@@ -75,6 +75,7 @@ export class BatchSender {
       this.#backoff.reset();
       return { kind: 'acknowledged', count: batch.count };
     } catch (error) {
+      // A `ProxyError` blames the proxy, so it does not count as a timeout of the receiver.
       const hasTimedOut = attempt.signal.aborted && !(error instanceof ProxyError);
       return this.#onFailure(error, batch?.count ?? 0, hasTimedOut);
     } finally {

@@ -2,7 +2,10 @@
 import { type Certificates, validitiesOf, type Validity, whyInvalid } from './validity.ts';
 
 export interface CertificateSource {
-  /** Returns the content in use, as the same object until it is replaced. */
+  /**
+   * Returns the certificates in use. The result must stay the same object until they are replaced,
+   * because it serves as a cache key.
+   */
   readonly current: () => Certificates;
   /** Returns the reason why the files on disk could not be loaded, if any. */
   readonly fault?: () => string | undefined;

@@ -60,10 +60,10 @@ export function trustsItself({ cert, ca }: Certificates): boolean {
 }
 
 /**
- * Selects the CAs whose expiry matters, because a CA file may still contain renewed or retired
- * ones. For each subject, that is the valid certificate that expires last. The issuer of `own`,
- * this side's chain, is included even if it is invalid. If this selects nothing, the CA that
- * expires last is returned.
+ * Selects the CAs whose expiry matters, because a CA file may still contain superseded or retired
+ * ones. For each subject name, the currently valid certificate that expires last is selected. `own`
+ * is the last certificate of this side's chain, and its issuer is selected even if that issuer is
+ * invalid. If nothing is selected, the CA that expires last is returned.
  */
 function relevantAuthorities(
   all: readonly X509Certificate[],
