@@ -76,6 +76,7 @@ export class BackupClient {
         addressed,
         leftMs,
       );
+      // A string, 'not-sent' or 'no-answer', means that no reply arrived.
       if (typeof answer !== 'string') {
         this.#hasAnswered = true;
         return answer.kind === 'other-store' ? backsUpAnotherStore(backup) : answer;

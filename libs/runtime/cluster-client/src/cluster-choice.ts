@@ -7,9 +7,9 @@
  * Invariants
  *   1. A gateway with local data follows only the cluster of that data.
  *   2. A gateway without local data leaves its cluster only after the cluster has gone silent.
- *   3. A gateway serves nothing from a cluster while it gets marks from another that this cluster
- *      may have split from. It does not change sides either, because both may hold acknowledged
- *      writes.
+ *   3. A rival is a larger cluster from which the followed one may have split off. While a gateway
+ *      without local data gets marks from a rival, it serves nothing. It does not switch to the
+ *      rival while both send marks, because both may hold acknowledged writes.
  */
 import { CLUSTER_FORGOTTEN_MS, type Mark } from '@kvstore/contract';
 import type { Clock, NodeId } from '@kvstore/std';
@@ -25,7 +25,10 @@ export interface ClusterChoiceOptions {
    * cluster is discovered first.
    */
   readonly listenMs?: number | undefined;
-  /** Called for each mark of another store. `detail` describes the conflict. */
+  /**
+   * Called for each mark of another cluster of the same name, which messages call another store.
+   * `detail` describes the conflict.
+   */
   readonly onOtherStore?: ((detail: string) => void) | undefined;
 }
 
@@ -119,8 +122,8 @@ export class ClusterChoice {
     // by mistake, so it must wait for the longer `CLUSTER_FORGOTTEN_MS`.
     if (silentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS)) return this.#follow(seen);
     if (isRival) this.#rival = seen;
-    // Report two stores only if their marks alternate. A recovered cluster that succeeds the old
-    // one is not a fault.
+    // Report the conflict only if the marks of the two clusters alternate, which shows that both
+    // are running. A recovered cluster that replaces the old one is not a fault.
     const isRecent = seen.heardAtMs - this.#lastForeignMarkAtMs < CLUSTER_SILENT_MS;
     if (isRecent && followed.heardAtMs >= this.#lastForeignMarkAtMs) {
       this.#options.onOtherStore?.(

@@ -89,7 +89,7 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly isBackupStandby?: boolean;
   /** The nodes are connected without nats-servers. */
   readonly isMesh?: boolean;
-  /** This client keeps the work limit at what the smallest member allows. */
+  /** Whether this client keeps the cluster's work limit at what the member with the least memory allows. */
   readonly tracksWorkLimit?: boolean;
   /** This client keeps `logClock` current. */
   readonly tracksLogTime?: boolean;
@@ -146,7 +146,10 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #subjects: Subjects;
   readonly #hosts = new Map<NodeId, string>();
   readonly #routing: Routing;
-  /** Namespaces that have had schemas. Writes to them by the cluster's own services are marked as exempt. */
+  /**
+   * Namespaces that have had schemas. Writes to them by the cluster's own services are marked as
+   * exempt from schema validation.
+   */
   readonly #namespacesWithSchemas = new Set<string>();
   readonly #writer: Writer;
   readonly #timings: WriteTimings;
@@ -440,6 +443,8 @@ export class ClusterClient implements KvClient, FeedSource {
         this.onWriteDecided?.(request, sentMs, clock.monotonicMs());
         return { kind: 'decided', outcome: result };
       }
+      // In an `accessChanged` rejection, `actualVersion` is the current revision of the access
+      // rules.
       await this.#access.waitForRevision(result.actualVersion);
       leftMs = deadlineMs - clock.monotonicMs();
       if (allowedBy !== undefined || leftMs <= 0) return { kind: 'decided', outcome: result };
@@ -484,6 +489,8 @@ export class ClusterClient implements KvClient, FeedSource {
     const nodes = await this.#nodeStatuses(timeoutMs);
     if (this.#options.isAlone !== true) this.#features.updateView(nodes);
     const leader = nodes.find(({ node }) => node === this.#routing.leader);
+    // The leader is unknown or silent. The followers of an idle cluster may not have noticed, so
+    // wake them to elect another (ADR 18).
     if (leader?.consensus === undefined) this.#routing.wakeFollowers();
     return nodes;
   }
@@ -565,7 +572,7 @@ export class ClusterClient implements KvClient, FeedSource {
     const view = setsLimit ? workLimitView(await this.#nodeStatuses(RAISE_TIMEOUT_MS)) : undefined;
     // The new level enforces a work limit, which is at its minimum until it is set. That could
     // refuse writes that were accepted before. So set the limit in the same batch, provided that
-    // every member has reported its memory.
+    // every member has reported its memory (`silent` lists those that have not).
     const [outcome] = await Promise.all([
       this.#writer.write(command, RAISE_TIMEOUT_MS),
       view?.silent.length === 0

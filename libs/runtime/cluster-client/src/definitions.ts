@@ -2,8 +2,8 @@
  * Reads and changes stored definitions (such as quotas, indexes and schemas), for a gateway or the
  * backup service. Reads are linearizable by default. Failures are returned, not thrown.
  *
- * Changes need feature level 9, and a single node raises its level for them. While a cluster is
- * below that level, every call fails with UNAVAILABLE.
+ * Changes need feature level 9, to which a store of a single node is raised on demand. While a
+ * cluster is below that level, every call fails with UNAVAILABLE.
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import {

@@ -2,8 +2,9 @@
  * Derives feature levels from the status of all members: the level of the cluster's state, and the
  * highest level that each process supports (`knows`). Does no IO.
  *
- * A process that reports no level counts as level 1, because the earliest builds had no levels. So
- * does a session that no gateway has claimed as its own.
+ * A gateway reports its name, its sessions and its level in a "claim". A process that reports no
+ * level counts as level 1, because the earliest builds had no levels. A session that is in no claim
+ * also counts as level 1.
  */
 import type { GatewayClaim, LiveSession } from '@kvstore/contract';
 import type { NodeStatus } from './kv-client.ts';
@@ -30,10 +31,7 @@ const SILENT = ' (no answer)';
 const RESTARTED = 'former sessions of restarted gateways (they end within a minute)';
 const NAMELESS = 'a gateway that has ended, or whose name is not known yet';
 
-/**
- * A claim is a gateway's report of its name, its sessions and the level that it supports. `own` is
- * the claim of this gateway.
- */
+/** Builds the view from the members' status. `own` is the claim of this gateway. */
 export function featureView(
   nodes: readonly NodeStatus[],
   own: GatewayClaim | undefined,

@@ -4,8 +4,8 @@
  *
  * Invariants
  *   1. `level` is never above the state's, and never falls.
- *   2. Nothing above `level` is sent to processes that may not support it: callers wait for
- *      `waitForLevel`.
+ *   2. A request that needs more than `level` is not sent to processes that may not support it:
+ *      callers first await `waitForLevel`.
  *   3. Once the level is this build's own, no requests are sent and no timer runs.
  */
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
@@ -22,23 +22,27 @@ import {
 import type { NodeStatus } from './kv-client.ts';
 
 export interface FeaturesOptions {
-  /** The highest level of this build. */
+  /** The highest feature level that this build supports. */
   readonly knows: number;
   /**
    * True if no other process works on this state.
    *
    * Raising the level above that of the last release (`RELEASED_LEVEL`) prevents a downgrade. So a
    * lone process raises it only when a request needs it. If the level is already above
-   * `RELEASED_LEVEL`, it rises at once.
+   * `RELEASED_LEVEL`, a downgrade is impossible anyway, so the level rises at once.
    */
   readonly isAlone: boolean;
-  /** Returns this gateway's name, sessions and level, or undefined while it has no session. */
+  /**
+   * Returns this gateway's claim: its name, its sessions, and the highest level that it supports.
+   * Undefined while the gateway has no session.
+   */
   readonly ownClaim: () => GatewayClaim | undefined;
   /** Asks each member for its status, and sends it `ownClaim`. */
   readonly requestStatuses: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
   /**
-   * Raises the level if no session outside `sessions` is live. Resolves to whether the state has
-   * that level now.
+   * Raises the level. `sessions` are those of the gateways that support `level`. Any other live
+   * session may belong to an older gateway, and prevents the raise. 'any' skips that check.
+   * Resolves to whether the state has that level now.
    */
   readonly raiseLevel: (level: number, sessions: readonly number[] | 'any') => Promise<boolean>;
   /** Called whenever `level` has risen. */

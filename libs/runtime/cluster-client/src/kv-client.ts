@@ -35,9 +35,9 @@ export type WriteResult = { readonly kind: 'decided'; readonly outcome: Outcome 
 export type Consistency =
   | { readonly kind: 'linearizable' }
   /**
-   * As fresh as `linearizable`, provided that clock drift is within the bounds for leases. Skips
-   * the request to the leader if the leader is in this process and has a valid lease. Otherwise the
-   * same as `linearizable`.
+   * As fresh as `linearizable`, provided that clock drift is within the bounds for Raft leader
+   * leases (unrelated to the leases of keys). Skips the request to the leader if the leader is in
+   * this process and has a valid lease. Otherwise the same as `linearizable`.
    */
   | { readonly kind: 'lease' }
   | { readonly kind: 'session'; readonly minRevision: Revision }
@@ -113,7 +113,7 @@ export type QueryAnswer<Asked extends Query> =
       /** The store's revision at the time of the read. */
       readonly revision: Revision;
     }
-  /** `REVISION_COMPACTED` has `extra.oldest`. */
+  /** A `REVISION_COMPACTED` failure gives the oldest readable revision in `extra.oldest`. */
   | Failure;
 
 export interface NodeStatus {
@@ -124,7 +124,10 @@ export interface NodeStatus {
   readonly storage: StorageStatus | undefined;
 }
 
-/** `founded`: false if a cluster existed before. `members`: see `InitResponse`. */
+/**
+ * `founded` is false if a cluster existed before. `members` is the number of members that the new
+ * cluster will have, and is set only if other nodes have yet to join.
+ */
 export type InitResult =
   | {
       readonly kind: 'initialized';
@@ -161,7 +164,10 @@ export interface KvClient {
   watch(request: WatchRequest, sink: WatchSink): Watch;
   /** The status of each known node. A process that does not answer in time is undefined. */
   status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure>;
-  /** Like `status`, with the state of encryption at rest. A reseal needs the whole cluster upgraded. */
+  /**
+   * Like `status`, with the state of encryption at rest. The request may also start a reseal
+   * (re-encryption of the stored data), which needs the whole cluster upgraded.
+   */
   encryption(
     request: EncryptionRequest,
     timeoutMs: number,

@@ -54,7 +54,10 @@ export class MemberClient {
     // True once a leader has answered `unsettled`: the change may have begun, but its result is not
     // known yet.
     let mayBeDone = false;
-    /** An attempt without an answer may still be carried out, whatever the answer to a later one. */
+    /**
+     * True once an attempt has got no answer. That attempt may still be carried out, even if a
+     * later one is refused.
+     */
     let isUnanswered = false;
     let lastFailure: Failure | undefined;
     for (;;) {

@@ -13,10 +13,10 @@ export interface PendingWrite {
   readonly command: Encodable;
   /** Revision of the access rules that allowed the write, or 0 if there were none. */
   readonly allowedBy: number;
-  /** Upper bound of its encoded size. */
+  /** Upper bound of the command's encoded size. */
   readonly bytesMax: number;
   readonly deadlineMs: number;
-  /** Set if the write is traced. */
+  /** Set if the write is traced. Records when and where the write was sent. */
   readonly route?: WriteRoute | undefined;
   /** Called exactly once. */
   readonly settle: (result: Outcome | Failure) => void;
@@ -25,7 +25,10 @@ export interface PendingWrite {
 export interface OutstandingBatch {
   readonly batchNo: number;
   readonly bytes: Uint8Array;
-  /** One per command, in order. Undefined once it is answered. */
+  /**
+   * The batch's writes, one per command, in order. An element becomes undefined once its write is
+   * answered.
+   */
   readonly waiting: (PendingWrite | undefined)[];
   /** The routes of the traced writes. */
   readonly routes: readonly WriteRoute[];
@@ -46,8 +49,8 @@ export interface OutstandingBatch {
   /** How often the leader has refused the batch for lack of room. */
   refusals: number;
   /**
-   * True if a later batch that may write the same key is already in the log. If the leader has
-   * refused this batch, it must then not be retried.
+   * True if a later batch that may write the same key is already in the log. This batch must then
+   * not be retried after a refusal, because that would reorder the writes.
    */
   isOvertaken: boolean;
   /** How often a storage was asked for the batch's outcome. */
@@ -75,7 +78,7 @@ export function routesOf(writes: readonly PendingWrite[]): readonly WriteRoute[]
   return routes;
 }
 
-/** Records that a copy of the batch was handed to the bus. */
+/** Records in the routes of the traced writes that the batch was handed to the bus. */
 export function recordAttempt({ routes }: OutstandingBatch, home: NodeId, nowMs: number): void {
   for (const route of routes) {
     const { firstMs = nowMs, attempts = 0 } = route.sent ?? {};

@@ -2,23 +2,24 @@
  * Decides when reads may be sent: one batch per few event-loop turns, and one ReadIndex round for all linearizable reads that
  * wait.
  *
- * A linearizable read joins the waiting list. A round that starts afterwards gives it an index, and
- * the gateway's preferred storage (its home) answers it at or above that index. While a round is
- * open, new reads wait for the next one. Session and eventual reads skip the round. So do `lease`
- * reads while the leader's lease can be read in this process.
+ * A linearizable read joins the waiting list. A round that starts afterwards asks the leader for
+ * its commit index. The gateway's preferred storage (its home) answers the read once it has applied
+ * that index. While a round is open, new reads wait for the next one. Session and eventual reads
+ * skip the round. So do `lease` reads while the leader's lease can be read in this process.
  *
  * A single client has no other reads to wait for: after a few reads that each came alone, the next one starts its round at once.
  *
- * Only a few range queries may be in flight, and the rest are queued. If all reads of a new round
- * would just join that queue, the round waits until the queue is sent, and by then covers more
- * reads.
+ * The `ReadSink` keeps only a few range queries in flight, and queues the rest. If all reads of a
+ * new round would just join that queue, the round is put off until the queue is sent. By then the
+ * round covers more reads.
  *
  * Invariants
- *   1. A round answers only reads that arrived before it started. The index of a lease is taken
- *      after they arrived, too. That is enough: the index was current at a moment between their
- *      arrival and their answer, so the lease may expire meanwhile.
- *   2. The reads of a round that is abandoned (overdue, refusal, newer term) join a fresh one. Each takes the first index that
- *      one of its rounds gets, so reads are served even if every answer of a busy leader is overdue.
+ *   1. A round answers only reads that arrived before it started. A `lease` read also gets its
+ *      index only after it has arrived. So the index was current at some moment during the read,
+ *      and it does not matter if the lease expires before the answer.
+ *   2. If a round is overdue or refused, or a new term begins, the round is abandoned, and its
+ *      reads join a fresh one. A late answer to the abandoned round is still used if it comes
+ *      first, so reads are served even if every answer of a busy leader is overdue.
  *   3. A read keeps its index when it is retried. With a new index, it would never be served by
  *      storages that lag steadily.
  */
@@ -64,7 +65,7 @@ export interface ReadSink {
   send(reads: readonly WaitingRead[], minIndex: LogIndex): void;
   /**
    * Whether these reads would only be queued. When that changes, `resume` is called or the next
-   * sweep notices.
+   * periodic `sweep` notices.
    */
   wouldQueue(reads: readonly WaitingRead[]): boolean;
 }
@@ -141,7 +142,11 @@ export class ReadRounds {
     this.#startRound();
   }
 
-  /** Drops settled reads and sends waiting ones. */
+  /**
+   * Called every 10 ms while reads wait. Drops settled reads, and sends waiting ones. An overdue
+   * round is abandoned, and idle followers are woken, so that they soon replace a leader that is
+   * down.
+   */
   sweep(): void {
     const { clock, routing } = this.#options;
     if (this.#round !== undefined && this.#round.overdueAtMs <= clock.monotonicMs()) {
@@ -188,8 +193,8 @@ export class ReadRounds {
     if (this.#round !== undefined || this.#linearizable.length === 0 || this.#stopped) return;
     if (this.#sink.wouldQueue(this.#linearizable)) return;
     const { leader, home } = this.#options.routing;
-    // A round also needs a storage. Without one, its reads would come back at once, and start the
-    // next round.
+    // A round also needs a storage. Without one, its reads could not be sent, and would return
+    // unanswered at once.
     if (leader === undefined || home === undefined) {
       this.#options.routing.wakeFollowers();
       return;
@@ -199,8 +204,8 @@ export class ReadRounds {
     this.#linearizable = [];
     this.#round = round;
     // The leader combines the requests of busy gateways (ADR 33). Measure the load over two rounds,
-    // because clients that wait for their answers alternate between rounds, and may be split
-    // unevenly.
+    // because clients that wait for their answers form two groups: one is in the open round while
+    // the other waits for the next. The groups may differ much in size.
     const isBusy =
       this.#lastReads + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);
     this.#lastReads = round.reads.length;

@@ -37,8 +37,8 @@ export class RefusedBatches {
 
   /**
    * Whether to retry the batch now. Its pause must be over, and it must be the oldest outstanding
-   * batch. All outstanding batches must also be waiting for room, so that none can reach the log
-   * ahead of it.
+   * batch. All later batches must have been refused too, because one that is still on its way could
+   * reach the log before the retry.
    */
   isDue(batch: OutstandingBatch, nowMs: number): boolean {
     if (nowMs < batch.nextActionMs) return false;
@@ -48,9 +48,10 @@ export class RefusedBatches {
   }
 
   /**
-   * Called when a batch ends. If it may be in the log, earlier uncommitted batches that may share a
-   * key with it are marked as overtaken: retrying them would reorder writes. Batches nearly always
-   * end in order, and then no keys are compared.
+   * Called when a batch ends. If the batch may be in the log (`copies` > 0), retrying an earlier
+   * batch could reorder two writes of one key. So each earlier, uncommitted batch that may share a
+   * key with this one gets `isOvertaken`, which forbids a retry after a refusal. Batches nearly
+   * always end in order, and then no keys are compared.
    */
   onFinished(batch: OutstandingBatch): void {
     this.#refused.delete(batch);

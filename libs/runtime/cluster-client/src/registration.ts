@@ -7,8 +7,9 @@
  * level that this gateway supports.
  *
  * A registration that is retried because its outcome was slow or lost may begin several sessions.
- * The gateway reports ("claims") all of them as its own. An unclaimed session might belong to an
- * old gateway, so the feature level could not rise until it expires.
+ * The gateway reports ("claims") all of them as its own. Otherwise the cluster would have to assume
+ * that an unclaimed session belongs to a gateway of an older version, and could not raise the
+ * feature level until that session expires.
  */
 import {
   appendCommand,
@@ -97,7 +98,8 @@ export class Registration {
   request(): void {
     const { bus, frames, subjects, routing, gateway, clock, random } = this.#options;
     const { leader, home } = routing;
-    // Why: an idle cluster rarely announces its leader and storages, and `wakeFollowers` wakes it.
+    // An idle cluster rarely announces its leader and storages, so wake it. A later `retry` sends
+    // the registration.
     if (leader === undefined || home === undefined) {
       routing.wakeFollowers();
       return;
@@ -115,7 +117,10 @@ export class Registration {
       });
   }
 
-  /** Returns the id of the session if this is the outcome of the registration. */
+  /**
+   * Processes outcomes from a storage. Returns the new session's id if one of them completes the
+   * registration in progress.
+   */
   take(batches: readonly BatchOutcomeBytes[]): number | undefined {
     for (const { batchNo, bytes } of batches) {
       if (!this.#batchNos.includes(batchNo)) continue;
@@ -158,8 +163,9 @@ export class Registration {
     const { onLevel, knows } = this.#options;
     this.#batchNo = undefined;
     // A refusal of the legacy form only shows that the cluster is above level 1, so register again
-    // with this build's level. Any other refusal means that this gateway is too old. Test the form
-    // that was sent, because the known level may have risen since.
+    // with this build's level. Any other refusal means that this gateway is too old.
+    // `#isLegacyForm` decides, and not `featureLevel()`, which may have risen since the
+    // registration was sent.
     if (!this.#isLegacyForm || knows === LEVEL_MIN) {
       this.refusal = detail;
       return;
@@ -170,6 +176,7 @@ export class Registration {
 
   #encodeBatch(batchNo: number): Uint8Array {
     const writer = new ByteWriter(64);
+    // Session 0 marks a batch outside any session.
     beginBatch(writer, { session: 0, batchNo, doneBelow: 0, commands: 1 });
     const { sessionTtlMs: ttlMs, featureLevel, knows } = this.#options;
     const isLegacyForm = featureLevel() <= LEVEL_MIN;

@@ -37,6 +37,7 @@ export interface RoutingOptions extends ClusterChoiceOptions {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly clock: Clock;
+  /** The id of the gateway's own node or, if the gateway has no local storage, its zero-based number. */
   readonly home: PreferredHome;
   /** The members that are known before the first mark. */
   readonly nodes: readonly NodeId[];
@@ -49,11 +50,11 @@ export interface RoutingOptions extends ClusterChoiceOptions {
 }
 
 /**
- * The leader counts as unknown after this time without a mark, plus twice the idle period that it
- * announced.
+ * The leader counts as unknown after this time without a mark, plus twice the pause between
+ * heartbeats that an idle leader announces (`restMs`).
  */
 const LEADER_SILENT_MS = 1_000;
-/** Minimum interval between two calls for a leader. */
+/** `wakeFollowers` sends at most once in this interval. */
 const LEADER_CALL_INTERVAL_MS = 100;
 /** The gateway leaves a home that lags the most advanced storage by more than this many entries. */
 const LAG_ENTRIES_MAX = 2_000;
@@ -129,8 +130,9 @@ export class Routing {
   }
 
   /**
-   * Called when a request waits for a leader that does not answer or is not known. The followers of an idle cluster may not
-   * have noticed yet. This wakes them, so that they elect another leader soon (ADR 18).
+   * Called when a request waits for a leader that does not answer or is not known. The followers of
+   * an idle cluster may not have noticed yet. A read-index request to every member, whose answer is
+   * ignored, wakes them, so that they elect another leader soon (ADR 18).
    */
   wakeFollowers(): void {
     const { lanes, frames, subjects, clock } = this.#options;
@@ -153,7 +155,11 @@ export class Routing {
     return trips;
   }
 
-  /** Takes the leader named in a replica's refusal, and uses it until the next mark. */
+  /**
+   * Called when the consensus of `refusedBy` has refused a request, and has named `leader` instead.
+   * That leader is used until the next mark, unless the gateway has already moved on from
+   * `refusedBy`.
+   */
   recordLeaderHint(refusedBy: NodeId, leader: NodeId | undefined): void {
     if (this.#leader === refusedBy) this.#leader = leader;
   }

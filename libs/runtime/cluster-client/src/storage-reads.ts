@@ -60,7 +60,10 @@ export interface StorageReadsOptions {
 export interface ReadSource {
   /** Takes back reads that no storage has answered. */
   retryLater(reads: readonly WaitingRead[], minIndex: LogIndex): void;
-  /** Called when no range query of a ReadIndex round is queued any more. */
+  /**
+   * Called when the queue holds no more range queries of a ReadIndex round (the linearizable reads
+   * that share one `read-index` request).
+   */
   onBacklogSent(): void;
 }
 
@@ -101,7 +104,10 @@ const REPLY_MS = 20;
  * pages are all read within an attempt.
  */
 const RANGES_SENT_MAX = 32;
-/** A batch ends when its keys reach this size. The rest of a frame is for namespaces and revisions. */
+/**
+ * A batch of key reads ends when its keys reach this size. The rest of a frame is for namespaces
+ * and revisions.
+ */
 const BATCH_KEY_BYTES = Limits.frameBytesMax / 2;
 
 export class StorageReads {
@@ -118,7 +124,10 @@ export class StorageReads {
     this.#source = source;
   }
 
-  /** Whether all these reads would only wait behind the ranges of an earlier round if they were sent now. */
+  /**
+   * Whether all these reads are range queries that, if sent now, would only queue up behind those
+   * of an earlier ReadIndex round.
+   */
   wouldQueue(reads: readonly WaitingRead[]): boolean {
     return this.#hasBacklog && reads.every((read) => this.#isLimited(read));
   }
@@ -228,7 +237,8 @@ export class StorageReads {
   ): void {
     const { routing, onFatal } = this.#options;
     const storages = routing.storages();
-    // Check `tried` of every read, because a batch may mix retries from several attempts.
+    // Prefer a storage that none of these reads has tried yet. Their `tried` lists may differ,
+    // because a batch may mix retries from several attempts.
     const untried = storages.find((each) => !reads.some(({ tried }) => tried.includes(each)));
     const storage = untried ?? storages[0] ?? routing.fallbackStorage;
     if (storage === undefined) {

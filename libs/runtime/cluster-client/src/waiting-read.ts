@@ -5,7 +5,7 @@ import { type Query, revisionNeededBy } from '@kvstore/state-machine';
 import type { Consistency, GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-client.ts';
 
 interface Waiting {
-  /** The read needs an index, from a ReadIndex round or from a lease. */
+  /** The read needs the leader's commit index, from a ReadIndex round or from the leader's lease. */
   readonly isLinearizable: boolean;
   /** The read may take its index from the leader's lease instead of a ReadIndex round. */
   readonly mayUseLease: boolean;
@@ -78,9 +78,9 @@ export function waitingQuery(
 }
 
 /**
- * Replaces `resolve` after an answer, so that the read no longer references the answer. A settled
- * read can stay in memory until the next full garbage collection, because V8 keeps the old hash
- * table of a resized `Set`, such as the one in `Reader`.
+ * Replaces `resolve` after an answer, so that the read no longer references the answer. That
+ * matters because a settled read can stay in memory: `Reader` keeps reads in a `Set`, and when a
+ * `Set` is resized, V8 keeps its old hash table until the next full garbage collection.
  */
 const ignore = (): void => undefined;
 

@@ -1,7 +1,7 @@
 /**
- * Keeps the work limit (the cap on the work that one log entry may cause) at the value that the
- * member with the least memory allows, unless an operator has set it. The members are asked when
- * the feature level rises, a storage starts, or the members change.
+ * Keeps the work limit (the cap on the work that one log entry may cause) at a value that is safe
+ * for the member with the least memory. A limit that an operator has set is left alone. The members
+ * are asked for their memory when the feature level rises, a storage starts, or the members change.
  *
  * Invariants
  *   1. The limit rises only if the storages of all members have answered.
@@ -25,7 +25,7 @@ export interface WorkLimitView {
   readonly limit: WorkLimit | undefined;
   readonly smallestMember: string;
   readonly memoryBytes: number;
-  /** The limit that this memory allows. */
+  /** The work limit that is safe with `memoryBytes`, the memory of the smallest member. */
   readonly safeBytes: number;
   /** The members whose memory is not known. */
   readonly silent: readonly string[];
@@ -48,7 +48,10 @@ export function workLimitView(nodes: readonly NodeStatus[]): WorkLimitView | und
   };
 }
 
-/** Builds the command that sets the limit that the view allows, unless an operator has set one. */
+/**
+ * Builds the command that sets the work limit to `safeBytes`. With `ifAutomatic`, the command has
+ * no effect if an operator has set a limit.
+ */
 export function automaticLimit({ safeBytes: bytes }: WorkLimitView): WriteRequest {
   return {
     kind: 'set-work-limit',

@@ -131,13 +131,16 @@ export class Writer {
    */
   readonly #deferrals = new Deferrals();
   readonly #outstanding = new Map<number, OutstandingBatch>();
-  /** No new batch is sent until all refused batches have finished. */
+  /** The batches for which the leader had no room. No new batch is sent until all of them have finished. */
   readonly #refusedBatches = new RefusedBatches(this.#outstanding);
   #session: Session | undefined;
   readonly #registration: Registration;
   /** Time of the last proposal by both clocks: the monotonic one stands still while a machine sleeps. */
   #lastSent = { atMs: 0, wallMs: 0 };
-  /** A new term began. Its opening entry extends the session only by a few seconds, so a keep-alive is due. */
+  /**
+   * Set when a new term has begun. The term's opening entry extends the session only by a few
+   * seconds, so a keep-alive is due.
+   */
   #isKeepAliveDue = false;
   readonly #sweeper: Sweeper;
   #subscription: { unsubscribe(): void } | undefined;
@@ -199,6 +202,10 @@ export class Writer {
     }
   }
 
+  /**
+   * `allowedBy` is the revision of the access rules that allowed the write, or 0 if there were
+   * none. `route`, if given, is filled in with where and when the write was sent.
+   */
   write(
     request: WriteRequest | RaiseLevelCommand | { readonly kind: 'keep-alive' },
     timeoutMs: number,
@@ -409,6 +416,7 @@ export class Writer {
 
   #takeOutcomes({ session, batches }: Outcomes): void {
     try {
+      // Session 0 marks the outcomes of registrations, which belong to no session.
       if (session === 0) this.#onRegistered(batches);
       else if (session === this.#session?.id) for (const each of batches) this.#onOutcome(each);
     } catch (error) {
@@ -438,6 +446,8 @@ export class Writer {
         this.#finish(batch, commitUnknown);
         return;
       case 'window-exceeded':
+        // The state machine has refused this copy, because the session has too many outstanding
+        // batches. If the batch was sent more than once, another copy may still be applied.
         this.#finish(batch, () => (batch.attempts === 1 ? overloaded() : commitUnknown()));
         return;
       default:
@@ -548,7 +558,8 @@ export class Writer {
   /**
    * Whether the session may have expired, because this process was paused or its machine slept. A
    * write under an expired session would end as COMMIT_UNKNOWN, so callers replace the session
-   * first. That is cheap only without outstanding batches, so this is false while there are any.
+   * first. Replacing it would lose the outcomes of outstanding batches, so the result is false
+   * while there are any.
    */
   get #mayHaveExpired(): boolean {
     if (this.#session === undefined || this.#outstanding.size > 0) return false;
@@ -651,7 +662,8 @@ export class Writer {
   /** The failure for a write that timed out and is certainly not in the log. */
   #notSentFailure(): Failure {
     if (!this.#refusedBatches.isEmpty) return overloaded();
-    // Check this before blaming a missing leader, because a heavy entry also delays the leader's
+    // `isPacing` means that recent writes were so expensive that others were deferred. Check for
+    // that before blaming a missing leader, because an expensive entry also delays the leader's
     // announcements.
     if (this.#deferrals.isPacing) return lateBehindHeavyWrites();
     const { leader, conflict = 'no leader was found in time' } = this.#options.routing;

@@ -4,7 +4,8 @@
  *
  * Input that a command would ignore is refused before the command runs: an unknown option, an empty
  * value (an unset shell variable), an option with two different values, and options that exclude
- * each other. An `Option` declares its exceptions.
+ * each other. An `Option` can allow an empty value with `mayBeEmpty`, and several values with
+ * `isRepeatable`.
  */
 import { parseArgs } from 'node:util';
 import { nearestName } from '@kvstore/std';
@@ -16,9 +17,9 @@ export interface Option {
   readonly text?: string;
   /** One letter: `-o`. */
   readonly short?: string;
-  /** The option may be given several times, and `all` has each value. */
+  /** The option may be given several times, and `Arguments.all` returns every value. */
   readonly isRepeatable?: boolean;
-  /** An empty value is allowed, and `text` explains what it means. */
+  /** An empty value is allowed. The option's description should say what an empty value means. */
   readonly mayBeEmpty?: boolean;
   /** Options that contradict this option, or that have no effect with it. */
   readonly excludes?: readonly string[];
@@ -93,11 +94,14 @@ export function readArguments(
   const words: string[] = [];
   const program: string[] = [];
   const given = new Map<string, string[]>();
+  // The list that receives positional arguments. With `takesProgram`, it becomes `program` at `--`,
+  // the only token that is neither positional nor an option.
   let positionals = words;
   for (const token of tokenize(line, options)) {
     const word = line[token.index] as string;
     if (token.kind === 'positional') positionals.push(word);
     else if (token.kind === 'option') {
+      // For `--limit=5`, `written` is `--limit` and `inline` is `5`.
       const [, written = word, inline] = /^(--?[^=]+)=(.*)$/s.exec(word) ?? [];
       const [name, option] = optionOf(written, options);
       if (option.value === undefined && inline !== undefined) {
@@ -230,6 +234,7 @@ export function checkWords(
   }
   const placeholders = names.flatMap((name) => name.match(/[^\s[\]…]+/g) ?? []);
   // Arguments beyond the placeholders cycle through those of the last group, as in `[KEY VALUE]…`.
+  // There, the index below alternates between -2 (KEY) and -1 (VALUE).
   const lastGroupSize = names.at(-1)?.split(' ').length ?? 1;
   for (const [i, word] of words.entries()) {
     const name =

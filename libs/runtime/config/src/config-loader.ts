@@ -1,6 +1,7 @@
 /**
- * Reads the configuration: flags over `KVSTORE_` variables over `kvstore.yaml` over defaults. For tracing,
- * `OTEL_` variables come just before the defaults.
+ * Reads the configuration. The sources, from highest to lowest precedence, are flags, `KVSTORE_`
+ * variables, `kvstore.yaml` and defaults. For tracing, `OTEL_` variables come just before the
+ * defaults.
  *
  * Nothing is ignored silently. An unknown flag, variable or key is an error that suggests the
  * nearest name. An invalid value is an error too. All inputs come in through `ConfigSources`, so
@@ -107,7 +108,7 @@ export async function loadConfig<Values>(
       values[field] = parse(option, { value: option.default, origin: 'the default' }, sources);
     } else values[field] = undefined;
   }
-  // The entry point of the container image sets `KV_DEFAULT_HOST` for `start`.
+  // The entry point of the container image sets `KV_DEFAULT_HOST` for the command `kvstore start`.
   if (!set.has('host')) values.host = sources.env['KV_DEFAULT_HOST'] ?? values.host;
   if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
   const isSystemFile = explicitPath === undefined && found?.path === SYSTEM_FILE;

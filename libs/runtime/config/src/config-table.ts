@@ -1,7 +1,7 @@
 /**
  * The single definition of every service option: key, type, default and description. Flags,
- * environment variables, file paths, validation, `--help` and the reference page are derived from
- * this table. An option is listed only when something uses it.
+ * environment variables, paths in the YAML file, validation, `--help` and the reference page are
+ * derived from this table. An option is listed only when something uses it.
  */
 import type {
   FeatureOptions,
@@ -70,7 +70,10 @@ export function configTable(features: FeatureOptions): OptionRows {
   return Object.fromEntries(optionTopics(features).flatMap(({ rows }) => Object.entries(rows)));
 }
 
-/** `KVSTORE_` variables that are not service options, but are read elsewhere. */
+/**
+ * `KVSTORE_` variables that are not service options, but are read elsewhere. They are listed so
+ * that a service does not report them as unknown.
+ */
 export const variablesKnownElsewhere = [
   'KVSTORE_CONFIG',
   'KVSTORE_NATS_BIN',
@@ -97,7 +100,10 @@ export interface OptionDescription {
   readonly key: string;
   readonly yamlPath: string;
   readonly variable: string;
-  /** For a secret, the flag and the file key take the path of a file. */
+  /**
+   * For a secret, the flag and the YAML key end in `file`, and take the path of a file that holds
+   * the secret.
+   */
   readonly flag: string;
   readonly type: string;
   readonly default: string | undefined;

@@ -26,8 +26,9 @@ export const FORMER_SECRET_MARK = '.before-';
 export const REMOVED = 'removed';
 
 /**
- * Returns a one-line warning about any data that the process in `folder` does not serve. `dataDir`
- * is absolute.
+ * Returns a one-line warning about data in `dataDir` that this process does not serve, if there is
+ * any. `dataDir` is absolute. `folder` is this process's own subfolder: `STANDALONE`, or a member's
+ * name.
  */
 export function dataBeside(dataDir: string, folder: string): string | undefined {
   if (folder !== STANDALONE) {

@@ -1,9 +1,12 @@
 /**
- * Recognizes the variables that Kubernetes adds to every pod for each Service of its namespace, and
- * Docker to a container for each link. Their names begin with the name of the Service: one called
- * `kvstore-gateway` makes `KVSTORE_GATEWAY_SERVICE_HOST`, `KVSTORE_GATEWAY_PORT` and
- * `KVSTORE_GATEWAY_PORT_8080_TCP_ADDR`, which are not KVStore options. One called `kvstore-http`
- * makes `KVSTORE_HTTP_PORT`, which collides with an option.
+ * Recognizes the environment variables that Kubernetes adds to a pod for each Service of its
+ * namespace. Docker adds similar ones for each container link (`--link`), which is what "link"
+ * means in this file.
+ *
+ * The names of these variables begin with the name of the Service. A Service called
+ * `kvstore-gateway` produces `KVSTORE_GATEWAY_SERVICE_HOST`, `KVSTORE_GATEWAY_PORT` and
+ * `KVSTORE_GATEWAY_PORT_8080_TCP_ADDR`, which are not KVStore options. A Service called
+ * `kvstore-http` produces `KVSTORE_HTTP_PORT`, which collides with an option.
  */
 import type { ValueFault } from './value-fault.ts';
 

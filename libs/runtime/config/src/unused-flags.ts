@@ -144,8 +144,9 @@ function unusedFlag(option: OptionRow<unknown>, needs: string): StartError {
 }
 
 /**
- * Refuses cluster flags on a standalone node. `nats_tls` is allowed, because the node uses it on
- * its link port, and after others have joined. Throws `StartError`.
+ * Refuses cluster flags on a standalone node. The `--nats-tls-*` flags are allowed: despite their
+ * name, they also secure the port on which other nodes connect, and the links to nodes that join
+ * later. Throws `StartError`.
  */
 export function refuseClusterFlags(argv: readonly string[]): void {
   const flag = argv.find((word) =>
@@ -176,8 +177,8 @@ export function unusedFlagWarnings(config: Config, argv: readonly string[]): rea
         .filter((flag) => hasFlag(argv, flag))
         .map((flag) => `flag ${flag} has no effect without ${needs}`),
   );
-  // `--backup-name` is exempt: even without a destination, a gateway uses it to reach the backup
-  // service of another process.
+  // Without a backup destination, every `--backup-*` flag is unused. The exception is
+  // `--backup-name`, which a gateway uses to reach the backup service of another process.
   const flag = argv.find((word) => /^--backup-(?!name(=|$))/.test(word))?.split('=')[0];
   if (flag === undefined || backupTypeOf(config) !== undefined) return warnings;
   return [

@@ -65,7 +65,7 @@ export class Histogram {
   }
 }
 
-/** One series of an observed metric. */
+/** One series of an observed metric, whose value is read from a callback at each scrape. */
 export interface Observation {
   readonly value: number;
   readonly labels?: Labels;
@@ -130,7 +130,10 @@ export class MetricRegistry {
     this.#getOrCreateFamily(name, help, 'gauge').isAdditive = true;
   }
 
-  /** A total kept elsewhere; it may not decrease while the process lives. `name` ends in `_total`. */
+  /**
+   * Registers a counter whose total the caller keeps, and `read` returns at each scrape. The total
+   * must never decrease while the process lives. `name` ends in `_total`.
+   */
   observedCounter(
     name: string,
     help: string,

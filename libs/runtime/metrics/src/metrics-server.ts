@@ -3,9 +3,9 @@
  * OpenTelemetry's exporter. Also serves `/livez` and `/readyz`, so that probes need no certificate
  * or token.
  *
- * Why not the exporter's own server: it treats port 0 as "unset", and runs a full collection for
- * every path before it checks any limits. The registry is passed to the serializer in
- * OpenTelemetry's data model, so none of the SDK's meters, views or aggregations run.
+ * Why not the exporter's own server: it treats port 0 as "unset", and collects all metrics for a
+ * request to any path, before it checks any limits. Our own metric registry is passed to the
+ * serializer in OpenTelemetry's data model, so none of the SDK's meters, views or aggregations run.
  */
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';

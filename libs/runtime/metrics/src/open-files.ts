@@ -2,9 +2,9 @@
  * Exports file descriptor metrics, and logs an error when connections use up the last descriptors.
  *
  * There is no error to catch: when no descriptor is left, libuv accepts a connection and closes it
- * at once, and Node is never notified. But the system always gives the lowest free number. So a
- * connection whose number is near the limit shows that all lower numbers are in use, without
- * counting them.
+ * at once, and Node is never notified. But the system gives each new descriptor the lowest free
+ * number. So a connection whose number is near the limit shows that all lower numbers are in use,
+ * without counting them.
  */
 import diagnostics from 'node:diagnostics_channel';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';

@@ -23,7 +23,10 @@ export interface BackupThreadData extends ThreadData {
   readonly nodes: readonly NodeId[];
   /** If undefined, the thread asks the members for the cluster id. */
   readonly clusterId: string | undefined;
-  /** Identifies the cluster that this node's data belongs to. Members of any other cluster are ignored. */
+  /**
+   * A numeric tag of the founded cluster that this node's data belongs to. Members of any other
+   * cluster are ignored.
+   */
   readonly clusterTag: number | undefined;
   readonly dataPath: string;
 }
@@ -40,7 +43,7 @@ export interface BackupHost extends Pick<
   readonly clusterId: string | undefined;
   /** A bus that reaches only other processes, used to detect another process with the service's name. */
   readonly outside: Bus;
-  /** Whether the process continues when the service exits. Default: it exits too. */
+  /** If true, the process continues when the backup thread ends. By default, the process exits too. */
   readonly mayEnd?: boolean;
 }
 
@@ -104,8 +107,8 @@ export class BackupThread {
   }
 
   /**
-   * Asks whether the backup destination has a problem. Resolves to undefined if the thread does not
-   * answer in time.
+   * Asks whether the backup destination has a problem. Resolves to the problem, to 'none' if there
+   * is none, or to undefined if the thread does not answer in time.
    */
   async trouble(): Promise<DestinationTrouble | 'none' | undefined> {
     const answer = await this.#thread.ask((id) => ({ kind: 'trouble', id }));
@@ -118,9 +121,9 @@ export class BackupThread {
 }
 
 /**
- * Exposes `bus` over a message port, and returns the end for the other thread. The server lives as
- * long as its port. It publishes the bus status only once, because the backup service does not read
- * the status.
+ * Exposes `bus` over a message port, and returns the end for the other thread. No reference to the
+ * `PortServer` is kept, because it lives as long as its port. So the bus's connection status is
+ * sent only once and never updated, which is harmless: the backup service does not read it.
  */
 function exposeBus(bus: Bus): PortEnd {
   const [localEnd, threadEnd] = openPort();

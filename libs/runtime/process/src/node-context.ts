@@ -1,7 +1,7 @@
 /**
  * The context that every service of a node receives from its composition root: its identity and the
- * ports that it depends on. One object, so that a module's factory takes one argument and nothing
- * is looked up globally.
+ * interfaces that it depends on, such as disk, clock and bus. One object, so that a module's
+ * factory takes one argument and nothing is looked up globally.
  */
 import type { FrameSecret, Lanes, LeaseBoard, StorageLanes } from '@kvstore/contract';
 import type { RotatingKeyring } from '@kvstore/encryption';
@@ -32,7 +32,10 @@ export interface NodeContext {
   readonly hasNats?: boolean;
   /** Where a leader publishes its lease for gateways in this process. */
   readonly leaseBoard?: LeaseBoard;
-  /** Set if the process has both a storage and a consensus. */
+  /**
+   * The routes from consensus to the storage of this process, and to the other storages. Set if the
+   * process has both a storage and a consensus.
+   */
   readonly storageLanes?: StorageLanes;
   /** Absent without encryption at rest. */
   readonly keyring?: RotatingKeyring | undefined;
@@ -40,11 +43,12 @@ export interface NodeContext {
   readonly disk: Disk;
   /** The same directory as an absolute path, for libraries that open files themselves. */
   readonly dataPath: string;
-  /**
-   * The disk probe, which starts when it is passed to `monitorDisk`. A service adds the files that
-   * it depends on to `directoryCheck`.
-   */
+  /** Periodically checks that the disk works. The probe starts when it is passed to `monitorDisk`. */
   readonly probe?: DiskProbe;
+  /**
+   * Detects files that were deleted or replaced while in use. A service adds the files that it
+   * depends on.
+   */
   readonly directoryCheck?: DirectoryCheck;
   readonly clock: Clock;
   readonly timers: Timers;

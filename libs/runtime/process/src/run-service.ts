@@ -69,8 +69,8 @@ export interface ServiceStart<Values = unknown> {
   /** Set in each thread with a gateway, if the node has several gateway threads. */
   readonly thread?: GatewayThread | undefined;
   /**
-   * Set in the main thread of a node with several gateway threads: the links for the threads that
-   * it starts.
+   * Set in the main thread of a node with several gateway threads: the channels between threads,
+   * one set for each thread that it starts.
    */
   readonly threadLinks?: readonly ThreadLinks[];
 }
@@ -141,6 +141,7 @@ export function runService<Values>(
     const { otel, set } = outcome;
     await start({ config, otel, set, memory, log, shutdown, keyring, ...threads });
     if (!memory.isShort) tuneHeaps(memory);
+    // Lowers V8's thresholds for optimizing a function, now that the one-time startup code has run.
     compileEarly();
     // Collect the garbage left by startup. A dedicated consensus process skips this, because the GC
     // pause would delay heartbeats.

@@ -23,7 +23,7 @@ export interface ThreadData<Values = unknown> extends Pick<
   'config' | 'memory'
 > {
   readonly ports: Readonly<Record<string, PortEnd>>;
-  /** The links to the other gateway threads. Set only for a gateway thread. */
+  /** The message ports to the other gateway threads. Set only for a gateway thread. */
   readonly links?: ThreadLinks;
 }
 
@@ -135,7 +135,7 @@ export async function threadStart(data: ThreadData): Promise<ServiceStart> {
   return { ...start, keyring: await openKeyring(start.config, start.log) };
 }
 
-/** Like `threadStart`, for a service that stores nothing, and so needs no keys. */
+/** Like `threadStart`, for a service that stores nothing, and so needs no encryption keys. */
 export function statelessThreadStart<Values>({
   config,
   memory,

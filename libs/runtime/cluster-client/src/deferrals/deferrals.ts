@@ -1,6 +1,6 @@
 /**
  * Throttles a gateway after the state machine has deferred its writes, which happens when a log
- * entry reaches its work limit.
+ * entry reaches its work limit. A deferred write was not applied, and must be sent again.
  *
  * Invariants
  *   1. After a deferral nothing is sent until all outstanding batches have finished. The state
@@ -27,7 +27,11 @@ export class Deferrals {
    */
   #lastFlow: Flow | undefined;
 
-  /** Removes the deferred writes from an applied batch. The caller queues them again. */
+  /**
+   * Removes the deferred writes from an applied batch. The caller queues them again. `waiting` and
+   * `outcomes` have one element per command of the batch, and a write that is already answered is
+   * undefined in `waiting`.
+   */
   extractDeferred(
     { batchNo, waiting }: OutstandingBatch,
     outcomes: readonly Outcome[],

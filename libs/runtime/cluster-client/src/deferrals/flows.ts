@@ -1,7 +1,7 @@
 /**
- * Lets light writes overtake heavy ones. A flow is a group of related writes: the items of one
- * batch request, or otherwise all writes with the same kind, principal and namespace. The flow that
- * has exhausted the work limit of an entry goes to the end of the queue.
+ * Lets light writes overtake heavy ones. A flow is a group of related writes: the items of one API
+ * request such as `BatchPut`, or otherwise all writes with the same kind, principal and namespace.
+ * The flow that has exhausted the work limit of an entry goes to the end of the queue.
  *
  * Invariant: the writes of one principal to one key keep their order, as pipelined requests expect.
  */
@@ -10,11 +10,14 @@ import { compareBytes, xxh32 } from '@kvstore/std';
 import type { PendingWrite } from '../outstanding-batch.ts';
 
 export interface Flow extends Pick<WriteRequest, 'kind' | 'principal' | 'namespace'> {
-  /** Identifies the batch request that the writes belong to, if any. */
+  /** Identifies the API request, such as a `BatchPut`, that the writes belong to, if any. */
   readonly partOf: object | undefined;
 }
 
-/** One key, or a range. An empty `end` means unbounded. */
+/**
+ * A single key if `end` is undefined, otherwise the range from `key` to `end`. An empty `end` means
+ * unbounded.
+ */
 interface Span {
   readonly key: Uint8Array;
   readonly end?: Uint8Array | undefined;
@@ -52,9 +55,9 @@ export function moveFlowToEnd(queue: readonly PendingWrite[], flow: Flow): Pendi
 }
 
 /**
- * Whether two batches may touch the same key, so that their order matters. An undefined item is a
- * write that was already answered. Its keys are no longer known, so it counts as touching every
- * key.
+ * Whether two of this gateway's batches may touch the same key, so that their order matters. An
+ * undefined item is a write that was already answered. Its keys are no longer known, so it counts
+ * as touching every key.
  */
 export function mayShareKey(
   a: readonly (PendingWrite | undefined)[],

@@ -10,7 +10,10 @@ import { WatchedRevision } from './watched-revision.ts';
 
 export interface Listener {
   onLiveRevision(revision: WatchedRevision): void;
-  /** Ends the listener's notifications. It must then read further changes by itself. */
+  /**
+   * Called when the listener is dismissed from the audience. The listener gets no more
+   * notifications, and must read further changes by itself.
+   */
   returnToCatchUp(): void;
 }
 

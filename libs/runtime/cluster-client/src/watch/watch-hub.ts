@@ -1,16 +1,19 @@
 /**
  * Fans changes out to all watchers of one gateway. A single long poll fetches the next changes from
  * the gateway's preferred storage, however many watchers there are. Each change goes to the
- * watchers whose range contains it. A watcher that is behind reads by itself until it has caught up
- * (`watcher.ts`).
+ * watchers whose range contains it.
+ *
+ * A watcher that is behind reads by itself until it has caught up (`watcher.ts`). It then joins the
+ * hub as a listener. A listener that the hub dismisses goes back to reading by itself. In this
+ * file, a sink is a `WatchSink`, the receiver of one watch's changes.
  *
  * Invariants
- *   1. While any watcher is listening, `delivered` never decreases, and every listening watcher has
- *      received all revisions up to it.
+ *   1. While any watcher is listening, the hub's position (`delivered`) never decreases, and every
+ *      listening watcher has received all revisions up to it.
  *   2. A watcher joins at `delivered` or above, so it misses nothing; it skips revisions that it
  *      already has.
- *   3. The hub and `LargeRevisions` each buffer one revision. All others are buffered by the sinks,
- *      which signal when they are full.
+ *   3. The hub and `LargeRevisions` each buffer one revision. All other revisions are buffered by
+ *      the sinks, which signal when they are full.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Change, ChangesQuery } from '@kvstore/state-machine';
@@ -52,9 +55,10 @@ const READ_TIMEOUT_MS = 5_000;
 const WAIT_MS = 500;
 const PAUSE_MS = 100;
 /**
- * The pause before the next poll, per notified watcher. Changes accumulate meanwhile, so that they
- * share socket writes. If no watcher was notified, the pause is per revision instead, so that idle
- * watchers cause few polls on a busy store.
+ * After a delivery, the hub waits this long for each notified watcher before it polls again.
+ * Changes accumulate meanwhile, so that they share socket writes. If no watcher was notified, the
+ * hub waits this long for each revision that it read. So idle watchers cause few polls on a busy
+ * store.
  */
 const GATHER_MS = 0.1;
 const GATHER_MS_MAX = 10;
@@ -147,7 +151,7 @@ export class WatchHub {
 
   /**
    * Performs one catch-up read for a watcher. `timeoutMs` is set for the first read, which is
-   * linearizable.
+   * linearizable. `match` is set for a live query (a watch on the results of an index query).
    */
   read(
     { match, ...query }: WatcherQuery,
@@ -168,8 +172,8 @@ export class WatchHub {
   }
 
   /**
-   * The default is the pause after a failure. It is randomized, so that thousands of watchers do
-   * not retry at once.
+   * Waits for `ms`. The default, used after a failure, is randomized so that thousands of watchers
+   * do not retry at once.
    */
   pause(ms = PAUSE_MS + this.#options.random.below(PAUSE_MS * 4)): Promise<void> {
     return new Promise((resolve) => {

@@ -1,13 +1,17 @@
-/** A watch as its caller sees it. */
+/**
+ * A watch as its caller sees it. In this file, a sink is the caller's `WatchSink`, which receives
+ * the changes. It is unrelated to the sinks of the change feed.
+ */
 import type { Failure } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
 import type { WatchRange } from './watch-range.ts';
 import type { WatchedRevision } from './watched-revision.ts';
 
 /**
- * A sink's answer to a revision. `true`: accepted, and the sink wants more. `false`: accepted, but
- * the sink is now full. 'declined': not accepted, so the revision will be delivered again. After
- * `false` or 'declined', delivery pauses until `resume` is called.
+ * The result of `WatchSink.deliver`, which is given the changes of one revision. `true`: accepted,
+ * and the sink wants more. `false`: accepted, but the sink is now full. 'declined': not accepted,
+ * so the revision will be delivered again. After `false` or 'declined', delivery pauses until
+ * `resume` is called.
  */
 export type Delivered = boolean | 'declined';
 

@@ -1,9 +1,10 @@
 /**
- * One watcher: it catches up by reading history, then receives live changes from the hub, and goes
- * back to reading if it falls behind. It keeps no queue: its position is a revision.
+ * One watcher. It catches up by reading history, and then receives live changes from the hub, which
+ * all watchers share. If it falls behind, it goes back to reading. It keeps no queue: its position
+ * is a revision. Here the "sink" is the consumer of the watch, not the feature of that name.
  *
- * Invariant: it delivers all revisions of the range after the revision passed to `open`, in order,
- * each exactly once and in full.
+ * Invariant: after `sink.open(revision)`, the watcher delivers every later revision of its key
+ * range, in order, exactly once and in full.
  */
 import { errorRow, type Failure, isFailure } from '@kvstore/contract';
 import type { ChangePosition, ChangesQuery } from '@kvstore/state-machine';
@@ -76,8 +77,8 @@ export class Watcher implements Watch, Listener {
   /** Called when the hub stops feeding this watcher, which then goes back to reading by itself. */
   returnToCatchUp(): void {
     if (this.#state !== 'listening') return;
-    // Keep the hub's position, which the getter includes while listening. The client may already
-    // have been told that position, so `delivered` must not fall back.
+    // While listening, the `delivered` getter advances with the hub, even without changes in this
+    // range. Store that value now: the client may have seen it, so it must not decrease.
     this.#delivered = this.delivered;
     this.#needsLinearizableRead = true;
     this.#state = 'reading';
@@ -134,7 +135,8 @@ export class Watcher implements Watch, Listener {
     let step: Step | undefined = {
       at: delivered === undefined ? undefined : positionAfter(delivered),
     };
-    // Each step is a separate call, because a suspended function keeps its last answer in memory.
+    // Each step is a separate call, so that no local variable keeps the previous page in memory
+    // while the next one is awaited.
     while (step !== undefined && this.#state === 'reading') {
       step = await this.#take(step);
     }
@@ -191,8 +193,8 @@ export class Watcher implements Watch, Listener {
       isStillReading,
     );
     if (!isStillReading()) return undefined;
-    // The read, which watchers share, was abandoned because none of them needed it at that moment,
-    // so repeat it.
+    // Watchers share the read of a large revision. Undefined means that the read was abandoned
+    // because no watcher needed it at that moment, so repeat it.
     if (whole === undefined) return { large: revision };
     if (isFailure(whole)) return this.#retry(whole, { large: revision });
     return this.#deliver(whole) ? { at: positionAfter(revision) } : undefined;

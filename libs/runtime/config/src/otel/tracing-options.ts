@@ -42,8 +42,9 @@ const RATIO = optionType('number', 'a number from 0 to 1', (value) =>
 const KEEP_ONE = 'set only one of them';
 
 /**
- * Each step takes the variables that it handles out of `variables`. Those left at the end are
- * checked for warnings.
+ * Each step takes the variables that it handles out of `variables`, so that a warning can name
+ * those left over. `takeOtlp('X')` takes both `OTEL_EXPORTER_OTLP_TRACES_X` and
+ * `OTEL_EXPORTER_OTLP_X`, and prefers the first.
  */
 export function readOtelSettings(
   config: Config,
@@ -115,7 +116,7 @@ function takeReceiver(
   const protocol = variables.takeOtlp('PROTOCOL');
   let { tracingEndpoint, tracingProtocol } = config;
   if (tracingEndpoint !== undefined && endpoint !== undefined) {
-    // Ignore the protocol too, because it describes the receiver that is not used.
+    // Ignore the protocol variable too, because it describes the ignored endpoint.
     variables.warnIgnored([endpoint, protocol], 'tracing.endpoint takes precedence', KEEP_ONE);
     if (variables.hasOtlp('HEADERS')) {
       // The headers are kept, because they are the only way to authenticate to tracing.endpoint.
@@ -147,7 +148,10 @@ function grpcUrl(variables: OtelVariables, endpoint: Variable): string | undefin
   return variables.parse({ name: endpoint.name, value }, receiverUrl);
 }
 
-/** The endpoint for all signals is a base URL. The one for traces is read like `tracing.endpoint`. */
+/**
+ * `OTEL_EXPORTER_OTLP_ENDPOINT` is a base URL, to which `/v1/traces` is appended.
+ * `OTEL_EXPORTER_OTLP_TRACES_ENDPOINT` is taken as given, like `tracing.endpoint`.
+ */
 function httpUrl(variables: OtelVariables, endpoint: Variable): string | undefined {
   const given = variables.parse(endpoint, receiverUrl);
   if (given === undefined || endpoint.name.includes('_TRACES_')) return given;

@@ -1,7 +1,8 @@
 /**
  * Keeps a process without the cluster's master key out of an encrypted cluster.
  *
- * Each member reports its data key, wrapped by its master key, in its reply to `hello`.
+ * Each member reports its data key, wrapped by its master key, in its reply to `hello`, the request
+ * with which a starting node contacts the members.
  *
  * Invariant: a consensus service with a new disk joins only after it has unwrapped every reported
  * key. Until then it encrypts no file, and its storage fetches nothing. So a refused node is left
@@ -24,6 +25,7 @@ import type { NodeContext } from '../node-context.ts';
 interface Names {
   /** The node that wants to join. */
   readonly node: string;
+  /** The existing member that encrypts with the master key named `masterKey`. */
   readonly member: string;
   readonly masterKey: string;
 }
@@ -52,8 +54,8 @@ export async function requireKeysOf(
 }
 
 /**
- * Throws `StartError` unless `keyring` has a master key that matches the name `names.masterKey`.
- * Unwraps nothing.
+ * Throws `StartError` unless `keyring` is configured for the master key named `names.masterKey`,
+ * which means that the name begins with one of `keyring.prefixes`. Unwraps nothing.
  */
 export function requireMasterKey(keyring: NodeContext['keyring'], names: Names): void {
   if (keyring === undefined) throw refusal(names, 'this process has no encryption key');

@@ -7,12 +7,12 @@
  *                    cluster_id?, founders?, cluster_tag?, yielded_to?, checksum?}
  *
  * `disk` is a random id generated with the directory: it distinguishes this directory from a later
- * one under the same name. `cluster_id` and `founders` are set once the cluster is founded (a
- * storage sets `cluster_tag` instead, from the first commit announcement, or "mark", that it
- * receives). `established` is set before the member first takes part: from then on its log and its
- * term and vote must exist, and a directory without them is damaged, not new. `yielded_to` is set
- * when an empty store stops permanently in favor of an older cluster, and names a node of that
- * cluster.
+ * one under the same name. `cluster_id` and `founders` are set once the cluster is founded. A
+ * storage instead sets `cluster_tag`, a number derived from the cluster id, which it learns from
+ * the leader's first mark. `established` is set before the member first takes part: from then on
+ * its log and its term and vote must exist, and a directory without them is damaged, not new.
+ * `yielded_to` is set when an empty store stops permanently in favor of an older cluster, and names
+ * a node of that cluster.
  *
  * `checksum` is the CRC-32C of all other fields: a flipped bit in the name of an optional field
  * would make the member forget its cluster.
@@ -130,8 +130,8 @@ export class DataDirectory {
   }
 
   /**
-   * The tag of the cluster that owns this data. Learned from a mark, or derived from the cluster id
-   * if a consensus service uses the same directory.
+   * The tag of the cluster that owns this data. Learned from the leader's mark, or derived from the
+   * cluster id if a consensus service uses the same directory.
    */
   get clusterTag(): number | undefined {
     const { clusterTag, clusterId } = this.#identity;
@@ -217,7 +217,10 @@ export class DataDirectory {
   }
 }
 
-/** The cluster's secret: the configured one, else the one in `disk`, generated at first use. */
+/**
+ * Returns the cluster's secret: the configured one, or else the one in the file `cluster-secret`,
+ * which is generated at first use.
+ */
 export async function clusterSecret(
   disk: Disk,
   configured: string | undefined,

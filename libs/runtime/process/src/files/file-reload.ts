@@ -97,7 +97,7 @@ class FileReloader<Content> {
 
   /** Invalid or unreadable files are logged, and do not cause a rejection. */
   async check(): Promise<void> {
-    // A network drive may take longer than the poll interval.
+    // The previous check is still running: a network drive may take longer than the poll interval.
     if (this.#beganMs !== undefined) return this.#reportHang(this.#beganMs);
     this.#beganMs = performance.now();
     this.#skippedPolls = 0;
@@ -109,10 +109,12 @@ class FileReloader<Content> {
       }
       const content = await this.#options.read();
       if (this.#applyContent(content)) {
+        // Sends the content to the other threads, and waits until they have applied it.
         await this.#threads?.askOthers(content);
         this.#options.onAppliedByAllThreads?.(content);
       }
-      // Keep the bytes from before the read, so that the next poll detects any change since then.
+      // These bytes were fetched before `read` ran. So if a file changed in between, the next poll
+      // sees a difference, and reloads it.
       this.#bytes = bytes;
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
@@ -154,7 +156,8 @@ class FileReloader<Content> {
  */
 async function bytesOf(paths: readonly string[]): Promise<string> {
   const contents: string[] = [];
-  // One at a time: each read that hangs occupies a thread of libuv's pool, which the log needs too.
+  // One at a time: each read that hangs occupies a thread of libuv's pool, which the writes of the
+  // Raft log need too.
   for (const path of paths) {
     contents.push(
       await readFile(path, 'latin1').catch((error: unknown) => String(errorCode(error))),

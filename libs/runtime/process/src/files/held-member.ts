@@ -28,7 +28,8 @@ export async function withStoredMember<Given extends MemberConfig>(
   const storedMembers = await membersIn(dataDir);
   // Several nodes may share one data directory, so a stored member may be another node's. That is
   // assumed if `peers` lists the member and it did not last run at this node's address. This node
-  // then keeps its listed name.
+  // then keeps the name that `peers` lists for its address (`listed`). Each peer has the form
+  // `name=address`.
   for (const member of storedMembers) {
     if (!peers.some((peer) => peer.startsWith(`${member}=`))) continue;
     const last = await readPeers(new NodeDisk(join(dataDir, member)));

@@ -6,8 +6,8 @@
  * live objects then marks after every second scavenge (minor GC). `tuneHeaps` sets percentage
  * triggers instead.
  *
- * V8 also keeps too much garbage: about 130 MiB off the heap (requests, frames and blocks), and
- * several times the live size on it. `limitGarbage` forces collections earlier.
+ * V8 also keeps too much garbage: about 130 MiB off the heap (requests, frames and blocks), and on
+ * the heap several times the size of the live objects. `limitGarbage` forces collections earlier.
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import {
@@ -24,7 +24,10 @@ import type { MemoryBudget } from './memory-budget.ts';
 type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
 type GarbageBudget = Pick<MemoryBudget, 'garbageBytes' | 'pauseAboveBytes'>;
 
-/** Marking starts at this percentage of the headroom between the last collection and the limit. */
+/**
+ * V8's two thresholds for starting to mark, as percentages of the headroom between the heap size
+ * after the last collection and the limit.
+ */
 const SOFT_TRIGGER = 80;
 const HARD_TRIGGER = 95;
 /**
@@ -33,8 +36,8 @@ const HARD_TRIGGER = 95;
  */
 const YOUNG_BUFFERS_PER_FLAG = 4;
 /**
- * The V8 version of Node.js 24. Later versions print an error for the flag, and use their own limit
- * for young buffers.
+ * The V8 version of Node.js 24. Later versions print an error for
+ * `--scavenger-max-new-space-capacity-mb`, and use their own limit for young buffers.
  */
 const LAST_V8_WITH_SCAVENGER_FLAG = 13;
 /**
@@ -77,9 +80,11 @@ export function tuneHeaps(budget: GarbageBudget): void {
 
 /**
  * Keeps the old garbage of this thread at about half of `garbageBytes`: every scavenge checks how
- * much has accumulated since the last full GC. Nothing wakes an idle thread. Up to `pauseAboveBytes`,
- * the collections are concurrent and `GcMonitor` limits their time, so a burst leaves more garbage
- * for a while.
+ * much has accumulated since the last full GC. An idle thread is not woken.
+ *
+ * While the process's RSS is at most `pauseAboveBytes`, collections are concurrent and `GcMonitor`
+ * limits their time, so a burst leaves more garbage for a while. Above that, a collection pauses
+ * the thread.
  */
 export function limitGarbage({ garbageBytes, pauseAboveBytes }: GarbageBudget): void {
   const isNearLimit = (): boolean =>
@@ -109,7 +114,8 @@ function afterEachGc(callback: (kind: number) => void): void {
  * because a growing memtable is not garbage.
  */
 function heldBytes(): number {
-  // Why: V8 accounts for freed memory when the next buffer is allocated.
+  // Allocate a dummy buffer, because V8 subtracts freed buffers from `external_memory` only at the
+  // next allocation.
   Buffer.allocUnsafeSlow(DUMMY_BUFFER_BYTES);
   return getHeapStatistics().external_memory + space('old_space').space_used_size;
 }

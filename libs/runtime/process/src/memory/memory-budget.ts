@@ -35,7 +35,11 @@ export interface MemoryBudget extends MemorySettings {
    * then the cache's minimum. 0 if both have fixed sizes.
    */
   readonly poolBytes: number;
-  /** What decides the size of the block cache. `default`: a higher limit would not enlarge it. */
+  /**
+   * What decides the size of the block cache. `option`: the operator has set the size. `limit`: the
+   * memory limit. `default`: the cache has reached its default size, so a higher limit would not
+   * enlarge it.
+   */
   readonly cacheSizedBy: 'option' | 'limit' | 'default';
   /** Maximum bytes of log that one memtable covers. */
   readonly memtableLogBytes: number;
@@ -105,8 +109,8 @@ const GATEWAY_THREAD_BYTES = 64 * MIB;
 /** The share of the limit that the kernel uses for sockets and file reads. */
 const KERNEL_SHARE = 0.05;
 /**
- * The garbage that V8 tolerates by default. Memory counts as tight (`isShort`) if this amount for
- * every gateway thread exceeds `GARBAGE_SHARE` of the limit.
+ * The garbage that V8 tolerates by default. Memory counts as tight (`isShort`) if this amount,
+ * times the number of gateway threads, exceeds `GARBAGE_SHARE` of the limit.
  */
 const RELAXED_GARBAGE_BYTES = 130 * MIB;
 const GARBAGE_SHARE = 0.1;
@@ -172,8 +176,8 @@ export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
 
 /**
  * Combines the fixed memtable and cache budgets into one pool of the same total size (ADR 29).
- * Memtables get as large as the pool allows, because the cache has their memory whenever they do
- * not use it.
+ * Memtables get as large as the pool allows, because the cache borrows whatever memory the
+ * memtables are not using.
  */
 function pooledBudget(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget {
   const { blockCacheBytes, memtableBytes, numMemtables } = fixed;
@@ -200,6 +204,8 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
   const garbageBytes = clamp(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
   const isShort = limitBytes * GARBAGE_SHARE < RELAXED_GARBAGE_BYTES * gatewayThreads;
   const usableBytes = limitBytes * (1 - KERNEL_SHARE);
+  // A single gateway runs on the main thread. With several, each is counted as an additional
+  // thread.
   const workers = gatewayThreads > 1 ? gatewayThreads : 0;
   const baselineBytes =
     baselineOf(options) + garbageBytes + workers * (GATEWAY_THREAD_BYTES + garbageBytes);
@@ -266,6 +272,7 @@ function bytesOf({
   return blockCacheBytes + indexCacheBytes + memtableBytes * (numMemtables + FLUSH_COPIES);
 }
 
+/** Returns the shares that this process's services need, except those whose size the operator has set. */
 function unsetShares({ parts, set }: MemoryBudgetOptions): readonly Share[] {
   const unset: Share[] = [];
   if (parts.includes('gateway')) unset.push('requests', 'answers');
@@ -280,8 +287,8 @@ function unsetShares({ parts, set }: MemoryBudgetOptions): readonly Share[] {
 }
 
 /**
- * Divides `bytes` among the `unset` shares by weight. The others get Infinity, because their default
- * or another limit bounds them.
+ * Divides `bytes` among the `unset` shares by weight. The other shares get Infinity, so that the
+ * caller ends up with the operator's setting or the default size.
  */
 function divideByWeight(bytes: number, unset: readonly Share[]): Readonly<Record<Share, number>> {
   const sum = unset.reduce((total, share) => total + WEIGHTS[share], 0);

@@ -1,11 +1,13 @@
 /**
- * When memory is short, the process re-executes itself once, with the same pid and arguments.
+ * When memory is short, the process re-executes itself once, with the same pid and arguments, to
+ * make two changes that are only possible at startup.
  *
- * This tunes the allocator and turns off large pages, which is only possible at startup. After the
- * first large buffer is freed, glibc's allocator serves buffers of up to 32 MiB from one heap,
- * which fragments: 30 MiB of live buffers were seen to hold 110 MiB. With a fixed mmap threshold
- * each large buffer is a separate mapping, returned when it is freed. And code in large pages
- * cannot be reclaimed, whereas file-backed code is part of the page cache.
+ * First, it fixes the allocator's mmap threshold, so that each large buffer is a separate mapping,
+ * returned when it is freed. By default, once a large buffer has been freed, glibc serves buffers
+ * of up to 32 MiB from one heap, which fragments: 30 MiB of live buffers were seen to hold 110 MiB.
+ *
+ * Second, it turns off large pages. Code in large pages cannot be reclaimed, whereas file-backed
+ * code is part of the page cache.
  */
 import { readProc } from '@kvstore/system';
 

@@ -15,8 +15,12 @@ import type { Shutdown } from '@kvstore/lifecycle';
 export interface DiskMonitorOptions {
   /** An absolute path on the disk. */
   readonly path: string;
+  /** Detects a stalled or failing disk by test writes, and a lost data directory. */
   readonly probe?: DiskProbe | undefined;
-  /** One function per writer, which returns why it cannot write, or undefined if it can. */
+  /**
+   * One function for each component that writes to the disk. The function returns the error that
+   * keeps the component from writing, or undefined if there is none.
+   */
   readonly writers: readonly (() => string | undefined)[];
   readonly metrics: MetricRegistry;
   /** Set in processes that serve requests. */
@@ -120,7 +124,10 @@ function remedyFor(refusal: string): string {
   return 'fix the cause named in the message: the write is retried automatically';
 }
 
-/** Measured in the background: a disk that stalls does not hold up a scrape. */
+/**
+ * The gauges of the disk's free space and size. Both are measured in the background, so that a
+ * stalled disk does not hold up a scrape of the metrics.
+ */
 class DiskSpace {
   readonly #path: string;
   #isMeasuring = false;

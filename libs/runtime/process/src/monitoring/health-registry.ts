@@ -21,7 +21,7 @@ export interface CheckResult {
 
 /**
  * A request for `/livez` or `/readyz`. With `inquires`, the inquiries run too. With
- * `awaitsCatchUp`, the process is ready only if the catch-up inquiry passes.
+ * `awaitsCatchUp`, the process is ready only if the inquiry given to `setCatchUpCheck` passes.
  */
 export type HealthQuery =
   | { readonly kind: 'live' }
@@ -60,7 +60,7 @@ export class HealthRegistry {
     this.#notes.push({ name, failing });
   }
 
-  /** Adds a note that queries other processes, which may take about a second. */
+  /** Adds an inquiry. It queries other processes, which may take about a second. */
   addAsyncNote(name: string, failing: () => Promise<string | undefined>): void {
     this.#inquiries.push({ name, failing });
   }

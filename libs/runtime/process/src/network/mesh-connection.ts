@@ -80,16 +80,17 @@ export async function connectToMesh(
   const { linkHost: host = ownEndpoint?.host ?? config.host } = config;
   // Without a configured port, reuse this node's last known port, where the other nodes expect it.
   const firstPort = config.linkPort || ownEndpoint?.port || 0;
-  // `isLaunchedByStart` means that the node was launched by the `start` command. If such a node finds its
-  // reused port taken, it tries the following ports and announces the new one. In all other cases
-  // only `firstPort` is tried.
+  // A node launched by `kvstore start` may change its port: if the reused port is taken, the node
+  // tries the following ones and announces the new one. In all other cases only `firstPort` is
+  // tried.
   const isPortFixed =
     firstPort === 0 || Boolean(config.linkPort) || !isLaunchedByStart(process.env);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
   const alarm = OtherStoreAlarm.of(metrics, log);
   const calledHere = new Set<string>();
   // Handles an incoming link that this node refused. The reason 'name' means that the caller
-  // expected another node, `call.to`, at this address.
+  // expected another node, `call.to`, at this address. The only other refusal that sets `call` is a
+  // wrong cluster secret.
   const onRefused = ({ why, call, address = 'an unknown address' }: LinkRefusal): void => {
     if (call === undefined) return;
     if (why === 'name') calledHere.add(call.to);

@@ -52,8 +52,9 @@ export async function connectLanes(options: LaneOptions): Promise<NatsLanes> {
       connectLane(options, 'data', tls),
       connectLane(options, 'control', tls),
     ]);
-    // Let data traffic count as activity on the control lane too: heartbeats alone do not show that
-    // the cluster is busy again.
+    // A connection is checked for liveness more often while it is active. The control lane cannot
+    // tell activity from its idle heartbeats, so traffic on the data lane counts as activity for
+    // both.
     data.companion = control;
     options.shutdown.add('bus', async () => {
       await Promise.all([data.close(), control.close()]);

@@ -38,12 +38,16 @@ export interface LinksOptions {
   readonly node: NodeId;
   readonly secret: FrameSecret;
   /**
-   * Stands in for the MAC in frames within this process (see `FrameIdentity`). `lanes` must sign
-   * such frames when they leave the process.
+   * A value that frames carry instead of a MAC while they stay within this process (see
+   * `FrameIdentity`). `lanes` must give such frames a real MAC when they leave the process.
    */
   readonly localTag: Uint8Array | undefined;
   /** The cluster's certificates. If undefined, links are encrypted with the cluster secret. */
   readonly tls: ReadTls | undefined;
+  /**
+   * Whether unencrypted links, as older versions make them, are refused. `listen` sets `peers` to a
+   * function that lists the peers with such a link.
+   */
   readonly plainLinks: Pick<PlainLinks, 'areRefused' | 'peers'>;
   readonly lanes: Lanes;
   /** This process's codec, for requests to the others. */
@@ -70,7 +74,10 @@ const HELLO_TIMEOUT_MS = 500;
  */
 const REQUESTER_NAME = 'links';
 
-/** Without `link_port` the lanes stay as they are. Throws `StartError`. `shutdown` closes links and lanes. */
+/**
+ * Returns lanes that send Raft messages over direct links. Without `link_port`, returns the given
+ * lanes. Throws `StartError`. `shutdown` closes links and lanes.
+ */
 export async function openLinks(options: LinksOptions): Promise<LinkedLanes> {
   const { config, lanes, shutdown, metrics } = options;
   const { linkPort, linkHost: host = config.host, linkAddress } = config;

@@ -1,7 +1,7 @@
 /**
- * The live queries of one index, looked up by key prefix and then by term (an indexed value).
- * Listeners with the same query form a group and share their events. Queries that a change does not
- * match are never visited.
+ * The live queries (watches on the result of a query) of one index. They are looked up by key
+ * prefix and then by term (an indexed value). Listeners with the same query form a group and share
+ * their events. Queries that a change does not match are never visited.
  */
 import type { Change, TermRange } from '@kvstore/state-machine';
 import { type Random, type Revision, sharesPrefix } from '@kvstore/std';
@@ -94,6 +94,8 @@ export class IndexAudience {
     const key = mapKeyOf(change.key);
     const terms = this.index.termsOf(change.record);
     const termKeys = terms.map(mapKeyOf);
+    // `recent` caches the terms of recently changed keys. `replace` stores the new terms, and
+    // returns the former ones if they were cached.
     const previous = recent.replace(this, key, termKeys) ?? this.previousTerms.get(change);
     if (previous === undefined) return false;
     const trees = this.#treesOf(key);

@@ -14,7 +14,7 @@ import { compareBytes } from '@kvstore/std';
 import type { WatchedChange } from '../watched-revision.ts';
 
 export interface WatchedIndex {
-  /** Identifies the build of the index. */
+  /** A string that identifies `build`. */
   readonly id: string;
   readonly build: IndexBuild;
   /** The index covers the keys with this prefix. */
@@ -25,6 +25,7 @@ export interface WatchedIndex {
 
 export interface IndexMatch {
   readonly index: WatchedIndex;
+  /** A key matches if one of its terms is in this range. */
   readonly terms: TermRange;
   /** The index query with the same result, for snapshots. */
   readonly query: IndexQuery;

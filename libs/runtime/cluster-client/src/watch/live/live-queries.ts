@@ -1,12 +1,16 @@
 /**
- * The live queries subscribed to `WatchHub` (ADR 39). A change affects the queries that match its
- * key before or after the change. The new terms (indexed values) come from the change, and the
- * previous terms are cached or read from a storage, once for all queries of an index.
+ * The live queries (watches on the results of an index query) subscribed to `WatchHub` (ADR 39). A
+ * change affects the queries that match its key before or after the change. The new terms (indexed
+ * values) come from the change. The previous terms are cached or read from a storage, once for all
+ * queries of an index.
+ *
+ * To dismiss a listener is to stop notifying it. The listener then reads the changes by itself, or
+ * learns that the index is gone.
  *
  * Invariants
- *   1. Memory does not grow with the results.
- *   2. If a revision cannot be matched, for whatever reason, the listeners of that index are dismissed before it is delivered.
- *      Each then reads the revision by itself, or learns that the index is gone.
+ *   1. Memory does not grow with the size of the queries' results.
+ *   2. If a revision cannot be matched against an index, for whatever reason, that index's
+ *      listeners are dismissed before the revision is delivered.
  */
 import { isFailure } from '@kvstore/contract';
 import type { Change, IndexTermsQuery, KeyVersion } from '@kvstore/state-machine';
@@ -24,7 +28,7 @@ import { RecentTerms, termBytes } from './recent-terms.ts';
 const TERM_BYTES_MAX = 4 * 1024 * 1024;
 const READS_MAX = 8;
 const QUERY_BYTES_MAX = 16 * 1024;
-/** The size of a version in a query, without its key. */
+/** The size of one `KeyVersion` in a request to a storage, without its key. */
 const VERSION_BYTES = 10;
 const TIMEOUT_MS = 5_000;
 
@@ -110,13 +114,16 @@ export class LiveQueries {
     for (const [listeners, events] of matches.events) {
       const watched = new WatchedRevision(revision, events);
       delivered += listeners.size;
-      // The events of a dismissed listener are incomplete, and it ignores them.
+      // A listener that was dismissed above ignores this call, so its incomplete events do no harm.
       for (const listener of Array.from(listeners)) listener.onLiveRevision(watched);
     }
     return delivered;
   }
 
-  /** Finds indexes that were removed while none of their keys changed. */
+  /**
+   * Dismisses the listeners of indexes that have been removed. `prepare` notices a removal only
+   * when one of the index's keys changes.
+   */
   async verify(): Promise<void> {
     if (this.#isVerifying) return;
     this.#isVerifying = true;
@@ -190,9 +197,10 @@ export class LiveQueries {
   ): Promise<QueryAnswer<IndexTermsQuery>> {
     const [first] = versions;
     const at = first && { revision: first.revision, logTime: undefined };
-    // Each version is one revision before its change, hence the + 1. The storage must have applied
-    // the last change, so that it knows whether the index was removed before it. Without versions,
-    // it must have reached the revision at which the index became ready.
+    // The storage must have applied the last change, so that it knows whether the index was removed
+    // before that change. Each version is one revision before its change, hence the + 1. Without
+    // versions, the storage must have reached `readyAt`, the revision at which the index became
+    // ready.
     const minRevision = ((versions.at(-1)?.revision ?? build.readyAt - 1) + 1) as Revision;
     const query: IndexTermsQuery = { kind: 'index-terms', build, at, versions };
     return this.#source.query(query, followUp(minRevision), TIMEOUT_MS);
