@@ -1,6 +1,6 @@
 /**
- * The entry that a cursor is on. The key is assembled in a buffer that the next entry overwrites.
- * The value stays where it is, in a block or a memtable, and those bytes never change.
+ * The key-value entry that a cursor is on. The key is assembled in a buffer that the next entry
+ * overwrites. The value stays where it is, in a block or a memtable, and those bytes never change.
  */
 import { assert } from '@kvstore/std';
 import type { PlacedEntry } from './segment/placed-entry.ts';
@@ -17,8 +17,9 @@ const EMPTY_BYTES = new Uint8Array(0);
 const KEY_BYTES = 64;
 
 /**
- * A `valueLength` of -1 means a tombstone. `isSeparated` means that the value is in a value file,
- * and `bytes` holds only a reference to it.
+ * The key is the first `keyLength` bytes of `key`, and the value begins at `valueAt` in `bytes`. A
+ * `valueLength` of -1 means a tombstone. `isSeparated` means that the value is in a value file, and
+ * `bytes` holds only a reference to it.
  */
 export class CursorEntry implements PlacedEntry {
   key = new Uint8Array(KEY_BYTES);

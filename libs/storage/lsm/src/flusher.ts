@@ -25,9 +25,12 @@ export interface SealedMemtable {
   readonly memtable: Memtable;
   /** The last log entry whose writes are in the memtable. */
   readonly position: LogPosition;
-  /** Size of the memtable's entries in the log. */
+  /** The size of the Raft log entries whose writes are in the memtable. */
   readonly logBytes: number;
-  /** The state of the engine's owner (the state machine) after that entry. */
+  /**
+   * The settings that the engine's owner (the state machine) had at `position`, such as the format
+   * of new segments and whether they may be encrypted.
+   */
   readonly owner: OwnerState;
 }
 
@@ -42,8 +45,8 @@ export interface FlusherOptions {
   /** Returns an id higher than that of any earlier segment. */
   nextId(): number;
   /**
-   * Called when `sealed` is durable, with its segment and perhaps a value file. An empty memtable
-   * has none.
+   * Called when `sealed` is durable, with its segment and perhaps a value file. For an empty
+   * memtable, `segments` is empty.
    */
   onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void;
   /** Called once, when flushing has stopped permanently. */
@@ -87,8 +90,9 @@ export class Flusher {
   }
 
   /**
-   * Speeds up flushing. Called when a caller is waiting for the queued memtables, and when a
-   * backlog forms, because a full queue stalls writes.
+   * Speeds up flushing by skipping the pauses that normally leave CPU time for requests. Called
+   * when a caller is waiting for the queued memtables, and when a backlog forms, because a full
+   * queue stalls writes.
    */
   hurry(): void {
     if (this.#queue.length === 0) return;

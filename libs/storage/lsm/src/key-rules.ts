@@ -2,9 +2,9 @@
  * Describes the layout of the stored keys to the engine. The engine's owner (the state machine)
  * defines these rules. They are plain data, because functions cannot be sent to worker threads.
  *
- * The rules say which prefix of a key the Bloom filters cover (its "filter prefix"), which entries
- * are historical versions, and where the owner stores the watermark below which history may be
- * dropped.
+ * The rules say which prefix of a key the Bloom filters cover (its "filter prefix"), which
+ * key-value pairs are historical versions, and where the owner stores the watermark below which
+ * history may be dropped.
  */
 
 export interface KeyRules {
@@ -13,7 +13,7 @@ export interface KeyRules {
    * the whole key.
    */
   readonly filters: readonly FilterRule[];
-  /** If undefined, no entry counts as history, and only overwritten entries are dropped. */
+  /** If undefined, no pair counts as history, and only overwritten pairs are dropped. */
   readonly history?: HistoryRules | undefined;
 }
 
@@ -25,12 +25,15 @@ export interface FilterRule {
 }
 
 /**
- * Every version of a key is an entry of its own, which is never overwritten. Revisions are u64. The
- * watermark is the oldest revision that can still be read.
+ * Each version of a user's key is stored as a separate key-value pair, which is never overwritten.
+ * Revisions are u64. The watermark is the oldest revision that can still be read.
  */
 export interface HistoryRules {
   readonly versions: {
-    /** The first byte of version keys, which end with the complement of the revision. */
+    /**
+     * The first byte of version keys. They end with the bitwise complement of the revision, so that
+     * the newest version sorts first.
+     */
     readonly begins: number;
     /** A value that starts with one of these bytes marks the key as removed at that revision. */
     readonly removed: readonly number[];
@@ -42,7 +45,7 @@ export interface HistoryRules {
      */
     readonly begins: number;
   };
-  /** The entry that holds the state of the owner. It is written with each entry of the log. */
+  /** The key-value pair that holds the owner's state. It is rewritten whenever a log entry is applied. */
   readonly state: {
     readonly key: readonly number[];
     /** Offset of the u64 watermark in its value. */
@@ -50,8 +53,8 @@ export interface HistoryRules {
     /** Offset of the u16 feature level in its value. */
     readonly levelAt: number;
     /**
-     * From this feature level on, every process can read a tree with several levels, and files of
-     * format 2.
+     * From this feature level on, every process can read a multi-level LSM tree, and segment files
+     * of format 2.
      */
     readonly levelOfFormat2: number;
     /** From this feature level on, every process can read encrypted files. Defaults to `levelOfFormat2`. */

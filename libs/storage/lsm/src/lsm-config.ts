@@ -3,14 +3,17 @@ import { assert } from '@kvstore/std';
 import { Compression } from './segment/segment-metadata.ts';
 
 export interface LsmConfig {
-  /** `memtable_size`: when a memtable has this many bytes after an entry, it is sealed. */
+  /**
+   * `memtable_size`: a memtable is sealed when it has this many bytes. The size is checked after
+   * each log entry is applied.
+   */
   readonly memtableBytes: number;
   /**
-   * A memtable is also sealed when its entries take this many bytes of log. This limits how much is
-   * applied again after a crash.
+   * A memtable is also sealed when the Raft log entries applied to it add up to this many bytes.
+   * This limits how much is applied again after a crash.
    */
   readonly memtableLogBytes: number;
-  /** A memtable is also sealed when its first entry is this old. */
+  /** A memtable is also sealed when the first log entry applied to it is this old. */
   readonly memtableAgeMs: number;
   /** `num_memtables`: how many sealed memtables may wait to be flushed, at least 1. */
   readonly numMemtables: number;
@@ -19,8 +22,8 @@ export interface LsmConfig {
   /** `block_cache_size`. 0: no cache. */
   readonly blockCacheBytes: number;
   /**
-   * `tuning: auto`: memory that memtables and the block cache share. The cache gets whatever writes
-   * do not use, but at least `blockCacheBytes`. If 0, the cache has a fixed size.
+   * Under `tuning: auto`, the memory that memtables and the block cache share. The cache gets
+   * whatever writes do not use, but at least `blockCacheBytes`. If 0, the cache has a fixed size.
    */
   readonly poolBytes: number;
   /** `index_cache_size`: cache for block indexes and filters. */

@@ -76,6 +76,7 @@ export class LsmEngine {
   readonly #garbage: FlushGarbage;
   readonly #live: LiveSegments;
   readonly #filterPrefixLength: FilterPrefixLength;
+  /** The current set of memtables and segments, which reads consult. */
   #version: SuperVersion;
   #applied: LogPosition;
   /** Whether the current entry has writes and has not ended. */
@@ -208,8 +209,8 @@ export class LsmEngine {
 
   /**
    * Returns the first pair at or after `from` whose key starts with the first `prefixLength` bytes
-   * of `from`. Bloom filters cover a leading part of each key, its filter prefix. If that part lies
-   * within these bytes, the filters are used to skip segments.
+   * of `from`. Bloom filters cover a leading part of each key, its filter prefix. If the filter
+   * prefix of `from` is no longer than `prefixLength`, the filters are used to skip segments.
    */
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {
     assert(prefixLength <= from.length, 'the prefix must not be longer than its key');
@@ -247,8 +248,8 @@ export class LsmEngine {
   }
 
   /**
-   * Like `scan`, but without copying. The cursor reads one version until it is closed, even if a
-   * compaction replaces its segments.
+   * Like `scan`, but without copying. The cursor reads the same segments until it is closed, even
+   * if a compaction replaces them.
    */
   cursor(bounds: KeyBounds): PairCursor {
     const { from, to, reverse = false } = bounds;
@@ -309,10 +310,10 @@ export class LsmEngine {
   }
 
   /**
-   * Encrypts all plaintext files, and rewraps all data keys in the manifest with `queueRewrappedKeys`. The
-   * segment store must have encryption enabled. Waits like `flush`, and also until snapshots
-   * release their plaintext files. Resolves to false if the owner's state does not allow encryption
-   * yet.
+   * Encrypts all plaintext files, and uses `rewrap` to put all data keys in the manifest under the
+   * current master key. This is unrelated to sealing a memtable. The segment store must have
+   * encryption enabled. Waits like `flush`, and also until snapshots release their plaintext files.
+   * Resolves to false if the owner's state does not allow encryption yet.
    */
   async reseal(rewrap: Rewrap): Promise<boolean> {
     await this.flush();
@@ -453,11 +454,16 @@ export class LsmEngine {
     this.#settleWaiters();
   }
 
+  /**
+   * Reads the settings that follow from the owner's stored state: the watermark (the oldest
+   * readable revision), the segment format, and whether encryption is allowed.
+   */
   #ownerState(): OwnerState {
     const owner = ownerState(this.#options.keys, (key) => this.get(key));
     // Encryption, and segment format 2 which it needs, normally wait for a feature level, so that
     // older versions can read the files. But a new cluster takes writes before its level rises. So
-    // a store created with a key encrypts from the start; no older version has to read it.
+    // a store created with an encryption key encrypts from the start; no older version has to read
+    // it.
     const beganWithKey = this.#options.segments.encrypts && !this.live.segments.some(isPlain);
     return beganWithKey ? { ...owner, format: 2, mayEncrypt: true } : owner;
   }

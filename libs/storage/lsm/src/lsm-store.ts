@@ -173,7 +173,10 @@ export class LsmStore {
     }
   }
 
-  /** Also resolves if the store was replaced meanwhile, because its new content is durable. */
+  /**
+   * Flushes the memtables. Also resolves if the store was replaced meanwhile, because the new
+   * content is already durable.
+   */
   async flush(): Promise<void> {
     const engine = this.#engine;
     try {
@@ -184,7 +187,10 @@ export class LsmStore {
     }
   }
 
-  /** See `LsmEngine.reseal`. If the store is replaced meanwhile, it starts again with the new content. */
+  /**
+   * Encrypts all plaintext files and rewraps all data keys: see `LsmEngine.reseal`. Starts over if
+   * the store is replaced meanwhile.
+   */
   async reseal(rewrap: Rewrap): Promise<boolean> {
     for (;;) {
       await this.#replacing;
@@ -259,13 +265,13 @@ export class LsmStore {
     return this.#options.files.incoming.clear();
   }
 
-  /** Marks the data as not trusted. When this resolves, the mark survives a crash. */
+  /** Marks the data as not trusted. When this resolves, the fence survives a crash. */
   fence(reason: Error): Promise<void> {
     this.#damage = reason;
     return this.#queueFenceUpdate((files) => files.fence(reason.message));
   }
 
-  /** Removes the mark: the data can be trusted. */
+  /** Removes the fence: the data can be trusted. */
   unfence(): Promise<void> {
     this.#damage = undefined;
     return this.#queueFenceUpdate((files) => files.unfence());

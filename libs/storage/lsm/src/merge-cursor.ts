@@ -1,6 +1,7 @@
 /**
- * Merges sorted cursors with a binary heap on (key, age). If several entries have the same key,
- * only the newest is returned. Tombstones are returned, too; the reader hides them.
+ * Merges sorted cursors, one for each layer of the store, with a binary heap on (key, age). A `Run`
+ * is a cursor in that heap. If several entries have the same key, only the newest is returned.
+ * Tombstones are returned, too; the reader hides them.
  *
  * A cursor leaves the heap when it leaves the bounds. So all keys in the heap begin with the common
  * prefix of the bounds, and comparisons start after that.
@@ -59,8 +60,9 @@ export class MergeCursor implements Cursor {
   }
 
   /**
-   * When ascending, a positive `sharing` skips all keys that begin with that many bytes of the
-   * current key.
+   * Moves to the next key. `sharing` is a prefix length: if it is positive, all keys that share
+   * their first `sharing` bytes with the current key are skipped. A reverse merge ignores
+   * `sharing`.
    */
   next(sharing = 0): void {
     const skipLength = this.#reverse ? 0 : sharing;

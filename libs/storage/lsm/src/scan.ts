@@ -1,6 +1,6 @@
 /**
- * Reads the pairs within bounds: in place with a `PairCursor`, or as objects with `pairsOf`. The
- * contract is documented on the state machine's `OrderedStore`.
+ * Reads the key-value pairs within bounds: without copying through a `PairCursor`, or as objects
+ * through `pairsOf`. The contract is documented on the state machine's `OrderedStore`.
  */
 import { assert } from '@kvstore/std';
 import type { CursorEntry, Referrer } from './cursor-entry.ts';
@@ -24,11 +24,14 @@ export interface KeyBounds {
 export interface ScanBounds extends KeyBounds {
   /** The pairs are read once, so their blocks are not worth a place in the block cache. */
   readonly isOnePass?: boolean;
-  /** Returns a prefix length. Later pairs that share a prefix of that length with `key` are skipped. */
+  /**
+   * Called with each key that the scan has yielded, and returns a length n. The following pairs
+   * whose keys begin with the same n bytes are skipped. 0 skips nothing.
+   */
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
 }
 
-/** The engine's side of a cursor. */
+/** A cursor's hold on the engine's segments. Unrelated to the leases of keys. */
 export interface CursorLease {
   /** Whether nothing was written since the cursor was opened. */
   isCurrent(): boolean;
@@ -61,6 +64,7 @@ export class PairCursor {
     this.#hasBegun = true;
     for (; !merged.done; merged.next()) {
       const { entry } = merged;
+      // A negative length marks a tombstone.
       if (entry.valueLength >= 0) return entry;
     }
     this.close();

@@ -10,9 +10,9 @@ import { TurnTime } from './turn-time.ts';
 type Answer = (startMs: number) => void;
 
 /**
- * After a turn has used up its time slice, this many turns run no answers. Other requests need
- * several turns each, and would otherwise be delayed by a slice in every one. If there are no other
- * requests, these turns take almost no time.
+ * After a turn has used up its time slice, this many turns run no answers. Any other request takes
+ * several turns to complete, and would otherwise wait for a whole slice in each of those turns. If
+ * there are no other requests, these turns take almost no time.
  */
 const YIELDED_TURNS = 8;
 const WAITING_MAX = 1024;

@@ -75,7 +75,10 @@ export class Beacons {
     this.#publishIfDue(restMs > 0 ? RESTING_INTERVAL_MS : UNCHANGED_INTERVAL_MS);
   }
 
-  /** Called when another storage looks for a snapshot and may not know the state of this one. */
+  /**
+   * Called when another storage looks for a storage to take a snapshot from, and may have missed
+   * this one's last beacon.
+   */
   onSnapshotSearch(): void {
     this.#publishIfDue(CHANGED_INTERVAL_MS);
   }

@@ -1,11 +1,11 @@
 /**
  * Closes the gap between what this replica has applied and what it knows to be committed.
  *
- * Entries broadcast by the leader may get lost. When the target is above what is applied and
- * nothing was applied for `PULL_DELAY_MS`, entries are pulled: from the consensus of the local node,
- * then of the others in turn, then from the archive. After a full round without success there is a
- * pause. After two such rounds, if consensus says that its log begins above the needed entry, a
- * snapshot is requested.
+ * Entries broadcast by the leader may get lost. If committed entries are missing and nothing was
+ * applied for `PULL_DELAY_MS`, they are pulled. A round tries each source once: the consensus of
+ * the local node, those of the other nodes, and the archive. After a full round without success
+ * there is a pause. After two such rounds, if consensus says that its log begins above the needed
+ * entry, a snapshot is requested.
  */
 import { Limits, type LogEntry } from '@kvstore/contract';
 import { logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -37,6 +37,7 @@ const ROUNDS_BEFORE_SNAPSHOT = 2;
 export class CatchUp {
   readonly #options: CatchUpOptions;
   #target: LogIndex = logIndex(0);
+  /** The applied index when the timer for `#check` was set. Undefined while no timer is pending. */
   #appliedWhenArmed: LogIndex | undefined;
   #pulling = false;
   #sourceIndex = 0;
@@ -86,8 +87,8 @@ export class CatchUp {
       const reply = await pulls.pull(node, start, 1);
       if (reply === undefined) continue;
       if (reply.entries[0]?.index === start) return start;
-      // Ignore a `firstIndex` equal to `start`: a member that has just joined reports that too, but
-      // has no entries yet.
+      // Ignore a log that claims to begin at index 1 but did not return that entry. Such a reply
+      // comes from a member that has just joined, and has no entries yet.
       const { firstIndex } = reply;
       if (firstIndex > start && (first === undefined || firstIndex < first)) first = firstIndex;
     }

@@ -1,10 +1,11 @@
 /**
- * Continuously compares the data of the storages, slice by slice. Nothing else detects a storage
- * that applied the log incorrectly, or whose data changed without breaking a checksum.
+ * Continuously compares the data of the storages, one slice (a range of stored keys) at a time. A
+ * pass covers all slices. Nothing else detects a storage that applied the log incorrectly, or whose
+ * data changed without breaking a file's checksum.
  *
- * The storage on the leader's node asks the others for their checksums. If a checksum differs, it
- * notifies all storages. Each storage then compares that slice itself (a recheck, requested by a
- * `look` message), and decides only about itself: it discards its data if that differs from the
+ * The storage on the leader's node asks the others for their checksums ("sums") of a slice. If one
+ * differs, that storage sends the others a `look` message. Each storage then repeats the comparison
+ * (a recheck), and decides only about itself: it discards its data if that differs from the
  * majority's. So a faulty storage cannot get a correct one rebuilt.
  *
  * Invariants
@@ -12,9 +13,9 @@
  *      later revision if there is one.
  *   2. A silent member counts for neither side. While it could tip the result, no data is
  *      discarded.
- *   3. If no majority has the same data, all storages stop, and keep reminding the others for a
- *      while. A storage started later ignores the reminders, because an operator has chosen to keep
- *      its data.
+ *   3. If no majority has the same data, all storages stop serving, and repeat their `look` for a
+ *      while as a reminder. A storage started later ignores the reminders, because an operator has
+ *      chosen to keep its data.
  *   4. At most one pass and one recheck run at a time. `SliceSums` limits their share of the
  *      thread.
  */
@@ -51,7 +52,7 @@ export interface ComparisonOptions extends SliceSumsOptions {
   readonly memberCount: () => number;
   /** The other members whose storages have sent a beacon recently. */
   readonly peers: () => readonly NodeId[];
-  /** The pause between two passes over the whole state. */
+  /** The pause between two passes over the whole state. `Infinity` disables the passes. */
   readonly restMs: number;
   /** Whether this storage serves nothing because no majority has the same data. */
   readonly hasNoMajority: () => boolean;
@@ -171,6 +172,8 @@ export class Comparison {
     let reply: CompareReply = { kind: 'unavailable' };
     if (sum !== undefined) reply = { kind: 'sum', pairs: sum.pairs, hash: sum.hash };
     else if (hasNoMajority()) {
+      // In the reply, `sinceMs` is a duration: how long ago this storage found that there is no
+      // majority.
       const sinceMs = Math.floor(clock.monotonicMs() - this.#noMajoritySinceMs);
       reply = { kind: 'no-majority', sinceMs };
     }
@@ -241,6 +244,7 @@ export class Comparison {
     });
     for (const node of peers()) {
       const frame = frames.seal(FrameKind.compareRequest, term(0), body);
+      // Comparison requests use the same subject as snapshot requests, with a different frame kind.
       bus.publish(subjects.storage(node, StorageOperation.snapshot), frame);
     }
   }
@@ -348,7 +352,10 @@ export class Comparison {
     };
   }
 
-  /** The sum of another storage, as text. Undefined if it cannot compute it. */
+  /**
+   * Asks the storage of `node` for its checksum, as text. Returns undefined if that storage does
+   * not answer or cannot compute the checksum.
+   */
   async #ask(node: NodeId, request: SumRequest, timeoutMs: number): Promise<string | undefined> {
     const { bus, frames, subjects, clock } = this.#options;
     const frame = frames.seal(FrameKind.compareRequest, term(0), encodeCompareRequest(request));

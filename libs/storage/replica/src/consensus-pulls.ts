@@ -54,8 +54,9 @@ export class ConsensusPulls {
   }
 
   /**
-   * Tells the leader that this storage has readers (see `Readers`). The notice is encoded as an
-   * empty pull: index 0, and 0 bytes.
+   * Tells the leader that this storage has readers, such as watches, so that the leader sends it
+   * each committed entry promptly (see `Readers`). The notice is encoded as an empty pull: index 0,
+   * and 0 bytes.
    */
   reportReaders(leader: NodeId): void {
     const { bus, frames, subjects } = this.#options;
@@ -64,7 +65,10 @@ export class ConsensusPulls {
     bus.publish(subject, frames.seal(FrameKind.pull, term(0), body));
   }
 
-  /** The reply has at least one entry if the node has one. Undefined when it does not answer. */
+  /**
+   * Pulls entries from index `from` on. The reply has at least one entry if the node has one.
+   * Returns undefined if the node does not answer, or belongs to another cluster.
+   */
   async pull(node: NodeId, from: LogIndex, maxBytes: number): Promise<PullReply | undefined> {
     const { bus, frames, subjects } = this.#options;
     this.sent += 1;

@@ -22,9 +22,9 @@ import { SLICE_MS, TurnTime } from './turn-time.ts';
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /**
- * After a slow entry, this many entries are read ahead. For keys that are already cached, reading
- * ahead only wastes time, up to 25%. So an entry that needed no file read counts once per command,
- * which ends reading ahead sooner.
+ * After a slow entry, the keys of this many further entries are read ahead. If the keys are already
+ * cached, that wastes up to 25% of the time. So an entry that needed no file read lowers the
+ * remaining count by its number of commands, instead of by one.
  */
 const READ_AHEAD_ENTRIES = 1_000;
 

@@ -3,14 +3,12 @@
  * it cannot (the store is "fenced"). `Recovery` carries out the steps. The replica only asks what
  * it may do.
  *
- *     sound, pulling ── fence ─► found ── handle ─► asking ── a snapshot is installed ─► sound
- *                                  ▲                 │ │
- *                                  └───── fence ─────┘ └─ no snapshot ─► pulling ── caught up ─► sound
- *
- * A state may allow three things. Access: the store may be read and written. Live entries are
- * applied, the hash chain is compared with the leader's, and beacons (status messages) report the
- * next expiry. Pull: missing entries are requested. Serve: reads, outcome queries and snapshot
- * requests are answered, and beacons say healthy.
+ * A state may allow three things:
+ *   - Access (`takes`): the store may be read and written. So entries from _live_ are applied, the
+ *     chain is compared with the leader's, and beacons report the next expiry.
+ *   - Pull (`pulls`): missing entries are requested.
+ *   - Serve (`serves`): reads, outcome queries and snapshot requests are answered, and beacons say
+ *     healthy.
  *
  * `keeps` is true while the store still holds the untrusted data.
  *
@@ -21,11 +19,18 @@
  *   pulling   the store is filled from the start of the log    yes             yes    no
  *   any       while the store is being replaced                no              no     no
  *
+ * Transitions
+ *   any              ─► found      `fence`
+ *   found            ─► asking     `attend`
+ *   asking           ─► pulling    `startPulling`, if there is no snapshot
+ *   asking, pulling  ─► sound      `onReplaced`, when a snapshot is installed
+ *   pulling          ─► sound      `onCaughtUp`
+ *
  * Invariants
  *   1. A replica that may serve may also pull, and one that may pull may also access the store.
  *      Untrusted data that is still in the store is not touched until it is replaced.
- *   2. Damage that is found while earlier damage is being handled is handled as well: only `attend`
- *      leaves `found`.
+ *   2. Only `attend` leaves `found`. So damage that is found while earlier damage is being handled
+ *      is handled as well.
  */
 import { assert } from '@kvstore/std';
 

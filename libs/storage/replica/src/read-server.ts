@@ -2,9 +2,10 @@
  * Answers reads and outcome queries once the replica has applied what they wait for. Each is answered from the state between
  * two entries.
  *
- * Reads that are not in a cache come from the disk, and the thread waits for it. So an answer ends
- * when its time is up, and the gateway asks again for the rest. Once an event-loop turn has used up
- * its time for answers, further requests wait for a later turn.
+ * Reads that are not in a cache come from the disk, and the thread waits for it. So each request
+ * has a time limit. The reply covers the reads done by then, and the gateway asks again for the
+ * rest. Once an event-loop turn has used up its time for answers, further requests wait for a later
+ * turn.
  */
 import {
   AnswerKind,

@@ -7,8 +7,8 @@
  * because even a status request makes one. Linearizable reads need no report: the leader sends the
  * entries that they need when it answers their read-index request.
  *
- * Invariant: the first reader after a pause is reported immediately, and a new leader is told
- * immediately about recent readers.
+ * Invariant: the first reader after a pause is reported immediately, and recent readers are
+ * reported to a new leader immediately.
  */
 import type { Clock, NodeId } from '@kvstore/std';
 import type { Awaited } from './waiters.ts';

@@ -14,6 +14,10 @@ export interface RebuildOptions {
   readonly receiver: Pick<SnapshotReceiver, 'receive' | 'cancel' | 'bytes'>;
   readonly clock: Clock;
   readonly timers: Timers;
+  /**
+   * Returns the number that identifies the founded cluster. Undefined until a new storage has
+   * learned it from a mark.
+   */
   readonly clusterTag: () => number | undefined;
   readonly applied: () => LogIndex;
   readonly onInstalled: (source: NodeId) => void;
@@ -24,6 +28,7 @@ const PAUSE_MS = 1_000;
 const RECENT_FAILURE_MS = 10_000;
 /** The maximum number of transfers from one source within an attempt. */
 const TRANSFERS_MAX = 32;
+/** The outcomes after which a transfer may resume at the same source. */
 const INTERRUPTIONS: ReadonlySet<ReceiveOutcome> = new Set([
   ReceiveOutcome.lost,
   ReceiveOutcome.busy,

@@ -4,9 +4,9 @@
  *
  * The fence is persisted first, so that the data is not trusted again after a crash. Then the other
  * storages are asked for a snapshot, which replaces the data. If there is none, and the log is
- * available from its first entry, the log is pulled instead. The old data stays in the store
- * (`fence.keeps`) until one of the two is possible, because it may be the only copy of some
- * entries, and is mostly readable.
+ * available from its first entry, the log is pulled instead. The old data stays in the store until
+ * a snapshot or the log can replace it: it is mostly readable, and may be the only copy of some
+ * entries. `fence.keeps` is true while that data is there.
  */
 import type { Beacon, Bus, FrameCodec, Mark, Subjects } from '@kvstore/contract';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -51,7 +51,10 @@ export interface RecoveryOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Minimum time between two fences: a disk that damages all data will keep doing so. */
+/**
+ * The pause before a rebuild that starts this soon after the previous one, so that a failing disk
+ * does not cause rebuilds in a tight loop.
+ */
 const FENCE_PAUSE_MS = 10_000;
 /** Rounds in which a fenced storage asks for a snapshot before it pulls the log. */
 const FENCED_TRIES = 2;
@@ -148,8 +151,9 @@ export class Recovery {
     abortReadsAndTransfers();
     onBeaconChange();
     this.#rebuild.giveUp();
-    // If no majority of the storages agrees on the data, only persist the fence. The others' data
-    // is no more trustworthy, and they may still offer snapshots because they have not noticed yet.
+    // If no majority of the storages agrees on the data, only persist the fence. Storages that have
+    // not noticed the disagreement may still offer snapshots, but their data is no more trustworthy
+    // than ours.
     if (!canRebuild) this.#options.store.fence(why).catch(onFatal);
     else if (!this.#isRunning) this.#run().catch(onFatal);
   }
@@ -174,6 +178,8 @@ export class Recovery {
     this.#isRunning = true;
     try {
       while (this.fence.state.kind === 'found' && !this.#stopped) {
+        // `attend` moves the fence from `found` to `asking`, the state in which snapshots are
+        // requested.
         const why = this.fence.attend();
         await store.fence(why);
         await this.#pauseBetweenRecoveries();

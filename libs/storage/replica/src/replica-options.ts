@@ -12,16 +12,19 @@ export interface ReplicaOptions {
   readonly group: string;
   readonly incarnation: number;
   readonly secret: FrameSecret;
-  /** Replaces the MAC in frames that stay within this process. See `FrameIdentity`. */
+  /** A value that frames carry instead of a MAC while they stay within this process. See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
-  /** Tag of the founded cluster to which the data belongs. Undefined if not known yet. */
+  /** A number that identifies the founded cluster to which the data belongs. Undefined if not known yet. */
   readonly clusterTag: number | undefined;
   /**
    * Nodes from which entries can be pulled before the first mark (the leader's commit announcement)
    * arrives, the local one first.
    */
   readonly consensusNodes: readonly NodeId[];
-  /** Read when no consensus process has an entry any more. */
+  /**
+   * The log archive, from which the replica pulls entries that all consensus processes have
+   * compacted away.
+   */
   readonly archive?: EntryArchive;
   readonly lanes: Lanes;
   readonly store: ReplicaStore;
@@ -32,7 +35,10 @@ export interface ReplicaOptions {
    * missing or the store is busy. Entries that do not fit are dropped, and pulled later.
    */
   readonly aheadBytesMax?: number;
-  /** The pause between two full comparisons with the other storages. `Infinity` disables them. */
+  /**
+   * The pause between two full comparisons of this storage's data with that of the other storages.
+   * `Infinity` disables them.
+   */
   readonly comparisonRestMs?: number;
   readonly entryMonitor?: EntryMonitor;
   readonly clock: Clock;

@@ -1,13 +1,14 @@
 /**
- * The engine under a replica: an `OrderedStore` that persists whole entries in order. Implemented by the LSM engine and, in
- * memory, by `testing`. Both pass the conformance suite there.
+ * The engine under a replica: an `OrderedStore` that persists the effects of whole log entries, in
+ * order. Implemented by the LSM engine and, in memory, by `testing`. Both pass the conformance
+ * suite there.
  */
 import type { LogPosition } from '@kvstore/std';
 import type { OrderedStore } from '@kvstore/state-machine';
 
 export interface CacheStatistics {
   readonly bytes: number;
-  /** Lookups that found their entry. */
+  /** Lookups that were answered from the cache. */
   readonly hits: number;
   readonly misses: number;
 }
@@ -49,7 +50,7 @@ export interface ReplicaStoreStatistics {
   readonly compactionError: string | undefined;
   /** The error of the last flush while it is being retried, for example a full disk. */
   readonly flushError: string | undefined;
-  /** Snapshots that other storages hold. */
+  /** The number of snapshots of this store that are open for other storages. */
   readonly snapshots: number;
 }
 
@@ -60,7 +61,10 @@ export interface StoreSnapshot {
   readonly manifest: Uint8Array;
   /** Sizes of the files, in the order of the manifest. */
   readonly files: readonly number[];
-  /** True also when the store was replaced. Then nothing can be read any more. */
+  /**
+   * True after `release`, or after the store's data was replaced. The snapshot can then no longer
+   * be read.
+   */
   readonly isReleased: boolean;
   /** The result is shorter than `length` only at the end of the file. The caller owns it. */
   read(file: number, offset: number, length: number): Promise<Uint8Array>;
@@ -81,8 +85,9 @@ export interface IncomingSnapshot {
    */
   finish(file: number): Promise<boolean>;
   /**
-   * Replaces all data of the store in one step, once every file is finished. Nothing may read or write the store meanwhile.
-   * If it rejects, the store has its old data, as far as that was durable.
+   * Replaces all data of the store in one step, once every file is finished. Nothing may read or
+   * write the store meanwhile. If the promise rejects, the store keeps the durable part of its old
+   * data.
    */
   install(): Promise<void>;
 }
@@ -95,7 +100,7 @@ export interface ReplicaStore extends OrderedStore {
   /** Called whenever a flush has made `durable` grow. */
   onDurable: () => void;
   readonly statistics: ReplicaStoreStatistics;
-  /** Changes whenever a read had to go to a file. Cheap to read. */
+  /** A counter that changes whenever a read had to go to a file. Checking the counter is cheap. */
   readonly fileReads: number;
   /**
    * Ends the entry at `position` and makes its writes one unit. `logBytes` is the size of its body. May seal the memtable,
@@ -126,15 +131,16 @@ export interface ReplicaStore extends OrderedStore {
   dropIncoming(): Promise<void>;
   /**
    * Marks the store as fenced. Resolves when that is durable, so that no later start trusts the
-   * data. The data stays, and is kept aside when it is replaced.
+   * data. The data stays in place. When it is later replaced, a copy is kept for an operator to
+   * examine.
    */
   fence(why: Error): Promise<void>;
   /** Marks the data as trusted again. Resolves when that is durable. */
   unfence(): Promise<void>;
   /**
    * Fences the store and empties it, which resets it to the start of the log. The old data is moved
-   * aside for an operator to examine. Only the first such copy is kept until `unfence`; later data
-   * is deleted. Nothing may read or write the store meanwhile.
+   * aside for an operator to examine. If a copy was already set aside during this fence, the data
+   * is deleted instead. Nothing may read or write the store meanwhile.
    */
   setAside(why: Error): Promise<void>;
   /** Flushes, unless the store is fenced, and closes it. */

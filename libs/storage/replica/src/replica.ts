@@ -1,7 +1,7 @@
 /**
  * The replica: one node's copy of the data of one group.
  *
- * The replica applies committed entries in order. They arrive on the live lane (the leader's
+ * The replica applies committed entries in order. They arrive on the subject _live_ (the leader's
  * broadcast), and lost entries are pulled. The leader announces its commit index in "marks", and
  * storages report their state in "beacons". The replica sends write outcomes to the gateways that
  * chose it as their "home". It serves reads and outcome queries once it has applied the entries
@@ -374,6 +374,8 @@ export class Replica {
     if (!this.#hasOwnTag(live.clusterTag)) return;
     const { applied } = this.#options.store;
     if (live.entry.index <= applied.index) {
+      // The entry may have been pulled before it arrived live. Only the live message has the routes
+      // to the gateways, so the outcomes were kept until now.
       const pulled = this.#pulledOutcomes.take(live.entry);
       if (pulled !== undefined) this.#sendOutcomes(live.routes, pulled);
       return;
@@ -436,7 +438,11 @@ export class Replica {
     if (isOther && !received.body.healthy && this.#isServing) this.#beacons.onSnapshotSearch();
   }
 
-  /** Whether the store may be read and written: only while this storage follows its own cluster. */
+  /**
+   * Whether the replica takes entries, and may read its store. False while its cluster is unknown
+   * or another cluster claims this node, while the store holds untrusted data or is being replaced,
+   * and after a stop. Serving reads needs more: see `#isServing`.
+   */
   get #takes(): boolean {
     const isOurs = !this.#hasForeignData && this.#clusterTag !== undefined;
     return isOurs && !this.#stopped && this.#fence.takes;
@@ -567,8 +573,8 @@ export class Replica {
       return undefined;
     }
     this.#count(entry, applied, startMs);
-    // The entry monitor treats any process exit as a crash caused by a heavy entry, until that
-    // entry is durable. So flush right after one.
+    // The entry monitor detects entries whose work is so heavy that they crash the process. It
+    // blames any exit on a heavy entry that is not durable yet. So flush right after such an entry.
     if (this.#stateMachine.lastEntryWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
       this.#options.store.flush().catch((error: unknown) => this.failed(error));
     }
@@ -592,7 +598,11 @@ export class Replica {
     for (const { commands } of batches) this.counters.recentCommands += commands.length;
   }
 
-  /** Reports a higher feature level. Not called any more once the state has the level of this build. */
+  /**
+   * Records the entry's session names for `statusWithSessions`, and sends a notice if the entry has
+   * raised the feature level above `before`. No longer called once the state has the level of this
+   * build.
+   */
   #reportFeatureLevel(before: number, routes: readonly OutcomeRoute[], applied: Applied): void {
     this.#sessionNames.recordEntry(routes, applied);
     const { featureLevel: level, revision } = this.#stateMachine;
@@ -602,8 +612,8 @@ export class Replica {
 
   /**
    * Refuses an entry that does not continue the chain: either the entry or the local data is wrong.
-   * The entry is suspected first, because a wrong live entry reaches every storage, and all of them
-   * would discard their data.
+   * The entry is suspected first, and is pulled again. A wrong live entry reaches every storage, so
+   * if each blamed its own data, all would discard their data together.
    */
   #refuseEntry(index: LogIndex, why: DivergedError, node: NodeId | undefined): void {
     this.counters.entriesRefused += 1;
@@ -692,6 +702,7 @@ export class Replica {
       stateMachine: () => this.#stateMachine,
       appliedPosition: () => this.#reached(),
       need: (index: LogIndex) => this.#catchUp.need(index),
+      // Returns true if the error fails only one read, and the replica can go on serving.
       tryConfineError: (error: unknown) => {
         const { store, onNotice } = this.#options;
         if (!concernsOneRead(error) || store.isDamage(error)) return false;

@@ -54,6 +54,7 @@ export function whenReached(
     done(ReadStatus.behind);
     return;
   }
+  // `add` returns false if too many reads are already waiting.
   const waits = waiters.add(awaited, waitMs, (reached) => {
     done(reached ? ReadStatus.served : ReadStatus.behind);
   });

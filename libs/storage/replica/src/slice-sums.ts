@@ -1,7 +1,7 @@
 /**
- * Computes checksums over slices of the state, for this storage and for others that compare their
- * data with it. The same thread applies entries and answers reads, so a checksum is computed in
- * steps of 1 ms, with pauses that limit its share of the thread's time.
+ * Computes checksums over slices (ranges of stored keys) of the state, for this storage and for
+ * others that compare their data with it. The same thread applies entries and answers reads, so a
+ * checksum is computed in steps of 1 ms, with pauses that limit its share of the thread's time.
  *
  * Entries may be applied between steps, because a slice is read at a fixed revision. But part of
  * the state keeps no history (`hasNoRevision`). Such a slice is summed in a single step, and only
@@ -16,6 +16,7 @@ import type { Waiters } from './waiters.ts';
 
 export interface SliceSumsOptions {
   readonly store: ReplicaStore;
+  /** The replica, as seen by the code that answers reads. */
   readonly served: Served;
   readonly waiters: Waiters;
   readonly clock: Clock;
@@ -94,9 +95,12 @@ export class SliceSums {
 
   #begin(request: SumRequest): StateSum | undefined {
     const { store, served } = this.#options;
+    // `request` is passed twice: as the point in history to read at, and as the limits of the
+    // slice.
     const sum = new StateSum(store, request.from, request, request);
     if (!hasNoRevision(request.from)) return sum;
     if (served.appliedPosition().index !== request.index) return undefined;
+    // The callback says when to pause, so this call sums the whole slice in one step.
     sum.run(() => false);
     return sum;
   }

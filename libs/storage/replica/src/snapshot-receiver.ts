@@ -3,14 +3,14 @@
  * and the data files are numbered from 1.
  *
  * Invariants
- *   1. A snapshot is installed only if consensus has confirmed its hash chain at its position, and
- *      it ends above what this storage has applied.
+ *   1. A snapshot is installed only if it ends above what this storage has applied, and consensus
+ *      has confirmed the snapshot's chain.
  *   2. One piece is in memory at a time. Every file is verified before any becomes live.
  *   3. Received pieces are kept for the next attempt, from any source.
  *   4. During a long transfer, the entries after the snapshot may be compacted out of the log, so
- *      that a newer snapshot is needed. A large snapshot is then not installed, because its files
- *      could no longer be reused. Instead, the same source is asked for a newer one, and only the
- *      additional files are fetched.
+ *      that a newer snapshot is needed. A large snapshot is then not installed, because the next
+ *      transfer can reuse its files only while they are not installed. Instead, the same source is
+ *      asked for a newer snapshot, and only the additional files are fetched.
  */
 import {
   type Bus,
@@ -236,7 +236,11 @@ export class SnapshotReceiver {
     throw new AttemptAborted(ReceiveOutcome.damaged);
   }
 
-  /** Checks the chain against the newest mark, or against the log of any consensus process at that index or the next. */
+  /**
+   * Checks the snapshot's chain against the newest mark, or against the log of any consensus
+   * process. A log that lacks the snapshot's last entry can still confirm the chain through the
+   * next entry, whose chain is computed from it.
+   */
   async #confirmChain(position: LogPosition): Promise<void> {
     const { pulls, marked } = this.#options;
     const mark = marked();
@@ -333,7 +337,7 @@ function outcomeOfRefusal(reason: SnapshotRefusal): ReceiveOutcome {
   }
 }
 
-/** Maps an error to an outcome. Rethrows errors that are not the fault of a source. */
+/** Maps an error to an outcome. Rethrows errors that have no outcome, after which the process must stop. */
 function outcomeOf(error: unknown): ReceiveOutcome {
   if (error instanceof AttemptAborted) return error.outcome;
   if (error instanceof BusError) return ReceiveOutcome.lost;

@@ -2,8 +2,9 @@
  * Sends snapshots of this storage to other storages. A receiver opens a transfer and reads pieces
  * of its files. File 0 is the manifest, and the data files are numbered from 1.
  *
- * At most two transfers are open, one per receiver. Each keeps its files for at most an hour, and
- * expires when nothing was read for half a minute. At most four reads run at a time.
+ * At most two transfers are open in total, and at most one per receiver. Each keeps its files from
+ * being deleted for at most an hour, and expires when nothing was read for half a minute. At most
+ * four reads run at a time.
  */
 import {
   type BusMessage,

@@ -1,7 +1,7 @@
 /**
- * The time that one kind of work may take in a turn of the event loop. Everything else on the
- * thread waits until the turn ends, so work that may be long is split into pieces, such as
- * answering one request or applying one entry.
+ * Limits one kind of work to a time slice (`SLICE_MS`) in each turn of the event loop. Everything
+ * else on the thread waits until the turn ends, so work that may be long is split into pieces, such
+ * as answering one request or applying one entry.
  *
  * Invariant: no piece begins in a turn in which the earlier ones have taken `SLICE_MS`.
  *
@@ -48,7 +48,10 @@ export class TurnTime {
     }
   }
 
-  /** Calls `onRenewed` at the end of this turn, or later if the time slice is used up. */
+  /**
+   * Schedules the reset of the used time, and the call of `onRenewed`. Both happen at the end of
+   * this turn, or after `restingTurns` turns if the time slice is used up.
+   */
   scheduleRenewal(): void {
     if (this.#isRenewalScheduled) return;
     this.#isRenewalScheduled = true;

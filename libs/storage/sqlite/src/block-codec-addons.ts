@@ -2,7 +2,8 @@
  * Snappy and LZ4 in their standard block formats, using the packages `snappy` and `lz4-napi`. Each
  * is a native addon, which is loaded on first use.
  *
- * Both allocate as much memory as a block claims, so the claim is checked here first.
+ * Both addons allocate whatever uncompressed length a block states, so that length is checked here
+ * first.
  */
 import { createRequire } from 'node:module';
 import { DiskError } from '@kvstore/std';

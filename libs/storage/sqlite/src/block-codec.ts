@@ -42,7 +42,8 @@ function looksRandom(compression: Compression, bytes: Uint8Array): boolean {
   if (bytes.length < SAMPLED_BYTES_MIN) return false;
   const samples = new Uint8Array(SAMPLES * SAMPLE_BYTES);
   for (let n = 0; n < SAMPLES; n++) {
-    // Sample the middle of each part, because a block begins with a key.
+    // Divide the block into equal parts, and sample the middle of each. The start of the block
+    // holds a key, not the value.
     const at = Math.floor(((n + 0.5) * bytes.length) / SAMPLES);
     samples.set(bytes.subarray(at, at + SAMPLE_BYTES), n * SAMPLE_BYTES);
   }

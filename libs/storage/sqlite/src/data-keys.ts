@@ -3,8 +3,8 @@
  * key, and `secret` is the unwrapped key. A segment's "bounds" are the first and last database key
  * in it.
  *
- * Every live file's key is unwrapped before the file is used. So reads, flushes and merges never
- * wait for the keyring, and never fail because of a missing key.
+ * Every live file's data key is unwrapped before the file is used. So reads, flushes and merges
+ * never wait for the keyring, and never fail because of a missing key.
  */
 import {
   decodeWrappedKey,
@@ -29,14 +29,14 @@ type KeyedFile = Pick<SegmentMetadata, 'dataKey' | 'bytes'>;
 type Bounds = Pick<SegmentMetadata, 'firstKey' | 'lastKey'>;
 
 /**
- * A fixed nonce is safe: the key is derived with the file's SHA-256 as the salt, so it only ever
- * encrypts these bounds.
+ * A fixed nonce is safe: the cipher's key is derived with the file's SHA-256 as the salt, so that
+ * key only ever encrypts the bounds of this one file.
  */
 const BOUNDS_NONCE = new Uint8Array(NONCE_BYTES);
 
 export class DataKeys {
   readonly #keyring: Keyring | undefined;
-  /** Keyed by id, which does not change when a key is rewrapped. */
+  /** The unwrapped data keys by id. An id does not change when its key is rewrapped. */
   readonly #secrets = new Map<string, Uint8Array>();
   /**
    * A cache of encrypted bounds. Each manifest commit computes a checksum over all segments, and
@@ -84,7 +84,7 @@ export class DataKeys {
     return secret;
   }
 
-  /** Encrypts the first and last key of a segment for the manifest. The result is deterministic. */
+  /** Encrypts the bounds of a segment for the manifest. The result is deterministic. */
   encryptBounds(segment: SegmentMetadata, dataKey: Uint8Array): Uint8Array {
     let encrypted = this.#bounds.get(segment);
     if (encrypted === undefined) {

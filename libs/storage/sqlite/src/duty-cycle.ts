@@ -54,6 +54,7 @@ export class DutyCycle {
    */
   pauseIfDue(): boolean {
     if (performance.now() - this.#sliceStartMs < SLICE_MS) return false;
+    // Sleeps only if the state is THROTTLED. Otherwise the call returns 'not-equal' at once.
     const waitResult = Atomics.wait(this.#state, 0, THROTTLED, PAUSE_MS);
     if (Atomics.load(this.#state, 0) === CANCELLED) throw new Error('the work was cancelled');
     this.#sliceStartMs = performance.now();

@@ -91,6 +91,8 @@ export class EngineDirectory implements EngineFiles {
       for (const name of [directory, `${directory}/segments`]) {
         await withDiskErrors('opening the storage', () => access(join(root, name), constants.W_OK));
       }
+      // The files of a snapshot that was just installed were verified on arrival, and need no
+      // second check.
       const verified = this.incoming.takeAdopted();
       segments.verify(recovered.segments.filter(({ file }) => !verified.has(file))).catch(onDamage);
       return { segments, manifest, recovered };
@@ -128,7 +130,8 @@ export class EngineDirectory implements EngineFiles {
   async #writeFence(why: string): Promise<void> {
     this.#fence ??= await readFence(this.#markerPath);
     const { aside = '' } = this.#fence ?? {};
-    // Already fenced. An empty name means that the marker is missing or cannot be parsed.
+    // A reserved name means that the directory is already fenced. The name is empty if the file
+    // `g0.fenced` is missing or cannot be parsed.
     if (aside !== '') return;
     const fence = { aside: await this.#unusedAsideName(), why };
     await writeFence(this.#markerPath, fence);
@@ -214,7 +217,10 @@ export class EngineDirectory implements EngineFiles {
   }
 }
 
-/** Runs a step that does not use `Disk`, and turns its errors into `DiskError`, too. */
+/**
+ * Runs a step that calls the file system directly, and converts its errors to `DiskError`, as
+ * `Disk` does.
+ */
 async function withDiskErrors<Result>(what: string, step: () => Promise<Result>): Promise<Result> {
   try {
     return await step();

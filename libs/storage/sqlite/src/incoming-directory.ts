@@ -1,10 +1,11 @@
 /**
- * The directory of files that are received from another storage: `IncomingFiles` over a `Disk`.
+ * The directory that receives the files of a snapshot from another storage: `IncomingFiles` over a
+ * `Disk`. A file is named by its SHA-256, and goes through three stages:
  *
- * A file is named by its SHA-256. When it is complete, synced and verified, it is renamed. So a
- * file with the suffix `.whole` needs no further check. After a power cut a `.partial` file may
- * hold anything; it is verified when it is complete. Adopted files move to the segments before the
- * manifest lists them. A crash in between leaves them unlisted, and the next open removes them.
+ *   1. While it arrives, its suffix is `.partial`. After a power cut it may hold anything.
+ *   2. Once complete, it is synced, verified and renamed to `.whole`, and needs no further check.
+ *   3. `adopt` moves it to the directory of live segments. If a crash comes before the manifest
+ *      lists the file, the next open removes it.
  */
 import { join } from 'node:path';
 import type { IncomingFiles, SegmentMetadata, SnapshotSegment } from '@kvstore/lsm';
@@ -35,6 +36,10 @@ export class IncomingDirectory implements IncomingFiles {
     this.#options = options;
   }
 
+  /**
+   * Removes the files that `segments` cannot use, and returns how many bytes of each segment have
+   * already arrived. Throws before any change if a segment's encryption key is unavailable.
+   */
   async prepare(segments: readonly SnapshotSegment[]): Promise<readonly number[]> {
     const { disk, directory, keys } = this.#options;
     await keys.open(segments);
@@ -63,6 +68,10 @@ export class IncomingDirectory implements IncomingFiles {
     }
   }
 
+  /**
+   * Syncs and verifies a complete file. If its size or hash is wrong, removes the file and returns
+   * false.
+   */
   async finish(segment: SnapshotSegment): Promise<boolean> {
     const { disk, directory } = this.#options;
     const [partial, whole] = [segment.sha256 + PARTIAL, segment.sha256 + WHOLE];

@@ -51,7 +51,8 @@ export async function openManifestSource(path: string): Promise<DataSource> {
 
 function prepare(connection: Connection): void {
   assertRecent(connection);
-  // Check the version first, so that a file from a later version is never modified.
+  // Check the format version first, so that a file from a later release is never modified. A new
+  // database has version 0.
   const version = connection.pragma('user_version', { simple: true }) as number;
   if (version !== 0 && !isKnownFormat(version)) {
     const detail = `format version ${version} is not ${MANIFEST_FORMAT_VERSION}`;
@@ -61,7 +62,8 @@ function prepare(connection: Connection): void {
   // DELETE, a commit could be reverted until the directory is synced.
   connection.pragma('journal_mode = TRUNCATE');
   connection.pragma('synchronous = EXTRA');
-  // On macOS, a plain fsync leaves the data in the drive's cache. Node.js flushes that for our other files.
+  // On macOS, a plain fsync leaves the data in the drive's cache. Node.js flushes that cache when
+  // it syncs our other files, but SQLite needs this pragma.
   connection.pragma('fullfsync = ON');
   // VACUUM writes a temporary copy. Keeping it in memory avoids the need for a temporary directory.
   connection.pragma('temp_store = MEMORY');
@@ -74,9 +76,9 @@ export function isKnownFormat(version: number): boolean {
 }
 
 /**
- * Classifies a SQLite or TypeORM failure on the manifest at the absolute `path`. An error of the
- * engine or of a key is returned unchanged. A file system problem becomes a `DiskError`, and
- * anything else counts as a corrupt manifest.
+ * Classifies a SQLite or TypeORM failure on the manifest at the absolute `path`. Errors of the
+ * engine, and the error for an unavailable encryption key, are returned unchanged. A file system
+ * problem becomes a `DiskError`, and anything else counts as a corrupt manifest.
  */
 export function manifestFailure(error: unknown, path: string): unknown {
   if (error instanceof ManifestError || error instanceof SegmentError) return error;

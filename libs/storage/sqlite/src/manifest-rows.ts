@@ -88,7 +88,10 @@ function segmentOf(row: SegmentRow, label: string, keys: DataKeys): SegmentMetad
   };
 }
 
-/** The id of each value file and the bytes in it: `12:4096 13:70000`. */
+/**
+ * Lists the value files (the files of large values) that a segment refers to, each as its id and
+ * the number of bytes referred to: `12:4096 13:70000`.
+ */
 function formatShares(shares: readonly ValueShare[]): string {
   return shares.map(({ file, bytes }) => `${file}:${bytes}`).join(' ');
 }
@@ -150,8 +153,8 @@ export function checksum(
   hash.update(JSON.stringify([id, formatVersion, state.label, ...position, ...history]));
   const byId = segments.toSorted((a, b) => a.id - b.id);
   for (const { firstKey, lastKey, label, ...rest } of byId) {
-    // An empty label is left out, so that checksums of format 1, which had no segment labels, stay
-    // valid.
+    // An empty label is left out, so that checksums computed under the former format 1, which had
+    // no segment labels, stay valid.
     const own = label === '' ? rest : { ...rest, label };
     const fields = Object.entries(own).sort(([a], [b]) => (a < b ? -1 : 1));
     hash.update(JSON.stringify([fields, firstKey.toString('hex'), lastKey.toString('hex')]));

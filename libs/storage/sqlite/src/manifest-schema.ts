@@ -14,7 +14,7 @@ import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm
 export type TableFormat = ManifestFormat | 4;
 
 export const MANIFEST_FORMAT_VERSION = 4;
-/** Version 1 had no segment labels. The migration adds them. */
+/** Version 1 had no segment labels. `AddSegmentLabels` adds them. */
 export const MANIFEST_FORMAT_VERSION_MIN = 1;
 
 export interface SegmentRow {
@@ -39,7 +39,7 @@ export interface SegmentRow {
   readonly sha256: string;
   /** Label of the storage that wrote the segment. Empty means this storage. */
   readonly label: string;
-  /** This field and the following ones exist from format 3 on. */
+  /** This field and the next three exist from format 3 on. */
   readonly historyBytes?: number;
   readonly rawBytes?: number;
   readonly newestRevision?: number;
@@ -56,7 +56,7 @@ export interface StateRow {
   readonly appliedIndex: number;
   readonly appliedTerm: number;
   readonly appliedChain: number;
-  /** From format 3 on. */
+  /** Compactions may have dropped history below this revision. Exists from format 3 on. */
   readonly historyFrom?: number;
   /** SHA-256 over this row and all segment rows, because SQLite has no checksums. */
   readonly checksum: string;

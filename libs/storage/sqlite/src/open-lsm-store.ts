@@ -22,7 +22,10 @@ export interface LsmStoreOptions {
    * feature level allows encryption. Without a keyring, encrypted files are refused.
    */
   readonly keyring?: Keyring | undefined;
-  /** Shared by all stores of a process. The caller closes the thread after closing the stores. */
+  /**
+   * The worker thread that builds and merges segments, shared by all stores of a process. The
+   * caller closes the thread after closing the stores.
+   */
   readonly thread?: SegmentThread;
   /** The memory that open segment files may take. */
   readonly openSegmentBytes?: number;
@@ -31,11 +34,14 @@ export interface LsmStoreOptions {
    * opening it fails.
    */
   readonly setsAside: boolean;
-  /** Called when enough memtables have been flushed to make a garbage collection worthwhile. */
+  /**
+   * Called when enough memtables have been flushed to make a garbage collection of the JavaScript
+   * heap worthwhile.
+   */
   readonly onGarbage?: (() => void) | undefined;
   /**
-   * Called after a failed fsync or commit, after which the process must stop, or when damage is
-   * found (`LsmStore.isDamage`).
+   * Called in two cases: when an fsync or a commit has failed, and the process must stop; and when
+   * damaged data is found. `LsmStore.isDamage` recognizes the second case.
    */
   readonly onFatal: (error: Error) => void;
 }

@@ -1,6 +1,6 @@
 /**
  * Builds a segment file of format 2 (`segment-layout.ts`) in memory, front to back, as a list of
- * pieces. Each byte is copied once, and the pieces can be transferred to another thread.
+ * buffers (pieces). Each byte is copied once, and the pieces can be transferred to another thread.
  *
  * The file is a SQLite database with a single row, written by hand. Page 1 holds the schema, and
  * page 2 the start of the row. The segment's data follows in overflow pages, each of which begins
@@ -49,7 +49,7 @@ export class SegmentBlobWriter implements SegmentSink {
   #used = HEAD_BYTES;
   #storedBytes = 0;
 
-  /** Pauses between blocks as `duty` says. With `secret`, the file is encrypted. */
+  /** `duty` throttles the writer by pausing it between blocks. With `secret`, the file is encrypted. */
   constructor(compression: Compression, duty: DutyCycle, secret: Uint8Array | undefined) {
     this.#compression = compression;
     this.#duty = duty;
@@ -138,8 +138,8 @@ export class SegmentBlobWriter implements SegmentSink {
     // A row begins with its payload size and its rowid, 1.
     const row = [...varint(payload), ...varint(1)];
     const rowAt = PAGE_BYTES - row.length - LOCAL_BYTES - LINK_BYTES;
-    // The header of a table leaf page: u8 kind, u16 free block, u16 rows, u16 where they begin, u8
-    // 0, then u16 for each row.
+    // Page 2 is a table leaf page. Its header is: u8 page type, u16 first free block, u16 row
+    // count, u16 offset of the row area, u8 0, then a u16 offset for each row.
     view.setUint8(PAGE_BYTES, 0x0d);
     view.setUint16(PAGE_BYTES + 3, 1);
     view.setUint16(PAGE_BYTES + 5, rowAt);

@@ -113,7 +113,10 @@ export class SegmentDirectory implements SegmentStore {
     }
   }
 
-  /** Not synced: a file that comes back after a crash is removed by the next `prepare`. */
+  /**
+   * Deletes the files without syncing the directory. A file that comes back after a crash is
+   * removed by the next `prepare`.
+   */
   async remove(segments: readonly SegmentMetadata[]): Promise<void> {
     const files = new Set(segments.map(({ file }) => file));
     this.#openSegments.removed(files);
@@ -125,8 +128,8 @@ export class SegmentDirectory implements SegmentStore {
   }
 
   /**
-   * Turns off the worker thread's pauses, because a caller is waiting for its current task or the
-   * next write.
+   * The worker thread normally pauses now and then, to leave CPU time for requests. This turns the
+   * pauses off, because a caller is waiting for the worker's current task or for the next `write`.
    */
   skipPauses(): void {
     this.#thread.hurry();
@@ -184,14 +187,15 @@ export class SegmentDirectory implements SegmentStore {
 
   async #merge(task: MergeTask, control: WorkControl): Promise<MergeResult> {
     const key = this.#keyFor(task.options);
-    // `worn` lists the mostly unused value files whose live values the merge copies.
+    // Large values are stored in separate value files. `worn` lists those that are mostly unused.
+    // They are inputs too, because the merge copies their live values.
     const inputs = [...task.runs.flat(), ...task.worn].map(
       ({ file, dataKey }) => [file, this.#keys.secretOf(dataKey)] as const,
     );
     const secrets = { inputs: new Map(inputs), output: key?.secret };
     const { segments, next } = await this.#thread.merge(task, this.#absolute(''), control, secrets);
-    // Publish nothing after `close`: the store may have been reopened, and may reuse this segment's
-    // id.
+    // Publish nothing after `close`: the store may have been reopened, and may reuse the ids of
+    // these segments.
     if (this.#closed) throw new SegmentThreadError('the directory was closed');
     return { segments: await this.#publishAll(segments, key), next };
   }
@@ -224,7 +228,10 @@ export class SegmentDirectory implements SegmentStore {
     return !this.#closed && this.#unverified.has(file);
   }
 
-  /** Undefined if the directory was closed, or the file was removed. */
+  /**
+   * Returns the file's SHA-256, or undefined if hashing failed after the directory was closed or
+   * the file was removed.
+   */
   async #hash(file: string): Promise<string | undefined> {
     for (let tries = 1; ; tries++) {
       try {

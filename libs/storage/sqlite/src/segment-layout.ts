@@ -1,22 +1,22 @@
 /**
- * The layout of a segment file of format 2. It is a SQLite database, but it is written and read
- * without SQLite: its only row has one blob, in consecutive pages. So every byte of the blob has a
- * file position that can be computed, and one `pread` reads a block.
+ * The layout of a segment file of format 2. The file is a SQLite database, but it is written and
+ * read without SQLite: its only row has one blob, in consecutive pages. So every byte of the blob
+ * has a file position that can be computed, and one `pread` reads a block.
  *
- *   page 1   SQLite's header and schema
- *   page 2   the row: its length, zeros, the header of the segment, u32 number of the next page (3)
- *   page 3…  u32 number of the next page (0: the last one), then data
+ *   page 1   SQLite's own header and schema
+ *   page 2   the row: its length, zeros, the segment header, a u32 link to page 3
+ *   page 3…  a u32 link to the next page (0 on the last page), then data
  *
- *   data     blocks, index, filter, properties, directory, zeros to the end of the page
- *   header   u8 compression, u8 encryption, 32 bytes of salt, 10 bytes that are 0, u64 place of the
- *            directory, u32 number of blocks, u32 CRC-32C of the directory, u32 CRC-32C of the header
- *            before it
- *   directory
- *            per block, then for index, filter, properties: u64 place, u32 stored bytes, u32 bytes,
- *            u32 checksum of the uncompressed bytes, computed by the LSM engine
+ * The data consists of the blocks, three "parts" (index, filter, properties), the directory, and
+ * zeros to the end of the page. A "place" is an offset within the data, not counting the links.
  *
- * A place is an offset within the data, not counting page links. A block whose stored size equals
- * its uncompressed size is stored raw.
+ * The segment header is: u8 compression, u8 encryption, 32 bytes of salt, 10 zero bytes, u64 place
+ * of the directory, u32 number of blocks, u32 CRC-32C of the directory, and u32 CRC-32C of all
+ * these fields.
+ *
+ * The directory has an entry for each block, then for each part: u64 place, u32 stored size, u32
+ * uncompressed size, and the LSM engine's u32 checksum of the uncompressed bytes. A block whose two
+ * sizes are equal is stored uncompressed.
  *
  * Encryption is 0 (none, and the salt is 0) or 1 (AES-256-GCM, `segment-cipher.ts`). With 1, each
  * block, each part and the directory is encrypted after compression, and followed by a tag of 16
@@ -30,7 +30,7 @@ export const PAGE_BYTES = 65_536;
 /** The size of the link to the next page, which is at the beginning of each page from the third on. */
 export const LINK_BYTES = 4;
 export const PAGE_DATA_BYTES = PAGE_BYTES - LINK_BYTES;
-/** The first pages, which have no data. */
+/** The size of the first two pages, which come before the data. */
 export const HEAD_BYTES = 2 * PAGE_BYTES;
 
 export const HEADER_BYTES = 64;

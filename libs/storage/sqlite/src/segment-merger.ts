@@ -1,4 +1,7 @@
-/** Merges segment files into new ones in memory. Runs in the worker thread, with pauses. */
+/**
+ * Merges segment files into new ones in memory. Runs in the worker thread, and pauses now and then
+ * to leave CPU time for requests.
+ */
 import { mergeRuns, type MergeTask, type SegmentMetadata, type SegmentSource } from '@kvstore/lsm';
 import { assert } from '@kvstore/std';
 import { DutyCycle } from './duty-cycle.ts';
@@ -15,9 +18,9 @@ export interface BuiltMerge {
   readonly next: Uint8Array | undefined;
 }
 
-/** The data keys of a merge. */
+/** The encryption keys of a merge. */
 export interface MergeSecrets {
-  /** The keys of the encrypted inputs, by file name. */
+  /** The encryption key of each encrypted input, by file name. */
   readonly inputs: ReadonlyMap<string, Uint8Array | undefined>;
   /** Undefined if the output is plain text. */
   readonly output: Uint8Array | undefined;
@@ -42,7 +45,8 @@ export function mergeSegments(
       duty,
     );
   const runs = task.runs.map((run) => run.map(sourceOf));
-  // Value files that are mostly garbage. The merge copies their live values to a new file.
+  // Value files (segments that hold large values) that are mostly garbage. The merge copies their
+  // live values to a new file.
   const worn = task.worn.map(sourceOf);
   try {
     const files = new SegmentFiles(task.options, duty, secrets?.output);
@@ -55,8 +59,8 @@ export function mergeSegments(
 
 /**
  * Opens a segment lazily, because a task that resumes an earlier one reads only some of the
- * segments. Also pauses before each block, because a merge that drops a lot of data reads many
- * blocks for each one it writes.
+ * segments. Also takes a due pause before each block is read. Pausing only on writes would be too
+ * rare in a merge that drops most of what it reads.
  */
 function lazySource(open: () => SegmentSource, duty: DutyCycle): SegmentSource {
   let source: SegmentSource | undefined;

@@ -1,7 +1,7 @@
 /**
- * The main thread's side of the segment worker. Tasks run one at a time: first flushes, on which
- * writes may wait, then merges, then hashes. If the worker dies, its task fails, and the next task
- * starts a new worker. An idle worker does not keep the process alive.
+ * The main thread's side of the segment worker. Tasks run one at a time: first builds (memtable
+ * flushes), on which writes may wait, then merges, then hashes. If the worker dies, its task fails,
+ * and the next task starts a new worker. An idle worker does not keep the process alive.
  *
  * A compaction may be split into parts (`MergeTask.part`). Each part after the first gets its own
  * worker, started on first use.
@@ -48,8 +48,9 @@ export class SegmentThread {
   #isBusy = false;
   #closed = false;
   /**
-   * Controls the pauses of builds, which leave CPU time for requests. `unthrottle` turns the pauses off,
-   * `end` turns them on again, and `isUnthrottled` is true in between. Each merge has its own control.
+   * A build pauses now and then, to leave CPU time for requests. This control switches those
+   * pauses: `unthrottle()` turns them off, and `end()` turns them on again. The worker reads the
+   * control through shared memory, the task's field `hurry`. Each merge has its own control.
    */
   readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
@@ -73,7 +74,8 @@ export class SegmentThread {
 
   /**
    * `directory` is the absolute path of the segments. Pauses like `build`, and fails at its next
-   * step if `mergeControl` is cancelled. Also rejects with `SegmentError` or `DiskError`.
+   * step if `mergeControl` is cancelled. Rejects with `SegmentThreadError`, `SegmentError` or
+   * `DiskError`.
    */
   async merge(
     merge: MergeTask,
@@ -103,8 +105,8 @@ export class SegmentThread {
   }
 
   /**
-   * SHA-256 of the file at an absolute path, in lower-case hexadecimal. Also rejects with
-   * `DiskError`.
+   * SHA-256 of the file at an absolute path, in lower-case hexadecimal. Rejects with
+   * `SegmentThreadError` or `DiskError`.
    */
   async hash(path: string): Promise<string> {
     const result = await this.#enqueue({ kind: 'hash', path });

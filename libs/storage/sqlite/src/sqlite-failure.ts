@@ -23,7 +23,7 @@ import { sqliteCode } from './driver.ts';
 interface ErrorMapping {
   readonly pattern: RegExp;
   readonly code: DiskErrorCode;
-  /** The code after a failed write, if that differs. */
+  /** The code to use instead of `code` if the failed access was a write. */
   readonly writing?: DiskErrorCode;
   /** Whether to probe the file system for the real reason. If the probe fails, its error replaces `code`. */
   readonly asks: boolean;
@@ -54,8 +54,9 @@ const ERROR_MAPPINGS: readonly ErrorMapping[] = [
 const PROBE_BYTES = 64 * 1024;
 
 /**
- * `error` as a `DiskError`, if SQLite or the system could not access the file at the absolute
- * `path`. Undefined for other errors, for example invalid content.
+ * Converts `error` to a `DiskError`, if SQLite or the system could not access the file at the
+ * absolute `path`. Returns undefined for other errors, for example invalid content. `what`
+ * describes the failed action, and begins the message.
  */
 export function diskErrorOf(
   error: unknown,

@@ -53,7 +53,7 @@ export interface ManifestOptions {
    * lost.
    */
   readonly hasSegments: boolean;
-  /** Without these keys, a manifest with encrypted segments is refused. */
+  /** The encryption keys. Without them, a manifest with encrypted segments is refused. */
   readonly keys?: DataKeys;
 }
 
@@ -197,7 +197,7 @@ interface Rows {
 async function readRows(source: DataSource, options: Options): Promise<Rows | undefined> {
   const { label, hasSegments, keys } = options;
   // Rows of unencrypted segments contain user keys in plain text. With encryption on, overwrite
-  // deleted rows, so that these keys do not remain in the file's free space.
+  // deleted rows, so that those user keys do not remain in the file's free space.
   if (keys.encrypts) await source.query('PRAGMA secure_delete = ON');
   const entities = ENTITIES[await formatOf(source)];
   const row = await source.getRepository(entities.state).findOneBy({ id: 1 });

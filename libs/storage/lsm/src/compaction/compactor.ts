@@ -34,7 +34,10 @@ import { type Compaction, pickCompaction, type PickerState } from './picker.ts';
 import type { RewrappedKeys } from './reseal.ts';
 import { unreferencedFiles } from './value-wear.ts';
 
-/** From this urgency on, a compaction runs without pauses, because writers may soon have to wait for it. */
+/**
+ * From this urgency on, a compaction runs without pauses, because writers may soon have to wait for
+ * it. An urgency of 2 means that a level has twice the size at which its compaction is due.
+ */
 const URGENT = 2;
 
 /**
@@ -60,7 +63,10 @@ export interface CompactorOptions {
   readonly watermark: () => number;
   /** Whether the durable state allows encrypted segments. */
   readonly mayEncrypt: () => boolean;
-  /** Called in the turn after the commit. A segment that moved is in both lists. */
+  /**
+   * Called in the turn after the commit. If only a segment's metadata changed, such as its level,
+   * the segment is in both `removed` and `added`.
+   */
   readonly onCompacted: (
     removed: readonly SegmentReader[],
     added: readonly SegmentReader[],
@@ -187,6 +193,10 @@ export class Compactor {
     return { levels: byLevel, valueFiles, watermark: watermark(), keys, cursors, rewritesPlain };
   }
 
+  /**
+   * Runs and commits one compaction. A `move` puts the `upper` segments on level `to` unchanged, a
+   * `drop` deletes them, and a `merge` rewrites them together with the `lower` segments.
+   */
   async #compact(compaction: Compaction): Promise<void> {
     const { kind, from, to, upper, lower } = compaction;
     const { watermark, onCompacted } = this.#options;
@@ -270,10 +280,14 @@ export class Compactor {
     const runs = [...(from === 0 ? upper.map((segment) => [segment]) : [upper]), lower].filter(
       ({ length }) => length > 0,
     );
+    // Output from level 0 is soon merged again, unless it goes to the deepest level. So it is not
+    // worth compressing.
     const isRewrittenSoon = from === 0 && to < LEVEL_MAX;
     const outputs: SegmentReader[] = [];
     const failures: unknown[] = [];
     const mergePart = async ({ from: begin, until }: MergePart, part: number): Promise<void> => {
+      // The key at which this part continues. Each `segments.merge` stops at a size limit, and
+      // returns the key to continue at.
       let next = begin;
       do {
         const options: SegmentOptions = {

@@ -1,8 +1,9 @@
 /**
  * Decides which entries a merge drops.
  *
- * History has two kinds of entries, told apart by the first key byte (`begins`). A version holds a
- * user key's value at one revision. A change is a change-log entry, keyed by revision.
+ * History has two kinds of entries, told apart by the first key byte, which `HistoryRules` calls
+ * `begins`. A version holds a user key's value at one revision. A change is a change-log entry,
+ * keyed by revision.
  *
  * The watermark is the oldest readable revision. Changes up to it are dropped. A read needs the
  * newest version at or before its revision, so of a key's versions up to the watermark, only the
@@ -31,11 +32,14 @@ export class HistoryFilter {
   readonly #rules: HistoryRules | undefined;
   readonly #watermark: number;
   readonly #isLowest: boolean;
-  /** The key length of the last version seen at or below the watermark. */
+  /**
+   * The key length of the last version that was its user key's newest at or below the watermark.
+   * Older versions of that user key follow it, and are dropped.
+   */
   #versionLength = 0;
   /**
-   * How many leading bytes the current key shares with the key of that version. If they share all
-   * but the revision, both are versions of one user key.
+   * How many leading bytes the current key shares with the key that `#versionLength` describes. If
+   * they share all but the revision, both are versions of one user key.
    */
   #versionShared = 0;
 
@@ -67,6 +71,7 @@ export class HistoryFilter {
     return this.#isLowest && this.#isRemoval(entry) ? 'drop' : 'keep';
   }
 
+  /** A version is a removal if the first byte of its value is one of the `removed` markers. */
   #isRemoval({ bytes, valueAt, valueLength }: PlacedEntry): boolean {
     const removed = this.#rules?.versions.removed ?? [];
     return valueLength > 0 && removed.includes(bytes[valueAt] as number);

@@ -12,7 +12,10 @@ import type { KeyRules } from '../key-rules.ts';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import { LEVEL_MAX } from '../version/manifest-edit.ts';
 
-/** The level with the oldest data. The levels above it come into use as the store grows. */
+/**
+ * The deepest level, which has the highest number and the oldest data. The levels above it come
+ * into use as the store grows.
+ */
 export const LOWEST_LEVEL = LEVEL_MAX;
 
 export type Segments = readonly SegmentMetadata[];
@@ -22,8 +25,8 @@ export class LevelMetadata {
   readonly all: readonly Segments[];
   /**
    * The segments that take part in merges, by level. Excludes segments that hold only change
-   * records (entries of the change log). Each change is written once and never updated, so such
-   * segments share no key with any other, even if their key ranges overlap.
+   * records (entries of the change log). Each change is written once and never updated, so an
+   * excluded segment shares no key with any other segment, even if their key ranges overlap.
    */
   readonly merged: readonly Segments[];
   readonly #keys: KeyRules;
@@ -37,8 +40,8 @@ export class LevelMetadata {
   }
 
   /**
-   * About how many bytes a merge has to handle. Files of lower levels are compressed, so file sizes
-   * alone would understate the work.
+   * About how many bytes a merge has to handle. Files of deeper levels are compressed, so file
+   * sizes alone would understate the work.
    */
   bytesOf(segments: Segments): number {
     let sum = 0;
@@ -88,7 +91,7 @@ export class LevelMetadata {
     return segments.slice(begin, this.#cleanCut(segments, end));
   }
 
-  /** Index of the first segment that begins after `key`, or 0. */
+  /** The index of the first segment that begins after `key`. Wraps around to 0 if there is none. */
   indexAfter(level: number, key: Uint8Array | undefined): number {
     const segments = this.#at(level);
     if (key === undefined) return 0;
@@ -96,7 +99,7 @@ export class LevelMetadata {
     return index === segments.length ? 0 : index;
   }
 
-  /** Whether no level below `level` has keys between the first and the last of `segments`. */
+  /** Whether no level deeper than `level` has keys within the key range of `segments`. */
   isLowest(level: number, segments: Segments): boolean {
     for (let deeper = level + 1; deeper <= LOWEST_LEVEL; deeper++) {
       if (this.overlapped(deeper, segments).length > 0) return false;
@@ -107,7 +110,8 @@ export class LevelMetadata {
   /** Whether the segments can be stored in `level` as they are. */
   canMoveUnchanged(level: number, segments: Segments): boolean {
     if (this.overlapped(level, segments).length > 0) return false;
-    // Why: below level 0, change records must be in separate segments.
+    // Below level 0, change records must be in segments of their own, and only a merge separates
+    // them.
     if (segments.some((segment) => endsWithChanges(segment, this.#keys))) return false;
     const ranges = segments.map((segment) => this.#keyRangeOf([segment]));
     ranges.sort((a, b) => compareBytes(a.first, b.first));
@@ -165,7 +169,10 @@ function endsWithChanges({ lastKey }: SegmentMetadata, { history }: KeyRules): b
   return history !== undefined && lastKey[0] === history.changes.begins;
 }
 
-/** Counts the leading segments that satisfy `has`, by binary search. No later segment may satisfy it. */
+/**
+ * Counts the leading segments that satisfy `has`, by binary search. All segments that satisfy `has`
+ * must come before all that do not.
+ */
 function countWhile(segments: Segments, has: (segment: SegmentMetadata) => boolean): number {
   let [from, to] = [0, segments.length];
   while (from < to) {

@@ -50,10 +50,10 @@ export function sharedOf(code: number): number {
 }
 
 export class MergeInput implements PlacedEntry {
-  /** 0 is the newest run. */
+  /** The rank of this run among the inputs of the merge: 0 is the newest run. */
   readonly age: number;
   readonly key = new Uint8Array(KEY_BYTES_MAX);
-  /** -1: before the first entry. */
+  /** How many bytes of the buffer `key` the current key takes, or -1 before the first entry. */
   keyLength = -1;
   bytes: Uint8Array = EMPTY_BYTES;
   valueAt = 0;
@@ -67,7 +67,10 @@ export class MergeInput implements PlacedEntry {
   #nextBlock = 0;
   /** Offset of the next entry. */
   #nextOffset = 0;
-  /** Where the entries end. At least eight bytes follow. */
+  /**
+   * The offset in the block at which the entries end and the trailer begins. The trailer (restart
+   * offsets and their count) has at least eight bytes.
+   */
   #restartsAt = 0;
   /** Position of the next element in the block's array of restart offsets. */
   #nextRestart = 0;
@@ -87,7 +90,10 @@ export class MergeInput implements PlacedEntry {
     this.age = age;
   }
 
-  /** Moves forward to the first entry at or after `target`. Its code is then relative to `base`. */
+  /**
+   * Moves forward to the first entry at or after `target`. The entry's code is then relative to the
+   * key `base`.
+   */
   seek(target: Uint8Array, base: Uint8Array): void {
     if (this.keyLength < 0 || this.#isBelow(target)) {
       this.#skipTo(target);
@@ -144,7 +150,11 @@ export class MergeInput implements PlacedEntry {
     this.#setKey(at, shared, shared + suffixLength, isRestart);
   }
 
-  /** `at` is the offset of the key's unshared suffix. */
+  /**
+   * Replaces the previous key in `key` by the new entry's key, and computes `code`. `at` is the
+   * offset of the key's unshared suffix. A restart stores 0 as `shared`, so its real common prefix
+   * with the previous key is found by comparing them.
+   */
   #setKey(at: number, shared: number, length: number, isRestart: boolean): void {
     const { key, keyLength, bytes } = this;
     let common = shared;
@@ -155,6 +165,8 @@ export class MergeInput implements PlacedEntry {
     }
     const keyAt = at - shared;
     const byte = common < length ? (bytes[keyAt + common] as number) : -1;
+    // The new key must extend the previous key, or have the greater byte where the two first
+    // differ.
     const ascends =
       common === keyLength ? byte >= 0 : common < keyLength && byte > (key[common] as number);
     if (!ascends && keyLength >= 0) throw this.#corruptionError('keys do not ascend');

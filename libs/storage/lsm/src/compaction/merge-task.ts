@@ -4,23 +4,27 @@ import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentOptions } from '../segment/segment-writer.ts';
 
 /**
- * Merges runs into one segment. Each part of a compaction is a sequence of such tasks, each of which
- * begins where the one before has ended. So a flush waits for one task at most.
+ * Merges runs into one segment. A compaction is split by key range into parts. Each part is a
+ * sequence of such tasks, each of which begins where the one before has ended. So a flush that
+ * needs the worker thread waits for one task at most, not for the whole compaction.
  */
 export interface MergeTask {
   /**
    * From the newest run to the oldest. The segments of a run are in key order and do not overlap.
-   * Of two runs that have the same key, the earlier one has the later write.
+   * If two runs have the same key, the run that is listed first wins.
    */
   readonly runs: readonly (readonly SegmentMetadata[])[];
   /** The first key that is merged. If undefined, the merge starts at the beginning. */
   readonly from: Uint8Array | undefined;
   /**
-   * The first key that is not merged, never between two versions of a user key. If undefined, the
-   * merge runs to the end.
+   * The first key that is not merged. This bound never falls between two versions of a user key. If
+   * undefined, the merge runs to the end.
    */
   readonly until?: Uint8Array | undefined;
-  /** The part of the compaction, by default 0. Tasks of different parts may run at the same time. */
+  /**
+   * The number of the compaction's part to which this task belongs, by default 0. Tasks of
+   * different parts may run at the same time.
+   */
   readonly part?: number;
   /**
    * The segment is closed when its stored blocks reach this size.

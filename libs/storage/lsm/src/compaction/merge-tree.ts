@@ -6,10 +6,11 @@
  * are relative to the same key, the lower one sorts first. Of equal keys, the newest run's comes
  * first, and the others get the code `DUPLICATE`.
  *
- * The n runs are the leaves n to 2n-1 of a binary tree; a run's `age` is its index. Each inner
- * node, 1 to n-1, stores the loser of its match, with a code relative to the winner. The last
- * overall winner has won every match on its path to the root. So all codes on that path are
- * relative to its key, and can be compared.
+ * The n runs are the leaves n to 2n-1 of a binary tree; a run's leaf is n + its `age`, which is 0
+ * for the newest run. Each inner node, 1 to n-1, stores the loser of its match, with a code
+ * relative to the winner. The last overall winner has won every match on its path to the root. So
+ * all codes on that path are relative to its key, and so is the code of the next entry in its run.
+ * `next` therefore replays only that path, comparing codes.
  */
 import { codeOf, DUPLICATE, END, sharedOf, type MergeInput } from './merge-input.ts';
 
@@ -18,7 +19,10 @@ const EMPTY_BYTES = new Uint8Array(0);
 export class MergeTree {
   readonly #runs: readonly MergeInput[];
   readonly #losers: MergeInput[];
-  /** The run that has the next entry. Its code is relative to the entry before, or `END`. */
+  /**
+   * The run that has the next entry. The run's `code` is relative to the previous entry of the
+   * merge, or is `END` if all runs are exhausted.
+   */
   top: MergeInput;
 
   /** There must be at least one run. Begins at the first entry at or after `from`. */
@@ -74,6 +78,8 @@ function isBefore(a: MergeInput, b: MergeInput): boolean {
   const { key: left, keyLength: leftLength } = a;
   const { key: right, keyLength: rightLength } = b;
   const common = Math.min(leftLength, rightLength);
+  // Equal codes mean that both keys have the same shared prefix and the same next byte, so compare
+  // from the byte after that.
   let at = sharedOf(code) + 1;
   while (at < common && left[at] === right[at]) at++;
   const leftByte = at < leftLength ? (left[at] as number) : -1;

@@ -1,7 +1,7 @@
 /**
- * Merges runs into one segment (`MergeTask`). Pure and synchronous: it runs in a worker thread,
- * which pauses whenever a block is read or written. No object is created per small entry, and values
- * are copied as they are encoded.
+ * Merges sorted runs of segments into one segment (`MergeTask`). The code is pure and synchronous.
+ * It runs in a worker thread, which waits whenever a block is read or written. No object is created
+ * per small entry, and values are copied without being decoded.
  */
 import { assert } from '@kvstore/std';
 import { filterPrefixLengthOf } from '../key-rules.ts';
@@ -50,6 +50,7 @@ export interface MergedRuns {
 /** Throws `SegmentError` if an input is damaged; the output must then be discarded. */
 export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: SegmentSinks): MergedRuns {
   assert(sources.runs.length === task.runs.length, 'every run must have its sources');
+  // Runs are listed newest first, so a run's position is its age.
   const runs = task.runs.map(
     (segments, age) => new MergeInput(segments, sources.runs[age] as readonly SegmentSource[], age),
   );
@@ -70,9 +71,9 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
   /** How many bytes the current key shares with the last one that was written. */
   let shared = 0;
 
-  // `top` is the entry with the lowest key of all runs. Its `code` encodes how many bytes that key
-  // shares with the previous one. `DUPLICATE` marks the same key from an older run, and `END` means
-  // that all runs are exhausted.
+  // `top` is the entry with the lowest key of all runs. Its `code` encodes how many leading bytes
+  // that key shares with the previous key. Two codes are special: `DUPLICATE` marks the same key
+  // from an older run, and `END` means that all runs are exhausted.
   while (tree.top.code !== END) {
     const { top } = tree;
     if (top.code === DUPLICATE) {
@@ -102,6 +103,8 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
       isEmpty = false;
       shared = keyLength;
     }
+    // With 'drop changes', all change-log records before `firstChange` are obsolete, so skip them
+    // unread.
     if (verdict === 'drop changes') tree.seek(filter.firstChange);
     else tree.next();
   }

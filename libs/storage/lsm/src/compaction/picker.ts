@@ -7,7 +7,9 @@
  * neighbouring levels differ in size by a constant factor.
  *
  * A version is a key's value at one revision. Changes are the records of the change log; below
- * level 0 they have their own segments. `levels.merged` lists the segments without those.
+ * level 0 they have their own segments. `levels.merged` lists the segments that take part in
+ * merges: all except those that hold only changes. A run is a series of adjacent segments of one
+ * level.
  *
  * Invariants
  *   1. A version never moves below an older one. If a key's versions continue in the following
@@ -49,11 +51,11 @@ export interface Compaction {
   readonly lower: Segments;
   /** No deeper level has keys of these segments, so tombstones can be dropped. */
   readonly isLowest: boolean;
-  /** Value files that are mostly garbage. A merge copies their live values to a new file. */
+  /** "Worn" value files: those that are mostly garbage. A merge copies their live values to a new file. */
   readonly worn: Segments;
   /**
-   * 1 means that the compaction is due, and 2 that its level is at twice the trigger. Below 1,
-   * nothing waits for it.
+   * 1 means that the compaction is due, and 2 that its level has twice the size that makes it due.
+   * Below 1, nothing waits for it.
    */
   readonly urgency: number;
 }
@@ -96,6 +98,8 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
   const inputs = [...choice.upper, ...choice.lower];
   const worn = wear.filesToRewrite(inputs, config.valueFileBytes);
   if (choice.from !== choice.to || state.rewritesPlain !== true) return { ...choice, worn };
+  // A rewrite within one level also treats its unencrypted value files as worn, so that their
+  // values are copied to encrypted files.
   const referred = referencedBytes(inputs);
   const plain = state.valueFiles.filter((file) => isPlain(file) && referred.has(file.id));
   return { ...choice, worn: [...new Set([...worn, ...plain])] };
@@ -188,7 +192,10 @@ function* oversizedLevels(
   }
 }
 
-/** Returns the run with the least overlap for its size. Ties go to the first run after the cursor. */
+/**
+ * Returns the run of about `wanted` bytes in level `from` that overlaps the fewest bytes of level
+ * `to`, relative to its own size. Ties go to the first run after the cursor.
+ */
 function cheapestRun(
   levels: LevelMetadata,
   from: number,

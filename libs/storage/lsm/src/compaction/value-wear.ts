@@ -1,6 +1,7 @@
 /**
- * Computes how much of each value file is still live. The metadata of segments lists their
- * references, so no file is read.
+ * A value file holds large values, to which segments only refer. This module computes how much of
+ * each value file is still live. The metadata of segments lists their references, so no file is
+ * read.
  *
  * Invariant: a value file is removed by the same commit that removes the last segment that refers to
  * it.
@@ -72,7 +73,8 @@ export class ValueWear {
 
   /**
    * Chooses which value files referenced by `segments` to rewrite, up to a size limit: the most
-   * worn first, then small files if there are many.
+   * worn first, then small files if there are many. `valueFileBytes` is the size of a full value
+   * file.
    */
   filesToRewrite(segments: Segments, valueFileBytes: number): Segments {
     const referenced = referencedBytes(segments);

@@ -3,7 +3,8 @@
  * never moved, and are freed only all together. Another thread reads the same chunks without a
  * copy.
  *
- * An address is `chunk << 18 | word`. An allocation lies within one chunk and is word-aligned. An
+ * An address is `chunk << 18 | word`: the index of the chunk, and the offset within it in 4-byte
+ * words. An allocation lies within one chunk and is word-aligned. An
  * allocation larger than a chunk gets its own chunk.
  *
  * Why chunks: reading a growable SharedArrayBuffer took two to three times as long, and copying
@@ -23,6 +24,7 @@ const FIRST_CHUNK_BYTES = 64 * 1024;
 const CHUNKS_MAX = 1 << (31 - CHUNK_WORDS_LOG2);
 
 export class Arena {
+  /** `words` and `bytes` are two views of each chunk, by chunk index. */
   readonly words: Int32Array[] = [];
   readonly bytes: Uint8Array[] = [];
   readonly #buffers: SharedArrayBuffer[] = [];

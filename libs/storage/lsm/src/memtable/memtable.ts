@@ -13,8 +13,10 @@
  * A node is a sequence of 32-bit words. Searches are bound by cache misses, so the fields that they
  * read are kept together, from the node's address on: `SHAPE` (key length << 4 | height), one link
  * per level, and the key. The other fields lie before the address, and values have their own arena.
- * Heights come from a generator with a fixed seed. No link points to `HEAD`, and `END` (0) ends a
- * list.
+ * An address is `chunk << CHUNK_WORDS_LOG2 | word`: a chunk of an arena, and a word in that chunk.
+ *
+ * Heights come from a generator with a fixed seed. `HEAD` is a node without a key, where all lists
+ * begin. No forward link points to `HEAD`, and `END` (0) ends a list.
  *
  * Three shortcuts avoid searches:
  *   - A "finger" remembers the path of the last insertion, like RocksDB's hints, so ascending keys
@@ -46,7 +48,7 @@ const FILTER_PREFIX = -4;
 const VALUE_ADDRESS = -3;
 const VALUE_LENGTH = -2;
 const PREVIOUS = -1;
-/** Number of words before a node's address. */
+/** Number of words before a node's address. They are "cold" because a search rarely reads them. */
 const COLD_WORDS = 5;
 const SHAPE = 0;
 const LINKS = 1;
@@ -150,8 +152,9 @@ export class Memtable implements Layer {
 
   /**
    * Returns the value of the first key at or after `from`, if that key starts with the first
-   * `prefixLength` bytes of `from`. `filterPrefix` is the length of the filter prefix of `from`;
-   * pass 0 if it exceeds `prefixLength`.
+   * `prefixLength` bytes of `from`. `filterPrefix` is the length of the filter prefix of `from`,
+   * for a lookup in the hash index. Pass 0 if that length exceeds `prefixLength`, because the match
+   * may then have another filter prefix.
    */
   first(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
     this.#startSearch(from);
@@ -228,8 +231,9 @@ export class Memtable implements Layer {
   // --- search and insertion -----------------------------------------------------------------------
 
   /**
-   * The first node at or after the searched key. If `filterPrefix` is given, may return 0 when that
-   * node has another prefix.
+   * Returns the first node at or after the search key (see `#startSearch`). `filterPrefix` is the
+   * length of that key's filter prefix, or 0 to bypass the hash index. With the index, the result
+   * may be `END` if no node has that prefix.
    */
   #firstAtOrAfter(filterPrefix: number): number {
     if (filterPrefix === 0) return this.#seekAtOrAfter();
@@ -531,7 +535,7 @@ export class Memtable implements Layer {
   }
 }
 
-/** Position of the finger for a key. */
+/** The offset in `#fingers` of the finger for a key. A finger holds one node for each level. */
 function fingerOf(key: Uint8Array): number {
   return ((key[0] ?? 0) % FINGERS) * HEIGHT_MAX;
 }

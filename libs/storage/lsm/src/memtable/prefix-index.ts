@@ -8,11 +8,12 @@
  * `isComplete` is false from then on.
  *
  * Invariant: an indexed prefix always maps to its first node. An incomplete index therefore accepts
- * no more prefixes: one that looks new may have been left out before, and have earlier nodes.
+ * no more prefixes: a prefix that looks new may have been left out before, so the node being added
+ * may not be its first.
  */
 const SLOTS_MIN = 1024;
 const PROBE_MAX = 128;
-/** Words of a slot: hash and node. Node 0 marks an empty slot. */
+/** A slot is two 32-bit words: the hash, then the node's address. Address 0 marks an empty slot. */
 const SLOT_WORDS = 2;
 
 export class PrefixIndex {

@@ -1,9 +1,9 @@
 /**
  * The block index of a segment: size, entry count, first and last key of each block, in key order.
- * It stays encoded in memory, with the offsets of the keys beside it.
+ * The index stays encoded in memory, and a separate array has the offsets of its keys.
  *
- * Layout: u32 blocks, then per block u32 bytes, u32 entries, first key and last key with u16
- * length.
+ * Layout: u32 block count, then for each block its u32 size, u32 entry count, first key and last
+ * key. Each key is prefixed with its u16 length.
  */
 import { ByteReader, ByteWriter } from '@kvstore/std';
 import { compareSlice } from './byte-slice.ts';
@@ -52,7 +52,7 @@ export class BlockIndex {
     this.byteLength = bytes.length + this.#keysAt.byteLength;
   }
 
-  /** The first block whose last key is at or after `key`. `blocks` if there is none. */
+  /** The first block whose last key is at or after `key`. Returns the number of blocks if there is none. */
   blockAtOrAfter(key: Uint8Array): number {
     let low = 0;
     let high = this.blocks;

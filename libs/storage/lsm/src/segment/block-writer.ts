@@ -73,6 +73,8 @@ export class BlockWriter {
   append(entry: PlacedEntry, sharedWithLast: number): void {
     const { key, keyLength, valueLength } = entry;
     const last = this.#last;
+    // A key ascends if it extends the last key, or is greater at the first byte that differs. Only
+    // the very first key may have no bytes beyond the shared prefix.
     assert(
       sharedWithLast < keyLength
         ? sharedWithLast >= this.#lastLength ||

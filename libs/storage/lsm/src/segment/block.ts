@@ -71,7 +71,10 @@ export class Block {
     return this.#value();
   }
 
-  /** The first entry at or after `from`, if it shares the first `prefixLength` bytes. */
+  /**
+   * Loads the first entry at or after `from` into `entry`. Returns undefined unless that entry's
+   * key begins with the first `prefixLength` bytes of `from`.
+   */
   first(from: Uint8Array, prefixLength: number, entry: CursorEntry): CursorEntry | undefined {
     const isFound = this.#seek(from) !== this.#restartsAt && this.#startsWith(from, prefixLength);
     return isFound ? this.#fillFoundEntry(from, entry) : undefined;
@@ -89,8 +92,9 @@ export class Block {
   }
 
   /**
-   * Advances `entry`, which ends at offset `end`. Returns the new entry's end offset, or `NONE`. A
-   * positive `sharing` skips all keys that begin with that many bytes of the current key.
+   * Loads the next entry into `entry`. `end` is the offset at which the current entry ends. Returns
+   * the new entry's end offset, or `NONE`. If `sharing` is positive, keys with the same first
+   * `sharing` bytes as the current key are skipped.
    */
   step(end: number, entry: CursorEntry, sharing: number): number {
     const shortcut = this.#shortcuts?.get(end);
@@ -152,7 +156,10 @@ export class Block {
     shortcuts.set(from, shortcut);
   }
 
-  /** The last restart from `start` on whose key begins with `key[0, length)`. If none does, `start`. */
+  /**
+   * Returns the offset of the last restart from `start` on whose key begins with `key[0, length)`,
+   * or `start` if there is none.
+   */
   #skipRestarts(start: number, key: Uint8Array, length: number): number {
     let skipped = start;
     for (let restart = this.#restartsBefore(start); restart < this.#restartCount; restart++) {
@@ -184,9 +191,10 @@ export class Block {
   #seek(key: Uint8Array): number {
     const restart = this.#restartBelow(key);
     let offset = this.#restartOffset(restart < 0 ? 0 : restart);
-    // How many bytes `key` shares with the previous entry, which is below `key`. An entry that
-    // shares fewer bytes with that entry is above `key`, and one that shares more is still below
-    // it.
+    // The number of leading bytes that `key` shares with the previous entry, which sorts below
+    // `key`. If `#sharedLength` is smaller, the current entry rises above the previous one within
+    // those bytes, so it is above `key`. If it is larger, the current entry repeats the byte that
+    // put the previous one below `key`.
     let matched = 0;
     while (offset < this.#restartsAt) {
       this.#decode(offset);
@@ -222,8 +230,8 @@ export class Block {
   }
 
   /**
-   * Whether the decoded entry begins with the first `length` bytes of `key`. The entry before it
-   * must do so.
+   * Whether the decoded entry begins with the first `length` bytes of `key`. Only the suffix is
+   * compared: the caller must know that the bytes shared with the previous entry match `key`.
    */
   #startsWith(key: Uint8Array, length: number): boolean {
     const sharedLength = this.#sharedLength;
@@ -235,7 +243,7 @@ export class Block {
     return true;
   }
 
-  /** The last restart whose key is below `key`, or -1. */
+  /** The index of the last restart whose key is below `key`, or -1. */
   #restartBelow(key: Uint8Array): number {
     let low = 0;
     let high = this.#restartCount;

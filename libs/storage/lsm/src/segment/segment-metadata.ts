@@ -3,8 +3,8 @@
  * when a segment is opened, so an undamaged file in the wrong place is noticed.
  *
  * Properties layout: u16 format version, u8 compression, u64 id, label with u8 length, u8 level,
- * sealed position (u64 index, u64 term, u64 chain), u64 entries, u64 tombstones, u32 blocks, first
- * and last key with u16 length. From format 2 on: u64 history bytes, u64 newest revision, u64 raw
+ * log position (u64 index, u64 term, u64 chain), u64 entries, u64 tombstones, u32 blocks, first and
+ * last key with u16 length. From format 2 on: u64 history bytes, u64 newest revision, u64 raw
  * bytes, u32 number of value files, and for each: u32 id, u64 bytes.
  */
 import {
@@ -22,8 +22,8 @@ import {
 
 /**
  * Format 1 is from the first release. Format 2 stores its blocks in one SQLite blob instead of in
- * table rows, and adds compression and statistics about history. It is written from feature level 5
- * on (`KeyRules`).
+ * table rows, and adds compression and statistics about history. Format 2 is written from feature
+ * level 5 on (`KeyRules`).
  */
 export type SegmentFormat = 1 | 2;
 export const SEGMENT_FORMAT_VERSION = 2 satisfies SegmentFormat;
@@ -55,7 +55,10 @@ export interface SegmentProperties {
   readonly label: string;
   /** 0 for segments written by a flush, which may overlap. `VALUE_LEVEL` for value files. */
   readonly level: number;
-  /** The last entry whose writes are in this segment. */
+  /**
+   * The last Raft log entry whose writes are in this segment. Elsewhere in this file, an entry is a
+   * key-value pair of the segment.
+   */
   readonly position: LogPosition;
   readonly entries: number;
   readonly tombstones: number;
@@ -84,8 +87,8 @@ export interface SegmentMetadata extends SegmentProperties {
   /** SHA-256 of the whole file, in lower-case hexadecimal. */
   readonly sha256: string;
   /**
-   * The wrapped key of an encrypted file, which only the adapter understands. Absent for an
-   * unencrypted file.
+   * The wrapped data key of an encrypted file, which only the SQLite adapter understands. Absent
+   * for an unencrypted file.
    */
   readonly dataKey?: Uint8Array;
 }
@@ -113,7 +116,7 @@ export function encodeProperties(properties: SegmentProperties): Uint8Array {
   return writer.finish();
 }
 
-/** Throws `DecodeError`. The reader must check the format version before it uses the rest. */
+/** Throws `DecodeError`. The caller must check `formatVersion` before it uses the other properties. */
 export function decodeProperties(bytes: Uint8Array): SegmentProperties {
   const reader = new ByteReader(bytes);
   const formatVersion = reader.u16();

@@ -28,7 +28,7 @@ import { corruptionOf, verifiedBytes } from './verified-bytes.ts';
 const BLOCKS_MAX = 2 ** 22;
 const SEGMENTS_MAX = 2 ** 31;
 const PART_NAMES = { index: 'index', filter: 'filter', properties: 'properties' } as const;
-/** A scratch entry for `first`, which does not retain it. */
+/** A scratch entry that every call of `SegmentReader.first` reuses. */
 const firstEntry = new CursorEntry();
 
 export interface SegmentCaches {
@@ -108,7 +108,10 @@ export class SegmentReader implements Layer {
     }
   }
 
-  /** The value of the first key at or after `from`, if it shares the first `prefixLength` bytes. */
+  /**
+   * The value of the first key at or after `from`. Undefined unless that key and `from` have the
+   * same first `prefixLength` bytes.
+   */
   first(from: Uint8Array, prefixLength: number): Stored | undefined {
     const { index } = this.#index();
     const block = index.blockAtOrAfter(from);
@@ -116,6 +119,7 @@ export class SegmentReader implements Layer {
     try {
       const entry = this.block(block).first(from, prefixLength, firstEntry);
       if (entry === undefined) return undefined;
+      // If the value is in a value file, the entry loads it through `valueOf` of its referrer.
       entry.referrer = this;
       return entry.loadedValue();
     } catch (error) {

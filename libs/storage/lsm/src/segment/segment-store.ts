@@ -19,6 +19,7 @@ export interface SegmentSource {
    * SEGMENT_CLOSED if it was closed or removed.
    */
   block(number: number): ChecksummedBytes | undefined;
+  /** Reads the segment's index, filter or properties. */
   part(part: SegmentPart): ChecksummedBytes | undefined;
   close(): void;
 }
@@ -39,8 +40,8 @@ export interface SegmentStore {
   /**
    * Merges runs into one segment in another thread. As with `write`, the new segment is durable,
    * but must be committed before the next open. The inputs must not be removed until this resolves.
-   * A `write` takes priority over a merge that has not started. Tasks with different `part` numbers
-   * cover separate key ranges, and may be submitted concurrently.
+   * A `write` takes priority over a merge that has not started. A compaction may be split by key
+   * range into tasks with different `MergeTask.part` numbers, which may be submitted concurrently.
    *
    * Rejects with `SegmentError` if an input is damaged or the process must stop. After other errors
    * it may be called again.

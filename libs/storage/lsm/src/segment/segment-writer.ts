@@ -124,8 +124,8 @@ export class SegmentWriter {
   }
 
   /**
-   * Adds a copy of an entry. Keys must ascend. `shared` is what `sharedWith` returns for it.
-   * `filterPrefix` is how many leading key bytes go into the Bloom filter. Returns true if the
+   * Adds a copy of an entry. Keys must ascend. `shared` is what `sharedPrefixLength` returns for
+   * it. `filterPrefix` is how many leading key bytes go into the Bloom filter. Returns true if the
    * entry completed a block.
    */
   append(entry: PlacedEntry, shared: number, filterPrefix: number): boolean {
@@ -134,6 +134,7 @@ export class SegmentWriter {
     writer.append(entry, shared);
     const valueBytes = this.#countValue(entry);
     this.#entries += 1;
+    // A negative value length marks a tombstone.
     if (entry.valueLength < 0) this.#tombstones += 1;
     if (this.#history !== undefined) {
       const bytes = writer.byteLength - before + valueBytes;
@@ -189,7 +190,10 @@ export class SegmentWriter {
     return length;
   }
 
-  /** `bytes` is the size of the entry in its block, and of its value in a value file. */
+  /**
+   * Counts older versions and change-log entries as history. `bytes` is the entry's size in its
+   * block, plus the size of its value if that is in a value file.
+   */
   #trackHistory(history: HistoryRules, entry: PlacedEntry, isOlder: boolean, bytes: number): void {
     const { key, keyLength } = entry;
     const revision = revisionIn(history, key, keyLength);

@@ -1,9 +1,11 @@
 /**
- * Takes large values, and those of older versions, out of the entries of a segment (WiscKey, Lu et
- * al. 2016). They go to a value file, and merges copy only references to them. So the newest
- * versions are close together, and reads at the latest revision do not open blocks of history. The
- * value file is a segment of its own with the same keys, so it can be read, checked and copied like
- * the others.
+ * Moves large values, and the values of superseded versions, out of a segment into a value file
+ * (WiscKey, Lu et al. 2016). The segment keeps a reference in place of each moved value, and merges
+ * copy only those references. So the newest versions are close together, and reads at the latest
+ * revision do not open blocks of history.
+ *
+ * The value file has the format of a segment, and stores each value under its original key. So it
+ * can be read, checked and copied like any segment.
  */
 import type { PlacedEntry } from './placed-entry.ts';
 import { VALUE_LEVEL, type SegmentProperties } from './segment-metadata.ts';
@@ -58,8 +60,10 @@ export class ValueSeparator {
     const { key, keyLength, bytes, valueAt, valueLength } = entry;
     this.#count += 1;
     this.#writer ??= this.#createWriter(values);
-    // The prefix length 0 keeps the key out of the value file's Bloom filter.
+    // The last argument is how many bytes of the key go into the Bloom filter. 0 keeps the key out
+    // of the value file's filter.
     this.#writer.append(entry, this.#writer.sharedPrefixLength(entry), 0);
+    // A reference holds the value's first byte, the id of the value file, and the value's length.
     writeReference(this.#reference, bytes[valueAt] as number, values.id, valueLength);
     return {
       key,

@@ -2,8 +2,9 @@
  * The port to all files of an engine: segments, manifest, and the files of a snapshot that is being
  * received. The `sqlite` lib implements it; `testing` has it in memory.
  *
- * Data that cannot be trusted is fenced, and then replaced. One copy of it is set aside for the
- * operator to examine: the first one made between `fence` and `unfence`.
+ * Data that cannot be trusted is fenced, and then replaced. A copy of the untrusted data is set
+ * aside for the operator to examine. If data is set aside several times between `fence` and
+ * `unfence`, only the first copy is kept.
  */
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentStore } from '../segment/segment-store.ts';
@@ -30,16 +31,16 @@ export interface EngineFiles {
    */
   readonly fenceReason: string | undefined;
   /**
-   * Marks the data as not to be served. The mark is durable when it resolves. No effect if the data
-   * is fenced already.
+   * Marks the data as not to be served. The fence is durable when the promise resolves. No effect
+   * if the data is fenced already.
    */
   fence(why: string): Promise<void>;
   /** Removes the fence. Keeps the copy that was set aside since `fence`, and deletes older copies. */
   unfence(): Promise<void>;
   /**
-   * Atomically moves all files aside, under a timestamped name. If a copy was already set aside
-   * during this fence, that copy is kept and the current files are deleted instead. The data must
-   * be fenced and closed. The next `open` starts empty.
+   * Atomically moves all files out of the way, under a timestamped name, as the copy for the
+   * operator. If a copy was already set aside during this fence, that copy is kept and the current
+   * files are deleted instead. The data must be fenced and closed. The next `open` starts empty.
    */
   setAside(): Promise<void>;
   /**
@@ -73,6 +74,6 @@ export interface IncomingFiles {
    * the manifest lists them, the next open removes them.
    */
   adopt(segments: readonly SnapshotSegment[]): Promise<readonly SegmentMetadata[]>;
-  /** Removes all files. */
+  /** Removes all incoming files. */
   clear(): Promise<void>;
 }

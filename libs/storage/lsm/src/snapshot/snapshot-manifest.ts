@@ -1,19 +1,19 @@
 /**
  * The manifest of a snapshot, as another storage receives it. File names are left out, because each
- * directory has its own.
- *
- *   u16 version · u64 index · u64 term · u64 chain · u64 historyFrom, from version 2 on
- *   u32 segments × (u32+properties · u64 bytes · u8+SHA-256 · u16+data key, only in version 3)
- *
- * `u32+x` means x preceded by its length as a u32.
+ * storage chooses its own. The manifest comes from another machine, so everything in it is checked.
  *
  * Three numbers are distinct here: `version` belongs to this encoding, `format` to the store's
- * manifest, and `formatVersion` to a segment. Manifest format 2 is sent as version 1. Format 3 adds
- * `historyFrom`, and is sent as version 2.
+ * manifest, and `formatVersion` to a segment.
  *
- * Version 3 is written if a segment is encrypted. Unencrypted segments then have an empty data key.
+ *   version 1: format 2
+ *   version 2: format 3, which adds `historyFrom`, the revision below which history may be gone
+ *   version 3: format 3 with an encrypted segment; unencrypted segments have an empty data key
  *
- * The manifest comes from another machine, so everything in it is checked.
+ * In the layout, `·` means "followed by", and `u32+x` means x preceded by its length as a u32.
+ *
+ *   header:  u16 version · u64 index · u64 term · u64 chain · u64 historyFrom (from version 2 on)
+ *            · u32 number of segments
+ *   segment: u32+properties · u64 file size · u8+SHA-256 · u16+data key (only in version 3)
  */
 import {
   ByteReader,
@@ -37,9 +37,12 @@ import type { ManifestFormat, ManifestState } from '../version/manifest.ts';
 /** The snapshot version for each manifest format. The first release reads and writes version 1. */
 const VERSION_OF_FORMAT = { 2: 1, 3: 2 } as const;
 const VERSION_WITH_KEYS = 3;
-/** The exclusive upper bound for received ids. It leaves room for the ids of later segments. */
+/**
+ * The exclusive upper bound for the ids of received segments. It leaves room for the ids of later
+ * segments.
+ */
 const ID_END = 2 ** 31;
-/** Checked strictly, because it is also the name of the received file. */
+/** A segment's hash is checked strictly, because it also becomes the name of the received file. */
 const SHA256 = /^[0-9a-f]{64}$/;
 const SEGMENT_OVERHEAD_BYTES = 256;
 const NO_KEY = new Uint8Array(0);

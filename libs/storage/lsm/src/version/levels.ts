@@ -57,7 +57,10 @@ export class Levels {
     yield* this.valueFiles;
   }
 
-  /** Returns new levels without `removed` and with `added`. A moved segment is in both. */
+  /**
+   * Returns new levels without `removed` and with `added`. A segment that moves to another level is
+   * passed in both arguments.
+   */
   change(removed: ReadonlySet<SegmentReader>, added: readonly SegmentReader[]): Levels {
     return new Levels([...[...this.all()].filter((segment) => !removed.has(segment)), ...added]);
   }

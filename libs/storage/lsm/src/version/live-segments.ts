@@ -5,8 +5,8 @@
  * Invariants
  *   1. `levels` has exactly the segments of `state`, with the same metadata.
  *   2. A file is removed only when the manifest no longer lists it and nothing holds it.
- *   3. History is dropped up to the watermark of the durable state, never further: after a crash
- *      that state is read again.
+ *   3. Compaction drops history only up to `watermark`, the oldest readable revision of the flushed
+ *      data, because a crash takes the store back to that data.
  */
 import { assert, type Timers } from '@kvstore/std';
 import { type CompactionWork, Compactor } from '../compaction/compactor.ts';
@@ -112,7 +112,7 @@ export class LiveSegments {
     return this.#compactor;
   }
 
-  /** Whether writers must wait until compactions have caught up. */
+  /** Whether writers run freely, or are slowed or stopped until compactions have caught up. */
   get writeLimit(): WriteLimit {
     return this.#writeLimit;
   }
@@ -145,8 +145,8 @@ export class LiveSegments {
   }
 
   /**
-   * Called after the manifest has committed `edit`, which adds flushed segments or only moves the
-   * position.
+   * Called after the manifest has committed `edit`, which adds flushed segments or only advances
+   * the durable position in the Raft log.
    */
   recordFlush(segments: readonly SegmentReader[], edit: ManifestEdit): void {
     for (const { metadata } of segments) this.#flushedBytes += metadata.bytes;

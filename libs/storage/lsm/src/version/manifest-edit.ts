@@ -40,7 +40,10 @@ export function applyEdit(state: ManifestState, edit: ManifestEdit): ManifestSta
   return next;
 }
 
-/** Sorts segments into the order of `ManifestState.segments`. */
+/**
+ * Sorts segments into the order of `ManifestState.segments`: by level, then by first key. Level 0
+ * and the value files are sorted by id instead of by key.
+ */
 export function inManifestOrder(segments: readonly SegmentMetadata[]): readonly SegmentMetadata[] {
   return segments.toSorted((a, b) => {
     if (a.level !== b.level) return a.level - b.level;
@@ -71,6 +74,7 @@ export function manifestFault(state: AnyState): string | undefined {
     last = segment;
   }
   const values = new Set(segments.filter(({ level }) => level === VALUE_LEVEL).map(({ id }) => id));
+  // Every value file that a segment refers to must be in the manifest too.
   const isComplete = segments.every((segment) =>
     segment.values.every(({ file }) => values.has(file)),
   );

@@ -14,16 +14,16 @@ export type ManifestFormat = 2 | 3;
 
 export interface ManifestState {
   /**
-   * Sorted by level. Level 0 and value files are then sorted by id, newest last, and the other
-   * levels by key.
+   * Sorted by level. Segments of level 0 are sorted by id, newest last, and so are value files
+   * (segments that hold large values). Segments of deeper levels are sorted by key.
    */
   readonly segments: readonly SegmentMetadata[];
   /** The last entry whose effects are all in live segments. */
   readonly position: LogPosition;
   readonly format: ManifestFormat;
   /**
-   * Compactions may have dropped history below this revision. These segments must therefore not be
-   * served with a state that claims older revisions are readable. 0 in format 2.
+   * Compactions may have dropped history below this revision. So the state machine that reads these
+   * segments must not treat older revisions as readable. Always 0 in manifest format 2.
    */
   readonly historyFrom: number;
 }
@@ -37,7 +37,7 @@ export interface ManifestEdit {
   readonly removed: readonly number[];
   readonly added: readonly SegmentMetadata[];
   readonly position?: LogPosition;
-  /** Raises the format. It never falls again, except by `replace`. */
+  /** Raises the format. Only `Manifest.replace` can lower the format again. */
   readonly format?: 3;
   /** Ignored if lower than the state's current `historyFrom`. */
   readonly historyFrom?: number;

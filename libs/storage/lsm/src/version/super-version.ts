@@ -1,7 +1,9 @@
 /**
  * A super version (RocksDB's term) is an immutable list of the layers that a read searches: the
- * active memtable, the sealed memtables from newest to oldest, and the levels. A seal, a flush or a
- * compaction creates a new super version, and readers keep the one that they have.
+ * active memtable, the sealed memtables from newest to oldest, and the levels. The segments in
+ * `levels.zero` may overlap. Each of `levels.runs` is a sorted list of segments that do not
+ * overlap. A seal, a flush or a compaction creates a new super version, and readers keep the one
+ * that they have.
  *
  * Invariant: if a key is in two layers, the layer listed first has the newer write.
  */
@@ -43,6 +45,7 @@ export class SuperVersion {
     return new SuperVersion(this.active, this.sealed, levels);
   }
 
+  /** `filterPrefixLength` returns how many leading bytes of a key the Bloom filters cover, or 0. */
   find(key: Uint8Array, filterPrefixLength: FilterPrefixLength): Stored | undefined {
     const newest = this.active.find(key);
     if (newest !== undefined) return newest;
@@ -90,7 +93,8 @@ export class SuperVersion {
       if (stored !== undefined) return stored;
     }
     for (const run of this.levels.runs) {
-      // The last key of this segment is at or after `from`, so no later one can have an earlier key.
+      // Only one segment of a run can have the first key at or after `from`: the first segment
+      // whose last key is not below `from`.
       const segment = run[indexAtOrAfter(run, from)];
       const stored = segment && firstIn(segment, from, prefixLength, prefix);
       if (stored !== undefined) return stored;
