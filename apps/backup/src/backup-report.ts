@@ -34,6 +34,7 @@ export async function answerBackupRequest(
   { service, restores, target, clusterTag }: OpenedService,
   { clusterTag: wantedTag = clusterTag, ...request }: AddressedBackupRequest,
 ): Promise<BackupAnswer> {
+  // The tag identifies the founded cluster. A request without a tag is accepted.
   if (wantedTag !== clusterTag) return { kind: 'other-store' };
   // The rejection is ignored, because the service records the result in its state and in the log.
   if (request.kind === 'make') service.make().catch(() => undefined);
@@ -92,8 +93,8 @@ export async function answerBackupRequest(
 }
 
 /**
- * Returns the current error of the backup destination or its copy. The node that runs the service
- * shows that error in the cluster status.
+ * Returns the current error of the backup destination or of the second destination that backups are
+ * copied to. The node that runs the service shows that error in the cluster status.
  */
 export function destinationTrouble({
   archiveError,
@@ -116,6 +117,8 @@ function entryOf(
     bytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
     isEncrypted: keyId !== undefined,
     verifiedAt: verified?.time,
+    // 'read' means that the backup's files were read in full, but its keys were not compared with
+    // the cluster.
     isVerifiedByFiles: verified?.how === 'read',
     isDamaged: health?.damagedBackups.includes(id),
   };

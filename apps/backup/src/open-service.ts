@@ -1,4 +1,7 @@
-/** Assembles a backup service from its target, its cluster feed and its jobs. */
+/**
+ * Assembles a backup service from its target (the backup destination), its feed (which follows the
+ * cluster's marks and pulls log entries) and its jobs.
+ */
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -73,7 +76,7 @@ export interface OpenedService {
   readonly restores: RestoreService;
   /** The name of the backup destination, for messages. */
   readonly target: string;
-  /** Identifies the cluster that is backed up. */
+  /** A number derived from `clusterId`, which identifies the cluster that is backed up. */
   readonly clusterTag: number;
 }
 
@@ -89,8 +92,8 @@ const PROBE_READ: GetRequest = {
 };
 
 /**
- * Opens the service, and registers its cleanup with `shutdown`. If the target (the backup
- * destination) cannot be opened, the service still starts, and each job fails.
+ * Opens the service, and registers its cleanup with `shutdown`. If the target cannot be opened, the
+ * service still starts, and each job fails.
  */
 export async function openService(
   settings: BackupSettings,
@@ -229,7 +232,10 @@ async function confirmedCommit(client: ServiceContext['client']): Promise<number
   return Math.max(...members.map(({ commitIndex }) => commitIndex));
 }
 
-/** Restores the backup, and compares a sample of its keys with what the cluster had at that revision. */
+/**
+ * Restores the backup into a temporary (scratch) store, and compares a sample of its keys with what
+ * the cluster had at that revision.
+ */
 function verify(
   repository: Repository,
   backup: BackupRecord,

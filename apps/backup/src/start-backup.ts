@@ -1,7 +1,8 @@
 /**
- * Starts the backup service of a cluster. Parts are stopped in the reverse order.
+ * Starts the backup service of a cluster. Its parts are stopped in the reverse order of their
+ * start.
  *
- * Invariant: one run reads, backs up and restores into one store. When that store is replaced, the
+ * Invariant: a process serves a single store for its whole life. When that store is replaced, the
  * process restarts, so that no job and no cached state passes from one store to the other.
  */
 import { join, resolve } from 'node:path';
@@ -88,7 +89,7 @@ export async function startBackup(start: ServiceStart): Promise<void> {
 }
 
 interface BackupOptions {
-  /** The cluster connection, which uses the backup service's frames. */
+  /** The cluster connection. Its frames name the backup service as their sender. */
   readonly connection: Omit<ClusterConnection, 'lanes'> & { readonly lanes: Lanes };
   /** A bus that reaches only other processes, used to detect a process with the same name. */
   readonly outside: Bus;

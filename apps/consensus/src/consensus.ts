@@ -69,7 +69,10 @@ export class Consensus {
   readonly sealedData: LogEncryption;
   readonly encryption: DataEncryption;
   readonly warnings = () => processWarnings(this.#logger, this.#context.keyring);
-  /** This callback and `plainTraffic` are set if the process has connections to other processes. */
+  /**
+   * Receives the feature level. This callback and `plainTraffic` are set if the process has
+   * connections to other processes.
+   */
   onFeatureLevel: ((level: number) => void) | undefined;
   /** Lists the traffic that this process sends over the network without encryption. */
   plainTraffic: (() => readonly string[]) | undefined;
@@ -170,8 +173,8 @@ export class Consensus {
 
   /**
    * Answers another member that announces its start. Members remember each other's starts. If the
-   * caller's disk lacks a start that is remembered here, the disk is an older copy, and that start
-   * is returned.
+   * caller's disk lacks a start that is remembered here, the disk is an older copy, and the
+   * remembered start is returned.
    */
   async answerStart(start: DiskStart): Promise<StartMark | undefined> {
     const { clusterId } = this.#context.directory.identity;
@@ -251,7 +254,10 @@ export function sequencerConfig(
   };
 }
 
-/** The configuration with which the log of this member begins. */
+/**
+ * The voters with which the log of this member begins: the founders if this disk is one of them,
+ * and otherwise none. `founders` maps node names to disk names.
+ */
 export function foundersOf({ node, directory }: NodeContext): readonly NodeId[] {
   const { founders, disk } = directory.identity;
   assert(founders !== undefined, 'the founders must be known before a member starts');

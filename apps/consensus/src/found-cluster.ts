@@ -6,8 +6,9 @@
  * Otherwise the member waits without a timeout, and reports why. Its name may have been used with
  * another disk, and voting too early could contradict that disk's votes and acknowledgements.
  *
- * Before founding, a member also asks the other known nodes, which may already form a cluster. If
- * none has reported a cluster after `PEERS_WAIT_MS`, only the initial members still have to answer.
+ * Before founding, a member needs an answer from every known node, because some of them may already
+ * form a cluster. If none has reported a cluster after `PEERS_WAIT_MS`, answers from the initial
+ * members (`context.nodes`) are enough.
  *
  * With `wait_for_init`, all known nodes must answer, and a cluster is founded only while `kvstore
  * init` requests it.
@@ -55,7 +56,7 @@ export interface FoundingOptions {
 
 const REPLY_TIMEOUT_MS = 500;
 const POLL_MS = 100;
-/** How often a waiting member logs that it is waiting. */
+/** How often a waiting member logs why it waits, if the reason has changed. */
 const NOTICE_MS = 10_000;
 /** With `wait_for_init`, waiting is normal at first: Compose and Helm start the other nodes, and then run `kvstore init`. */
 const INIT_NOTICE_MS = 60_000;
@@ -83,6 +84,8 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   let loggedKind: string | undefined;
   if (expectsInit)
     options.log.event('info', `${node} has no data: it waits to found or join a store`);
+  // Until this time, founding needs answers from all `known` nodes. Afterwards it needs only those
+  // of `nodes`, the initial members.
   let requireAllUntilMs = options.waitsForInit ? Infinity : clock.monotonicMs() + PEERS_WAIT_MS;
   for (;;) {
     const decision = await decide(options, clock.monotonicMs() < requireAllUntilMs ? known : nodes);
@@ -117,6 +120,10 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   }
 }
 
+/**
+ * Runs one round of questions to the other nodes, unless the data directory alone settles the
+ * decision. `required` lists the nodes that must answer before a cluster is founded.
+ */
 async function decide(
   options: FoundingOptions,
   required: readonly NodeId[],

@@ -4,8 +4,8 @@
  * key.
  *
  * Invariants
- *   1. The directory is marked as encrypted before its first encrypted byte. From then on the log is
- *      encrypted from the start of every process.
+ *   1. The directory is marked as encrypted before its first encrypted byte. A process that finds
+ *      the directory marked encrypts the log from its first append.
  *   2. An existing directory is encrypted only once the feature level reaches `ENCRYPTION_LEVEL`. A
  *      new one is encrypted from its first entry, because writes may arrive before the level rises,
  *      and no older version has to open it.
@@ -72,9 +72,9 @@ export class LogEncryption implements SealedData {
   }
 
   /**
-   * Called before the first append. Resumes encryption in an encrypted directory. The only founder
-   * of a cluster also encrypts a new directory now, because no other member can have a different
-   * master key.
+   * Called before the first append. Resumes encryption in an encrypted directory. If this node is
+   * the cluster's only founder, a new directory is encrypted now too, because no other member can
+   * have a different master key.
    */
   async open(): Promise<void> {
     const { keyring, directory, node, nodes } = this.#context;
@@ -119,6 +119,7 @@ export class LogEncryption implements SealedData {
     return {
       plaintextBytes: log.plaintextBytes + (archive?.plaintextBytes ?? 0),
       bytesByMasterKey,
+      // The folders in which `kvstore recover` has kept old data, which may be plain text.
       plainLeftovers: readdirSync(dataDir)
         .filter((name) => name.startsWith(BEFORE_RECOVERY))
         .map((name) => join(dataDir, name)),
@@ -164,14 +165,17 @@ export class LogEncryption implements SealedData {
     const hold = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
     const archiveObstacle = await this.archive?.keys.deleteStale(hold);
     // Old log files are not rewritten, but removed by compaction. `staleUpTo` is the index up to
-    // which the log must be compacted for that. It is 'none' if no old file remains, and
-    // 'new-segment' if a new file must be started first and there is no space for it.
+    // which the log must be compacted to remove them all. `staleUpTo` is 'none' if no old file
+    // remains, and 'new-segment' if a new file must be started first and there is no space for it.
     const staleUpTo = await this.#log.encrypt();
     if (staleUpTo === 'none') return archiveObstacle;
     if (staleUpTo === 'new-segment') return 'its disk has no space for another segment';
+    // Compact the log up to there, even if less than its usual reserve of entries remains.
     const blockingReader = sequencer.cutWithoutReserve(staleUpTo);
     const { leader } = sequencer.status();
     if (leader === undefined) return 'the cluster has no leader';
+    // `flushTo` asks the leader to have the storages flush these entries, which compaction waits
+    // for.
     await this.#requestStatus(SenderRole.consensus, leader, { flushTo: staleUpTo });
     if (sequencer.awaitsBackup(staleUpTo)) return archiveObstacle ?? NOT_ARCHIVED;
     if (blockingReader === undefined) return `the storages have not flushed entry ${staleUpTo}`;

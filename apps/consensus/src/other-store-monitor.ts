@@ -3,8 +3,9 @@
  * alarm.
  *
  * A member that has lost its disk may found a new store alone while the other members are
- * unreachable. The sign of that mistake is that the other store already knows this member's node
- * name. The new store then yields: it stops for good.
+ * unreachable. The sign of that mistake is that the other store knows this member's node name,
+ * either with a different disk or as a removed member. The new store then yields: it stops for
+ * good.
  *
  * Invariants
  *   1. A store yields only if it has one member, holds no key, and has not been in use.
@@ -120,6 +121,10 @@ export function logYielded(log: EventLog, node: NodeId, other: string): void {
   );
 }
 
+/**
+ * Whether the other store has removed `node`, or knows it with a different disk. `founders` and
+ * `admitted` map node names to disk names.
+ */
 function knowsAnotherDisk(
   { founders, admitted, removed = [] }: MemberHello,
   node: NodeId,

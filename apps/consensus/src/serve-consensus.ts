@@ -145,6 +145,8 @@ export async function serveConsensus(
     // requests.
     await new Promise<never>(() => undefined);
   }
+  // On NATS there is no `peers` list. So a node without a cluster collects node names from bus
+  // traffic, in order to ask those nodes whether a cluster exists.
   const heard =
     nats && storedId === undefined ? new HeardNodes({ ...peerOptions, node: name }) : undefined;
   // A sole founder has no other founders to ask, and would found a cluster at once. So it first
@@ -172,6 +174,7 @@ export async function serveConsensus(
     subjects,
     process: self.process,
   };
+  // Announce this start, and wait until half of the other voters have answered (see `RENEW_MS`).
   await takePart({
     ...startOptions,
     configuration: lastConfigurationOf(logStore.recovered, foundersOf(context)),

@@ -1,4 +1,4 @@
-/** The options of a `Gateway` and its protocol edges. */
+/** The options of a `Gateway` and of its servers for HTTP, gRPC and etcd's API. */
 import type { FrameSecret } from '@kvstore/contract';
 import type { Leadership } from '@kvstore/features/etcd/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
@@ -22,26 +22,26 @@ export interface GatewayOptions
   readonly etcd?: EtcdOptions | undefined;
   readonly log: KvLogger;
   /**
-   * Serves the control plane of the gateway and of the imported modules. Absent if another thread
-   * serves it.
+   * Serves the control plane of the gateway and of the Nest modules that it imports. Absent if
+   * another thread serves it.
    */
   readonly control?: ControlTransport;
   /**
-   * Reports whether this gateway requires credentials, and learns the same about the others. Absent
-   * if the store has no other gateways.
+   * Tells the other gateways whether this one requires credentials, and learns whether they do.
+   * Absent if the store has no other gateways.
    */
   readonly exchangeProtection?: ExchangeProtection;
   readonly httpLimits?: Partial<HttpLimits>;
   readonly grpcLimits?: GrpcLimits;
-  /** If undefined, neither port uses TLS. */
+  /** If undefined, no client port uses TLS. */
   readonly tls?: GatewayTls | undefined;
   /** If undefined, no proxy is trusted to forward a client's address or identity. */
   readonly proxies?: TrustedProxies | undefined;
   /** Origins of pages that may use the REST API. `*` allows all. */
   readonly corsOrigins?: readonly string[] | undefined;
   /**
-   * Size limit for the bodies of unanswered requests, for each protocol. Further requests are
-   * refused unread.
+   * Limit on the total size of the bodies of all unanswered requests, for each protocol. Further
+   * requests are refused unread.
    */
   readonly bodiesBytesMax?: number;
 }
@@ -55,6 +55,6 @@ export interface EtcdOptions {
   readonly leadership: Leadership;
   /** Memory in which the threads of a gateway share the latest revision. See `EtcdKeyspace`. */
   readonly revisionMemory?: SharedArrayBuffer | undefined;
-  /** The cluster secret, from which the token key is derived. */
+  /** The cluster secret, from which the key for the auth tokens of etcd's API is derived. */
   readonly secret: FrameSecret;
 }

@@ -70,7 +70,7 @@ export interface GatewayHost {
 
 export interface OpenedGateway {
   readonly gateway: Gateway;
-  /** Not started yet. */
+  /** The caller has to start this client. */
   readonly client: ClusterClient;
   readonly health: HealthRegistry;
   /** The metrics of the host, and those of the gateway's additional threads. */
@@ -103,7 +103,8 @@ export async function openGateway(
   if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
   // True for a standalone node, whose cluster has no other process.
   const isAlone = host.cluster.isAlone === true;
-  // Node-wide duties, such as alarms and the control plane, run only on the main thread.
+  // `thread` is set only if the node has several gateway threads. Node-wide duties, such as alarms
+  // and the control plane, run only on the main thread.
   const isMain = (thread?.index ?? 0) === 0;
   const role = SenderRole.gateway;
   const frames = new FrameCodec({ cluster, group, secret, sender: { role, name, incarnation } });

@@ -41,7 +41,10 @@ export class WaitingServer {
   readonly #tokens: TokenAuthenticator | undefined;
   readonly #tcpServer: Server = createPort();
   readonly #sockets = new Set<Socket>();
-  /** Stops the monitoring of the TLS files without exiting the process. */
+  /**
+   * A shutdown sequence separate from the process's. `close` runs it to stop monitoring the TLS
+   * files, while the process keeps running.
+   */
   readonly #tlsShutdown = new Shutdown({ log: { event: () => undefined }, exit: () => undefined });
 
   private constructor(waiting: Waiting, tokens: TokenAuthenticator | undefined) {

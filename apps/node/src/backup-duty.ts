@@ -4,8 +4,8 @@
  * service.
  *
  * A node that cannot use its destination is the last choice, and hands the service over to a node
- * that can. Until then its service writes nothing, but keeps the log from being truncated and
- * reports the cause.
+ * that can. Until the handover its service writes nothing, but holds back log compaction and
+ * reports why the destination is unusable.
  *
  * This is not a consensus protocol: after a partition two services may run briefly, until the node
  * whose name sorts later steps down. Meanwhile the archive stays intact, because a service must
@@ -22,7 +22,10 @@ export interface RunningService {
 }
 
 export interface OtherNodes extends BackupDuties {
-  /** Whether a standby node has checked its destination, and can use it. */
+  /**
+   * Whether some standby node (one that is ready to take over the backup service) has checked its
+   * destination, and can use it.
+   */
   readonly hasCheckedStandby: boolean;
 }
 
@@ -144,7 +147,9 @@ export class BackupDuty {
 
   /**
    * Returns how long this node waits before starting the service, so that better candidates go
-   * first. `standby` lists the nodes that could run it, and `troubles` those that report a problem.
+   * first. `standby` lists the nodes that could run it, and `troubles` those that have a problem
+   * with their destination. A blocked node lets the standby nodes go first, and is then ranked by
+   * name among the nodes with a problem.
    */
   #startDelayMs({ standby, troubles = [] }: BackupDuties): number {
     const { node, named, isBlocked } = this.#options;

@@ -15,8 +15,8 @@ import type { Clock, NodeId } from '@kvstore/std';
  */
 const STATUS_TIMEOUT_MS = 750;
 /**
- * Under load a follower always trails the leader, so its target is the leader's last index at an
- * earlier probe. The target is refreshed at this age.
+ * Under load a follower always trails the leader. So the node only has to reach a target: the last
+ * index that the leader had at an earlier health probe. A target older than this is replaced.
  */
 const TARGET_AGE_MS_MAX = 15_000;
 
@@ -62,7 +62,8 @@ export class CatchUp {
     if (leader === undefined) return 'no leader answers';
     const nowMs = this.#clock.monotonicMs();
     if (this.#target === undefined || nowMs - this.#target.seenAtMs > TARGET_AGE_MS_MAX) {
-      // Use the last index, because a new leader learns the commit index only with its first entry.
+      // Use the leader's last index, not its commit index, which may be too low until a new leader
+      // has committed its first entry.
       this.#target = { index: leader.lastIndex, seenAtMs: nowMs };
     }
     const reached = Math.min(consensus.commitIndex, consensus.durableIndex, storage.appliedIndex);

@@ -42,18 +42,21 @@ export class ConsensusProcess {
    */
   readonly localTag = newLocalTag();
   /**
-   * The consensus thread pings this thread to detect hangs. If set, these threads are pinged before
-   * replying, so that their hangs are detected too.
+   * The consensus thread pings the main thread to detect hangs. If this field is set, the main
+   * thread pings the gateway threads before it replies, so that their hangs are detected too.
    */
   gatewayThreads: { ping(): Promise<void> } | undefined;
   readonly #thread: ServiceThread<ToThread, FromThread>;
   readonly #joined = Promise.withResolvers<void>();
-  /** Null if the nodes are connected without nats-servers. */
+  /**
+   * Undefined until the consensus thread has joined the bus. Null if the nodes are connected
+   * without nats-servers.
+   */
   #nats: NatsState | null | undefined;
 
   /**
    * Starts the thread, and registers a shutdown step for it. `program` is the thread's entry point.
-   * For `isShared`, see `JoinedBus`.
+   * `isShared` says whether several processes may listen to a subject (see `JoinedBus`).
    */
   constructor(
     program: URL,

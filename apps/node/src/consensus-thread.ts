@@ -39,7 +39,8 @@ await runMain(async () => {
   const { ports, leases, localTag } = threadData;
   const start = await threadStart(threadData);
   const { config, log, shutdown } = start;
-  // Never use the low-memory mode here, because its garbage collections would pause the heartbeats.
+  // `pauseAboveBytes` stays undefined to turn off the low-memory mode, whose garbage collections
+  // would pause the heartbeats.
   limitGarbage({ garbageBytes: start.memory.garbageBytes, pauseAboveBytes: undefined });
   const servers: PortServer[] = [];
   const onStatus = (): void => {
@@ -116,6 +117,7 @@ await runMain(async () => {
   });
   post({ kind: 'joined', nats: nats === undefined ? null : natsState(nats) });
   const leaseBoard = new LeaseBoard(sharedClock, leases);
+  // `near` reaches the storage of this process, and `far` the storages of other processes.
   const storageLanes = { near, far: lanes.data, gateway: config.gatewayName };
   const options = {
     connection: { ...connection, localTag },

@@ -24,8 +24,9 @@ import type { KnownNodes } from './thread-messages.ts';
 export interface JoinedNodes {
   readonly connection: ClusterConnection;
   /**
-   * The `data` and `control` buses to the other nodes. Within the process, frames carry `localTag`
-   * in place of a signature. These buses sign them before sending (see `FrameIdentity`).
+   * The `data` and `control` buses to the other nodes. A frame made in this process carries the
+   * placeholder `localTag` instead of a signature. These buses sign each frame before it leaves the
+   * process (see `FrameIdentity`).
    */
   readonly lanes: Lanes;
   /** Undefined if there are no nats-servers. */
@@ -110,7 +111,8 @@ function knownNodes(
     ),
     unreached: [...peers.endpoints.keys()].filter((name) => !lanes.control.canReach(name)),
     peers: endpoints.map(([name, { host, port }]) => `${name}=${hostPort(host, port)}`),
-    // The other node names that members have tried to reach at this node's address.
+    // Names, other than this node's own, that members asked for when they dialed this node's
+    // address.
     calledHere: [...calledHere],
     names: [...endpoints.map(([name]) => name), ...voters, ...outgoing, ...removed],
   };

@@ -40,7 +40,10 @@ export interface NodeBackupsOptions {
 
 interface DutyAnswer {
   readonly isRunning: boolean;
-  /** Absent before the first check, and in answers from version 0.3.0. */
+  /**
+   * The state of the node's backup destinations: an object describes a problem, and 'none' means
+   * that they work. Absent before the first check, and in answers from version 0.3.0.
+   */
   readonly trouble?: DestinationTrouble | 'none' | undefined;
 }
 
@@ -69,7 +72,10 @@ const FAULTY_DISK: DestinationTrouble = {
 
 export class NodeBackups {
   readonly #options: NodeBackupsOptions;
-  /** Undefined if this node has no backup destination. */
+  /**
+   * Decides in each review whether this node runs the service. Undefined if this node has no backup
+   * destination.
+   */
   #duty: BackupDuty | undefined;
   #thread: BackupThread | undefined;
   /** The latest destination status, from the service or from the standby check. */
@@ -130,7 +136,8 @@ export class NodeBackups {
       await duty.review();
       await this.#askService();
       if (!duty.isRunning && client.notReady === undefined && !isStopped) {
-        // `others.node` is the node that runs the service.
+        // `others.node` is the node that runs the service. `checkIfDue` needs to know whether that
+        // node or this one has a problem. A `#trouble` that is an object is a problem.
         const isRunnerFailing =
           others?.troubles?.some(({ node }) => node === others?.node) === true;
         standby
@@ -153,7 +160,7 @@ export class NodeBackups {
       : families;
   }
 
-  /** Returns the backup duties of all members. */
+  /** Returns which member runs the service, which members stand by, and their problems. */
   duties(): Promise<BackupDuties> {
     return this.#queryMembers(
       this.#duty && { isRunning: this.#duty.isRunning, trouble: this.#trouble },
@@ -161,6 +168,7 @@ export class NodeBackups {
   }
 
   get #trouble(): DutyAnswer['trouble'] {
+    // `probe` checks that this node's data directory works.
     if (this.#options.context.probe?.fault !== undefined) return FAULTY_DISK;
     return this.#silentReviews >= SILENT_REVIEWS_MAX ? SILENT_SERVICE : this.#reportedTrouble;
   }

@@ -1,5 +1,5 @@
 /**
- * `replace_member`: removes the member whose place this node has taken.
+ * Implements the option `replace_member`: removes the lost member whose place this node has taken.
  *
  * Invariants
  *   1. Nothing is removed before this node is a voter, so the cluster never has fewer copies than
@@ -26,7 +26,10 @@ export interface Replacement {
   readonly lost: string | undefined;
   /** `joined` if this node became a voter during this run, and `member` if it already was one. */
   readonly membership: Membership;
-  /** The other node names that members have tried to reach at this node's address. */
+  /**
+   * Returns the names, other than this node's, that members have tried to reach at this node's
+   * address. Such a name belongs to a member that had the address before.
+   */
   readonly namesDialedHere: () => Promise<readonly string[]>;
   readonly log: EventLog;
   readonly wait?: (ms: number) => Promise<void>;
@@ -85,8 +88,9 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
     }
     const member = list.members.find((each) => each.node === lost);
     if (member === undefined) {
-      // Warn only in the run in which this node joined. At later starts the option may still be
-      // set, although the member was already removed.
+      // Warn only if the option names this member (not `auto`), and only in the run in which this
+      // node joined. At later starts the option may still be set, although the member was already
+      // removed.
       if (options.lost === lost && membership === 'joined' && attempts === 0) {
         log.event('warn', `replace_member has no effect: ${lost} is not a member`, {
           remedy: 'none if it was removed before; otherwise see kvstore member list for its name',

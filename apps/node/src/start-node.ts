@@ -58,6 +58,8 @@ export async function startNode(
   const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
   // Start the consensus thread first, so that it loads in parallel with this thread.
   const consensus = new ConsensusProcess(program, start, (subject) => subjects.isShared(subject));
+  // The `outside` lanes skip this thread's subscribers. They are used to detect another process
+  // that runs under this node's name.
   const { lanes, outside } = consensus;
   const context = await openMember({
     config,
@@ -167,8 +169,9 @@ export async function startNode(
   shutdown.add('storage', () => stopReplica(replica, log));
   shutdown.add('client', async () => client.stop());
   shutdown.add('gateway', () => gateway.close());
-  // Become a member, then remove the member that this node replaces, if any. This is needed even
-  // without the option `join`, because an earlier run may have exited before the node was added.
+  // Become a member, then remove the `lost` member that this node replaces, if any. `auto` means
+  // the members that used to have this node's address. Becoming a member is needed even without the
+  // option `join`, because an earlier run may have exited before the node was added.
   const { replaceMember: lost } = config;
   if (lost === 'auto' && !hasPeers) {
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');

@@ -36,22 +36,25 @@ export interface KnownNodes {
   readonly addresses: ReadonlyMap<string, string>;
   /** The nodes to which this node currently has no link. */
   readonly unreached: readonly string[];
-  /** The other node names that members have tried to reach at this node's address. */
+  /** Names, other than this node's own, that members asked for when they dialed this node's address. */
   readonly calledHere: readonly string[];
   /** The names of all current, former and prospective members. */
   readonly names: readonly string[];
 }
 
 export type ToThread =
-  /** The answer to `ping`. */
+  /** The answer to `ping`, with which the consensus thread checks that the main thread is not hanging. */
   | { readonly kind: 'pong' }
-  /** Answered with `KnownNodes`, if the thread has any. */
+  /** Asks for the `KnownNodes`, which exist only in a cluster without nats-servers. */
   | { readonly kind: 'nodes'; readonly id: number }
   /** Another node says that `node` is at `endpoint`. */
   | { readonly kind: 'moved'; readonly node: string; readonly endpoint: LinkEndpoint }
-  /** Answered with entries of the log. */
+  /** Asks for log entries from the archive in JetStream. */
   | { readonly kind: 'archive'; readonly id: number; readonly read: ArchiveRead };
 
 export type FromThread =
-  /** Sent once the thread has joined the cluster's bus, and messages can be sent on it. */
+  /**
+   * `joined` is sent once the consensus thread can send messages on the cluster's bus. `nats` is
+   * null without nats-servers.
+   */
   { readonly kind: 'joined'; readonly nats: NatsState | null } | { readonly kind: 'ping' };

@@ -2,7 +2,8 @@
  * Reads and updates the Kubernetes objects that the Helm chart creates for one cluster.
  *
  * The roster (which node each pod runs) is stored in the ConfigMap from which pods read `peers`, so
- * one write updates both. Like the volumes, the ConfigMap outlives the KVStoreCluster.
+ * one write updates both. Like the volumes, the ConfigMap outlives the KVStoreCluster, the custom
+ * resource that describes the cluster.
  *
  * The ConfigMap's key `nodes` lists the current members, and pods read it as `initial_cluster`. A
  * pod with an empty disk waits for all of them, so it cannot found a second cluster. This holds

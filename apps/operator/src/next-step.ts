@@ -61,6 +61,7 @@ export function nextStep({ spec, roster, workload, store }: Observation): Step {
   const pods = roster.slots.filter(({ phase }) => phase !== 'retiring').length;
   const scale: Step = { kind: 'scale', replicas: pods, resourceVersion: workload.resourceVersion };
   if (workload.replicas < pods) return scale;
+  // `store` is the membership that the cluster reports, or a `wait` step if that is not available.
   if (store.kind === 'wait') return store;
   const { clusterId, leader, members } = store;
   if (clusterId !== (roster.clusterId ?? clusterId)) {
@@ -161,6 +162,7 @@ function repair(cluster: Cluster, replica: Replica): Step | undefined {
 
 function restart(cluster: Cluster, replica: Replica): Step {
   const { slot, pod, member } = replica;
+  // `slot.pod` is the uid of the pod to restart. The phase ends once that pod is gone.
   if (pod === undefined || pod.uid !== slot.pod)
     return update(cluster, replica, { phase: 'member', pod: undefined });
   if (pod.isDeleting) return waitForPod(cluster, replica, 'stop');
@@ -186,8 +188,8 @@ function leave(cluster: Cluster, replica: Replica): Step {
  */
 function clear(cluster: Cluster, replica: Replica): Step {
   const { slot, pod, claim } = replica;
-  // The slot already has its new node name. Only the claim that exists now must be deleted: any
-  // later claim belongs to a pod that has read the new name.
+  // The slot already has its new node name. Record the current claim as the one to delete. Any
+  // later claim must be kept, because it belongs to a pod that has read the new name.
   if (claim && slot.claim === undefined) return update(cluster, replica, { claim: claim.uid });
   // Clearing is done when a new claim has replaced the old one, or when both claim and pod are
   // gone.

@@ -19,7 +19,7 @@ import type { Roster } from './roster.ts';
 export interface Resources {
   readRoster(): Promise<StoredRoster>;
   writeRoster(roster: Roster, resourceVersion: string): Promise<void>;
-  /** Reads the StatefulSet with its first `count` pods and claims. */
+  /** Reads the StatefulSet with its first `count` pods and their PersistentVolumeClaims. */
   readWorkload(count: number): Promise<Workload | Waiting>;
   scale(replicas: number, resourceVersion: string): Promise<void>;
   /**
@@ -77,6 +77,7 @@ export async function reconcile(
   try {
     const { roster, resourceVersion, isPublished } = await resources.readRoster();
     const workload = await resources.readWorkload(roster.slots.length);
+    // Only `Waiting` has a `kind`.
     if ('kind' in workload) return { step: workload };
     seen = { spec, roster, workload, store: await store.read() };
     // Another operator instance may have changed the roster meanwhile. Start over, because a stale

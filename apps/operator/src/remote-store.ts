@@ -77,7 +77,10 @@ export class RemoteStore implements Store {
     }
   }
 
-  /** Returns false if the name or the disk has belonged to a member before. */
+  /**
+   * Adds a member. Returns false if the cluster refuses the node because its name or disk has
+   * belonged to a member before.
+   */
   async add(node: string): Promise<boolean> {
     try {
       await this.#call('MemberAdd', { node });
@@ -125,6 +128,7 @@ export class RemoteStore implements Store {
 
   async #progress(index: number) {
     const { cluster_id: clusterId, groups } = await this.#call('Status', {});
+    // A member has a `raft_state` only if it has answered the status request.
     const answering = (groups?.[0]?.members ?? []).filter((each) => each.raft_state);
     const caughtUp = answering.filter(
       ({ healthy, match_index: match, storage }) =>

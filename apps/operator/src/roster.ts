@@ -1,5 +1,6 @@
 /**
- * The operator's only durable state: which node each pod runs, and which changes have begun. It is written by compare-and-swap.
+ * The operator's only durable state: which node each pod runs, and which changes have begun. It is
+ * written by compare-and-swap. Each change takes a pod's slot through these phases:
  *
  *   grow      starting → joining → member
  *   upgrade   member → restarting → member
@@ -17,7 +18,10 @@ export interface Roster {
   readonly nextNumber: number;
   /** The most recently retired node names. */
   readonly former: readonly string[];
-  /** Undefined until the cluster has answered once. */
+  /**
+   * The id that the cluster reported in its first answer, and undefined until then. It is stored
+   * separately from the text that `parseRoster` reads.
+   */
   readonly clusterId?: string | undefined;
 }
 

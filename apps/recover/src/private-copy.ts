@@ -27,7 +27,8 @@ const SPARE = 'spare';
 /** Copies the storage of the node in `from`. The copy is durable once the folders in `to` are synced too. */
 export function copyStorage(from: string, to: string): void {
   mkdirSync(join(to, SEGMENTS), { recursive: true, mode: 0o700 });
-  // Copy every file with this prefix, because after a kill the manifest needs its journal.
+  // Copy every file whose name starts with `manifest.db`, because after a crash the SQLite database
+  // needs its journal.
   const manifest = namesIn(join(from, STORAGE)).filter((name) => name.startsWith('manifest.db'));
   for (const name of manifest) copyDurably(join(from, STORAGE, name), join(to, STORAGE, name));
   if (existsSync(join(from, `${STORAGE}.fenced`))) {

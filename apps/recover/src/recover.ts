@@ -24,8 +24,8 @@ import { applyRemainingLog, skipLostRevisions } from './rest-of-log.ts';
 import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
 
 /**
- * Resolves with the text to print. Rejects with `StartError` or `DiskError`, leaving the existing
- * files unchanged.
+ * Resolves with the text to print. `move` replaces the function that renames files and folders.
+ * Rejects with `StartError` or `DiskError`, leaving the existing files unchanged.
  */
 export async function recover(options: RecoverOptions, move?: Move): Promise<string> {
   const { dataDir, from, isMember, isConfirmed } = options;
@@ -48,6 +48,7 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
       const found = await build(root, survivor, options);
       if (!isConfirmed) return findingsText(options, found);
       const { cluster, node } = survivor;
+      // A cluster member keeps one `identity.json` for consensus and another for storage.
       if (isMember) await splitIdentity(root);
       copyOwnership(join(dataDir, survivor.folder), root);
       const folder = isMember ? node : STANDALONE;
@@ -84,6 +85,8 @@ async function build(
     const found = await withCopiedStore({ root, label, folder: path, keyring }, async (store) => {
       const machine = new StateMachine(store, APPLY_FEATURES);
       const stored = { revision: machine.revision, logTime: machine.logTime };
+      // `rest` describes the replay of the entries that the storage had not applied yet. It is
+      // undefined without a log.
       const rest = log && (await applyRemainingLog(log, store, machine));
       if (store.applied.index === 0) throw neverServed(path);
       const end = { revision: machine.revision, logTime: machine.logTime };

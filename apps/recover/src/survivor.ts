@@ -12,11 +12,12 @@ import { isNodeId, type NodeId } from '@kvstore/std';
 
 const PARTS = ['consensus', 'storage'];
 /**
- * Matches the other cluster files that recovery moves aside. The secret is among them, so that
- * processes with the old secret cannot talk to the new cluster.
+ * Matches the files and folders that `kvstore recover` moves aside in addition to
+ * `foldersWithData`. The secret is among them, so that processes with the old secret cannot talk to
+ * the new cluster.
  */
 const CLUSTER_FILES = /^((node|nats)-\d+|cluster|cluster\.json|cluster-secret(-also)?)$/;
-/** Matches the folders that this command creates. */
+/** Matches the folders that `kvstore recover` creates. */
 const RECOVERY = /^(recovery\.|before-recovery)/;
 
 export interface Survivor {
@@ -27,7 +28,7 @@ export interface Survivor {
   readonly clusterId: string | undefined;
   /** The nodes that founded its cluster, as far as this directory knows. */
   readonly founders: readonly NodeId[];
-  /** Whether the folder has a log, or is expected to have one. */
+  /** Whether the node has a `consensus` folder. If so, a log is expected there. */
   readonly hasLog: boolean;
 }
 
@@ -102,6 +103,7 @@ function identityFolders(dataDir: string, folder: string): readonly string[] {
   return PARTS.map((part) => join(path, part)).filter((part) => existsSync(part));
 }
 
+/** `g0` is the folder of the Raft group, which holds the log or the segments. */
 function hasData(path: string): boolean {
   return PARTS.some((part) => existsSync(join(path, part, 'g0')));
 }

@@ -29,8 +29,8 @@ const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
 const FIRST_ANSWER_MS = 60_000;
 /**
  * The timeout for the invitation, counted from the first response. A standalone node must restart
- * as a cluster member before it can invite. It must also raise its feature level, which a leftover
- * session can delay by a minute.
+ * as a cluster member before it can invite. That node must also raise its feature level, which the
+ * session of a gateway that no longer runs can delay by a minute.
  */
 const INVITATION_MS = 180_000;
 const PAUSE_MS = 500;
@@ -87,8 +87,8 @@ export async function acceptInvitation(
 }
 
 /**
- * One attempt. Resolves with undefined when the node has joined. `linkEndpoint` chooses its link address.
- * Throws `StartError` if another attempt would not help.
+ * Makes one attempt to join. Resolves with undefined when the node has joined. `linkEndpoint`
+ * chooses its link address. Throws `StartError` if another attempt would not help.
  */
 export async function tryToJoin(
   { config, keyring }: Joining,
@@ -165,9 +165,9 @@ function refuseLoopback({ linkHost, host }: Config, address: string): void {
 }
 
 /**
- * Checks that this node has the cluster's master key. Doing so before the invitation avoids using
- * up a node name and leaving files behind. The check is skipped if the gateway does not answer,
- * because consensus repeats it later.
+ * Checks that this node has the cluster's master key. The check comes first, because an invitation
+ * uses up a node name, and accepting one writes files. The check is skipped if the gateway does not
+ * answer, because consensus repeats it later.
  */
 async function refuseOtherKey(
   config: Config,

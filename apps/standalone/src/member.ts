@@ -95,8 +95,9 @@ function variablesOf(
     KVSTORE_NODE_ID: node,
     KVSTORE_GATEWAY_NAME: gatewayNameOf(node),
     ...(cluster !== undefined && { KVSTORE_CLUSTER: cluster }),
-    // Configured addresses override the stored ones. This node's own stored address gets its
-    // current host, because the node announces that address to the others.
+    // Configured addresses (`given`) override the stored ones. In this node's own stored address,
+    // the host is replaced by the one that is configured now, because the node announces that
+    // address to the others.
     KVSTORE_PEERS: [
       ...kept.map((each) => withOwnHost(each, node, linkHost ?? host)),
       ...given,
@@ -107,6 +108,7 @@ function variablesOf(
   };
 }
 
+/** A peer is written as `name=host:port`. */
 const nameOf = (peer: string): string => peer.split('=')[0] ?? '';
 
 function withOwnHost(peer: string, node: string, host: string): string {

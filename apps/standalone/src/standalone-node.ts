@@ -149,8 +149,8 @@ export async function startStandalone(
   };
   await Promise.race([untilReady(client, threads), warnIfNotReady(client, log)]);
   // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
-  // level until a request needs a higher one. New data has nothing to roll back, and encryption
-  // needs the new level at once.
+  // level until a request needs a higher one. Two cases raise it now: a new store, which has
+  // nothing to roll back, and an encrypted store, which needs the new level at once.
   if (isNew || start.keyring !== undefined) await client.raiseLevel(RAISE_TIMEOUT_MS);
   if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   await backups?.begin();
@@ -158,6 +158,8 @@ export async function startStandalone(
 }
 
 async function backupDutiesOf(node: string, backups: BackupThread) {
+  // The answer is a problem with the backup destination, or 'none', or undefined if the backup
+  // thread does not answer in time.
   const trouble = await backups.trouble();
   const troubles = typeof trouble === 'object' ? [{ ...trouble, node }] : [];
   return { isRunning: true, node, standby: [], troubles };
@@ -172,6 +174,7 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
     config,
     group: GROUP,
     folder: STANDALONE,
+    // No subfolder, because this process owns the whole folder.
     part: '',
     nodes: [node],
     secret: (root) => clusterSecret(root, config.clusterSecret),
@@ -231,7 +234,8 @@ async function openBackups(
 ): Promise<BackupThread | undefined> {
   if (!hasBackups(start.config)) return undefined;
   const { clusterId } = context.directory.identity;
-  // The `outside` bus is empty, because this node is the only process.
+  // The `outside` bus serves to reach other processes. There are none, so an unconnected bus stands
+  // in for it.
   const backups = new BackupThread(start, { ...context, clusterId, outside: new MemoryBus() });
   await backups.untilOpened();
   return backups;

@@ -1,6 +1,6 @@
 /**
- * The storage service of a node: a replica of group g0 over the LSM engine with SQLite segments,
- * and its control plane. The module opens the engine and connects the parts.
+ * The storage service of a node: a replica of the Raft group g0 over the LSM engine with SQLite
+ * segments, and its control plane. The module opens the engine and connects the parts.
  */
 import { join } from 'node:path';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
@@ -50,7 +50,7 @@ export interface StorageOptions {
 
 interface OpenedReplica {
   readonly replica: Replica;
-  /** The stored files, as encryption at rest inspects and re-encrypts them. */
+  /** The interface through which encryption at rest inspects and re-encrypts the stored files. */
   readonly sealed: SealedData;
 }
 
@@ -113,8 +113,8 @@ async function openReplica(
       remedy: 'remove block_cache_size, or set tuning to off',
     });
   }
-  // Each node uses a different fraction of the memtable size, so that the nodes do not all flush at
-  // once.
+  // Each node seals a memtable (closes it for writes) at a different fraction of the configured
+  // size, so that the nodes do not all flush at once.
   const share = sealShare(node, nodes);
   let replica: Replica | undefined;
   const onStoreFailure = (error: Error): void => {
@@ -132,6 +132,7 @@ async function openReplica(
       // Damaged data is moved aside and rebuilt from other nodes. A single node cannot rebuild, so
       // it fails instead.
       setsAside: nodes.length > 1,
+      // Flushed memtables have become garbage, so run V8's garbage collector.
       onGarbage: () => void collectConcurrently().catch(crash),
       keys: KEY_RULES,
       keyring,
@@ -155,6 +156,7 @@ async function openReplica(
       openSegmentBytes: memory.openSegmentBytes,
       onFatal: onStoreFailure,
     });
+    // Detects a log entry at which this storage crashes repeatedly, and logs it at startup.
     const entryMonitor = new UnfinishedEntries(join(dataPath, 'storage'), memory.limitBytes, log);
     entryMonitor.reportCrashes(node, store.durable.index);
     const open = (): Replica =>
@@ -175,6 +177,8 @@ async function openReplica(
     replica = await openOrSetAside(open, store, nodes.length > 1);
     lockOutFirstRelease(context, replica);
     const manifest = join(dataPath, 'storage', group, 'manifest.db');
+    // From now on, the check of the data directory requires the manifest to exist while the replica
+    // is readable.
     context.directoryCheck?.require(manifest, () => replica?.isReadable === true);
     return { replica, sealed: new SealedStore(store, keyring, () => leftoversOf(context)) };
   } catch (error) {

@@ -19,9 +19,9 @@ const FORMAT = 1;
 /** A single crash may be a coincidence, such as a power cut. */
 const CRASHES_MIN = 2;
 /**
- * The estimated bytes of memory per byte of work. An entry exists three times: in a memtable, in
- * the file being built from it, and as garbage. The rest allows for caches, which grow with the
- * memory limit.
+ * The estimated bytes of memory per byte of work. An entry's changes are in memory three times: in
+ * a memtable, in the file being built from that memtable, and as garbage. The fourth byte allows
+ * for caches, which grow with the memory limit.
  */
 const MEMORY_PER_WORK = 4;
 const ADVICE_STEP_MIB = 256;
@@ -73,8 +73,8 @@ export class UnfinishedEntries implements EntryMonitor {
 
   /**
    * Called before an entry is applied. Returns true if an earlier process was killed at this entry.
-   * The caller then reports the estimated work to `onHeavyWork` first, so that it is saved before
-   * another crash.
+   * The caller then reports the estimated work to `onHeavyWork` before it applies the entry, so
+   * that the estimate is saved even if this process is killed too.
    */
   beforeApply(index: number): boolean {
     this.#index = index;

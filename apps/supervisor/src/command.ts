@@ -117,6 +117,7 @@ const ROOT = fileURLToPath(
 );
 const HOW_TO_DISABLE_TLS = 'remove the folder tls in its data directory to turn TLS off';
 const RESTART_MS = 120_000;
+/** `NOT_READY` and `NO_CLUSTER` are exit codes of `kvstore cluster wait`. */
 const NOT_READY = 2;
 const NO_CLUSTER = 3;
 
@@ -151,8 +152,9 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   const { processes, gateways } = state;
   const services = processes.filter(({ app }) => app !== App.nats);
   const admin = new AdminClient(gateways);
-  // True if the running supervisor is from the first release. It lacks `take-build` and `renew`,
-  // but a plain stop and start picks up whatever is built in its checkout.
+  // True if the running supervisor is from the first release. That supervisor lacks the requests
+  // `take-build` (copy a new build) and `renew` (restart processes with it), but a plain stop and
+  // start picks up whatever is built in its checkout.
   let isLegacySupervisor = false;
   await upgradeCluster({
     processes: services,
@@ -309,6 +311,8 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   // The cluster runs from a private copy of the build, so that a later build or install does not
   // affect it.
   let kept: Build | undefined;
+  // Copies the build, and returns the command line of each program. `newer` is the build that an
+  // upgrade switches to.
   const findPrograms = async ({ path }: ClusterDirectory, newer?: Build): Promise<Programs> => {
     const build = await (newer && kept
       ? keepNewerBuild(newer, kept, path)

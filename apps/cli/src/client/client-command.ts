@@ -41,15 +41,18 @@ export function summaryOf({ summary, operations: [first] }: ClientCommand): stri
 
 let texts: ReturnType<typeof declarationTexts> | undefined;
 
-/** The comment in the API declaration of an operation, or of `Message.field`. */
+/**
+ * Returns a comment from the API's declaration. `name` is an operation, or a field written as
+ * `Message.field`.
+ */
 export function commentOf(name = ''): string {
   texts ??= declarationTexts();
   return texts.comments[name] ?? '';
 }
 
 /**
- * Whether `--namespace` applies to the command. Commands with an empty `operations` list all work
- * on keys, so the option applies to them, too.
+ * Whether `--namespace` applies to the command. The option also applies if `operations` is empty,
+ * because every such command works on keys.
  */
 function hasNamespace({ operations }: ClientCommand): boolean {
   return operations.length === 0 || operations.some(takesNamespace);
@@ -104,6 +107,7 @@ export async function runClientCommand(
       `--namespace has no effect: ${command.name} does not apply to a single namespace`,
     );
   }
+  // `given.program` has the words after `--`: a child program, which then produces the output.
   if (given.text('output') === 'table' && (command.printsTables === false || given.program[0])) {
     throw new UsageError(`-o table has no effect: ${command.name} prints no table here`);
   }

@@ -22,7 +22,10 @@ export class JsonError extends Error {
 export interface ScanOptions {
   /** Also reject what `JSON.parse` would lose: duplicate member names, and numbers that it would round. */
   readonly refusesLoss?: boolean;
-  /** Accept integers of any length, because the receiver keeps all their digits. */
+  /**
+   * With `refusesLoss`, still accept integers of any length. For input whose receiver keeps all
+   * their digits.
+   */
   readonly keepsIntegers?: boolean;
 }
 

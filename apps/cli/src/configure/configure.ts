@@ -4,7 +4,7 @@
  *
  *   cluster.json                   what runs where
  *   secrets/cluster-secret, cluster-secret-also, auth-token, nats/<user>
- *   secrets/tls/                   the authority, and a certificate for a client
+ *   secrets/tls/                   the certificate authority, and a client certificate
  *   10.0.0.1/                      the files for /etc/kvstore on that machine
  *
  * The code for a cluster without NATS is in the folder `secure`.
@@ -73,6 +73,7 @@ A cluster on NATS:
   --route-port <port>   port on which the nats-servers connect to each other (default 6222)
 `;
 
+/** Declares an option that takes a value. `{}` declares a flag. */
 const VALUE = { value: 'VALUE' };
 const NATS_OPTIONS: Options = {
   layout: VALUE,

@@ -11,6 +11,7 @@ import { hostPort } from '@kvstore/std';
 import { type Machine, type Machines, machinesOf } from './machines.ts';
 
 const GROUP = 'g0';
+/** The user for routes, which are the connections among the nats-servers. */
 const ROUTE_USER = 'route';
 /**
  * JetStream's storage limit: twice the default `event_log_size`, which the generated files do not
@@ -25,8 +26,8 @@ export interface Secrets {
 }
 
 /**
- * Where the files are installed on a machine. nats-server needs this path, because it starts in
- * another folder.
+ * Where the files are installed on a machine. The configuration of nats-server needs absolute
+ * paths, because its working directory is another folder.
  */
 const INSTALL_DIR = '/etc/kvstore';
 /** The TLS files of a machine. All its processes share one certificate. */
@@ -104,7 +105,7 @@ function optionsOf(process: Process, { address }: Machine, machines: Machines): 
   const { role, name } = process;
   const isGateway = role === SenderRole.gateway || role === 'node';
   const hasConsensus = role === SenderRole.consensus || role === 'node';
-  // List this machine's own server first.
+  // List this machine's own nats-server first.
   const servers = Object.values(nodes).toSorted(
     (a, b) => Number(b === address) - Number(a === address),
   );

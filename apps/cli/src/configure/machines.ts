@@ -13,12 +13,16 @@ export interface Machines {
   readonly cluster: string;
   /** The client port of each nats-server. */
   readonly natsPort: number;
+  /** The port on which the nats-servers connect to each other. */
   readonly routePort: number;
   /** The founding nodes. The list never changes. */
   readonly founders: readonly string[];
   /** The address of each node, in the order in which they were added. */
   readonly nodes: Readonly<Record<string, string>>;
-  /** The addresses of standalone gateways. Each node also has a gateway on its own machine. */
+  /**
+   * The addresses of standalone gateways, which run on machines without a node. Each node also has
+   * a gateway on its own machine.
+   */
   readonly gateways: Readonly<Record<string, string>>;
   /** The node or standalone gateway whose machine runs the backup service. */
   readonly backup?: string;
@@ -36,7 +40,7 @@ export interface Machine {
   readonly address: string;
   readonly node: string | undefined;
   readonly gateway: string;
-  /** Name of the backup service. */
+  /** The name of the backup service if this machine runs it, and otherwise undefined. */
   readonly backup: string | undefined;
 }
 

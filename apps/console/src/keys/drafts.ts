@@ -47,6 +47,10 @@ const idOf = ({ namespace, key }: Place): string => JSON.stringify([namespace, k
 const userOf = ({ credentials, standing }: Session): string | undefined =>
   credentials && (credentials.username || standing.principal);
 const byUser = new Map<string | undefined, Drafts>();
+/**
+ * The state setters of the components that show drafts. Passing a new object makes a component
+ * render again.
+ */
 const listeners = new Set<(state: object) => void>();
 
 export function hasDrafts(): boolean {

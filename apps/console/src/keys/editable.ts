@@ -58,7 +58,7 @@ export function editableOf(entry: Entry | undefined): Editable {
   if (lineEnd === undefined) return { kind: 'fixed', why: 'Mixed line endings.' };
   const isYaml = languageOf(entry.contentType, entry.key) === 'YAML';
   const isJson = !isYaml && /^\s*[{[]/.test(text) && jsonError(text) === undefined;
-  // The length check excludes `{}` and `[]`.
+  // The length check excludes `{}` and `[]`, which are on one line even in indented JSON.
   const isOneLine = isJson && !text.trim().includes('\n') && compactJson(text).length > 2;
   const shown = isOneLine ? indentJson(text) : text;
   return { kind: 'text', stored, text: shown, lineEnd, isJson, isOneLine };
@@ -126,8 +126,8 @@ export function replaceOptions({ opened, base }: Edit, ttl: string): PutOptions 
 
 /**
  * Whether the user must enter a TTL, because a write cannot keep the key's expiry. That happens if
- * the expiring key no longer exists, or if its name cannot appear in a URL, which `ttl: 'keep'`
- * requires.
+ * the expiring key no longer exists. It also happens for the keys `.` and `..`, because `ttl:
+ * 'keep'` works only on a route that has the key in its URL.
  */
 export function needsTtl({ opened, base }: Edit): boolean {
   if (base === undefined) return Boolean(opened?.expiresAt ?? opened?.lease);

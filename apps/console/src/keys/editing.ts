@@ -56,6 +56,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
   // The version that a write would replace: the opened one, or after a conflict the newer one.
   const base = conflict === undefined ? entry : conflict.entry;
   const openedText = editable.kind === 'text' ? editable.text : '';
+  // The form's values without any edits. An empty `ttl` keeps the key's expiry.
   const unchanged: Required<Changes> = {
     text: openedText,
     contentType: (base ?? entry)?.contentType ?? proposedType(place.key, draft?.changes.text ?? ''),

@@ -254,7 +254,10 @@ export interface TableProps<Row> {
   readonly title: string;
   readonly rows: readonly Row[] | undefined;
   readonly idOf: (row: Row) => string | number | undefined;
-  /** A title that begins with `#` marks a numeric column. The `Actions` column stays in view on a phone. */
+  /**
+   * A title that begins with `#` marks a numeric column. The `Actions` column stays in view on a
+   * phone. A `false` element is skipped, which allows conditional columns.
+   */
   readonly columns: readonly (Column<Row> | false)[];
   readonly empty?: ComponentChildren;
   /**

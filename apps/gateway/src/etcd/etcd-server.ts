@@ -66,7 +66,8 @@ export class EtcdServer {
     );
     this.#options = options;
     this.#port = etcd.port;
-    // With a standby region, the fence refuses requests while this region may not serve them.
+    // With a standby region, the fence refuses requests while this region may not serve them. It is
+    // unrelated to the fence of a storage.
     const fence = regionFence(service);
     this.#streams = new OpenStreams(authenticator, keyspace, fence.refusal);
     // Some etcd clients fail on an empty history, so `first` ensures that the store has one change
@@ -141,7 +142,10 @@ export class EtcdServer {
     return (socket) => void this.#http.emit('connection', socket.setKeepAlive(true, KEEP_ALIVE_MS));
   }
 
-  /** Ends the streams, stops accepting, and waits up to `graceMs` for calls in flight. */
+  /**
+   * Ends the streams, stops accepting, and waits up to `graceMs` for calls in flight. `drained`
+   * resolves when the connections that came through `acceptor` have closed.
+   */
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
     this.#streams.stop();
     const forceCloseTimer = setTimeout(() => {

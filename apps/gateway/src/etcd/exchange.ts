@@ -1,13 +1,16 @@
 /**
  * One call on the etcd port. The gRPC and JSON transports both implement these interfaces for
- * `EtcdRoutes`.
+ * `EtcdRoutes`. A `Layout` describes the fields of a message type, for decoding and encoding.
  */
 import type { Failure } from '@kvstore/contract';
 import type { Layout, Message } from '@kvstore/features/etcd/api';
 import type { Credentials, TraceableCall, WatchConnection } from '@kvstore/service';
 
 export interface Exchange extends TraceableCall {
-  /** Mutable, because `Authenticate` carries the credentials in its request. */
+  /**
+   * Mutable, because etcd's method `Authenticate` has the credentials in its request message, which
+   * is decoded later than the headers.
+   */
   credentials: Credentials;
   /** Whether the client wants a refusal when there is no leader. */
   readonly requiresLeader: boolean;
@@ -40,7 +43,10 @@ export interface StreamExchange extends Exchange, WatchConnection {
 
 /** Receives the requests of a bidirectional stream. */
 export interface Inbox {
-  /** `decode` throws `FailureException`. */
+  /**
+   * Called for each request. `bytes` is the request's encoded size. `decode` returns the request,
+   * or throws `FailureException`.
+   */
   message(decode: (layout: Layout) => Message, bytes: number): void;
   onHalfClose(): void;
 }

@@ -1,4 +1,7 @@
-/** A call of etcd's JSON gateway. A stream is a chunked response with one line for each message. */
+/**
+ * One call of etcd's API as JSON over HTTP, which etcd calls its JSON gateway. A stream is a
+ * chunked response with one line for each message.
+ */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type Failure, Limits } from '@kvstore/contract';
@@ -176,8 +179,8 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
 }
 
 /**
- * When `message` is etcd's text, `detail` carries KVStore's own. The `error` field repeats the
- * message for Patroni 3.0.
+ * Sends the error of a unary call. If `message` is one of etcd's error texts, `detail` has
+ * KVStore's own explanation. The `error` field repeats the message for Patroni 3.0.
  */
 export function answerError(
   response: ServerResponse,

@@ -19,7 +19,10 @@ interface DeferredValue {
 
 /** Encloses the index of a deferred value. JSON text never has this character unescaped. */
 const PLACEHOLDER_DELIMITER = '\0';
-/** Values are copied into the text up to this total. Short values are always copied. */
+/**
+ * Values are copied into the text up to this total. Values of at most `SHORT_BYTES_MAX` are always
+ * copied, and do not count.
+ */
 const COPIED_BYTES_MAX = 16 * 1024;
 const SHORT_BYTES_MAX = 256;
 /**
@@ -32,7 +35,10 @@ const STEP_BYTES = 96 * 1024;
 
 export class AnswerText implements TextMeter {
   isFull = false;
-  /** Set once a mutation has begun. A refusal must then not claim that nothing was written. */
+  /**
+   * Set once a mutation has begun. An error for lack of memory must then not claim that nothing was
+   * written.
+   */
   isWrite = false;
   readonly #memory: AnswerMemory;
   readonly #deadlineMs: number;

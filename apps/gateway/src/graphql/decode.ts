@@ -3,7 +3,8 @@
  * query in the URL of a GET. The JSON may be a batch: a list of requests.
  *
  * A POST must be JSON, because browsers let any page send other types without a CORS preflight. For
- * the same reason a GET may only read. Throws `FailureException`, which says what to send instead.
+ * the same reason a GET may only read. An invalid request causes a `FailureException`, which says
+ * what to send instead.
  */
 import { FieldError } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
@@ -173,7 +174,7 @@ function checkType(contentType: string | undefined): void {
 /**
  * Parses JSON strictly, as REST does: a member that occurs twice is refused, because one of its
  * values would be lost. Numbers within the member `exactMember` keep all their digits, so that
- * values of the scalar `JSON` are not rounded.
+ * values of the scalar `JSON` are not rounded. With `WHOLE_TEXT`, that holds for all numbers.
  */
 function jsonOf(bytes: Uint8Array, what: string, exactMember: string): unknown {
   try {

@@ -57,6 +57,7 @@ interface Outcome {
 
 const SUBSCRIBED: Outcome = { status: 200, json: undefined, code: 'OK' };
 
+/** `threads` asks the gateway's other threads for the text of a persisted query. */
 export async function startEdge(
   service: Service,
   options: GraphqlOptions,
@@ -177,6 +178,8 @@ export class GraphqlEdge {
     }
     const isMutation = prepared.plan.operation === OperationTypeNode.MUTATION;
     const warnings = isMutation ? this.#checkInputs(prepared) : [];
+    // `context.text` tracks the answer's text. Once `isWrite` is set, a refusal must not claim that
+    // nothing was written.
     context.text.isWrite ||= isMutation;
     const executed = await execute(prepared, context, undefined, context.text);
     const errors = responseErrors(executed.errors, this.#calls, exchange.requestId);

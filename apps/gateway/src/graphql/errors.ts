@@ -10,7 +10,10 @@ import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 
 /** Limits the answer: a listing could have an error for each entry. */
 const ERRORS_MAX = 20;
-/** The maximum number of locations per error. A repeated name would be reported with every occurrence. */
+/**
+ * The maximum number of locations per error. Without a limit, an error about a duplicate name would
+ * list every place where the name occurs.
+ */
 const LOCATIONS_MAX = 20;
 /** GraphQL repeats the whole invalid value in its message, which can be as long as the request. */
 const MESSAGE_MAX = 1_000;

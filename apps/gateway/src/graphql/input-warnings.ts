@@ -30,6 +30,7 @@ const GUARDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   deleteRange: { prefix: UNBOUNDED, start: UNBOUNDED, end: UNBOUNDED },
   seriesDelete: { from: UNBOUNDED, to: UNBOUNDED },
 };
+/** The input members that hold lists of writes or comparisons. */
 const LISTS = ['operations', 'compare', 'success', 'failure', 'entries'];
 /**
  * Detects a value that was passed through `JSON.stringify` by mistake: a JSON string whose content
@@ -74,6 +75,7 @@ function* checkItem(item: Input, place: string): Generator<Finding> {
     }
   }
   if (type === 'ADD' && isMissing(by)) yield missing(`${place}.by`, 'the operation adds 0');
+  // An item with a `target` is a comparison, whose operand is in one of these four members.
   if (target !== undefined && [number, text, json, value].every(isMissing)) {
     yield missing(place, 'the key is compared with 0 or an empty value');
   }

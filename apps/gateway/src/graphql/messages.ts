@@ -1,7 +1,7 @@
 /**
- * Converts between the schema and the messages of operations. A field `create_revision` of a
- * message is `createRevision` in the schema. GraphQL has no maps, so tags are a list of names and
- * values there.
+ * Converts between the GraphQL schema and the API's protobuf messages, each of which a
+ * `MessageSchema` describes. A field `create_revision` of a message is `createRevision` in the
+ * schema. GraphQL has no maps, so tags are a list of names and values there.
  */
 import {
   newMessage,
@@ -74,6 +74,7 @@ function messageOf(schema: MessageSchema, args: Fields): Fields {
 type FieldType = MessageSchema['fields'][number]['type'];
 
 function convertValue(type: FieldType, value: unknown, name: string): unknown {
+  // Message and enum types are objects. A scalar type is just its name.
   if (typeof type === 'object') {
     return type.is === 'message' ? messageOf(type, value as Fields) : value;
   }

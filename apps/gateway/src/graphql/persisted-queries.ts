@@ -1,6 +1,7 @@
 /**
- * Automatic persisted queries, as Apollo Client and urql send them: a request names its document by
- * its SHA-256, and is repeated with the text if this gateway does not have it.
+ * Automatic persisted queries, as Apollo Client and urql send them: a request carries only the
+ * SHA-256 of its query text. If this gateway does not know the hash, the client repeats the request
+ * with the text.
  *
  * Invariant: a text is kept only under its own hash, so no client can change what another one runs.
  */
@@ -14,7 +15,7 @@ const BYTES_MAX = 4 * 1024 * 1024;
 const ENTRY_OVERHEAD_BYTES = 256;
 const HASH_LENGTH = 64;
 
-/** Some clients recognize this error by its message, and others by the code of `withProtocolCode`. */
+/** Some clients recognize this error by its message, and others by the code that `withProtocolCode` adds. */
 export class PersistedQueryNotFound extends FailureException {
   constructor() {
     super(failure('INVALID_ARGUMENT', 'PersistedQueryNotFound'));

@@ -87,7 +87,7 @@ export function readService(message: Buffer): string {
   const reader = new ProtoReader(message);
   let service = '';
   for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
-    // `reader.is` skips the field if it has another wire type.
+    // `reader.matchOrSkip` skips the field if it has another wire type.
     if (field === 1 && reader.matchOrSkip(WireType.bytes)) service = reader.text();
     else if (field !== 1) reader.skip();
   }

@@ -1,8 +1,8 @@
 /**
- * Decodes the messages of `proto/kvstore/v1/kvstore.proto`. Names are as declared, and defaults are
- * filled in. Text that is needed as bytes stays bytes, and is checked to be UTF-8. 64-bit integers
- * are numbers; they are inexact above 2^53, so callers check them. Enums are numbers. Values are
- * views of the message.
+ * Decodes the messages of `proto/kvstore/v1/kvstore.proto`. Fields keep their declared names, and
+ * defaults are filled in. A key is checked to be UTF-8, but stays bytes. 64-bit integers are
+ * numbers; they are inexact above 2^53, so callers check them. Enums are numbers. The field `value`
+ * is a view into the message's buffer.
  *
  * Decoded by hand, so that keys stay bytes, text is checked once, and nothing unnecessary is
  * created (ADR 11). Throws `DecodeError`. If a field occurs more than once, the last scalar wins,
@@ -117,7 +117,7 @@ export function readDelete(bytes: Buffer): DeleteMessage {
 
 /**
  * Decodes the namespace and key (fields 1 and 2), and passes all other fields to `take`. Here and
- * below, `reader.is` skips a field that has the wrong wire type.
+ * below, `reader.matchOrSkip` skips a field that has the wrong wire type.
  */
 function read<M extends Mutable<KeyName>>(
   bytes: Buffer,

@@ -74,7 +74,10 @@ function prefersToJson(accept: string | undefined, type: string): boolean {
   return namedType(accept, [type, ...GRAPHQL_TYPES]) === type;
 }
 
-/** The type in `types` that the client names with the highest weight. On a tie, the first wins. */
+/**
+ * The type in `types` that the client names with the highest weight. On a tie, the one that comes
+ * first in `accept` wins.
+ */
 export function namedType<T extends string>(
   accept: string | undefined,
   types: readonly T[],

@@ -29,7 +29,10 @@ const PAGES: ReadonlySet<string> = new Set([
   '/openapi.json',
 ]);
 
-/** This path is public only with a restore ticket, which the operation checks. */
+/**
+ * A request for this path needs no credentials if it has a `restore_ticket` parameter. The route's
+ * operation checks that ticket.
+ */
 const BACKUPS_PATH = '/api/v1/admin/backups';
 
 const EVENT_STREAM_ROUTE = '/api/v1/watch/*';
@@ -44,8 +47,9 @@ export async function refusalBeforeRoute(
   if (isPublic(request)) return undefined;
   const origin = originOfRequest(request);
   const caller = await calls.authenticate(origin.credentials);
-  // Other routes check permissions in their operation, but `/readyz?verbose` runs none. It lists
-  // the members, so check here that the caller may read the cluster's status.
+  // An authenticated caller may proceed, because each route's operation checks the permissions. The
+  // exception is `/readyz?verbose`, which lists the members without running an operation. For that
+  // route, `refusalOfStatus` below checks that the caller may read the cluster's status.
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
   const why = isFailure(caller) ? caller : stores.of(caller).client.refusalOfStatus;
   if (why === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Conditional requests (RFC 9110, 13). An entity tag is a mod revision in quotes. The version
- * cannot be used, because it restarts when a key is deleted and created again.
+ * Conditional requests (RFC 9110, 13). An entity tag is a mod revision in quotes. The key's version
+ * cannot serve as the tag, because it restarts when a key is deleted and created again.
  *
  * Proxies that compress an answer change its tag: nginx turns `"12"` into `W/"12"`, Apache into
  * `"12-gzip"`, others into `"12--gzip"` or `"12;gzip"`. `If-None-Match` compares weakly and accepts

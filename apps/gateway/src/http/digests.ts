@@ -2,9 +2,9 @@
  * Verifies a request body against its `Content-MD5` (RFC 1864), `Content-Digest` and `Repr-Digest`
  * (RFC 9530). All three cover the body as it is sent, with its content coding.
  *
- * Every digest with a supported algorithm must match. A field with only unsupported algorithms is
- * refused, because the client would wrongly believe that its body was verified. Without such a
- * field nothing is hashed. Everything here throws `FailureException`.
+ * Every digest with a supported algorithm must match. A header with only unsupported algorithms is
+ * refused, because the client would wrongly believe that its body was verified. A request without
+ * any digest is not hashed. Everything here throws `FailureException`.
  */
 import { createHash } from 'node:crypto';
 import { refuse } from '@kvstore/contract';

@@ -24,7 +24,7 @@ export interface KeyTarget {
 
 /**
  * `slashes` is the number of slashes before the key in the route that `url` has matched. `field` is
- * the route's name for its key parameter.
+ * the name of the query parameter that may hold the key `.` or `..`.
  */
 export function parseKeyTarget(
   url: string,

@@ -6,8 +6,8 @@
  * A large JSON document is encoded twice: first to measure its `Content-Length`, and again piece by
  * piece, as fast as the client reads.
  *
- * `memory.settle()` tells the budget that an answer has stopped growing, so that another answer can
- * get priority.
+ * Only one answer at a time may grow beyond the shared part of the budget. `memory.finishGrowing()`
+ * passes that right on to another answer.
  */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { PIECE_BYTES_MAX, PIECE_BYTES_MIN } from '@kvstore/api';
@@ -123,7 +123,8 @@ async function measure(
       memory.release(memory.bytes - bytesBefore);
       memory.finishGrowing();
     }
-    // Let other requests run. `ownTurn` resumes only one waiting answer per event loop turn.
+    // Let other requests run. Answers whose pieces are not kept queue up in `ownTurn`, which
+    // resumes only one of them per event loop turn.
     if (piece.length >= PIECE_BYTES_MIN) await (isKeeping ? yieldToEventLoop() : ownTurn());
     // The client has disconnected, so the length is not needed.
     if (socket.destroyed) break;

@@ -1,8 +1,8 @@
 /**
  * `trusted_proxies`: which peers may report the address and the identity of their clients.
  *
- * A proxy appends to the two forwarding headers, whose earlier content comes from the client and
- * may be forged. So both headers are read from the end.
+ * A proxy appends to the headers `x-forwarded-for` and `x-forwarded-client-cert`, whose earlier
+ * content comes from the client and may be forged. So both headers are read from the end.
  */
 import { BlockList, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -17,7 +17,10 @@ import {
 } from './forwarded.ts';
 
 const HOPS_MAX = 16;
-/** Some load balancers add the port: `192.0.2.1:4711`, `[2001:db8::1]:4711`. */
+/**
+ * Matches one address of `x-forwarded-for`. Some load balancers add the port: `192.0.2.1:4711`,
+ * `[2001:db8::1]:4711`.
+ */
 const HOP = /^(?:([\d.]+):\d+|\[([\da-f:.]+)\](?::\d+)?|([\da-f:.]+))$/i;
 /**
  * Matches one `Key=value` pair of Envoy's `x-forwarded-client-cert` header, and the separator after
@@ -86,8 +89,9 @@ function familyOf(address: string): 'ipv4' | 'ipv6' {
 }
 
 /**
- * Returns no URIs if any part is malformed, because an unclosed quote from the client could hide
- * the proxy's element.
+ * Returns the URIs of the header's last element, which the trusted proxy has appended. Returns none
+ * if any part of the header is malformed, because an unclosed quote from the client could hide the
+ * proxy's element.
  */
 function urisOfLastElement(header: string): readonly string[] {
   let uris: string[] = [];

@@ -19,9 +19,9 @@ export const IDENTITY_CALLS = ['addresses', 'invite', 'backups', 'openGateways']
 export const Topic = {
   /** To the main thread: a `HealthQuery`. */
   health: 'health',
-  /** To a gateway thread: start the client of the cluster. */
+  /** To a gateway thread: start its `ClusterClient`. */
   connect: 'connect',
-  /** To a gateway thread: connections will follow. */
+  /** To a gateway thread: get ready for the connections that the main thread will pass on. */
   serve: 'serve',
   /** The reply proves that a thread is running, and arrives after all its earlier messages. */
   ping: 'ping',
@@ -46,8 +46,8 @@ export interface GatewayThreadData extends ThreadData<FeatureConfig> {
 
 /**
  * Messages from the main thread to a gateway thread. They use the same `MessagePort` as the request
- * to stop, so that request cannot overtake them. `leave` tells the thread to report not ready ahead
- * of a shutdown.
+ * to stop, so that request cannot overtake them. `nats` passes on the status of the NATS
+ * connection. `leave` tells the thread to report not ready ahead of a shutdown.
  */
 export type ToGatewayThread =
   | { readonly kind: 'connection'; readonly port: PortName; readonly socket: Socket }

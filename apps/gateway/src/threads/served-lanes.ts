@@ -30,6 +30,8 @@ export class ServedLanes {
   readonly #servers: PortServer[] = [];
 
   /**
+   * `board` is memory that all threads share, with facts such as each thread's session.
+   *
    * `onControlMessage` is called before each mark or beacon is forwarded. The caller can use it as
    * a periodic tick, because the node's own storage always sends beacons.
    */
@@ -39,8 +41,9 @@ export class ServedLanes {
     const frames = gatewayFrames(options);
     this.#rounds = options.isAlone ? undefined : new SharedRounds(lanes.data, frames, options);
     this.#data = new ThreadLane(lanes.data, recipientsBySession(options, frames, board));
-    // Each control message also refreshes the threads' copies of the disk's cluster id (`diskTag`)
-    // and of the bus status.
+    // The callback chooses the recipients of each control message: all threads. It also refreshes
+    // what the threads know of the bus status, and of the cluster to which this node's disk belongs
+    // (`diskTag`).
     this.#control = new ThreadLane(lanes.control, () => {
       board.diskTag = diskTag?.();
       for (const server of this.#servers) server.publishStatus();

@@ -139,7 +139,7 @@ export class GatewayTls {
     onSecure: (socket: TLSSocket, protocol: Protocol) => void,
     farewell?: TlsListenerOptions['buildRefusalResponse'],
   ): TlsListener {
-    // `buildRefusalResponse` builds the response for an HTTP/1.1 client whose certificate is missing or
+    // `farewell` builds the response for an HTTP/1.1 client whose certificate is missing or
     // refused.
     const listener = new TlsListener({
       identity: this.#identity,
@@ -176,7 +176,7 @@ function isTlsEnabled(config: TlsConfig): boolean {
 
 /**
  * Describes the settings that `tls.enabled: false` overrides. `ca_file` is not among them, because
- * `join` also uses it.
+ * joining a cluster also uses that file.
  */
 function ignoredSettingsWarning({
   tlsCertFile,

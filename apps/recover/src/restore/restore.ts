@@ -1,6 +1,7 @@
 /**
- * Builds the data directory of a new single-node cluster from a backup. The log begins after the
- * restored storage, so a node that joins later receives a snapshot.
+ * Builds the data directory of a new single-node cluster from a backup. The new Raft log starts
+ * after the last entry that the restored data includes. A node that joins later therefore cannot
+ * replay that data from the log, and receives a snapshot.
  *
  * Invariants
  *   1. Everything is built in `restore.new`. Once durable, the result is renamed to `standalone`.
@@ -43,8 +44,9 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
   if (created !== undefined) await sync(dirname(created));
   expectEmpty(dataDir);
   const unfinished = join(dataDir, RESTORING);
-  // An existing `restore.new` comes from an interrupted restore, and keeps nodes from starting on
-  // an empty directory. Remove it only if this restore succeeds.
+  // No node starts while `restore.new` (`RESTORING`) exists. If an interrupted restore left that
+  // folder behind, remove it only when this restore succeeds. Otherwise a node could start with an
+  // empty store in place of the restored data.
   let mayRemove = !existsSync(unfinished);
   const root = join(unfinished, STANDALONE);
   const lock = acquireDirectoryLock(unfinished);

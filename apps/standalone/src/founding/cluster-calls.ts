@@ -3,8 +3,9 @@
  * members keep dialing such a member's link port. This module listens on that port, and reports
  * each connection attempt as a "call".
  *
- * Calls cannot be authenticated, because the cluster secret may have been lost with the disk. So a
- * call may stop an empty store, but never one that has data.
+ * Calls cannot be authenticated, because the cluster secret may have been lost with the disk.
+ * Anyone could fake one. So a call may keep this node from running an empty store, but never stops
+ * a store that has data.
  */
 import { randomBytes } from 'node:crypto';
 import { type LinkEndpoint, LinkListener, type LinkRefusal } from '@kvstore/bus';
@@ -39,7 +40,10 @@ export class ClusterCalls {
   readonly isOnLaptop: boolean;
   readonly endpoint: LinkEndpoint;
   onCall: (call: Call) => void = () => undefined;
-  /** If true, the refused handshake tells the caller that a different store runs at this address. */
+  /**
+   * Whether this node has a store of its own that is in use. Every handshake is refused, and the
+   * refusal then tells the caller that a different store runs at this address.
+   */
   hasStore = false;
   #listener: LinkListener | undefined;
   #openedAtMs = 0;

@@ -19,13 +19,16 @@ export interface InitFacts {
    * one of their nodes here.
    */
   readonly isCalled: boolean;
-  /** Whether the node has not yet listened long enough to rule out such calls. */
+  /** True while the node has been listening too briefly to be sure that no member will dial it. */
   readonly isListening: boolean;
   /** Set if a restore or a copy has put data into this node's directory since it started. */
   readonly lateData?: Reason | undefined;
 }
 
-/** Returns `found` if this node should create the store, and `exists` if there already is one. */
+/**
+ * Returns `found` (as in "found a cluster") if this node should create the store, and `exists` if
+ * there already is one.
+ */
 export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
   const { process, nodes, isCalled, isListening, lateData } = facts;
   if (isCalled || nodes.some(({ kind }) => kind === 'store')) return 'exists';

@@ -1,12 +1,16 @@
 /**
- * Decides what `kvstore start` does with a data directory that holds no cluster member. A cluster
- * "calls" when its members dial this address, expecting one of their nodes.
+ * Decides what `kvstore start` does with a data directory that holds no cluster member.
  *
- *   the store of a single node            it runs alone
- *   empty, with `wait_for_init`           it joins through `join`, or waits for `kvstore init`
- *   empty, with `join`                    it joins
- *   empty, and a cluster has called once  it waits for `kvstore init`, or for a start with `join`
- *   empty                                 it creates a store, which is set aside if a cluster calls
+ * An empty directory may belong to a member that has lost its disk. The other members then keep
+ * dialling this node's address: their cluster "calls".
+ *
+ *   the data directory                    what the node does
+ *   holds a standalone store              runs alone
+ *   empty, with `wait_for_init`           joins through `join`, or waits for `kvstore init`
+ *   empty, with `join`                    joins
+ *   empty, and a cluster called before    waits for `kvstore init`, or for a restart with `join`
+ *   empty otherwise                       creates a store, which is set aside if a cluster calls
+ *                                         before the store has data
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -20,10 +24,14 @@ import { type OnFounded, waitForStore } from './wait-for-store.ts';
 
 /** The result for a node that runs standalone: it opens its own store, or creates one. */
 export interface StandaloneStart {
+  /**
+   * Listens for a cluster that dials this node. Undefined if no cluster can expect the node, or if
+   * its port cannot be opened.
+   */
   readonly calls: ClusterCalls | undefined;
   /**
-   * Set if the store is being created by `kvstore init`. Call it once the store exists, to answer
-   * that command.
+   * Set if the store is being created by `kvstore init`. Invoke this callback once the store
+   * exists, to answer that command.
    */
   readonly onFounded?: OnFounded;
 }
@@ -54,7 +62,8 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
 
 /** Whether any node listed in `join` has a store. */
 async function isStoreElsewhere(config: Config): Promise<boolean> {
-  // A node that refuses to answer does not keep this one from serving its data.
+  // Errors are ignored, so that another node's refusal to answer does not keep this node from
+  // serving its data.
   const nodes = await survey(config).catch(() => []);
   return nodes.some(({ kind }) => kind === 'store');
 }

@@ -1,5 +1,6 @@
 /**
- * Notices data that arrives in the directory of a node while it waits for a store: by `kvstore restore`, or as a copy.
+ * Notices data that is restored (`kvstore restore`) or copied into a node's directory while the
+ * node waits to create or join a store.
  *
  * The node does not open such data by itself, because it cannot know when a copy is complete.
  */

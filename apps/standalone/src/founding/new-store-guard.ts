@@ -1,7 +1,7 @@
 /**
  * Prevents a member that has lost its disk from coming back as a second, standalone store at the
- * same address. The cluster's other members keep dialing (calling) that address, which reveals the
- * mistake.
+ * same address. The cluster's other members keep trying to connect to that address, which reveals
+ * the mistake. In this file, a "call" is such a connection attempt.
  *
  * Invariants
  *   1. An empty store serves only after it has listened for such calls.
@@ -20,14 +20,17 @@ import { setStoreAside } from './set-aside.ts';
 
 /**
  * Whether users have written to the store. `replaying` means that this is not known yet, because
- * the log is still being applied.
+ * the Raft log is still being applied.
  */
 export type StoreUse = 'used' | 'unused' | 'replaying';
 
 const POLL_MS = 5;
-/** A longer wait is explained in the log. */
+/** A wait for calls that is longer than this is explained in a log message. */
 const NOTICEABLE_MS = 1_000;
-/** A loopback-only node frees the link port after this time: other programs may want it. */
+/**
+ * A loopback-only node frees the link port, on which calls arrive, after this time: other programs
+ * may want it.
+ */
 const LOOPBACK_LISTEN_MS = 10_000;
 
 export class NewStoreGuard {
@@ -60,6 +63,8 @@ export class NewStoreGuard {
       this.#isUnusedAtStop = this.#isYielding && storeUse() === 'unused';
     });
     this.#calls.onCall = (call) => {
+      // With `hasStore`, the refused handshake tells the caller that a different store runs at this
+      // address.
       this.#calls.hasStore = storeUse() === 'used';
       if (this.#calls.hasStore) alarm.raise(describeCall(call));
       else if (storeUse() === 'unused') this.#yieldToCluster(call);
@@ -82,6 +87,8 @@ export class NewStoreGuard {
         { remedy: 'none; link_port 0 skips this for a node that never was in a cluster' },
       );
     }
+    // `recent` is the last call, if one has arrived recently. Without one, wait out the listening
+    // period.
     if (calls.recent === undefined) await pause(calls.listenMs);
     if (calls.recent !== undefined && this.#storeUse() === 'unused')
       this.#yieldToCluster(calls.recent);

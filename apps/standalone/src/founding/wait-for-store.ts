@@ -28,7 +28,8 @@ const PAUSE_MS = 500;
 
 /**
  * Resolves with undefined when the node has joined a cluster. Resolves with a callback when
- * `kvstore init` has told it to create a store. Throws `StartError`.
+ * `kvstore init` has told it to create a store. `calls` detects whether a cluster is trying to
+ * reach one of its members at this address. Throws `StartError`.
  */
 export function waitForStore(
   start: ServiceStart,
@@ -48,6 +49,7 @@ class StoreWait {
   readonly #founded = Promise.withResolvers<InitResult>();
   /** The `kvstore init` in progress. It stays set once it has succeeded. */
   #init: Promise<InitResult> | undefined;
+  /** The latest answers of the nodes that are listed in the option `join`. */
   #nodes: readonly NodeSurvey[] = [];
   #joinProblem: string | undefined;
   /**
@@ -130,6 +132,8 @@ class StoreWait {
         process: this.#processId,
         nodes,
         isCalled: this.#calls?.recent !== undefined,
+        // `listenMs` is how much longer this node must listen before it can rule out calls from a
+        // cluster.
         isListening: (this.#calls?.listenMs ?? 0) > 0,
         lateData: this.#lateData.check(),
       });

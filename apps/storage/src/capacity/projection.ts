@@ -1,7 +1,8 @@
 /**
  * Projects a node's usage: storage grows by a number of bytes a month, requests by a percentage
  * each quarter. Growth is the least-squares trend of the recorded days. Until enough days are
- * recorded, the planned growth is used.
+ * recorded, the growth in the configured `GrowthPlan` is used. The plan also has the minimum
+ * starting value (`current`), and the number of months or quarters to project (`periods`).
  */
 import type { GrowthPlan } from '@kvstore/config';
 import type { Capacity } from '@kvstore/contract';
@@ -83,6 +84,10 @@ export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   );
 }
 
+/**
+ * `warning` and `critical` are fractions of the limit. `curve` is undefined if growth is neither
+ * measured nor planned.
+ */
 function capacityOf(
   resource: Capacity['resource'],
   { used, limit }: Usage,

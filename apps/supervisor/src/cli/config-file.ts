@@ -1,8 +1,8 @@
 /**
- * Reads the settings from `kvstore.yaml` that `kvstore cluster` itself needs: the address that the
- * processes listen on, the token, the certificate and the etcd port of the gateways, whether there
- * are backups, and the master key. The file's `data_dir` applies only to a standalone node. A
- * cluster's data directory comes from `--data-dir` or KVSTORE_DATA_DIR.
+ * Reads the settings from `kvstore.yaml` that `kvstore cluster` itself needs: the listen address,
+ * the backup destination, the master key, and three settings of the gateways (token, certificate
+ * and etcd port). The file's `data_dir` applies only to a standalone node. A cluster's data
+ * directory comes from `--data-dir` or KVSTORE_DATA_DIR.
  */
 import { resolve } from 'node:path';
 import {

@@ -14,6 +14,10 @@ import type { ClusterState } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import type { Build } from '../kept-build/copy-build.ts';
 
+/**
+ * The requests whose only argument is a name. An addition takes two requests: `add-node` or
+ * `add-gateway` begins it, and it is pending until `node-added` or `gateway-added` completes it.
+ */
 const KINDS_WITH_NAME = [
   'start',
   'stop',
@@ -29,8 +33,8 @@ export type ControlRequest =
   /** Without a name, resumes adding the pending gateway, or else uses the next free name. */
   | { readonly kind: 'add-gateway'; readonly name: string | undefined }
   /**
-   * `replaces` names the node that the new one will replace, if any. Without `name`, an interrupted
-   * addition for the same purpose is resumed, or else the next free name is used.
+   * Adds a node. `replaces` names the node that the new one will replace, if any. Without `name`,
+   * an interrupted addition for the same purpose is resumed, or else the next free name is used.
    */
   | {
       readonly kind: 'add-node';
@@ -38,8 +42,8 @@ export type ControlRequest =
       readonly replaces: string | undefined;
     }
   /**
-   * Processes that are added or restarted for an upgrade use this build from now on. In a `Build`,
-   * `node` is the Node.js executable, and `root` is the package root.
+   * Selects the build for all processes that are added, or restarted by `renew`, from now on. In a
+   * `Build`, `node` is the Node.js executable, and `root` is the package root.
    */
   | ({ readonly kind: 'take-build' } & Build)
   /**

@@ -1,10 +1,10 @@
 /**
- * Assigns ports to processes. A base port gives every process the next number; a base of 0 gives
- * every process a free one.
+ * Assigns ports to processes. Each kind of port has a base, such as `--http-port`, from which the
+ * ports count up. A base of 0 gives every process a free port instead.
  *
- *   gateway i    http, grpc, etcd, metrics: base + i − 1
- *   consensus, storage, backup   metrics: the numbers after the gateways'
- *   nats i       base + i − 1; its route port to other servers is 2000 higher
+ *   gateway i                    http, grpc, etcd, metrics: base + i − 1
+ *   consensus, storage, backup   metrics: the ports after those of the gateways
+ *   nats i                       base + i − 1; its route port to other servers is 2000 higher
  *
  * In the layout `nodes`, a replacement has the ports of the node that it has replaced.
  *
@@ -45,6 +45,7 @@ export interface PortPlan {
   readonly nats: readonly { readonly client: number; readonly route: number | undefined }[];
 }
 
+/** The base ports, and the processes that need ports. `nats` is the number of NATS servers. */
 type Bases = Pick<
   ClusterOptions,
   'nats' | 'host' | 'httpPort' | 'grpcPort' | 'etcdPort' | 'metricsPort' | 'natsPort' | 'backups'
@@ -174,7 +175,7 @@ export async function laterMetricsPorts(
   return found.length === count ? found : anyFreePorts(count);
 }
 
-/** The ports stay claimed until this process exits. */
+/** The ports stay reserved against other supervisors (see `claim`) until this process exits. */
 export function anyFreePorts(count: number): Promise<readonly number[]> {
   return freePorts([{ base: 0, offsets: offsets(count) }], randomInt);
 }

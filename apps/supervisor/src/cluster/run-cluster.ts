@@ -41,10 +41,9 @@ const MISSING_NOTICE_MS = 10_000;
 /**
  * Resolves with the exit code when all processes have exited. Rejects with `CommandError`.
  *
- *
- * `findPrograms` returns the command line of each app. It runs with the directory locked and
- * leftover processes killed, so it may write there. An upgrade calls it again with the `newer`
- * build.
+ * `findPrograms` returns the command line of each app. That callback may write to the data
+ * directory, because it runs after the directory is locked and leftover processes are killed. An
+ * upgrade calls it again with the `newer` build.
  */
 export async function runCluster(
   options: ClusterOptions,
@@ -59,11 +58,13 @@ export async function runCluster(
   if (leftovers.length > 0)
     terminal.notice(`killed processes left over from an earlier start: ${leftovers.join(', ')}`);
   const folderWarning = oddFolderNotice(relative(process.cwd(), options.dataDir));
+  // Warn if the directory also holds a standalone node's data. The second argument names the folder
+  // that the caller serves, and the supervisor serves none.
   const otherDataWarning = dataBeside(options.dataDir, '');
   for (const each of [folderWarning, otherDataWarning])
     if (each !== undefined) terminal.notice(each);
   const members = memberList(options, directory);
-  // Find the programs before choosing ports. This step is slow, and another process could take a
+  // Find the programs before choosing ports. Finding them is slow, and another process could take a
   // chosen port meanwhile.
   const programs = await findPrograms(directory);
   const isNodesLayout = options.layout === 'nodes';
@@ -72,6 +73,7 @@ export async function runCluster(
     : (members.gateways?.numbers ?? firstGateways(options.gateways ?? 1));
   // The number of nodes with separate consensus and storage processes, which need their own ports.
   const nodes = isNodesLayout ? 0 : members.numbers.length;
+  // `portsOf` maps each replacement node to the node whose public ports it has taken over.
   const portsOf = isNodesLayout ? members.portsOf : undefined;
   const ports = await planPorts({ ...options, gateways, nodes, portsOf });
   const natsBytes = await fileStoreBytes(environment);

@@ -1,10 +1,11 @@
 /**
  * Changes a running cluster on request: starts and stops processes, adds and removes nodes and
- * gateways. It manages processes, ports, passwords and directories. Membership is decided by the
+ * gateways. This class manages only processes, ports, passwords and directories. The "member list"
+ * here is the supervisor's own record of which nodes to run. Raft membership is decided by the
  * cluster itself, which `member-commands.ts` asks through a gateway.
  *
- * Invariant: a node is on the member list before its first process runs, and its directory is moved
- * only when both processes have exited and it is off the list.
+ * Invariant: a node is on the member list before its first process runs. Its directory is moved
+ * aside only after all its processes have exited and the node is off the list.
  */
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -59,9 +60,9 @@ export class RunningCluster {
 
   /**
    * Spawns the processes of a new node, or of an existing one that is not running. `replaces` names
-   * the node that it will replace, if any. Without `name`, an interrupted addition for the same
-   * purpose is resumed, or else the next unused number is taken. Resolves with the name once they
-   * are spawned. Rejects with `CommandError`.
+   * the node that the new one will replace, if any. Without `name`, an interrupted addition with
+   * the same `replaces` is resumed, or else the next unused number is taken. Resolves with the
+   * node's name once its processes are spawned. Rejects with `CommandError`.
    */
   addNode(name: string | undefined, replaces: string | undefined): Promise<string> {
     return this.#serialize(() => this.#addNode(name, replaces));
@@ -76,15 +77,16 @@ export class RunningCluster {
 
   /**
    * Stops the node's processes permanently and moves its directory aside. Resolves with a
-   * description of where it is now. Rejects with `CommandError`.
+   * description of where the data is now. Rejects with `CommandError`.
    */
   removeNode(name: string): Promise<string> {
     return this.#serialize(() => this.#removeNode(name));
   }
 
   /**
-   * Spawns a new gateway, or one that is not running. Without `name` it resumes the pending one, or
-   * takes the next number. Resolves with its name. Rejects with `CommandError`.
+   * Spawns a new gateway, or one that is not running. Without `name`, an interrupted addition is
+   * resumed, or else the next number is taken. Resolves with the gateway's name. Rejects with
+   * `CommandError`.
    */
   addGateway(name: string | undefined): Promise<string> {
     return this.#serialize(() => this.#addGateway(name));
@@ -214,7 +216,7 @@ export class RunningCluster {
       const remaining = withoutMember(members, number);
       if (options.layout === 'nodes') {
         await this.supervisor.drainAndStop(name);
-        // If a replacement was added for this node, it restarts on this node's ports.
+        // If a replacement was added for this node, the replacement restarts on this node's ports.
         const successor = pendingNodeFor(members, number);
         const list =
           successor === undefined ? remaining : withPortsTransferred(remaining, number, successor);
@@ -271,7 +273,10 @@ export class RunningCluster {
     this.#input = { ...this.#input, members };
   }
 
-  /** The nats-servers accept a new user only after a reload. */
+  /**
+   * Makes the nats-servers reload their configuration, and waits until they have. The NATS user of
+   * a new process is accepted only after that.
+   */
   async #reloadNats(): Promise<void> {
     const servers = this.supervisor
       .running(App.nats)

@@ -48,7 +48,7 @@ const LOOPBACK = '127.0.0.1';
 
 export interface TopologyInput {
   readonly options: ClusterOptions;
-  /** Each member gets the ports at its index in the list. */
+  /** The member at index i of this list gets the ports at index i of the lists in `ports`. */
   readonly members: MemberList;
   readonly ports: PortPlan;
   readonly directory: ClusterDirectory;
@@ -68,7 +68,7 @@ export function planCluster(given: TopologyInput): ClusterPlan {
   const { options, ports } = given;
   const isNodesLayout = options.layout === 'nodes';
   const input = { ...given, tls: options.isSecure ? new ClusterTls(options) : undefined };
-  // Always create the client certificate, because the user needs it too.
+  // Create the client certificate even if no process needs it, because the user does.
   input.tls?.client();
   if (ports.nats.length > 0) writeNatsConfigs(input);
   const host = reachableHost(options.host);
@@ -103,6 +103,8 @@ function publicUrl(port: number, { host, tls, isSecure }: ClusterOptions): strin
 
 function certificatesOf(name: string, { options, tls }: PlanContext): Partial<GatewayEntry> {
   const configured = options.tls;
+  // `configured` has the user's files, and `tls` generates the missing ones. `true` requests a
+  // gateway's certificate, which names its hosts.
   const certFile = configured?.certFile ?? tls?.serviceCertificate(name, true).certFile;
   if (certFile === undefined) return {};
   const client =
@@ -165,7 +167,7 @@ function gatewayPlan(ports: GatewayPorts, input: PlanContext): ProcessPlan {
   return servicePlan(service, input, gatewayVariables(ports, input));
 }
 
-/** A node with everything in one process: the gateway has the number of the member. */
+/** Plans a node that runs everything in one process. The member node-i hosts gateway-i. */
 function nodePlan(ports: GatewayPorts, input: PlanContext): ProcessPlan {
   const node = nodeName(ports.number);
   const user = { role: App.node, name: node };
@@ -214,9 +216,9 @@ function gatewayVariables(
 }
 
 /**
- * Returns the URLs to advertise to etcd clients, which replace their endpoints with them. Returns
- * none if the user has set them, or if the host is a wildcard address, whose public name is
- * unknown.
+ * Returns the variable with the URLs to advertise to etcd clients, which then use these URLs as
+ * their endpoints. The variable is left out if the user has set it, or if the host is a wildcard
+ * address, whose public name is unknown.
  */
 function etcdClientUrls({ options, ports }: PlanContext): Readonly<Record<string, string>> {
   if (options.hasEtcdClientUrls === true || reachableHost(options.host) !== options.host) return {};

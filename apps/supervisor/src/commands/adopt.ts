@@ -81,8 +81,11 @@ async function adopt(standaloneDir: string, directory: ClusterDirectory): Promis
     throw new CommandError('an earlier version wrote this data: start and stop the node once');
   }
   const { prepareMember, moveMember, NodeDisk } = await import('@kvstore/disk');
+  // Copy `identity.json` into the folders `consensus` and `storage`, where a member expects it.
   await prepareMember(standaloneDir);
-  // `begun` lists unfinished additions of nodes, and a new cluster has none.
+  // The member list names nodes by their numbers: the founders, the current members (`numbers`),
+  // and the highest number used. `begun` lists unfinished additions of nodes, and a new cluster has
+  // none.
   writeMemberList(directory, { founders: [number], numbers: [number], highest: number, begun: [] });
   await new NodeDisk(directory.path).syncDirectory('');
   try {

@@ -27,14 +27,14 @@ export interface MemberCommands {
   readonly admin: AdminClient;
   /**
    * Spawns a node's processes, and resolves with its name. `replaces` names the node that it will
-   * replace, if any. Without `name`, an interrupted addition for the same purpose is resumed.
+   * replace, if any. Without `name`, an interrupted addition with the same `replaces` is resumed.
    */
   addNode(name: string | undefined, replaces: string | undefined): Promise<string>;
   /** Notifies the supervisor that an added node has become a voter. */
   notifyNodeAdded(name: string): Promise<void>;
   /**
-   * Asks the supervisor; resolves when the processes have exited, with a description of where the
-   * data is.
+   * Asks the supervisor to stop a node's processes. Resolves when they have exited, with a
+   * description of where the node's data is.
    */
   removeNode(name: string): Promise<string | undefined>;
   gateways(): Promise<readonly Pick<GatewayEntry, 'node' | 'http'>[]>;
@@ -221,6 +221,7 @@ async function untilVoter({ admin, progress }: MemberCommands, node: string): Pr
   let progressedAt = performance.now();
   for (;;) {
     const member = await find(admin, node);
+    // `change` is the member's pending membership change, such as "joining".
     if (member?.role === 'voter' && member.change === null) return;
     if (member !== undefined && member.match_index > reached) {
       reached = member.match_index;

@@ -23,8 +23,9 @@ export interface UpgradeCommands {
   readonly timeoutMs: number;
   /**
    * Makes the supervisor use this version for the processes that it restarts from now on. In the
-   * result, `older` lists the processes on another version, and `last` those among them that an
-   * earlier upgrade restarted last.
+   * result, `older` lists the processes on another version. `last` lists those among them that an
+   * earlier upgrade restarted in its final step, so they are the ones that a failed upgrade may
+   * have left not ready.
    */
   adoptBuild(): Promise<Outdated>;
   /**
@@ -67,7 +68,7 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
     const node = await nextNode(commands, nodes);
     nodes.delete(node);
     if (isRedundant) await requireStoppable(commands, node);
-    // A storage uses its consensus, so it is stopped first.
+    // Reverse the list, so that the storage stops before the consensus that it depends on.
     await replace(
       commands,
       older.flatMap((each) => (each.node === node ? each.name : [])).toReversed(),
@@ -78,7 +79,8 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
   }
   const { feature_level: level, upgrade_pending: pending }: Partial<ClusterStatus> =
     await commands.status();
-  // Only the first release reports no feature level, so the restarts did not change the version.
+  // Only KVStore's first release reports no feature level. So the restarted processes still run
+  // that release, and not this version.
   if (level === undefined) {
     throw new CommandError(
       'the processes were started again, and still run the released version: the cluster runs from another checkout, so update that one and run the command there',

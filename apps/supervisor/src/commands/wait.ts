@@ -8,7 +8,7 @@
  *   gateway       it answers 200 to `/readyz`
  *   nats          it accepts connections
  *   backup        its process runs
- *   a node        its consensus and its storage
+ *   a node        its consensus and its storage are ready
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -86,6 +86,8 @@ async function missingOf(
       if (each.state === 'exited') return `${each.name} is not running`;
       const fault =
         group !== undefined && isMember(each) ? memberFault(each, group, targetIndexes) : undefined;
+      // Consensus and storage are judged by the group's status alone. Other processes are checked
+      // directly.
       if (fault === undefined && each.app !== App.consensus && each.app !== App.storage) {
         const notServed = await serverFault(each, state);
         return notServed === undefined ? [] : `${each.name}: ${notServed}`;
@@ -147,7 +149,10 @@ async function groupOf({ gateways }: ClusterState): Promise<Group | string> {
   return why;
 }
 
-/** Undefined if another program answered on the port of a gateway that is down. */
+/**
+ * Parses a status reply. Returns undefined if the body is not one, as when a gateway is down and
+ * another program answers on its port.
+ */
 function groupIn(body: string): Group | undefined {
   try {
     return (JSON.parse(body) as Partial<ClusterStatus>).groups?.[0];
@@ -157,8 +162,9 @@ function groupIn(body: string): Group | undefined {
 }
 
 /**
- * Returns why a member's process is not ready, or undefined if it is. `targetIndexes` remembers the
- * commit index at each process's first check, so that a storage does not chase a moving target.
+ * Returns why a member's process is not ready, or undefined if it is. `group` is the Raft group's
+ * status, or a string that says why there is none. `targetIndexes` remembers the commit index at
+ * each process's first check, so that a storage does not chase a moving target.
  */
 function memberFault(
   { name, app, node }: ProcessEntry,

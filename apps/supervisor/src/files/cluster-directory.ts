@@ -23,7 +23,10 @@ const SECRET_BYTES = 32;
 
 export class ClusterDirectory {
   readonly dataDir: string;
-  /** Holds the lock, the socket, the passwords and the configurations. */
+  /**
+   * The folder `cluster/`, which holds the lock, the socket, the passwords and the configurations
+   * of the nats-servers.
+   */
   readonly path: string;
 
   /** Creates what is missing; throws `CommandError` when nothing can be written there. */
@@ -70,8 +73,8 @@ export class ClusterDirectory {
   }
 
   /**
-   * Replaces a file that only its owner may read. An unchanged file is not rewritten, so it needs
-   * no space.
+   * Replaces a file that only its owner may read. An unchanged file is not rewritten, so that this
+   * works on a full disk too.
    */
   write(path: string, content: string): void {
     if (contentOf(path)?.equals(Buffer.from(content)) === true) {

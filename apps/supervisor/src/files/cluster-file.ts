@@ -75,7 +75,7 @@ export function clusterFilePath(dataDir: string): string {
   return join(dataDir, 'cluster.json');
 }
 
-/** Room for the next state to grow. */
+/** Extra bytes to preallocate, because the next version of the file may be larger. */
 const GROWTH_BYTES = 4096;
 
 /** Throws system errors, leaving the previous file intact. */

@@ -1,4 +1,7 @@
-/** Copies the package that the processes of a cluster run, as `scripts/build-package.mjs` lays it out. */
+/**
+ * Copies a build: the KVStore package from which a cluster's processes run.
+ * `scripts/build-package.mjs` defines the package's layout.
+ */
 import {
   copyFileSync,
   existsSync,
@@ -40,8 +43,8 @@ export function copyBuild({ node, root }: Build, to: string): void {
     // Link Node.js too, because `npm ci` deletes a checkout's Node.js before reinstalling it.
     if (isInCheckout(root)) linkSync(node, join(to, 'node'));
   } catch {
-    // Linking fails for the system's Node.js, or across disks. Use it in place: it is too large to
-    // copy, and `npm ci` does not touch it.
+    // Linking fails for the system's Node.js, or across disks. The build then uses the original
+    // executable: it is too large to copy, and `npm ci` does not touch it.
   }
 }
 

@@ -3,8 +3,8 @@
  * same version, whatever is pulled, installed or built meanwhile.
  *
  * In a checkout, the copy is `dist/running/<n>`, locked by the supervisor that runs it. The next
- * supervisor takes the first unlocked folder, and copies again only if the build has changed: at
- * the same path, V8 reuses its compiled code.
+ * supervisor takes the first unlocked folder, and copies again only if the build has changed.
+ * Folders are reused because V8 reuses its compiled code only at the same path.
  *
  * For an installed package, the copy is `cluster/running` in the data directory, because npm
  * replaces the package folder, which may also belong to another user. Each upgrade makes a further
@@ -47,8 +47,8 @@ export async function keepBuild(
 }
 
 /**
- * Keeps a copy of `from` for an upgrade. Returns `current` if that already is such a copy. Rejects
- * with `CommandError`.
+ * Keeps a copy of the build `from` for an upgrade. If the running build, `current`, is already a
+ * copy of `from`, returns `current`. Rejects with `CommandError`.
  */
 export async function keepNewerBuild(from: Build, current: Build, folder: string): Promise<Build> {
   try {

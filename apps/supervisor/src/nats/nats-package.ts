@@ -57,7 +57,8 @@ function download(context: SpawnContext): void {
   try {
     run(context, 'apt-get', ...APT_OPTIONS, 'download', 'nats-server');
   } catch {
-    // The system's package lists are outdated, or absent as in most containers. Only root could update those.
+    // The system's package lists are outdated, or absent as in most containers. Only root could
+    // update those, so fetch private lists into the temporary directory.
     const lists = join(context.cwd, 'lists');
     mkdirSync(join(lists, 'partial'), { recursive: true });
     const privateAptOptions = [

@@ -4,7 +4,8 @@
  * and knows nothing about what they do.
  *
  * Invariants
- *   1. The sentinel (a cleanup shell) knows every live child, so no child outlives the supervisor.
+ *   1. No child outlives the supervisor: the sentinel, a separate shell, knows every live child,
+ *      and kills them all when the supervisor dies.
  *   2. `cluster.json` lists a child before anything else is done with that child.
  */
 import { setTimeout as pause } from 'node:timers/promises';
@@ -126,8 +127,9 @@ export class Supervisor {
 
   /**
    * Selects the programs for processes that are added or passed to `renew` from now on. Other
-   * processes keep theirs, even across restarts. Returns the processes that still run another
-   * program (`older`), and those among them that the latest `renew` restarted (`last`).
+   * processes keep theirs, even across restarts. Returns the names of the processes that still run
+   * another program, as `older`. `last` lists those of them that the latest `renew` restarted, with
+   * a previously selected program.
    */
   selectPrograms(programs: Programs): Outdated {
     this.#programs = programs;
@@ -155,8 +157,8 @@ export class Supervisor {
   }
 
   /**
-   * Drains and stops a gateway permanently: for a moment it serves but reports not ready, so that
-   * proxies send requests elsewhere. Resolves when it has exited.
+   * Drains and stops a gateway permanently: after SIGUSR2 it still serves for `DRAIN_MS` but
+   * reports not ready, so that proxies send requests elsewhere. Resolves when it has exited.
    */
   async drainAndStop(name: string): Promise<void> {
     const child = this.#find(name);

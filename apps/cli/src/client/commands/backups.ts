@@ -1,4 +1,9 @@
-/** Backup commands. The service works asynchronously, so they poll for the result. */
+/**
+ * Backup commands. The service works asynchronously, so they poll for the result.
+ *
+ * The service's status (`Backups`) describes the primary destination, and its field `copy` the
+ * second destination, if there is one. A `trouble` is an error with its remedy.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';

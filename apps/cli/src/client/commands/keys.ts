@@ -65,8 +65,8 @@ const get: ClientCommand = {
     const found = entries.filter((entry) => entry !== undefined);
     const [first] = found;
     if (given.words.length === 1 && first && !output.isJson) {
-      // A large value was omitted from the reply, and a compressed one must be decoded. Both are
-      // streamed.
+      // Stream the value if it is large, because the reply has omitted it, or if it is compressed,
+      // because it must be decoded. `plainParts` handles both cases.
       const isPlain = first.hasValue && first.contentEncoding === undefined;
       await (isPlain ? output.value(first.bytes()) : output.valueInParts(plainParts(first)));
     } else await output.rows(found.map((entry) => rowOf(entry, output)));
@@ -161,7 +161,8 @@ const put: ClientCommand = {
 
 /**
  * Warns if a write has changed the content type, and returns whether it warned. The change matters
- * because programs decode a value by its type: `false` stored as text instead of JSON is truthy.
+ * because programs decode a value by its type: `false` stored as text instead of JSON is read as
+ * the string "false", which is truthy.
  *
  * The old type is read from history after the write. That way a new key needs no extra request, and
  * a concurrent write cannot distort the comparison. A user who may not read the old version gets no
@@ -223,8 +224,8 @@ const patch: ClientCommand = {
   details:
     'JSON is a merge patch (RFC 7396), - for standard input or @FILE. Objects are merged, and null removes a member. Example:\n' +
     `kvstore patch users/1 '{"theme": "dark", "trial": null}'`,
-  // There is no --ttl, because a 0.2.0 gateway would set the TTL, drop the patch and report
-  // success.
+  // There is no --ttl. Given both a patch and a TTL, a gateway of version 0.2.0 would set the TTL,
+  // ignore the patch, and report success.
   options: VERSION_CONDITIONS,
   async run({ kv, output }, given) {
     const [key = '', word = ''] = given.words;

@@ -48,8 +48,8 @@ const env: ClientCommand = {
 };
 
 /**
- * Returns warnings if the prefix matches no keys, a key that yields no variable name, or keys
- * outside the intended folder.
+ * Returns a warning for each of these cases: no key has the prefix; a key yields no variable name;
+ * the prefix also matches keys outside the intended folder.
  */
 export function warningsOf(prefix: string, entries: readonly Entry[]): readonly string[] {
   const suffixes = entries

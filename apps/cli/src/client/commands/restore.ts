@@ -1,4 +1,4 @@
-/** Restores from a backup. The service does the work, and the command polls for the result. */
+/** Restores from a backup. The backup service does the work, and the command polls for the result. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvError, type ReplyOf } from '@kvstore/client';
 import type { Arguments } from '@kvstore/config';
@@ -12,7 +12,10 @@ import type { Session } from '../session.ts';
 type State = NonNullable<ReplyOf<'Restore'>['restore']>;
 
 const POLL_MS = 300;
-/** How long the command tolerates an unresponsive service, which resumes the restore after a restart. */
+/**
+ * How long the command keeps polling an unresponsive backup service. A restarted service resumes
+ * the restore.
+ */
 const SILENCE_MS_MAX = 60_000;
 
 export const restore: ClientCommand = {
@@ -138,8 +141,9 @@ async function waitForRestore(
 }
 
 /**
- * Polling by ticket does not reveal the key at which a restore failed, so ask again with the
- * caller's own credentials.
+ * Returns the state of a failed restore, with the key at which it failed named in its error
+ * (`trouble`). A poll by ticket does not reveal that key, so this function asks again with the
+ * user's own credentials. Returns `state` unchanged if that fails.
  */
 async function withKeyName(kv: Session['kv'], state: State): Promise<State> {
   try {

@@ -35,12 +35,14 @@ export const watch: ClientCommand = {
   wordsAllowedEmpty: (given) => (given.has('key') ? [] : ['PREFIX']),
   async run(session, given) {
     const [prefix = ''] = given.words;
+    // With `--key`, the range holds one key: `end` is exclusive, and the key followed by NUL is the
+    // next possible key.
     const range = given.has('key') ? { start: prefix, end: `${prefix}\0` } : { prefix };
     const from = given.number('from');
     const current = given.has('current');
     const deliver = deliveryOf(session, given);
-    // Fetch the current revision, where the watch starts by default. The request also makes the
-    // command fail early if no server is running.
+    // This listing only fetches the current revision, where the watch starts by default. The
+    // request also makes the command fail early if no server is running.
     const { revision = 0 } = await session.kv.call('List', { prefix, limit: 1, keys_only: true });
     await deliver(range, current ? { current } : { fromRevision: from ?? revision });
   },
@@ -87,8 +89,8 @@ function rowOf(event: WatchEvent, isJson: boolean): Row {
 const VARIABLE_MAX = 65_536;
 
 /**
- * Runs the program for one event. Returns true if this process was told to stop meanwhile, which
- * ends the watch.
+ * Runs the program for one event. Returns true if this process received a signal to stop meanwhile,
+ * which ends the watch.
  */
 async function runFor(event: WatchEvent, program: readonly string[]): Promise<boolean> {
   const { key, type, revision } = event;

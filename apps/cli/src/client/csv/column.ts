@@ -22,6 +22,7 @@ export interface CellOptions extends CsvOptions {
   readonly separator: string;
   /** Cells that count as empty. */
   readonly missing?: readonly string[] | undefined;
+  /** Units, such as `kg`, that are stripped from cells so that they can be read as numbers. */
   readonly units?: readonly string[] | undefined;
 }
 
@@ -97,6 +98,8 @@ export class Column {
     if (isUnmarkedSentinel(cell, this.#options.missing)) this.#firstSentinel ??= { cell, line };
     if (isRoundedCode(cell)) this.#firstRounded ??= { cell, line };
     if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNull ??= { cell, line };
+    // `cell` differs from `rawCell` only if a unit was stripped, and such a cell counts as a
+    // number.
     const type = cell === rawCell ? typeOf(cell) : 'number';
     this.#type = (this.#type ?? type) === type ? type : 'text';
     this.#hasNumbers ||= isNumber(cell) || (UNIT_SIGN.test(cell) && unitOf(cell) !== undefined);

@@ -29,7 +29,10 @@ export interface Preview {
 /** The line number assigned to a header from `--header`. */
 export const GIVEN_HEADER_LINE = 0;
 
-/** The comma is last, because files with other separators often have commas in their cells. */
+/**
+ * The candidate separators, in order of preference. The comma is last, because files with other
+ * separators often have commas in their cells.
+ */
 const SEPARATORS = ['\t', ';', '|', ','];
 const PREVIEW_ROWS = 200;
 /** Bytes parsed at a time. A preview needs little more than one piece. */
@@ -72,7 +75,8 @@ export class CsvFile {
         const lenient = { relax_quotes: true };
         for await (const part of this.#parse(separator, skipLines + 1, lenient)) {
           // With the wrong separator, a very wide row parses as one huge cell. End the preview
-          // rather than keep that cell in memory.
+          // rather than keep that cell in memory. In a preview, `cellsMax` (the most cells in a
+          // row) also serves as a limit on characters.
           if (
             part[0]?.cells.length === 1 &&
             (part[0].cells[0] ?? '').length > cellsMax &&
@@ -187,14 +191,16 @@ async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint
 }
 
 /**
- * Skips lines before parsing, because the parser's own option would check the quotes in the skipped
- * lines.
+ * Skips lines before parsing, because the parser's own option for skipping lines would check the
+ * quotes in the skipped lines.
  */
 async function* fromLine(texts: AsyncIterable<string>, firstLine: number): AsyncGenerator<string> {
   let [line, rest] = [1, ''];
   for await (const text of texts) {
     rest += text;
     for (; line < firstLine; line++) {
+      // A carriage return at the very end may be half of a CRLF, so it is kept in `rest` for the
+      // next text.
       const end = /\r\n|\n|\r(?!$)/.exec(rest);
       if (end === null) break;
       rest = rest.slice(end.index + end[0].length);
@@ -300,8 +306,8 @@ export function rowLocation({ line }: Row): string {
 }
 
 /**
- * Returns how to refer to a column in a list option: by name, or by position if the name would not
- * work in a list.
+ * Returns how a user can refer to a column in a comma-separated option such as `--series-column`.
+ * That is the column's name, or its 1-based position if the name is ambiguous or unsuitable there.
  */
 export function referenceTo({ cells }: Row, column: number): string {
   const name = cells[column] ?? '';

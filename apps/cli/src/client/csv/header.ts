@@ -1,4 +1,4 @@
-/** Finds the header of a table of records, or makes it from the options. */
+/** Finds the header row of a CSV file, or builds the header from the options. */
 import { UsageError } from '@kvstore/config';
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
@@ -19,7 +19,7 @@ export interface HeaderOptions extends CsvOptions {
   readonly keyColumn: string;
   /** The names of the columns, for a file without a header. */
   readonly header?: readonly string[] | undefined;
-  /** The name of a first column that the header does not name. */
+  /** The name to give the first column, if the file's header leaves that column unnamed. */
   readonly firstColumn?: string | undefined;
 }
 
@@ -27,8 +27,9 @@ export interface Heading {
   readonly separator: string;
   /** The names of all columns. */
   readonly header: Row;
-  /** The header as written in the file, where it may be repeated. */
+  /** The header as written in the file, without `firstColumn`. The file may repeat this row further down. */
   readonly written: Row;
+  /** The line at which parsing starts, counted from 1. */
   readonly firstLine: number;
 }
 
@@ -120,6 +121,7 @@ function withFirstColumn(written: Row, preview: Preview, name: string | undefine
 function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOptions): void {
   const { line, cells } = header;
   const { keyColumn, skipLines, warn } = options;
+  // The user has confirmed this header with `--skip-lines`.
   if (skipLines === line - 1) return;
   const headerNotice = `line ${line} is read as the header, because it has ${quoted(keyColumn)}`;
   const confirmation = `--skip-lines ${line - 1} confirms this header`;

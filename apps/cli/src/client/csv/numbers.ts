@@ -6,6 +6,11 @@ import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import type { Decimal } from './options.ts';
 
+/**
+ * Builds the pattern of a number with the decimal mark `mark`. Thousands may be separated by
+ * `group`, a space or an apostrophe. The pattern captures the sign, the whole part, the fraction
+ * and the exponent.
+ */
 function numberPattern(mark: string, group: string): RegExp {
   const whole = String.raw`\d*|[1-9]\d{0,2}(?:[${group} '’\u00a0\u202f]\d{3})+`;
   return new RegExp(
@@ -72,6 +77,7 @@ function significantDigits(text: string): string {
   return /[1-9](?:\d*[1-9])?/.exec(text.replaceAll(/e.*|\D/gi, ''))?.[0] ?? '';
 }
 
+/** Captures a currency symbol before a number, or a unit after its last digit. */
 const UNIT = /^[−-]?(\p{Sc})|\d\s?([\p{L}\p{Sc}°%‰℃℉][\p{L}/²³]{0,9})$/u;
 
 /** Returns the unit of a cell such as `21.5 °C` or `$5`. */
@@ -81,7 +87,7 @@ export function unitOf(cell: string): string | undefined {
   return unit !== undefined && withoutUnit(cell, unit) !== cell ? unit : undefined;
 }
 
-/** Returns the cell as it is, unless it is a number with this unit before or after it. */
+/** Strips `unit` from a number that has it as a prefix or suffix. Any other cell is returned unchanged. */
 export function withoutUnit(cell: string, unit: string | undefined): string {
   if (unit === undefined) return cell;
   const sign = /^[−-]/.exec(cell)?.[0] ?? '';
@@ -140,8 +146,9 @@ export class DecimalMarkDetector {
   }
 
   /**
-   * A warning for a column whose fractions all look like `1.234`, so that `result()` only assumes a
-   * decimal point. Undefined otherwise.
+   * A warning for a column whose fractions all look like `1.234`, where the point could also
+   * separate thousands. `result()` then assumes a decimal point without proof. Undefined for any
+   * other column.
    */
   get warning(): string | undefined {
     if (

@@ -8,7 +8,10 @@ import type { Marker } from './marker.ts';
 const BATCH = { keys: 500, bytes: 256 * 1024 } as const;
 
 export class BatchWriter {
-  /** The key that marks an import as unfinished. Every transaction is committed through it. */
+  /**
+   * The key that marks an import as unfinished. Every transaction checks and rewrites this key, so
+   * that a retried or delayed transaction is applied at most once.
+   */
   readonly #marker: Marker;
   readonly #leases: LeaseCopies;
   readonly #batch = new Map<string, Change>();

@@ -1,6 +1,7 @@
 /**
- * A gRPC client of etcd's API, for either side of an import. A call that fails for a transient
- * reason is retried at the next endpoint, so every call must be safe to repeat.
+ * A gRPC client of etcd's API, for either side of an import: the source etcd, or the etcd port of
+ * the target store. A call that fails for a transient reason is retried at the next endpoint, so
+ * every call must be safe to repeat.
  */
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -69,7 +70,10 @@ const CHANNEL = {
 export class Connection {
   readonly #options: ConnectionOptions;
   readonly #clients: readonly Client[];
-  /** Pages have separate clients, because grpc-js limits the response size per client, not per call. */
+  /**
+   * Calls of `readPage` have separate clients, because grpc-js limits the response size per client,
+   * not per call.
+   */
   readonly #pageClients: readonly Client[];
   #current = 0;
   #metadata: Promise<Metadata> | undefined;
@@ -244,7 +248,8 @@ function methodOf(name: MethodName) {
   return [
     `/${service}/${name}`,
     (message: unknown) => encodeProtobuf(layoutOf(request), message as object),
-    // A response may list any number of leases or events.
+    // `Infinity` lifts the decoder's limit, because a response may list any number of leases or
+    // events.
     (bytes: Buffer): unknown => decodeProtobuf(layoutOf(response), bytes, Infinity),
   ] as const;
 }

@@ -1,5 +1,7 @@
 /**
- * Copies an etcd cluster into the store, and keeps the copy up to date. Never writes to etcd.
+ * Copies an etcd cluster into the store, and keeps the copy up to date. etcd is the source, and is
+ * never written to. The store is the target. A contender is a key that queues for a lock or an
+ * election.
  *
  * Invariants
  *   1. After `copy` or `catchUp`, the store has the keys that etcd had at `revision`.
@@ -44,7 +46,8 @@ export class EtcdCopy {
     report: Report,
   ): Promise<EtcdCopy> {
     const { source, target } = sides;
-    // This call changes nothing. Only KVStore implements it, so swapped addresses fail here.
+    // This call changes nothing. Only KVStore implements it, so the import fails here if the user
+    // has swapped the addresses of source and target.
     await target.call('CheckImport', {});
     const { cluster, revision, marker: reserved } = await currentState(source);
     if (await isKvStore(source)) {
@@ -57,6 +60,7 @@ export class EtcdCopy {
     const jump = { revision, drop_history: dropsHistory };
     // Reading all keys is slow, so run the checks that do not need the keys first.
     await target.call('CheckImport', jump);
+    // A snapshot with revision 0 reads the latest state.
     const size = await checkLimits(new Snapshot(source, 0), report);
     await target.call('CheckImport', size);
     await target.call('AdvanceRevision', jump);
@@ -155,8 +159,8 @@ export class EtcdCopy {
   }
 
   /**
-   * Contenders are keys that queue for a lock or an election, ordered by create revision.
-   * Recreating them in etcd's order preserves the queue.
+   * Contenders queue in the order of their create revisions. Deleting them all, and creating them
+   * again in etcd's order, preserves the queue.
    */
   async #recreateInOrder(contenders: readonly Entry[], source: Snapshot): Promise<void> {
     for (const { key } of contenders) await this.#writer.add({ key, entry: undefined });

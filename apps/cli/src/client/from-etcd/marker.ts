@@ -23,16 +23,22 @@ export class Marker {
   readonly #cluster: string;
   #revision = 0;
 
-  /** `target` connects to this store. `cluster` is the id of the etcd cluster that is imported. */
+  /**
+   * `target` connects to the KVStore that receives the import. `cluster` is the id of the etcd
+   * cluster that is imported.
+   */
   constructor(target: Connection, cluster: string) {
     this.#target = target;
     this.#cluster = cluster;
   }
 
-  /** Throws `CommandError`, unless the namespace is empty or has only an unfinished import of this source. */
+  /**
+   * Throws `CommandError`, unless the namespace is empty or has only an unfinished import of the
+   * same etcd cluster.
+   */
   async checkTarget(): Promise<void> {
     // This read only tests permissions, to fail early: the import must later read all values to
-    // compare them with etcd's.
+    // compare them with etcd's. In etcd's API, the range from `\0` to `\0` means all keys.
     await this.#target.call('Range', { key: keyBytes('\0'), range_end: keyBytes('\0'), limit: 1 });
     const { revision, marker } = await currentState(this.#target);
     if (
@@ -86,6 +92,7 @@ export class Marker {
     this.#revision = (succeeded ? header?.revision : found?.mod_revision) ?? 0;
   }
 
+  /** The random part makes each value unique, so that `#transact` can recognise its own write. */
   #newValue(): Buffer {
     return Buffer.from(`${this.#cluster} ${randomBytes(8).toString('hex')}`);
   }

@@ -29,7 +29,10 @@ export class Snapshot {
     this.revision = revision;
   }
 
-  /** Lists all entries except the import's marker key, in key order and without values. */
+  /**
+   * Lists all entries in key order, without values. Skips `MARKER_KEY`, which the import writes for
+   * its own bookkeeping.
+   */
   async *list(): AsyncGenerator<Entry, undefined> {
     let from = '\0';
     for (;;) {
@@ -48,7 +51,10 @@ export class Snapshot {
     }
   }
 
-  /** Reads the entries from the first of these neighbouring keys to the last, with their values. */
+  /**
+   * Reads all entries from the first key of `group` to its last, with their values. `group` holds
+   * consecutive keys of a listing.
+   */
   async *read(group: readonly { readonly key: string }[]): AsyncGenerator<Entry, undefined> {
     const [first, last] = [group[0], group.at(-1)];
     if (first === undefined || last === undefined) return undefined;

@@ -35,8 +35,8 @@ export async function* checked(
   records: AsyncIterable<Imported>,
   target: Target,
 ): AsyncGenerator<Imported> {
-  // All records must come from one namespace: the target's, or that of the first record if the user
-  // named the target explicitly.
+  // All records must come from one namespace. Without `--namespace`, that must be the target
+  // namespace. With `--namespace`, it may be any, and the first record that names one decides.
   let sourceNamespace = target.isNamespaceGiven ? undefined : target.namespace;
   let previous: Imported | undefined;
   for await (const given of records) {
@@ -81,8 +81,8 @@ function limitViolationOf(record: Imported): Failure | undefined {
 
 /**
  * Whether the record must be written in a transaction. A plain put sends the key in the URL, which
- * cannot express `.` and `..`. It also sends the content type in a header, which loses surrounding
- * spaces.
+ * cannot express `.` and `..`. A plain put also sends the content type in a header, which loses
+ * surrounding spaces.
  */
 export function needsTransaction({ key, contentType = '' }: Imported): boolean {
   return key === '.' || key === '..' || contentType !== contentType.trim();

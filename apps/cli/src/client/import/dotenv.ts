@@ -7,6 +7,10 @@ import { type Imported, Unreadable } from './imported.ts';
 import { LastAssignments } from './last-assignments.ts';
 
 const BLANK_LINE = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
+/**
+ * Matches `NAME=` or `NAME: `, optionally after `export`. Captures the name, and the colon if there
+ * is one. `[^\S\n]` is any white space except a line break.
+ */
 const ASSIGNMENT = /[^\S\n]*(?:export[^\S\n]+)?([\w.-]+)(?:[^\S\n]*=|(:)[^\S\n])[^\S\n]*/y;
 const UNQUOTED = /[^#\n]*/y;
 const QUOTES = new Set(['"', "'", '`']);
@@ -31,7 +35,11 @@ interface Assignment {
   readonly source: string;
 }
 
-/** Checks the whole file before the first record. If a name is assigned twice, the last value counts. */
+/**
+ * Yields a record for each name, with the last value assigned to it. The file is parsed twice: the
+ * first pass reports errors and warnings, and finds each name's last assignment. So an invalid file
+ * yields no record.
+ */
 export function* dotenvRecords(file: string, options: DotenvOptions): Generator<Imported, void> {
   const text = file.replaceAll(/\r\n?/g, '\n');
   const last = new LastAssignments(text.length, (start) => matchAt(ASSIGNMENT, text, start)?.[1]);
@@ -51,6 +59,8 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
     const start = at;
     if (matchAt(BLANK_LINE, text, at) === null) {
       const place = `line ${line}`;
+      // `//`, `/*`, a Markdown code fence, `{` or `[{` before any assignment suggests that the file
+      // was meant as JSON.
       if (isFirst && /^(?:\/[/*]|```|[{]|\[\s*[{])/.test(text.slice(at, at + 80))) {
         throw new Unreadable(place, 'JSON cannot have comments or other text before it');
       }

@@ -1,7 +1,8 @@
 /**
- * The formats that `kvstore import` reads, and how it detects them. Every key of the file is
- * yielded, in file order. A file that is incomplete, or matches two formats, is rejected with the
- * line number and the cause.
+ * The formats that `kvstore import` reads, and how it detects them. `export` is KVStore's own
+ * format, with one JSON record per line. `object` is one JSON object, of which each member becomes
+ * a key. Every key of the file is yielded, in file order. A file that is incomplete, or matches two
+ * formats, is rejected with the line number and the cause.
  */
 import { Limits } from '@kvstore/contract';
 import { compacted, JsonScanner, quoted } from '../json-scanner.ts';
@@ -197,6 +198,7 @@ export class ImportFile {
         const cause = `an etcd dump has no field ${quoted(name)}; --format object reads an object of keys`;
         throw new Unreadable(`line ${line}`, cause);
       }
+      // `kvs` must be absent or an array. A streamed array was recorded above as `[]`.
       if (!/^(\[\])?$/.test(fieldsSoFar().source('kvs') ?? '')) {
         fieldsSoFar().refuseInvalid('kvs', 'a list');
       }
@@ -228,6 +230,8 @@ export class ImportFile {
       if (buffered.push(record) > EMPTY_VALUES_MAX) break;
       if (hasValues) yield* buffered.splice(0);
     }
+    // Records are still buffered only if no value has appeared. That is accepted if all of them
+    // have a lease.
     const empty = buffered.find(({ isLeased }) => isLeased !== true);
     if (empty !== undefined || buffered.length > EMPTY_VALUES_MAX) {
       throw new Unreadable(

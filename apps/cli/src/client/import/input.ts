@@ -57,7 +57,10 @@ export class Input {
     if (!(await this.tryConsume(char))) throw this.#syntaxError(new JsonError(0));
   }
 
-  /** Yields before each element of the next array or object, so that the caller can read it. */
+  /**
+   * Walks the next array or object, whose brackets are `open` and `close`. Yields the number of
+   * each element, starting at 1, and the caller must then read that element.
+   */
   async *elements([open, close]: readonly [string, string]): AsyncGenerator<number> {
     await this.expect(open);
     if (await this.tryConsume(close)) return;
@@ -111,8 +114,9 @@ export class Input {
   }
 
   /**
-   * Reads more text into the buffer, and returns false at the end of the input. The buffer grows up
-   * to eightfold each time, because `value()` rescans it from the start after every call.
+   * Reads more text into the buffer, and returns false at the end of the input. `value()` rescans
+   * the buffer from the start after every call, so the buffer grows up to eightfold each time, to
+   * keep those scans few.
    */
   async #readMore(): Promise<boolean> {
     const before = this.#text.length;

@@ -1,7 +1,11 @@
 /**
- * Finds a duplicate text in a file, without keeping all texts in memory. The first pass sets a bit
- * for each hash. The last pass compares only the suspects: the texts whose hash has occurred twice.
- * If there are too many suspects, passes in between examine them in batches.
+ * Finds a duplicate among the strings ("texts") of a file, without keeping them all in memory. The
+ * file is read in several passes:
+ *
+ *   1. `record` sets a bit for each text's hash. A hash that occurs twice is a suspect.
+ *   2. If there are too many suspects, `narrowSuspects` rereads the file to choose one batch of
+ *      them.
+ *   3. `findEarlier`, the last pass, compares only the texts whose hash is a suspect.
  *
  * Invariant: if any text is repeated, the last pass reports at least one repeat.
  */
@@ -54,7 +58,7 @@ export class Repeats<Place> {
   findEarlier(text: string, place: Place): Place | undefined {
     if (!this.#suspects.has(this.#hashOf(text))) return undefined;
     const earlier = this.#places.get(text);
-    // Copy the string, because a slice would keep the whole text that it was cut from in memory.
+    // Copy the string, because in V8 a substring keeps its whole parent string in memory.
     this.#places.set(structuredClone(text), place);
     return earlier;
   }

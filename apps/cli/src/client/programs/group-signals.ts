@@ -15,8 +15,8 @@ const TERMINAL_SIGNALS = ['INT', 'QUIT', 'TSTP', 'TTIN', 'TTOU', 'WINCH'];
 
 /**
  * The helper shell's script. The shell prints the name of each terminal signal, and answers each
- * input line with an empty line. A signal makes `read` fail, so `interrupted` tells that case from
- * the end of the input, at which the shell exits.
+ * input line with an empty line. `read` fails both on a signal and at the end of the input. Only a
+ * signal sets `interrupted`, so the shell exits only at the end of the input.
  */
 const SCRIPT = `
 for name; do trap "echo SIG$name; interrupted=1" "$name"; done

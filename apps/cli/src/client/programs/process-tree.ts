@@ -33,8 +33,8 @@ export class ProcessTree {
   }
 
   /**
-   * Returns the pids of the running processes in the tree. Call it before a signal can break a
-   * chain of parents.
+   * Returns the pids of the running processes in the tree. Call this method before signalling any
+   * of them, so that children are remembered before their parent exits.
    */
   scan(): readonly number[] {
     const table = processTable();

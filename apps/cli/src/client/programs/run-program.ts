@@ -55,9 +55,9 @@ export interface RunOptions {
   /** The program's standard input. Inherited from this process by default. */
   readonly input?: Uint8Array;
   /**
-   * If set, the program and all its descendants are terminated when `lost` aborts: SIGTERM, then
-   * SIGKILL after `graceMs`. Remaining descendants are also terminated if the program exits after a
-   * signal. After a normal exit they keep running.
+   * Used by `kvstore lock`, which aborts `lost` when it loses its lock. The program and all its
+   * descendants are then terminated: SIGTERM, then SIGKILL after `graceMs`. Remaining descendants
+   * are also terminated if the program exits after a signal. After a normal exit they keep running.
    */
   readonly guard?: { readonly lost: AbortSignal; readonly graceMs: number };
 }
@@ -68,6 +68,8 @@ export async function runProgram(
 ): Promise<ProgramExit> {
   const groupSignals = await GroupSignals.monitor();
   let child: ChildProcess | undefined;
+  // The callback returns the program's pid while it runs, that is, while both `exitCode` and
+  // `signalCode` are null.
   const tree =
     guard &&
     new ProcessTree(() =>
@@ -76,6 +78,8 @@ export async function runProgram(
   let isStopped = false;
   const forward = async (signal: NodeJS.Signals): Promise<void> => {
     isStopped ||= TERMINATING.includes(signal);
+    // Record the descendants now, because the signal may end the parents through which they are
+    // found.
     tree?.scan();
     const wasSentToGroup = (await groupSignals?.wasSentToGroup(signal)) === true;
     if (!wasSentToGroup || !isInOurGroup(child?.pid)) child?.kill(signal);
@@ -99,6 +103,7 @@ export async function runProgram(
       (resolve, reject) => {
         child = spawn(command, words, {
           // KV_SHELL is internal to the `kvstore` launcher, so the program must not inherit it.
+          // `tree.variable` is inherited by all descendants, so that orphans can be found.
           env: {
             ...process.env,
             KV_SHELL: undefined,

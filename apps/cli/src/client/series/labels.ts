@@ -91,7 +91,10 @@ export class Labels {
     );
   }
 
-  /** Records the labels of a row during the first pass. */
+  /**
+   * Checks a row's unused columns for overlooked labels, which `warning` reports. Called during the
+   * first pass over the file.
+   */
   recordRow(series: string, { cells, line }: Row): void {
     if (!this.#firstLabelChecksums.has(series) && this.#firstLabelChecksums.size < COMPARED_MAX)
       this.#firstLabelChecksums.set(series, []);

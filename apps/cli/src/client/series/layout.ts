@@ -124,7 +124,10 @@ export function splitTimeAndValue(row: Row): Row {
     : { line: row.line, cells: [text.slice(0, at).trim(), text.slice(at + 1).trim()] };
 }
 
-/** Detects pairs aligned with a varying number of tabs, which `splitTimeAndValue` handles. */
+/**
+ * Whether every row has two non-empty cells, padded with a varying number of tabs. Splitting at
+ * tabs would put the cells into different columns, so such rows are left to `splitTimeAndValue`.
+ */
 function isAlignedByTabs({ separator, rows }: Preview): boolean {
   const isPair = ({ cells }: Row): boolean => cells.filter(Boolean).length === 2;
   const shapeOf = (row: Row): string => row.cells.slice(0, widthOf(row)).map(Boolean).join();
@@ -172,8 +175,9 @@ function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefine
 }
 
 /**
- * Chooses the header among the rows above the first sample. The last row may be only a malformed
- * sample, so a row with a known column name, such as `time` or `value`, is preferred.
+ * Chooses the header among the rows above the first sample. The row just above that sample may
+ * itself be a malformed sample, so a row with a known column name, such as `time` or `value`, is
+ * preferred.
  */
 function headerAmong(headings: readonly Row[], sample: Row): Row | undefined {
   const candidates = headings.filter(
@@ -216,6 +220,10 @@ function givenColumn({ first, hasHeader }: Table, name: string | undefined): num
   );
 }
 
+/**
+ * Guesses the column of the times. A cell that starts with eight digits may be a Unix time or a
+ * date such as 20261227.
+ */
 function timeColumn(table: Table, value: number | undefined): number {
   const all = columnsOf(table).filter((column) => column !== value);
   const withCell = (holds: (cell: string) => boolean) =>
@@ -235,6 +243,8 @@ function timeColumn(table: Table, value: number | undefined): number {
 
 function valueColumn(table: Table, taken: readonly number[]): number {
   const all = columnsOf(table).filter((column) => !taken.includes(column));
+  // Here a label is a word or a unit: text that starts with a letter, `°` or `%`, except markers of
+  // a missing value.
   const isLabel = (cell: string): boolean => /^(?!nan$|n\/?a$|null$)[\p{L}°%]/iu.test(cell);
   const rules = [
     all.filter((column) => VALUE_NAME.test(nameOf(table, column))),

@@ -20,7 +20,11 @@ export class RepeatedHours {
     { readonly time: number; readonly hour: Hour | undefined }
   >();
 
-  /** Records a row during the first pass. `position` is the row's index. */
+  /**
+   * Records a row. All rows must be recorded before `instantOf` is called. `position` is the row's
+   * index. `time` and `second` are the two instants that the row's local time may mean; `second` is
+   * undefined outside a repeated hour.
+   */
   recordRow(series: string, [time, second]: Instants, position: number): void {
     const hour = second === undefined ? undefined : this.#hourOf(series, time);
     const previous = this.#previous.get(series);
@@ -48,6 +52,7 @@ export class RepeatedHours {
   }
 }
 
+/** A day has at most one repeated hour, so the day identifies the hour. */
 function keyOf(series: string, time: number): string {
   return `${Math.floor(time / DAY_MS)} ${series}`;
 }
@@ -99,8 +104,9 @@ class Hour {
     const jumpsIfDescending = isHourly ? this.#equal : this.#forward;
     if (this.#mayAscend && jumpsIfAscending.count === 1)
       return position >= jumpsIfAscending.position;
-    // If the surrounding rows allow both orders, the hour counts as descending only if it steps
-    // back more than once.
+    // In a descending file, time steps back from row to row, and the jump goes forward. The rows
+    // before the jump then belong to the second occurrence. If the surrounding rows allow both
+    // orders, the hour counts as descending only if it steps back more than once.
     const isDescending = this.#mayDescend && (!this.#mayAscend || this.#back.count > 1);
     return isDescending && jumpsIfDescending.count === 1
       ? position < jumpsIfDescending.position

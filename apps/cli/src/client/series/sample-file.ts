@@ -1,7 +1,7 @@
 /**
  * Reads the samples of a file in three passes. The first one checks the times and finds the decimal
- * mark, the second one checks the values and looks for repeated times, and the third one yields the
- * appends.
+ * mark (point or comma), the second one checks the values and looks for repeated times, and the
+ * third one yields the appends.
  */
 import type { Sample } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
@@ -31,7 +31,7 @@ import { type Instants, type TimeOptions, TimeReader } from './times.ts';
 
 export interface SampleOptions extends LayoutOptions, LabelOptions, TimeOptions {
   readonly skipsEmpty?: boolean;
-  /** Values whose rows are left out. */
+  /** `--missing`: markers for missing data, such as `-999`. Rows with such a value are left out. */
   readonly missing?: readonly string[];
   readonly valueUnit?: string | undefined;
   /** `--keep-last`: of several samples with the same time, the last one is kept without a warning. */
@@ -88,7 +88,10 @@ class SampleFile {
   readonly #labels: Labels;
   readonly #repeatedHours = new RepeatedHours();
   readonly #repeats = new Repeats<number>();
-  /** The first line whose ambiguous time was resolved by the order of the rows. */
+  /**
+   * At the end of summer time, one local hour occurs twice, and the order of the rows tells the two
+   * apart. This field has the first line whose time was resolved in that way.
+   */
   #firstLineResolvedByOrder: number | undefined;
 
   constructor(table: SampleRows, options: SampleOptions) {
@@ -139,7 +142,7 @@ class SampleFile {
           sentinel ??= describeSentinel({ cell: value, line: row.line });
         this.#labels.recordRow(series, row);
         // When summer time ends, a local time stands for two instants, and the right one is not
-        // known yet. Note both: the second pass rules out false duplicates.
+        // known yet. Record both: the second pass rules out false duplicates.
         for (const time of instants)
           if (time !== undefined) this.#repeats.record(identityOf({ series, time }));
       }
@@ -160,6 +163,8 @@ class SampleFile {
   async #secondPass(decimal: Decimal): Promise<number> {
     let count = 0;
     let skipsRepeatCheck = this.#options.keepsLast === true;
+    // The first pass recorded only hashes, so its duplicates are only suspects. If there are too
+    // many to hold in memory, `narrowSuspects` rereads the file to reduce them.
     if (!skipsRepeatCheck) await this.#repeats.narrowSuspects(() => this.#identities(decimal));
     for await (const rows of this.#rows(decimal)) {
       for (const row of rows) {

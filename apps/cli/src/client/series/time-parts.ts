@@ -1,5 +1,6 @@
 /**
- * A time may be spread over several columns: the date, the time of day, and AM or PM.
+ * In a CSV file that is imported as a time series, a timestamp may be spread over several columns:
+ * the date, the time of day, and AM or PM.
  *
  * Invariant: a column that looks like such a part is either read or reported.
  */
@@ -22,6 +23,7 @@ const MIDNIGHT = /[\sT]0?0:00(?::00(?:\.0+)?)?Z?$/;
 const AM_PM = /^[AP]\.?M\.?$/i;
 /** Matches a date such as 20261227, or a spreadsheet's serial day number. */
 const DAY_NUMBER = /^(?:\d{8}|\d{5})$/;
+/** Matches the header of a column that has the time of day (a "clock" column). */
 const CLOCK_NAME = /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|hora)(?: ?\(.*)?$/i;
 const SECONDS_OR_ZONE_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;
 

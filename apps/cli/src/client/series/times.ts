@@ -10,7 +10,10 @@ export const TIME_UNITS = ['s', 'ms', 'us', 'ns', 'date', 'excel'] as const;
 export const DATE_ORDERS = ['dmy', 'mdy'] as const;
 export const OCCURRENCES = ['first', 'second'] as const;
 
-/** A local time has a second instant if it occurs twice because the clocks were set back. */
+/**
+ * The Unix times, in milliseconds, that a text may mean. There are two if a local time occurs twice
+ * because the clocks were set back.
+ */
 export type Instants = readonly [first: number, second?: number | undefined];
 
 export interface TimeOptions {
@@ -39,6 +42,10 @@ const DATES = [
   /^(?<day>\d\d?)[ -](?<month>[a-z]{3,9})[ -](?<year>\d{4})/i,
   /^(?<month>[a-z]{3,9}) (?<day>\d\d?),? (?<year>\d{4})/i,
 ];
+/**
+ * Matches the time of day after a date. Captures the hour, minute, second, fraction, the A or P of
+ * AM or PM, and the remaining text, which should be an offset.
+ */
 const CLOCK =
   /^(?:T|,?\s+)(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?)?(?:\s?([AP])\.?M\.?)?\s?(.*)$/i;
 const OFFSET = /^(?:Z|UTC|GMT|(?:UTC|GMT)?[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i;
@@ -200,6 +207,10 @@ export class TimeReader {
     return `${year}-${padded(number)}-${padded(day)}`;
   }
 
+  /**
+   * Converts a local time to instants in the zone of `--time-zone`. `local` is in milliseconds,
+   * computed as if the zone were UTC. NaN stands for an invalid time, which `readInstants` rejects.
+   */
   #resolveLocal(local: number): Instants {
     if (!(local < Limits.seriesTimeEndMs)) return [NaN];
     const zone = this.#useOption('zone');
@@ -232,8 +243,8 @@ function isoOf(time: number): string {
 }
 
 /**
- * Guesses the unit of a present-day timestamp from its number of digits. Returns the unit after a
- * space, for appending to a message, or ''.
+ * Guesses the unit of a present-day timestamp from its number of digits. Returns the unit with a
+ * leading space, for appending to a message, or '' if no unit fits.
  */
 function likelyUnitOf({ length }: string): string {
   const unit = ({ 5: 'excel', 10: 's', 13: 'ms', 16: 'us', 19: 'ns' } as const)[length];

@@ -175,7 +175,7 @@ class DocumentMeasurer {
     });
   }
 
-  /** `isRoot` is true for the selections of the operation itself, whose fields are the store's operations. */
+  /** `isRoot` is true for the selections of the operation itself, that is, for root fields such as `keys`. */
   #measureSelections({ selections }: SelectionSetNode, isRoot: boolean): Measure {
     let { depth, aliases, fields } = EMPTY_MEASURE;
     const fieldsPerEntry = new Map<FieldNode, number>();

@@ -38,6 +38,7 @@ export class Document {
   readonly #schema: GraphQLSchema;
   readonly #syntax: DocumentNode;
   readonly #checkComplexity: (variables: Variables) => void;
+  /** Throws if the copies of variables that the document uses repeatedly would exceed a size limit. */
   readonly #checkRepetitions: (variables: Variables) => void;
   readonly #fragments: Fragments;
   /** The variables of `@skip` and `@include`. */

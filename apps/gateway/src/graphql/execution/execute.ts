@@ -1,5 +1,6 @@
 /**
- * Runs a plan, and writes the answer as JSON text as it goes (GraphQL specification, section 6).
+ * Runs the plan of a GraphQL operation, and writes the answer as JSON text as it goes (GraphQL
+ * specification, section 6).
  *
  * Invariants
  *   1. Data and errors match those of graphql-js, which a seeded test checks.
@@ -121,6 +122,10 @@ class Execution {
     }
   }
 
+  /**
+   * Runs the fields of a mutation one after another. A field's `label` is the JSON before its
+   * value: `"name":`, preceded by a comma unless it is the first field.
+   */
   async #executeSerially(fields: readonly PlannedField[], root: unknown): Promise<string> {
     let json = '{';
     for (const field of fields)
@@ -216,8 +221,8 @@ class Execution {
 
   /**
    * The fast path for a list that can encode itself. That encoding cannot pause, so it is used only
-   * if the list fits the field budget of this event loop turn. Returns undefined if the resolvers
-   * must run instead.
+   * if the list fits what is left of `FIELDS_PER_TURN` in this event loop turn. Returns undefined
+   * if the resolvers must run instead.
    */
   #tryEncodeList(list: EncodableList, item: Shape): string | undefined {
     if (item.kind !== 'object') return undefined;

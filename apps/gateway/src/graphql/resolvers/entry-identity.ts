@@ -1,5 +1,7 @@
 /**
- * Support for normalised client caches: ids of entries, and the entries that mutations wrote.
+ * Support for the normalised caches of GraphQL clients, which store each object once, under its
+ * `id`. This file builds the ids of entries, and reads back the entry that a mutation wrote, so
+ * that such a cache can update itself.
  *
  * Invariant: a past version never has the same id as the key's current version. Otherwise a history
  * query would overwrite the current value in a cache, and all versions would merge into one object.

@@ -11,7 +11,8 @@ import { asPast, entryId, type KeyLocation, writtenEntry } from './entry-identit
 
 /**
  * The context that the value resolvers need. `countValue` enforces the limit on the total size of
- * an answer's values. `text` builds the answer's JSON, and is absent for subscription events.
+ * an answer's values. `context.text` (unrelated to the GraphQL field `text`) builds the answer's
+ * JSON text, and is absent for subscription events.
  */
 type ValueContext = Pick<ValueRoom, 'countValue'> & Partial<Pick<GraphqlContext, 'text'>>;
 
@@ -85,7 +86,7 @@ const valueFields = {
     const stored = { value, chunks: undefined, contentEncoding: coding || undefined };
     const select = (): unknown => {
       const read = readStoredJson(stored, parseExactJson);
-      // A string is the reason why the value cannot be read as JSON.
+      // On failure, `readStoredJson` returns the reason as a string.
       return typeof read === 'string' ? null : valueAt(read.json, names);
     };
     if (value.length <= QUICK_JSON_BYTES_MAX || context.text === undefined) return select();

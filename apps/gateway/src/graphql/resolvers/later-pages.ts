@@ -1,6 +1,7 @@
 /**
- * Pages after the first are read at the first page's revision, so their entries may be outdated.
- * With the `present` argument, each page is read at the latest revision instead.
+ * Keeps the later pages of a listing from putting outdated entries into a client's cache. Pages
+ * after the first are read at the first page's revision, so their entries may be outdated. With the
+ * GraphQL argument `present`, each page is read at the latest revision instead.
  *
  * Clients cache entries by id, so an outdated entry could overwrite a newer one. To prevent that,
  * the keys of a later page are read again. An entry that has changed is marked as past, which gives
@@ -58,6 +59,8 @@ export async function currentVersionsInRange(
   context: GraphqlContext,
 ): Promise<Versions> {
   const [start, last] = args['reverse'] ? [keys.at(-1), keys[0]] : [keys[0], keys.at(-1)];
+  // `end` is exclusive, so a NUL is appended to include `last`. `every: 0` turns sampling off, so
+  // that all keys are listed.
   const range = {
     ...args,
     start,

@@ -53,6 +53,8 @@ export class QueryResolver {
     // `pageFields` are the fields that the query selects on the page itself, and `ofEntries` those
     // that it selects on the entries.
     const { own: pageFields, ofEntries } = askedFields(info);
+    // A cursor is pinned to the revision of its listing. `unpinListCursor` makes it read the
+    // current revision instead.
     const pageArgs = pageArguments(args, (given) => unpinListCursor(requestOf('List', given)));
     // Counts the entries of all pages. With `every: N`, the listing has only every Nth key.
     const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> => {
@@ -71,8 +73,8 @@ export class QueryResolver {
     );
     const entries = () => page.entries?.map(markPast) ?? [];
     const request = requestOf('List', pageArgs);
-    // With `present`, each page is read at the latest revision. The next page must then start right
-    // after the last entry, or it would skip keys created in the meantime.
+    // With the argument `present: true`, each page is read at the latest revision. The next page
+    // must then start right after the last entry, or it would skip keys created in the meantime.
     const endsAtLastEntry = args['present'] === true && !page.prefixes?.length;
     const connection = connectionOf(
       { entries, next: page.next_cursor, endsAtLastEntry },

@@ -1,6 +1,7 @@
 /**
- * Writes the `nodes` of a small page straight from the stored records, without an object for each entry.
- * Large pages, and selections with other fields than those of `WRITERS`, go through the resolvers.
+ * Writes the GraphQL field `nodes`, the entries of a small page of a listing, as JSON straight from
+ * the stored records, without an object for each entry. Large pages, and selections with other
+ * fields than those of `WRITERS`, go through the resolvers.
  *
  * Invariant: the JSON equals what the resolvers of `Entry` produce. A seeded test compares them.
  */
@@ -20,7 +21,7 @@ type FieldWriter = (item: RangeItems, namespace: string) => number | undefined;
 type ValueCounter = Pick<GraphqlContext, 'valueBytes' | 'countValue'>;
 
 /**
- * The answer size up to which this fast path is used, because it copies every value. Larger answers
+ * This fast path copies every value, so it is used only for answers up to this size. Larger answers
  * go through the resolvers, which avoid the copies (see `AnswerText`).
  */
 const BYTES_MAX = 64 * 1024;
@@ -68,8 +69,11 @@ export class StoredNodes extends EncodableList {
   /** Returns the list as JSON, or undefined to fall back to the resolvers. */
   encode(fields: readonly PlannedField[]): string | undefined {
     const { namespace, parts } = this.#stored;
+    // A part is the result of one range query. Its `items` are the encoded entries, as bytes.
     const storedBytes = parts.reduce((sum, { items }) => sum + items.length, 0);
     if (this.length === 0 || this.#counter.valueBytes + storedBytes > BYTES_MAX) return undefined;
+    // A `label` is the JSON before a field's value: `"name":`, with a leading comma unless the
+    // field is the first.
     const columns = [];
     for (const { label, info } of fields) {
       const write = WRITERS.get(info.fieldName);
@@ -82,7 +86,8 @@ export class StoredNodes extends EncodableList {
       for (const item = new RangeItems(part.items); item.nextEntry();) {
         json.literal(json.length === 0 ? FIRST_OBJECT : NEXT_OBJECT);
         for (const { label, write } of columns) {
-          // Aliases and escapes can multiply the stored size.
+          // The JSON can be much larger than the stored records, because of escapes, and because
+          // GraphQL aliases can select a field many times.
           if (json.length > 2 * BYTES_MAX) return undefined;
           json.literal(label);
           valueBytes += write(item, namespace) ?? 0;

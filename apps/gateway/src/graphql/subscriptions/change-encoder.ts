@@ -7,8 +7,8 @@
  *      store. Who receives a change is decided earlier, by the watch of each subscriber.
  *   2. A result with errors is not shared, because errors name a request and locations in its
  *      document.
- *   3. A result lives as long as its `WatchedRevision`. The watches have already reserved its
- *      memory.
+ *   3. A result lives as long as its `WatchedRevision`. The watches have already reserved the
+ *      result's memory.
  */
 import { hash } from 'node:crypto';
 import type { WatchedRevision } from '@kvstore/cluster-client';

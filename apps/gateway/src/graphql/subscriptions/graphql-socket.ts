@@ -54,7 +54,7 @@ export class GraphqlSocket implements SocketHandler {
   readonly #subscriptions = new Map<string, Subscription>();
   /** Set until `connection_init` arrives. */
   #initTimer: NodeJS.Timeout | undefined;
-  /** Set once the connection is acknowledged. */
+  /** The client, with its credentials. Set once `connection_init` has been accepted. */
   #sender: Sender | undefined;
 
   constructor(socket: OpenSocket, parts: SubscriptionParts, documents: DocumentCache) {
@@ -203,8 +203,8 @@ export class GraphqlSocket implements SocketHandler {
   }
 
   #askToReconnect({ code }: Failure): void {
-    // A stopping gateway ends its watches, which calls this method, and then closes its sockets
-    // with 1001 (Going Away). Defer the close, so that the client gets 1001 in that case.
+    // When the gateway shuts down, it first ends its watches, which leads here, and then closes its
+    // sockets with 1001 (Going Away). Defer this close, so that the client gets 1001 in that case.
     queueMicrotask(() => this.#socket.close(TRY_AGAIN_LATER, `${code}: connect again`));
   }
 

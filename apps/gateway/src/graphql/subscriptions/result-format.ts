@@ -17,14 +17,14 @@ const TAG_BYTES_MIN = 23;
 const BASE64_GROWTH = 4 / 3;
 /**
  * Subscribers share a result only if it has at most this many copies of a value. More copies could
- * exceed the size limit of `ValueRoom`. That causes an error, and errors are specific to one
- * subscriber.
+ * exceed the limit on the size of a result's values (`ValueRoom`). That causes an error, and errors
+ * are specific to one subscriber.
  */
 const SHARED_COPIES_MAX = 2;
 /** The fields whose size `nameJson` bounds. */
 const NAME_FIELDS: ReadonlySet<string> = new Set(['key', 'namespace', 'id', 'entryId', 'order']);
 
-/** Counts the copies that a selection makes of each part of an event or entry. */
+/** Counts the copies that a selection makes of each part of an event, or of the key's previous version. */
 class Copies {
   fixedBytes = 0;
   names = 0;
@@ -33,6 +33,7 @@ class Copies {
   errors = 0;
 }
 
+/** `fingerprint` is equal for subscriptions that get the same result for a change. */
 export function resultFormat(
   root: PlannedField,
   variables: Variables,
@@ -78,8 +79,8 @@ function fieldsOf(shape: Shape): readonly PlannedField[] {
 }
 
 /**
- * Each selected subfield counts as one copy of the tags, plus its label's size relative to the
- * smallest tag.
+ * Each selected subfield counts as one copy of the tags. Its label (the JSON text `"alias":`) is
+ * repeated for every tag, which adds at most `label.length / TAG_BYTES_MIN` of a copy.
  */
 function tagCopiesOf({ shape }: PlannedField): number {
   return fieldsOf(shape).reduce((sum, { label }) => sum + 1 + label.length / TAG_BYTES_MIN, 0);

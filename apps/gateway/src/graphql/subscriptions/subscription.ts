@@ -88,6 +88,8 @@ export class Subscription implements WatchOutput, OutboxSender {
   /** Starts the watch. `extensions` is the `extensions` member of the GraphQL request. */
   start(extensions: unknown): void {
     try {
+      // The id of the store from which the client resumes. Null if the client only asks for the id,
+      // and undefined if it does not use this extension.
       const store = storeIn(extensions);
       this.#wantsStoreId = store !== undefined;
       const args = argumentsOf(this.#field, this.#selection.variables);
@@ -141,6 +143,10 @@ export class Subscription implements WatchOutput, OutboxSender {
     else this.#subscriber.fail(new FailureException(why));
   }
 
+  /**
+   * Called by the outbox, which the subscriptions of a connection share, when it is this
+   * subscription's turn. Returns a promise only if the change is encoded asynchronously.
+   */
   sendNext(): Promise<void> | undefined {
     const [change] = this.#waiting;
     if (change === undefined) return undefined;

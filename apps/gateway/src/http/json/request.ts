@@ -41,7 +41,11 @@ interface RestOfPath {
   readonly query: string;
 }
 
-/** The returned decoder also sets `timeoutMs` and `valueForm` on the call. */
+/**
+ * Returns the decoder for a route. `route.body` names the request field that the body holds, and
+ * `*` means all fields outside the path. The decoder also sets two fields of the call from the
+ * query: `timeoutMs`, and `valueForm` (whether the answer shows JSON values as text or as JSON).
+ */
 export function requestDecoder<Message>(
   schema: MessageSchema,
   route: Route,
@@ -128,6 +132,10 @@ function restOfPath(target: string, path: string, field: string): RestOfPath {
   return { field, value: Buffer.from(key).toString('utf8'), query };
 }
 
+/**
+ * Reads the idempotency key and the conditions of a write from the header fields. A request without
+ * the field `idempotency_key` takes neither.
+ */
 function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): Fields {
   if (!schema.byName.has('idempotency_key')) return {};
   const values: Fields = {};
@@ -162,8 +170,8 @@ function toConditionsMessage(conditions: readonly Condition[]): Conditions | und
   const exists = conditions.some((each) => each.kind === 'exists');
   return {
     exists: exists || (isAbsent ? false : undefined),
-    // A request may demand both that the key exists and that it is absent. Version 0 also means
-    // absent, so such a request still fails.
+    // A request may demand both that the key exists and that it is absent, and must then fail. The
+    // field `exists` can hold only one of the two demands, so absence is expressed as version 0.
     version: exists && isAbsent ? 0 : version,
     mod_revision_in: within?.length === 0 ? [IMPOSSIBLE_REVISION] : (within ?? []),
     mod_revision_not_in: without ?? [],

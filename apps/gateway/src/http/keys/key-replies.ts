@@ -35,7 +35,7 @@ const CACHE_LINES = 'cache-control: no-cache\r\nvary: Accept\r\n';
 
 /**
  * Tag headers are added only while all headers fit in this size. Many proxies allow 4 KiB; the
- * remainder is reserved for headers that the edge, CORS and caches add.
+ * remainder is reserved for headers that the hot edge, CORS and caches add.
  */
 const HEADER_BYTES_MAX = 3 * 1024;
 
@@ -92,14 +92,20 @@ export async function answerParts(
   await exchange.respondParts(200, lines, value);
 }
 
-/** The header lines for a value that is stored compressed. `coding` is the coding in which it is sent. */
+/**
+ * The header lines for a value that is stored compressed. `coding` is the response's
+ * `Content-Encoding`, or undefined if the value is sent decompressed.
+ */
 function codingLines(coding: string | undefined): string {
   expectSendable(coding === undefined || /^[a-z]+$/.test(coding), 'content encoding');
   const line = coding === undefined ? '' : `content-encoding: ${coding}\r\n`;
   return `vary: Accept-Encoding\r\n${line}`;
 }
 
-/** Sends a value that is stored compressed. `found` has it in the form that the client accepts. */
+/**
+ * Sends a value that is stored compressed. The value in `found` is already in an encoding that the
+ * client accepts.
+ */
 export function answerCodedValue(
   exchange: KeyExchange,
   found: Found,

@@ -114,7 +114,7 @@ export class KeyRoutes {
 const NO_KEY =
   'The key is empty. To list or delete multiple keys, omit the trailing slash, as in /api/v1/keys?prefix=users/.';
 
-/** Also sets the time limit of the call. */
+/** Parses the key and the query from the request's URL. Also sets `exchange.timeoutMs` from the query. */
 function decodeTarget(
   exchange: KeyExchange,
   parameters: ParameterTable,
@@ -198,6 +198,8 @@ function decodeGet(exchange: KeyExchange): HttpGet {
   const conditions = readConditions(exchange);
   const isEntryView = wantsEntry(exchange.field('accept'));
   const ms = waitOf(exchange, read, query);
+  // A long poll waits as long as `isKnown` says that the client already has the key's current
+  // version.
   const wait: GetInput['wait'] =
     ms === 0
       ? undefined

@@ -5,9 +5,9 @@
  * Invariant: an operation's id is the name of its gRPC method, and a component's name is that of
  * its message. Generated clients use these names.
  *
- * `Patch` has two routes, and shares the first with `SetTtl`. OpenAPI allows only one operation per
- * route. So the shared route keeps the id `SetTtl`, which earlier releases published, and the
- * second route has the id `Patch`.
+ * One case is special: the gRPC method `Patch` has two routes, and shares the first with the method
+ * `SetTtl`. OpenAPI allows only one operation per route. So the shared route keeps the id `SetTtl`,
+ * which earlier releases published, and the second route has the id `Patch`.
  *
  * Invariant: a response has one media type. Given several, generated clients put all of them into
  * `Accept`, or choose one, and their types become unions. Other representations are named in the
@@ -60,6 +60,7 @@ export function openApiDocument(version: string): Schema {
   for (const name of operationNames) {
     for (const [i, route] of routesOf(name).entries()) {
       const id = i === 0 ? name : `${name}${i + 1}`;
+      // OpenAPI has no wildcard parameters, so `{key=**}` (the rest of the path) becomes `{key}`.
       const item = (paths[route.path.replace('=**}', '}')] ??= {});
       for (const [method, operation] of operationsOf(name, route, schemas)) {
         item[method] = { operationId: method === 'head' ? 'Head' : id, ...operation };
@@ -111,6 +112,11 @@ function routesOf(name: OperationName): readonly Route[] {
 
 type Entry = readonly [method: string, operation: Schema];
 
+/**
+ * Returns the OpenAPI operations of a route: one, or GET and HEAD for `Get`. `route.body` names the
+ * request field that is sent as the body. `*` means all fields outside the path, and empty means no
+ * body.
+ */
 function operationsOf(name: OperationName, route: Route, schemas: Schemas): readonly Entry[] {
   const described = describedAs(name);
   const { request } = operationOf(described);
@@ -178,7 +184,10 @@ const OPTIONAL_PATCH_BODY: Schema = {
   content: { [MERGE_PATCH_TYPE]: { schema: { examples: [PATCH_EXAMPLE] } } },
 };
 
-/** The first sentence becomes the title. */
+/**
+ * Splits the operation's comment in the proto: the first sentence becomes the summary, and the rest
+ * the description.
+ */
 function textsOf(name: OperationName): Schema {
   const [title = '', ...rest] = (declarationTexts().comments[name] ?? '').split(/(?<=\.) /);
   const summary = title.replace(/\.$/, '');
@@ -215,6 +224,7 @@ function successOf(name: OperationName, { path, answer }: Route, schemas: Schema
   const { reply } = operationOf(name);
   // `answer` names the reply field that is sent as the body. Empty means the whole reply.
   const inner = reply.byName.get(answer)?.type as MessageSchema | undefined;
+  // The rule `one` marks a single-valued field that always has a value, if only the default.
   const hasRevision = answer === '' && reply.byName.get('revision')?.rule === 'one';
   const isSingleKey = KEY_PATHS.has(path);
   return {

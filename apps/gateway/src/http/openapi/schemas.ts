@@ -1,6 +1,6 @@
 /**
- * JSON Schemas of the declared messages, as they appear in HTTP requests and responses. Each is a
- * component with the name of its message.
+ * JSON Schemas of the declared messages, as they appear in HTTP requests and responses. Each schema
+ * becomes an OpenAPI component that is named after its message.
  */
 import {
   declarationTexts,
@@ -24,7 +24,7 @@ type Side = 'request' | 'answer';
 const REQUIRED_OVERRIDES: Readonly<Record<string, readonly string[]>> = {
   // An entry has no value in a `keys_only` listing, or if it records a removal in a key's history.
   Entry: ['key', 'mod_revision'],
-  // A removal has only these fields.
+  // A change that removes a key has only these fields.
   Change: ['type', 'namespace', 'key', 'mod_revision'],
   ListResponse: ['entries', 'revision'],
   PutResponse: ['key', 'namespace', 'version', 'revision', 'created_at', 'updated_at'],
@@ -77,7 +77,7 @@ export class Schemas {
     return this.#reference(message, 'answer');
   }
 
-  /** The schema of a body. `urlFields` names the fields that are in the URL. */
+  /** The schema of a request body. It leaves out `urlFields`, which are sent in the URL. */
   requestBodySchema(message: MessageSchema, urlFields: ReadonlySet<string>): Schema {
     return this.#reference(message, 'request', urlFields);
   }

@@ -1,8 +1,9 @@
 /**
  * Streams a watch as server-sent events (HTML, 9.2): `open`, then `change` for each revision, and
  * `progress` while idle. Each event's id is its revision, so a browser that reconnects resumes
- * where it left off. For a watch with `current` (which starts with a snapshot) the id is
- * `REVISION@STORE`, so that a client that reconnects to a different store gets a new snapshot.
+ * where it left off. A watch with the option `current` starts with a snapshot. Its event ids also
+ * name the store, as `REVISION@STORE` (`hasStoreInIds`), so that a client that reconnects to a
+ * different store gets a new snapshot.
  */
 import type { ValueForm } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
@@ -18,6 +19,7 @@ const EVENT_END = Buffer.from('\n\n');
 interface EventStreamOptions {
   readonly hasStoreInIds?: boolean;
   readonly valueForm?: ValueForm;
+  /** How long the client may take to read the end of the stream before the connection is closed. */
   readonly lingerMs?: number;
 }
 
@@ -54,8 +56,8 @@ export class EventStream implements WatchOutput {
   }
 
   /**
-   * Returns false to pause the watch until the connection drains. `watched.as` caches an encoding
-   * for all watchers.
+   * Returns false to pause the watch until the connection drains. `renderCached` encodes a revision
+   * once for all watchers.
    */
   changes(watched: WatchedRevision): boolean {
     const json = watched.renderCached(JSON_FORMS[this.#valueForm].encode);
@@ -76,8 +78,9 @@ export class EventStream implements WatchOutput {
 
   /**
    * Ends the stream with a `failed` or `compacted` event. The id of a `compacted` event is the
-   * oldest retained revision, so a reconnecting browser resumes after the gap. Any other failure
-   * before the stream has begun goes to `onOpened` instead.
+   * oldest retained revision, so a reconnecting browser resumes after the gap. If the response has
+   * not begun, no `failed` event is sent: the failure goes to `onOpened`, which refuses the
+   * request.
    */
   end(why: Failure, deliveredRevision: Revision | undefined): void {
     const oldest = why.code === 'REVISION_COMPACTED' ? why.extra?.['oldest'] : undefined;

@@ -1,6 +1,6 @@
 /**
- * One of the watches on a socket. While the socket's send buffer is full, the next revision waits
- * here. That revision is encoded only when there is room.
+ * One of the watches on a WebSocket. While the socket's send buffer is full, the next revision
+ * waits here. That revision is encoded only when there is room.
  */
 import type { ValueForm } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
@@ -23,6 +23,7 @@ export class Subscription implements WatchOutput {
   readonly id: SubscriptionId;
   readonly connection: OpenSocket;
   readonly #owner: Owner;
+  /** Whether a value with a JSON content type is sent as text or as JSON. */
   readonly #valueForm: ValueForm;
   #watching: Watching | undefined;
   #pending: WatchedRevision | undefined;
@@ -36,7 +37,7 @@ export class Subscription implements WatchOutput {
     this.#owner = owner;
   }
 
-  /** `watching` must use this object as its output. */
+  /** Attaches the running watch, which must have been started with this subscription as its output. */
   begin(watching: Watching): void {
     this.#watching = watching;
   }

@@ -1,9 +1,9 @@
 /**
- * One WebSocket, for any protocol. If the peer stops reading, the gateway stops reading from it, so
- * that answers do not pile up.
+ * One WebSocket, for any subprotocol. If the peer stops reading, the gateway stops reading from it,
+ * so that answers do not pile up.
  *
- * The owner calls `tick` every 20 s. A peer counts as gone if it has neither sent nor received
- * anything for `SILENT_TICKS_MAX` ticks.
+ * The owner calls `tick` every 20 s. A peer counts as gone if it has neither sent nor read anything
+ * for `SILENT_TICKS_MAX` ticks.
  */
 import type { Duplex } from 'node:stream';
 import type { Sender, WatchConnection } from '@kvstore/service';
@@ -34,13 +34,13 @@ const POLICY_VIOLATION = 1008;
 const INTERNAL_ERROR = 1011;
 
 const SILENT_TICKS_MAX = 3;
-/** A socket without subscriptions is closed after this many ticks. */
+/** A socket whose handler is idle, with no subscriptions, is closed after this many ticks. */
 const IDLE_TICKS_MAX = 15;
 
 export class OpenSocket implements WatchConnection {
   readonly requestId: string;
   readonly connection: Duplex;
-  /** The origin of the upgrade request. */
+  /** The credentials and the forwarded address of the upgrade request. This is not the `Origin` header. */
   readonly #origin: Origin;
   readonly #socket: WebSocket;
   readonly #onError: (error: unknown) => void;
