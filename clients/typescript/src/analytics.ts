@@ -46,7 +46,10 @@ export interface AggregateOptions extends CallOptions {
    * number. With `groupBy` and no `field`, the keys are only counted.
    */
   readonly field?: string;
-  /** A JSON pointer to a string, an integer or a boolean. */
+  /**
+   * A JSON pointer to the member by which keys are grouped. The member must be a string, an integer
+   * or a boolean.
+   */
   readonly groupBy?: string;
   readonly revision?: number;
 }

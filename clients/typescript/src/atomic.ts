@@ -163,8 +163,9 @@ export class Atomic {
   }
 
   /**
-   * Returns the store key of a check. A caller may pass an entry or a watch event from a
-   * collection. Its `key` lacks the collection's prefix, so the entry's `fullKey` is used instead.
+   * Returns the full key that a check refers to. A check may be an `Entry`, or a watch event that
+   * has one in `entry`. If the entry comes from a collection (a view of the keys under one prefix),
+   * its `key` lacks that prefix, so `fullKey` is used.
    */
   #keyOf(check: Check): string {
     const entry = 'entry' in check ? check.entry : check;

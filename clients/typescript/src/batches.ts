@@ -27,7 +27,10 @@ export interface AloneCall {
 
 export interface BatchItem {
   readonly key: string;
-  /** Only items with the same scope are batched together. */
+  /**
+   * Only items with the same scope are batched together. The scope names what a whole request
+   * shares: the namespace, and for reads also the consistency and the minimum revision.
+   */
   readonly scope: string;
   readonly options: CallOptions;
   /** The request for sending this item alone. If undefined, it is sent as a batch of one. */
@@ -111,6 +114,8 @@ export class Batches<Item extends BatchItem> {
         first.resolve(await (item.isLarge === true ? this.#slots.run(send) : send()));
         return;
       }
+      // A request for several items gets no abort signal, because one caller must not cancel the
+      // calls of the others.
       const { signal: _, ...shared } = item.options;
       const options = batch.length === 1 ? item.options : shared;
       const call = this.#kind.together(batch.map((each) => each.item));

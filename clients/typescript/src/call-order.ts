@@ -22,7 +22,7 @@ import { rethrow } from './rethrow.ts';
 export interface Claim {
   readonly namespace: string;
   readonly keys: readonly string[];
-  /** The key range of a write. */
+  /** Set for a write that affects a whole range of keys. */
   readonly range?: Range;
   readonly writes: boolean;
 }
@@ -34,7 +34,7 @@ export interface Claim {
 export interface Position {
   /**
    * Awaits a user callback while keeping the position. A callback that awaits another call on the
-   * same key would deadlock, so the position is given up after `HOLD_MS`.
+   * same key would deadlock, so the position is given up after at most `HOLD_MS`.
    */
   hold<Result>(pending: Result | PromiseLike<Result>): Promise<Result>;
   /** Runs `job` at once if the position is still held. Otherwise `job` goes to the back of the queue. */
@@ -151,6 +151,10 @@ export class CallOrder {
     await this.#multiStepCalls.settled(this.#transport.timeoutMs);
   }
 
+  /**
+   * Queues a call. Returns the conflicting calls that it must wait for (`earlier`), and the
+   * function that takes it out of the queues (`leave`).
+   */
   #enter({ namespace, keys, range, writes }: Claim): { earlier: Completion[]; leave: () => void } {
     const pending: Pending = this.#pending.get(namespace) ?? { keys: new Map(), ranges: new Map() };
     this.#pending.set(namespace, pending);

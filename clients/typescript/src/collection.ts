@@ -105,7 +105,10 @@ export class Collection<Schema extends StandardSchema> {
     return this.#kv.delete(this.#keyOf(key), options);
   }
 
-  /** An atomic read-modify-write: see `KvClient.update`. Members that the schema does not know are kept. */
+  /**
+   * An atomic read-modify-write: see `KvClient.update`. Properties of the value that the schema
+   * does not know are kept.
+   */
   async update(
     key: string,
     change: (value: OutputOf<Schema> | undefined) => InputOf<Schema> | undefined,
@@ -218,8 +221,9 @@ export class Collection<Schema extends StandardSchema> {
 }
 
 /**
- * Unless a content type is given, allows a write to be retried as JSON if a schema in the store
- * rejects it.
+ * Validates the options. Without a content type, also sets `JSON_IF_REQUIRED`. If a server-side
+ * schema (not this collection's) then rejects a string sent as plain text, the client resends the
+ * string as JSON.
  */
 function writeOptions(options: PutOptions): PutOptions {
   checkOptions(options, PUT_RULES);

@@ -38,8 +38,8 @@ export interface ConnectionOptions {
   /** If false, calls are not retried. */
   readonly retry?: boolean;
   /**
-   * The access token for requests and watches, if the store requires one. A function is called
-   * before each request, so that the token can change while the client runs.
+   * The access token for requests and watches, if the store requires one. If this is a function, it
+   * is called before each request, so that the token can change while the client runs.
    */
   readonly token?: Token;
   /** A user name and password, as an alternative to `token`. */
@@ -63,8 +63,8 @@ export const CONNECTION_RULES: Rules = {
 };
 
 /**
- * Checks headers up front, because `fetch` would fail as if the store were unreachable. The message
- * shows no value, which may be a secret.
+ * Checks headers up front, because an invalid header would make `fetch` fail as if the store were
+ * unreachable. The error message leaves out the header's value, because that may be a secret.
  */
 function checkHeaders(headers: unknown, name: string): void {
   if (headers === null) return;
@@ -163,7 +163,8 @@ export class Connection {
 
   async close(): Promise<void> {
     this.#closing.abort(new KvError('UNAVAILABLE', 'the client was closed'));
-    // Wait for pending calls first, because a lock has to outlast the writes that it guards.
+    // Wait for pending calls before releasing the leases. A lease may hold a lock, which has to
+    // outlast the writes that it guards.
     await Promise.all([this.order.settled(), this.unordered.settled()]);
     // Leases that cannot be released now expire on their own.
     await Promise.allSettled([...this.#leases].map((lease) => lease.release()));

@@ -44,7 +44,10 @@ export class Entry<Value = unknown> {
   readonly expiresAt: Date | undefined;
   /** The lease that the key expires with. */
   readonly lease: number | undefined;
-  /** Set in a history if the key was removed at this revision, and has no value. */
+  /**
+   * In an entry from a key's history: the cause, if the key was removed at this revision. Such an
+   * entry has no value.
+   */
   readonly removed: 'delete' | 'expire' | undefined;
   readonly #json: JsonEntry;
   readonly #extras: EntryExtras<Value>;
@@ -121,7 +124,7 @@ export class Entry<Value = unknown> {
     return this.#json.omitted_bytes === undefined || this.#extras.bytes !== undefined;
   }
 
-  /** Returns a copy with another key and a validated value. */
+  /** Returns a copy of this entry that has `key` as its key, and `is` as its already validated value. */
   as<Checked>(key: string, is: Checked): Entry<Checked> {
     return new Entry<Checked>(
       { ...this.#json, key },

@@ -9,7 +9,7 @@ import { KvError } from './errors.ts';
  */
 export function toJson(value: unknown): string | undefined {
   try {
-    // Plain data skips the replacer, which makes JSON.stringify several times slower.
+    // A replacer makes `JSON.stringify` several times slower, so plain data is written without one.
     return isPlainData(value, 0) ? JSON.stringify(value) : JSON.stringify(value, refuseLoss);
   } catch (thrown) {
     if (KvError.is(thrown)) throw thrown;
@@ -36,6 +36,10 @@ function isPlainData(value: unknown, depth: number): boolean {
   return true;
 }
 
+/**
+ * A replacer for `JSON.stringify`. `value` has already passed through `toJSON`, which turns an
+ * invalid Date into null. `this[member]` is the original.
+ */
 function refuseLoss(this: Record<string, unknown>, member: string, value: unknown): unknown {
   const isInvalidDate = value === null && typeOf(this[member]) === 'Date';
   if (!isInvalidDate && !isLostInJson(value, this)) return value;

@@ -163,7 +163,7 @@ export class KvClient implements AsyncDisposable {
 
   /**
    * Writes the content of a stream or a file. The source is read to its end first, so that the
-   * write can be retried: a value has at most 16 MiB.
+   * write can be retried. The content fits in memory, because a value has at most 16 MiB.
    */
   async putStream(key: string, source: ByteSource, options: PutOptions = {}): Promise<Written> {
     checkName(key, 'the key');
@@ -422,7 +422,10 @@ export class KvClient implements AsyncDisposable {
     return new Watch<Value>(watchSource, options);
   }
 
-  /** The live entries of a range or of an index query. Equal arguments return the same view, which watches while it has subscribers. */
+  /**
+   * Returns a view that keeps the entries of a range or of an index query up to date. Equal
+   * arguments return the same view, which runs a watch while it has subscribers.
+   */
   view<Value = unknown>(range: KeyRange = '', options: ViewOptions = {}): View<Entry<Value>> {
     return watchView(this.#viewScope, rangeOf(range), options, (given) =>
       this.watch<Value>(range, given),
@@ -555,8 +558,8 @@ export class KvClient implements AsyncDisposable {
   }
 
   /**
-   * Fetches a large value, which the store omits from its entry. With `omitLarge`, only makes it
-   * streamable.
+   * Fetches a large value, which the store omits from its entry. With `omitLarge`, the value is not
+   * fetched, and can be read later with `entry.stream()`.
    */
   #withLargeValue<Value>(entry: Entry<Value>, options: ReadOptions): Promise<Entry<Value>> {
     return this.#connection.large.complete(entry, options) as Promise<Entry<Value>>;
@@ -578,6 +581,7 @@ function replacementOptions(
   value: unknown,
   options: PutOptions,
 ): PutOptions {
+  // `ifRevision: 0` requires that the key does not exist.
   if (entry === undefined) return { ...options, ifRevision: 0 };
   const { contentType, contentEncoding, tags, expiresAt, lease } = entry;
   const encoding = options.contentEncoding ?? (isBytes(value) ? contentEncoding : undefined);

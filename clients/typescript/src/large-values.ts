@@ -13,7 +13,7 @@ import { joined, type PartsReader, readerOf } from './parts.ts';
 import type { Slots } from './slots.ts';
 import { fromJsonBytes } from './value.ts';
 
-/** One version of a key that is being read. */
+/** An opened version of a key: the revision that wrote it, and a reader of its value. */
 interface Version {
   readonly revision: number;
   readonly reader: PartsReader;
@@ -100,8 +100,9 @@ export class LargeValues {
 
   /**
    * Opens the entry's value at `at`, the revision that the caller has read at. Returns undefined if
-   * there is no `at`, or the version is not found there. This is tried before `#openExactVersion`, which starts
-   * at the current revision: a fenced region serves only past revisions.
+   * there is no `at`, or the version is not found there. This is tried before `#openExactVersion`,
+   * which starts at the current revision: a region that is fenced (barred from acting as the
+   * primary) serves only past revisions.
    */
   async #openAtReadRevision(
     json: JsonEntry,
@@ -154,11 +155,12 @@ export class LargeValues {
   #open(json: JsonEntry, at: number | undefined, options: CallOptions): Promise<Version> {
     const { key, namespace = '', content_encoding: coding = '', mod_revision = 0 } = json;
     const place = { namespace, key, ...(at !== undefined && { revision: at }) };
-    // Use GraphQL, because `fetch` would decompress the value, and a URL path cannot name every
-    // key.
+    // Use GraphQL in the two cases that REST cannot serve: `fetch` would decompress a value that
+    // has a content encoding, and a URL path cannot name the keys `.` and `..`.
     if (coding !== '' || isDotSegment(key)) return this.#openWithGraphql(place, options);
-    // `min_revision` makes this URL differ from the one that returned the entry as JSON. Both
-    // responses have the same ETag, so a browser might otherwise answer with the cached JSON.
+    // This request asks for the raw bytes. `min_revision` is there to make this URL differ from the
+    // one that returned the entry as JSON. Both responses have the same ETag, so a browser might
+    // otherwise answer with the cached JSON.
     const request = callOf('Get', { ...place, min_revision: mod_revision });
     const call = { ...request, headers: {}, isStreamed: true };
     return this.#transport.run(call, options, ({ headers, body }) => {

@@ -54,7 +54,7 @@ const GRANT_RULES: Rules = {
   ),
 };
 
-/** The number of renewals per time to live, so that two requests may be lost. */
+/** The number of renewals per time to live, which leaves time to retry after a lost request. */
 const RENEWALS = 3;
 
 export class Lease implements AsyncDisposable {
@@ -82,6 +82,7 @@ export class Lease implements AsyncDisposable {
         "margin needs keepAlive: 'timer', because only then does the client know when the lease expires",
       );
     const ttl_seconds = wholeSeconds(ttl);
+    // The factor 500 gives half of the time to live in milliseconds.
     if (marginMs > ttl_seconds * 500) {
       const message = `the margin, ${margin}, must be at most half of the time to live, ${ttl}`;
       throw new KvError('INVALID_ARGUMENT', message);

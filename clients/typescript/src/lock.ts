@@ -42,7 +42,7 @@ const RULES: Rules = {
 /** The maximum duration of one waiting request. */
 const WAIT_MS = 30_000;
 const TRY_ONCE_TIMEOUT_MS = 5_000;
-/** The holder reads its key at this interval. */
+/** The interval at which the holder reads the lock's key, to check that it still holds the lock. */
 const CHECK_MS = 500;
 
 export class Lock implements AsyncDisposable {
@@ -125,8 +125,8 @@ export class Lock implements AsyncDisposable {
     } catch (thrown) {
       if (!KvError.is(thrown, 'PERMISSION_DENIED')) throw thrown;
     }
-    // A user without read permission checks by acquiring the lock again: the holder gets the same
-    // revision.
+    // A user without read permission checks by acquiring the lock again with the same lease. If the
+    // lock was held all along, that returns the same fencing revision.
     try {
       const again = await kv.call('LockAcquire', { name, lease: lease.id }, { signal });
       return again.revision === revision;
@@ -158,8 +158,8 @@ class LockWaiter {
       const leftMs = deadline - nowMs();
       const wait = leftMs > 0;
       const request = { name: this.#name, lease: lease.id, wait, ...this.#value };
-      // Ask for more than the remaining time, because the store waits for only three quarters of
-      // the timeout.
+      // The request's timeout, in seconds. Ask for 4/3 of the remaining time, because the store
+      // waits for a lock for only three quarters of a request's timeout.
       const timeout =
         (wait ? Math.min((leftMs * 4) / 3 + 100, WAIT_MS) : TRY_ONCE_TIMEOUT_MS) / 1_000;
       try {

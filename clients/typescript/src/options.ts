@@ -28,8 +28,8 @@ export interface WriteConditions {
 export interface WriteOptions extends CallOptions, WriteConditions {
   /**
    * A write with the same idempotency key is applied only once, even if another process retries it.
-   * The key is remembered for 24 hours, or for the time in its suffix, as in `8f2c;ttl=10m`. By
-   * default each call gets its own key.
+   * The idempotency key is remembered for 24 hours, or for the time in its suffix, as in
+   * `8f2c;ttl=10m`. By default each call gets its own key.
    */
   readonly idempotencyKey?: string;
 }
@@ -41,7 +41,7 @@ export interface SetOptions {
   /** The compression that the caller has already applied to the value: `gzip`, `br` or `zstd`. */
   readonly contentEncoding?: string;
   readonly tags?: Readonly<Record<string, string>>;
-  /** The lease that the key expires with, or its id. */
+  /** A lease, or the id of a lease. The key expires with that lease. */
   readonly lease?: number | { readonly id: number };
 }
 
@@ -59,7 +59,10 @@ export const JSON_IF_REQUIRED = Symbol('JSON if required');
 export type DeleteOptions = WriteOptions;
 
 export interface IncrementOptions extends CallOptions {
-  /** Applies only if the increment creates the key. An existing key keeps its expiry, so `keep` is the default. */
+  /**
+   * The time to live of a key that the increment creates. An existing key always keeps its expiry,
+   * so passing `keep` is the same as omitting this option.
+   */
   readonly ttl?: Duration | 'keep';
 }
 

@@ -71,14 +71,14 @@ export class Patch {
    */
   #applyChecked(check: ResultCheck): Promise<Written> {
     const options = this.#options;
-    // An idempotency key cannot work here: a retry would name another revision, and so be a
+    // An idempotency key cannot work here: a retry would send another `ifRevision`, and so be a
     // different request.
     if (options.idempotencyKey !== undefined) {
       throw invalid('the patch of a collection does not support idempotencyKey: use kv.patch()');
     }
-    // `position` is this call's place in the client's queue of calls on the key. `step` runs a
-    // request from that place, and `hold` keeps the place for a limited time while application code
-    // runs.
+    // Calls on one key wait in a queue, and `position` is this call's position in it.
+    // `position.step` sends a request from that position. `position.hold` keeps the position for a
+    // limited time while application code runs.
     return this.#connection.order.runSteps(this.#claim, options, async (position) => {
       let entry = await position.step(() => this.#read());
       for (;;) {

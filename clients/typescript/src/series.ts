@@ -22,7 +22,10 @@ import { SampleClock } from './sample-clock.ts';
 import { warnOnce } from './warnings.ts';
 
 export interface Sample {
-  /** Milliseconds since 1970. A bucket has the time of its start. */
+  /**
+   * Milliseconds since 1970. A read with `step` returns one sample for each interval (bucket), with
+   * the time of the bucket's start.
+   */
   readonly time: number;
   readonly value: number;
 }
@@ -181,7 +184,11 @@ export class Series {
     return value ?? undefined;
   }
 
-  /** Requires `from` or `to`. `deleted` also counts samples that later appends had replaced. */
+  /**
+   * Deletes the samples in a time range, which needs `from` or `to`. `deleted` may exceed the
+   * number of samples that a read would have shown, because it also counts those that later appends
+   * had replaced.
+   */
   async deleteRange(
     range: TimeRange,
     options: CallOptions = {},

@@ -3,10 +3,13 @@
  * its own result. Writes are combined into one transaction, so the store keeps one idempotency key
  * for all of them, and a retry applies none twice.
  *
- * Each call becomes an item. Only items with the same `scope` share a batch, and an item with
- * `isAlone` shares none. `alone` is the single-key request for an item that is sent by itself.
- * Without `alone`, the item is sent as a batch of one. That suits the keys `.` and `..`, which a
- * URL path cannot hold.
+ * Each call becomes an item. Three of its fields decide how it is sent:
+ *   scope    only items with the same scope share a batch
+ *   isAlone  true if the item must not share a batch
+ *   alone    the single-key request to use if the item ends up being sent by itself
+ *
+ * Without `alone`, such an item is sent as a batch of one. That suits the keys `.` and `..`, which
+ * a URL path cannot hold.
  */
 import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
@@ -168,8 +171,8 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   const hasWholeSeconds = seconds === undefined || Number.isInteger(seconds);
   const fitsBatch = () =>
     hasWholeSeconds && !keeps && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
-  // A collection sets this flag, so that a string which a schema refuses as plain text is resent as
-  // JSON.
+  // A put through a `Collection` has the flag `JSON_IF_REQUIRED`. If a schema refuses its string as
+  // plain text, the string is resent as JSON.
   const mayBeJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
     ...itemOf(place, options),
@@ -222,7 +225,8 @@ export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
     isAlone: needsOwnRequest(options),
     once,
     operation: { type: 'delete', key: place.key, ...conditionsIn(conditions) },
-    // A strict delete reports whether the key existed.
+    // With `strict`, deleting a missing key fails with KEY_NOT_FOUND. So a success means that the
+    // key existed.
     alone: isDotSegment(place.key)
       ? undefined
       : {

@@ -4,7 +4,7 @@
  * `findStripped` records them after the read, and `restore` puts them back before the write.
  *
  * Invariants
- *   1. A member that the program has seen or set is never restored.
+ *   1. A member that the schema has kept, or that the program has set, is never restored.
  *   2. A member returns to its original object, even if that object was moved or copied with a
  *      spread.
  *   3. An object that the program builds from scratch gets the stripped members of the object that
@@ -14,7 +14,7 @@ import { isRecord, isSame } from './plain-data.ts';
 
 /** The members of a stored object or array that are missing from the schema's output. */
 export interface Stripped {
-  /** The output, as the program gets it. */
+  /** The schema's output as the program receives it, with `ORIGIN` marks on the children in `nested`. */
   readonly shown: unknown;
   readonly members: readonly (readonly [name: string, value: unknown])[];
   /** The children that have stripped members themselves, by member name or array index. */
@@ -105,7 +105,10 @@ export function strippedNames({ members, nested }: Stripped): string[] {
   return [...members.map(([name]) => name), ...[...nested.values()].flatMap(strippedNames)];
 }
 
-/** Returns a copy of `next` without marks, and with the stripped members that `names` lists. */
+/**
+ * Returns a copy of `next`, the value about to be written, without its `ORIGIN` marks. Of the
+ * stripped members, only those listed in `names` are put back.
+ */
 export function restore(
   next: unknown,
   stripped: Stripped | undefined,

@@ -24,7 +24,7 @@ export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
 }
 
 export interface GraphNode {
-  /** Always a string. A numeric id is spelled as in the edge. */
+  /** Always a string. A numeric id keeps the spelling that it has in the edge, such as `1.0`. */
   readonly id: string;
   /** Number of edges on a shortest path from a start. */
   readonly depth: number;
@@ -76,7 +76,7 @@ export async function traverse(
   checkName(index, 'the name of the index');
   checkOptions(options, TRAVERSE_RULES);
   const { follow, depth, limit, prefix } = options;
-  // The store would read 0 as the maximum.
+  // Refuse 0 here, because the store would take it as unset and apply the maximum.
   if (depth === 0 || limit === 0) throw invalid('depth and limit must be at least 1');
   const request = {
     index,

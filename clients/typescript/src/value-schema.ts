@@ -64,7 +64,10 @@ export class ValueSchema {
     return outputOf(entry.key, result);
   }
 
-  /** Throws if the value does not fit, now or once it is stored. It is synchronous if the schema is. */
+  /**
+   * Throws if the value does not fit the schema, either as given or as it would be read back.
+   * Returns a promise only if the schema validates asynchronously.
+   */
   checkWrite(key: string, value: unknown, contentType?: string): MaybePromise<void> {
     return andThen(this.#validate(value), (result) => {
       outputOf(key, result);
@@ -81,6 +84,8 @@ export class ValueSchema {
   async change(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
     const { input, result } = await this.#validateStored(entry.value, entry.contentType);
     const output = outputOf(entry.key, result);
+    // `stripped` describes the members that the schema has dropped from its output, if any.
+    // `stripped.shown` is the output as `change` gets it.
     const stripped = findStripped(input, output);
     if (stripped === undefined) return change(output);
     const next = await change(stripped.shown);
@@ -113,8 +118,8 @@ export class ValueSchema {
   }
 
   /**
-   * Validates a stored value. Text or bytes that fail are retried as JSON, which may have been
-   * written without its content type.
+   * Validates a stored value. If text or bytes fail, they are parsed as JSON and validated again,
+   * because JSON may have been stored without its content type.
    */
   #validateStored(input: unknown, contentType: string): MaybePromise<Validation> {
     return andThen(this.#validate(input), (result): MaybePromise<Validation> => {

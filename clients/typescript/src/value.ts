@@ -128,7 +128,10 @@ interface Base64Decoder {
   readonly fromBase64?: (text: string) => Uint8Array;
 }
 
-/** An argument count that every engine supports in one call. */
+/**
+ * The number of bytes passed to one call of `String.fromCharCode`. Every engine supports this many
+ * arguments.
+ */
 const CHUNK = 8_192;
 
 function toBase64(bytes: Uint8Array): string {

@@ -3,7 +3,7 @@
  * KeyvKvStore('http://127.0.0.1:8080') })`.
  *
  * Keyv 5 and 6 expect different behaviour, and no call reveals the version. The adapter tells them
- * apart because only keyv 5 reads `opts`, before its first call.
+ * apart because only keyv 5 reads `opts`, and does so before it calls any method.
  */
 import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
 import { checkOptions, checkText, invalid, shown } from '../checks.ts';
@@ -42,9 +42,9 @@ export class KeyvKvStore {
   #isKeyv5 = false;
   #namespace: string | undefined;
   /**
-   * Whether a `Keyv` instance uses this adapter. Each instance registers an error listener, and
-   * then accesses `namespace`. A listener registered after that reveals a second instance, which
-   * must not change the namespace.
+   * Whether a `Keyv` instance uses this adapter. Each instance first calls `on('error')`, and then
+   * accesses `namespace`, which sets this flag. So an `on('error')` while the flag is set reveals a
+   * second instance (`#hasSecondKeyv`), which must not change the namespace.
    */
   #hasKeyv = false;
   #hasSecondKeyv = false;
@@ -140,6 +140,10 @@ export class KeyvKvStore {
     return this.#isKeyv5 ? existed.every(Boolean) : existed;
   }
 
+  /**
+   * Deletes the keys of keyv's namespace. Without one, deletes all keys: NUL is the lowest possible
+   * key.
+   */
   async clear(): Promise<void> {
     await this.#kv.deleteRange(
       this.#prefix === '' ? { start: '\0' } : this.#prefix,
@@ -184,8 +188,8 @@ export class KeyvKvStore {
     }
     if (this.#isKeyv5) return expiry === 0 ? undefined : Math.ceil(expiry) / 1_000;
     const seconds = Math.ceil(expiry - Date.now()) / 1_000;
-    // Round up to whole seconds, so that writes can be batched. Keyv itself checks the exact expiry
-    // stored in the value.
+    // Round up to whole seconds, because only writes with such a TTL can be batched. The extra time
+    // is harmless: keyv itself checks the exact expiry stored in the value.
     return seconds < 1 ? seconds : Math.ceil(seconds);
   }
 }

@@ -3,7 +3,8 @@
  * keeps), and calls the handlers of `@EventPattern` with each change.
  *
  * Invariants
- *   1. One change at a time, in the order of the feed. A handler that fails is retried, and nothing overtakes it.
+ *   1. Changes are handled one at a time, in the order of the feed. A handler that fails is
+ *      retried, and later changes wait for it.
  *   2. The cursor of the sink advances past a change only after the change's handlers have
  *      succeeded.
  */
@@ -23,7 +24,10 @@ export interface KvSinkOptions {
   readonly lock?: string;
 }
 
-/** A page is acknowledged as a whole, so after a crash this many changes may be redelivered. */
+/**
+ * The number of changes in a page. A page is acknowledged as a whole, so after a crash this many
+ * changes may be redelivered.
+ */
 const PAGE_CHANGES = 100;
 const WAIT_SECONDS = 10;
 /**
@@ -33,7 +37,7 @@ const WAIT_SECONDS = 10;
 const TIMEOUT = '60s';
 const RETRY = { pauseMsMin: 100, pauseMsMax: 10_000 };
 
-/** A pattern is `*`, a namespace, or `namespace/prefix`. */
+/** The pattern of an `@EventPattern` handler is `*`, a namespace, or `namespace/prefix`. */
 export class KvSinkServer extends Server implements CustomTransportStrategy {
   override readonly transportId = Symbol('kvstore');
   readonly #kv: KvClient;
@@ -50,7 +54,10 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
     this.#options = options;
   }
 
-  /** Does not wait for the store. Errors are logged, and retried. */
+  /**
+   * Starts reading the sink in the background, without waiting for the store. A failed read is
+   * logged and retried.
+   */
   listen(callback: () => void): void {
     for (const pattern of this.getHandlers().keys()) {
       if (pattern === '*' || !pattern.endsWith('*')) continue;
@@ -136,8 +143,8 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
 }
 
 /**
- * A `reset` applies to a whole key prefix instead of one key, so it matches every pattern that
- * overlaps that prefix.
+ * A change of type `reset` applies to a whole key prefix instead of one key, so it matches every
+ * pattern that overlaps that prefix.
  */
 function matches(pattern: string, { type, namespace = '', key = '' }: Change): boolean {
   if (pattern === '*') return true;

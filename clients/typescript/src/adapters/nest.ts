@@ -25,6 +25,7 @@ export interface KvModuleOptions extends KvClientOptions {
   readonly endpoints: string | readonly string[];
 }
 
+/** How the client is registered in the Nest application. */
 export interface KvPlace {
   /** Names one of several connections, for `@InjectKv(name)`. */
   readonly name?: string;
@@ -102,6 +103,7 @@ export class KvModule {
     };
   }
 }
+// Equivalent to the decorator `@Module({})` on the class.
 Module({})(KvModule);
 
 /** A health indicator result in the format of Terminus. */

@@ -1,6 +1,6 @@
 /**
- * A session store for Express and Fastify: `session({ store: sessionStore('http://127.0.0.1:8080',
- * { Store: session.Store }) })`.
+ * A store for the HTTP sessions of Express and Fastify: `session({ store:
+ * sessionStore('http://127.0.0.1:8080', { Store: session.Store }) })`.
  *
  * Destroying a session leaves a tombstone key, so that a request still in flight cannot recreate
  * the session. Extending a session changes only its time to live.
@@ -88,8 +88,8 @@ export function sessionStore<Store = object>(
       let ifRevision = before?.revision;
       if (ifRevision === undefined) {
         // A put can only check its own key, not the tombstone. So first create a small stub, in a
-        // transaction that checks the tombstone. A later destroy deletes the stub, which makes the
-        // put fail.
+        // transaction that requires both keys to be absent (revision 0). A later destroy deletes
+        // the stub, which makes the put fail.
         const createStub = kv
           .atomic()
           .check({ key: tombstoneKeyOf(id), revision: 0 }, { key: sessionKey, revision: 0 });
@@ -130,7 +130,7 @@ export function sessionStore<Store = object>(
       // Without a positive maximum age, the application has expired the cookie on purpose.
       if (!(Number(session.cookie.originalMaxAge) > 0)) return destroySession(id);
       // The cookie has expired during this request, but other requests may have extended the
-      // session. Save it only if it still exists, and keep its time to live.
+      // session. Save the session only if its key still exists, and keep its time to live.
       return kv
         .put(sessionKey, session, { ...call, ttl: 'keep', ifExists: true })
         .catch((thrown: unknown) => {

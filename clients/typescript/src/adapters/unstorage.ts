@@ -49,7 +49,8 @@ type ChangeListener = (event: 'update' | 'remove', key: string) => unknown;
 const RULES: Rules = {
   ...CLIENT_RULES,
   endpoints: checkedElsewhere,
-  // Accepted but unused: Nitro passes this module's name as `driver` among the options.
+  // Accepted but unused (`checkedElsewhere` accepts any value): Nitro passes this module's name as
+  // `driver` among the options.
   driver: checkedElsewhere,
   client: rule(
     'a KvClient',
@@ -178,6 +179,8 @@ export default function kvstore(options: KvDriverOptions) {
     },
     clear: async (within = '') => {
       const all = prefix + within;
+      // Without a prefix, delete the range that begins at the lowest possible key, which covers all
+      // keys.
       await kv.deleteRange(all === '' ? { start: '\0' } : all);
     },
     watch: async (onChange: ChangeListener) => {

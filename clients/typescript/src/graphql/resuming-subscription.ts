@@ -1,9 +1,10 @@
 /**
  * A `watch` subscription that reconnects and resumes after interruptions.
  *
- * Invariant: each attempt starts at the revision of the last result that the sink has received, and
- * an attempt that was abandoned delivers nothing. So no change is lost or repeated. A revision is
- * meaningful only in one store, so each attempt also sends that store's id in `extensions.store`.
+ * Invariant: each attempt starts at the revision of the last result that the caller's observer
+ * (`Sink`) has received, and an attempt that was abandoned delivers nothing. So no change is lost
+ * or repeated. A revision is meaningful only in one store, so each attempt also sends that store's
+ * id in `extensions.store`.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, setTimeout } from '../clock.ts';
@@ -143,12 +144,12 @@ export class ResumingSubscription {
     }
   }
 
-  /** Returns false if the error is final. */
+  /** Schedules another attempt and returns true, or returns false if the error is final. */
   #recover(error: unknown): boolean {
     // Expired credentials may have been renewed, but only a new connection sends the new ones.
     const hasExpired = this.#hasResults && isUnauthenticated(error);
-    // An earlier attempt succeeded, so a gateway that does not understand the request is an older
-    // one.
+    // An earlier attempt succeeded, so the request is valid. A gateway that does not understand it
+    // runs an older version, and a new connection may reach another gateway.
     const isOlderGateway = this.#wasAccepted && isNotUnderstood(error);
     if (hasExpired || isOlderGateway) this.#reconnect(error);
     else if (isInterruption(error)) this.#retry(error);

@@ -96,7 +96,7 @@ export class Endpoints {
 
   /**
    * Deprioritizes a gateway whose region is not the primary, or that serves another store. That
-   * seldom changes, so every other gateway is tried before it.
+   * seldom changes, so the gateway gets the longest cooldown at once.
    */
   setAside(endpoint: Endpoint): void {
     endpoint.restsUntil = nowMs() + COOLDOWN.pauseMsMax;

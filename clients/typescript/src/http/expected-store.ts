@@ -29,7 +29,11 @@ interface SurveyOptions {
 
 export class ExpectedStore {
   needsSurvey = true;
-  /** The value of `KV-Store-Id`. Only a gateway that does not know its store id accepts `none`. */
+  /**
+   * The value of the request header `KV-Store-Id`: the expected ids, or `none` until the client has
+   * learned one. A gateway that knows its store id refuses `none`, and the refusal tells the client
+   * that id.
+   */
   header = 'none';
   readonly #endpoints: Endpoints;
   readonly #options: SurveyOptions;
@@ -58,8 +62,9 @@ export class ExpectedStore {
   }
 
   /**
-   * Handles a WRONG_STORE response, whose `store_ids` is `reported`. Returns the error to throw, or
-   * undefined if the request may be resent to the same endpoint immediately.
+   * Handles a WRONG_STORE response. `reported` is its field `store_ids`, a comma-separated list.
+   * Returns the error to throw, or undefined if the request may be resent to the same endpoint
+   * immediately.
    */
   refused(endpoint: Endpoint, reported: unknown): KvError | undefined {
     const ids = String(reported).split(',');

@@ -26,7 +26,7 @@ export type ReplyOf<Name extends OperationName> = Operations[Name]['reply'];
 type Fields = Record<string, unknown>;
 
 const ENTRY_MEDIA_TYPE = 'application/vnd.kvstore.entry+json';
-/** These operations change nothing, so they are retried like any read. */
+/** These operations are not sent as GET, but they change nothing, so they are retried like any read. */
 const READS_WITH_A_BODY: ReadonlySet<OperationName> = new Set([
   'BatchGet',
   'SchemaCheck',
@@ -91,8 +91,9 @@ export function callOf<Name extends OperationName>(
   const path = template.replaceAll(/\{(\w+)([^}]*)\}/g, (_all, field: string, pattern: string) => {
     const text = takeField(field, scalarText);
     if (!isDotSegment(text)) return encodeURIComponent(text);
-    // Only a placeholder with a pattern after its field name may be left empty and sent in the
-    // query.
+    // A URL path cannot hold `.` or `..` (see `isDotSegment`), so such a value goes in the query,
+    // and its placeholder is left empty. Only a placeholder with a pattern, such as `{key=**}`, may
+    // be empty.
     if (pattern === '')
       throw invalid(`this operation has its ${field} in a URL, which cannot hold ${shown(text)}`);
     query.set(field, text);
@@ -163,8 +164,9 @@ export function replyOf<Name extends OperationName>(
 ): ReplyOf<Name> {
   const document = text === '' ? {} : (JSON.parse(text) as object);
   const { answer } = routes[name];
-  // `answer` names the one field of the reply that the route sends as its body. The field `value`
-  // is an exception: `callOf` asks for the whole entry instead, through the Accept header.
+  // `answer` names the one field of the reply that the route sends as its body. If `answer` is '',
+  // the body is the whole reply. The same is true for 'value', because `callOf` asks for the whole
+  // entry through the Accept header.
   if (answer !== '' && answer !== 'value') return { [answer]: document };
   const revision = Number(headers.get('kv-revision') ?? 0);
   return { ...document, ...(revision > 0 && !('revision' in document) && { revision }) };
@@ -232,7 +234,7 @@ function addQueryParameter(
     if (!isNone || operation === 'SetTtl' || operation === 'Patch')
       query.append('ttl', isNone ? 'none' : `${ms}ms`);
   } else if (operation === 'SeriesDelete' && ['from', 'to'].includes(name)) {
-    // Dropping an empty bound would widen the range.
+    // Send even an empty or zero bound, because omitting it would widen the range to delete.
     query.set(name, scalarText(value, name));
   } else if (value !== '' && value !== 0 && value !== false) {
     if (name === 'wait_seconds') query.set('wait', `${scalarText(value, name)}s`);

@@ -68,9 +68,9 @@ const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
 const ATTEMPT_TIME_DIVISOR = 3;
 const ATTEMPT_MS_MIN = 500;
 /**
- * How often a request is resent after WRONG_STORE. The first refusal may make the client ask all
- * endpoints for their store ids (a survey). The second may add the id of a region that the survey
- * missed.
+ * How often a request is resent after WRONG_STORE. After the first refusal, the client may ask all
+ * endpoints for their store ids (a survey). From the second refusal, it may learn the id of a
+ * region that the survey missed.
  */
 const RESENDS_MAX = 2;
 /** The assumed upload speed. A slower client must set its own timeout. */
@@ -101,8 +101,8 @@ export class Transport {
 
   /**
    * When a call last got a result or a permanent error. Calls queued behind other calls measure
-   * their default timeout from this time. A large upload moves it ahead to the upload's expected
-   * end.
+   * their default timeout from this time. During a large upload, this is the future time at which
+   * the upload should end.
    */
   get progressAt(): number {
     return this.#progressAt;
@@ -174,7 +174,7 @@ export class Transport {
     }
   }
 
-  /** Applies the call timeout to one part of a streamed answer. */
+  /** Applies the call's timeout and abort signal to one step, such as reading a part of a streamed answer. */
   within<Result>(part: Promise<Result>, options: CallOptions): Promise<Result> {
     const { signal } = options;
     return new Promise((resolve, reject) => {
@@ -196,6 +196,7 @@ export class Transport {
   async #headersOf(call: HttpCall, options: CallOptions): Promise<Record<string, string>> {
     const { headers, token } = this.#options;
     const given = token === undefined ? undefined : currentToken(token);
+    // `given` is a promise if the token function is asynchronous.
     const text = typeof given === 'object' ? await this.within(given, options) : given;
     return { ...headers, ...(text !== undefined && authorizationOf(text)), ...call.headers };
   }

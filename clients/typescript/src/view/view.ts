@@ -79,7 +79,8 @@ export class View<Item> {
       try {
         listener(seen);
       } catch (error) {
-        // One listener must not stop the view for the others.
+        // Rethrow asynchronously, because one listener's error must not stop the view for the
+        // others.
         Promise.reject(error).catch(rethrow);
       }
     };
@@ -109,9 +110,10 @@ export class View<Item> {
   };
 
   /**
-   * Restarts the watch if the login has changed. Existing subscribers keep their snapshot during
-   * the restart. If a parent component got `loading`, it might unmount the new subscriber, and
-   * mounting that again would trigger another check, in a loop.
+   * Restarts the watch if the login has changed, or cannot be read. Existing subscribers keep their
+   * snapshot during the restart, to avoid a loop: a parent component that got `loading` might
+   * unmount the child that has just subscribed, and mounting the child again would start another
+   * check.
    */
   async #checkLogin(): Promise<void> {
     const running = this.#watchController;
@@ -143,6 +145,8 @@ export class View<Item> {
       if (signal.aborted) return;
       const isRefused =
         KvError.is(error, 'PERMISSION_DENIED') || KvError.is(error, 'UNAUTHENTICATED');
+      // A failed view keeps its entries, unless access was refused, or they are from an earlier
+      // watch, which may have had another login.
       const kept = isRefused || this.#isStale ? LOADING : this.#snapshot;
       this.#login = undefined;
       this.#setSnapshot({ ...kept, status: 'failed', error });

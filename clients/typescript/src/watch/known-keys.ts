@@ -34,7 +34,7 @@ export class KnownKeys {
     this.#unseen = new Set(this.#states.keys());
   }
 
-  /** Returns the puts that are new. */
+  /** Records one page of a snapshot. Returns a put event for each key that is new or has changed. */
   takePage(entries: readonly Listed[]): WatchEvent[] {
     return entries.flatMap((json) => {
       const { key, mod_revision: changedAt = 0 } = json;
@@ -66,7 +66,10 @@ export class KnownKeys {
   }
 }
 
-/** The state includes `order`, because rebuilding an index can change the order of an unchanged key. */
+/**
+ * The state includes `order`, the key's position in the watched index, because rebuilding the index
+ * can move an unchanged key.
+ */
 function stateOf({ order }: Listed, revision: number): number | string {
   return order === undefined ? revision : `${revision} ${order}`;
 }

@@ -20,6 +20,7 @@ import type { JsonEvent } from './events.ts';
 import { socketRefusal } from './socket-refusal.ts';
 import { rethrow } from '../rethrow.ts';
 
+/** The position of a page within a snapshot, which delivers the current keys as PUT events. */
 export interface SnapshotMarks {
   readonly first?: boolean;
   readonly last?: boolean;
@@ -42,7 +43,7 @@ export interface Subscription {
   changed(revision: number, events: readonly JsonEvent[], snapshot?: SnapshotMarks): void;
   /** Called when there are no further changes up to this revision. */
   progressed(revision: number): void;
-  /** The subscription is not served until the next `subscribed`. May be called repeatedly. */
+  /** Called when delivery stops until the next `subscribed`. May be called repeatedly. */
   interrupted?(): void;
   /** Called with a `KvError`, or with the error that the token function has thrown. */
   failed(error: unknown): void;
@@ -193,7 +194,10 @@ export class WatchSocket {
     });
   }
 
-  /** The subprotocols to offer. The store chooses the first one. */
+  /**
+   * The subprotocols to offer. The store always selects `kvstore`. The others only carry the token
+   * and the expected store id.
+   */
   #protocols(): string[] {
     const { store } = this.#transport;
     const offered = [
@@ -219,6 +223,10 @@ export class WatchSocket {
     unref(this.#timer);
   }
 
+  /**
+   * `isRefused` lengthens the pause before reconnecting. It is set after `POLICY_VIOLATION`, and
+   * after the idle timeout.
+   */
   #onDisconnected(endpoint: Endpoint, isRefused: boolean): void {
     this.#endpoints.failed(endpoint);
     this.#reopen(isRefused ? REFUSED_PAUSE_MS_MIN : 0);
@@ -289,7 +297,7 @@ export class WatchSocket {
     let error: unknown = new KvError('UNAUTHENTICATED', detail);
     try {
       const token = await this.#readToken();
-      // Every watch on the socket gets the refusal, but only the first one needs handling.
+      // Every watch on the socket gets this error, but only the first one needs handling.
       if (socket === undefined || socket !== this.#socket) return;
       if (token !== this.#socketToken && this.#endpoint)
         return this.#onDisconnected(this.#endpoint, false);

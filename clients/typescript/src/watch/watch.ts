@@ -69,8 +69,8 @@ const EVENTS_MAX = 10_000;
 /** The pause before retrying the read of a large value or a listing. */
 const PAUSE_MS = 200;
 /**
- * Each failed listing doubles the extra time for a page: on a slow link the page would otherwise
- * never arrive.
+ * The time that is added to each page's timeout after a listing has failed. It doubles with each
+ * further failure: on a slow link a page would otherwise never arrive.
  */
 const EXTRA_MS = { first: 30_000, max: 480_000 };
 
@@ -97,7 +97,7 @@ export class Watch<Value = unknown>
   /** The revision of the last change or snapshot received on the socket. */
   #lastRevision = 0;
   #extraTimeoutMs = 0;
-  /** Whether the store has accepted the range since the last failure. */
+  /** Whether the store has accepted this subscription, and has not rejected it as invalid since. */
   #wasAccepted = false;
   #convert: ((event: WatchEvent) => Promise<WatchEvent<Value>>) | undefined;
   #subscriptionId: number | undefined;
@@ -157,7 +157,10 @@ export class Watch<Value = unknown>
     else this.#beginListing();
   }
 
-  /** Makes `watch` pass each event through `convert`. Used by collections. */
+  /**
+   * Makes `watch` pass each event through `convert`. Used by collections (typed views of the keys
+   * under a prefix).
+   */
   static converted<Value>(
     watch: Watch,
     convert: (event: WatchEvent) => Promise<WatchEvent<Value>>,
@@ -317,6 +320,8 @@ export class Watch<Value = unknown>
     { first, last }: SnapshotMarks,
   ): void {
     const known = this.#knownKeys as KnownKeys;
+    // A snapshot that is older than what was already received may come from a different or restored
+    // store.
     if (last && revision < this.#lastRevision) return this.#restartFromSnapshot();
     if (first) known.beginSnapshot();
     this.#enqueueSnapshot(known.takePage(events));
@@ -365,8 +370,8 @@ export class Watch<Value = unknown>
     if (this.#getsSnapshots) return hasGap ? this.#restartFromSnapshot() : this.#fail(error);
     if (hasGap) return this.#beginListing();
     if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#wasAccepted) return this.#fail(error);
-    // The same request was accepted before with another revision, so the rejected revision belongs
-    // to a different or restored store.
+    // The store accepted this subscription before, and only its start revision has changed since.
+    // So that revision is what is invalid: it belongs to a different or restored store.
     this.#wasAccepted = false;
     this.#knownKeys.forgetRevisions();
     return this.#beginListing();
