@@ -321,7 +321,7 @@ test('an empty variable counts as unset', async () => {
 });
 
 test('variables meant for other programs cause no error', async () => {
-  const env = { KVSTORE_NATS_BIN: '/usr/sbin/nats-server', PATH: '/bin' };
+  const env = { KVSTORE_NATS_BIN: '/usr/sbin/nats-server', KVSTORE_LEFT: 'true', PATH: '/bin' };
   expect((await load({ env })).httpPort).toBe(8080);
 });
 

@@ -92,6 +92,7 @@ export const variablesKnownElsewhere = [
   'KVSTORE_TYPE',
   'KVSTORE_REVISION',
   'KVSTORE_VALUE',
+  'KVSTORE_LEFT',
   'KVSTORE_LOCK',
 ] as const;
 
