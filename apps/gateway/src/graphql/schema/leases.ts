@@ -177,7 +177,7 @@ input LockReleaseInput {
   name: String!
   "The namespace of the lock. Default: \`default\`."
   namespace: String
-  "The id of the lease that holds the lock. The lock is released when the lease expires."
+  "The id of the lease that holds the lock."
   lease: BigInt!
 }
 

@@ -3,7 +3,7 @@ export const GRAPHS = `
 extend type Query {
   "Finds reachable graph nodes by breadth-first search at a single revision. Each key in the given index is an edge."
   traverse(
-    "The name of the index that contains the edges. Its first field must hold the source node of each edge."
+    "The name of the index. Each indexed key is an edge, and the first index field is its source node."
     index: String!
     "The nodes to start from, 1 to 1,000, as text. Write numbers as in JSON."
     start: [String!]!
