@@ -314,10 +314,7 @@ export const interval = optionType('duration', 'a duration from 1s to 1d', (valu
 
 const SECRET_LENGTH_MIN = 16;
 
-/**
- * A secret of at least 16 characters. Because of that minimum, a mistyped file name does not become
- * a guessable secret.
- */
+/** A secret. Short values are refused, because they are easy to guess, or are a file name given by mistake. */
 export const secret = optionType('secret', `at least ${SECRET_LENGTH_MIN} characters`, (value) =>
   value.length >= SECRET_LENGTH_MIN ? value : undefined,
 );

@@ -12,6 +12,7 @@ export class SwallowedRows {
   /** The warning about the first cell that seems to enclose rows. */
   warning: string | undefined;
   readonly #separator: string;
+  /** The number of cells in the first row, without and with its trailing empty cells. */
   readonly #widthMin: number;
   readonly #widthMax: number;
   readonly #isQuoteStyleGiven: boolean;
@@ -27,6 +28,7 @@ export class SwallowedRows {
     if (this.#isQuoteStyleGiven || this.warning !== undefined) return;
     if (!cells.some((cell) => /[\r\n]/.test(cell))) return;
     const widthMax = Math.max(this.#widthMax, cells.length);
+    // Split the row again as if it had no quotes. A line as wide as the first row looks like a row.
     const rows = cells
       .join(this.#separator)
       .split(/[\r\n]+/, LINES_EXAMINED_MAX)

@@ -3,8 +3,8 @@
  * other nodes' answers.
  *
  * An empty disk may have replaced one that took part in the cluster. The votes and acknowledgements of that disk are then
- * forgotten (RethinkDB 2.2.3). So an empty disk votes only when it is certain that no other disk ever acknowledged
- * anything under its id:
+ * forgotten, which can split the cluster (a bug of RethinkDB 2.2.3). So an empty disk votes only if no other disk ever
+ * acknowledged anything under its id. Any one of these conditions proves that:
  *
  *   - Every other initial member says that its disk is empty too. They found the cluster together, and each keeps the
  *     list of the founders' disks for ever. Other known nodes are asked as well: a cluster can outlive all of its founders' disks.
@@ -16,8 +16,8 @@
  * Any other disk waits until the missing answers arrive, or until it is added as a member.
  *
  * A disk that has taken part rejoins without asking, because every decision that it accepts needs a
- * majority of its own cluster. There is one exception (`decideRejoin`). A founder asks first if its
- * cluster's founders differ from the configured nodes. That node may once have been started alone
+ * majority of its own cluster. There is one exception (`decideRejoin`). When the configured nodes
+ * differ from the founders, a founder asks them first. That founder may once have been started alone
  * by mistake, and would then be the majority of its own one-node cluster.
  */
 import type { MemberHello } from '@kvstore/contract';

@@ -41,7 +41,7 @@ import {
 } from '@kvstore/std';
 import { reverseWork, rowsWork } from './row-prices.ts';
 
-/** All rows of one key in one index. */
+/** Describes how one key is stored in one index: a row for each term, and possibly a reverse row. */
 export interface Row {
   /** At least one, distinct and ascending. Each is stored as a row. */
   readonly terms: readonly Uint8Array[];

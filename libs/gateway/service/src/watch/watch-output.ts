@@ -17,8 +17,8 @@ export interface WatchConnection {
 export interface WatchOutput {
   readonly connection: WatchConnection;
   /**
-   * How the protocol encodes events as messages. Undefined if the output queues revisions, and
-   * reserves the memory of its messages by itself.
+   * How the protocol encodes events as messages, which determines the memory to reserve for them.
+   * Undefined if the output queues revisions and reserves that memory itself.
    */
   readonly format: MessageFormat | undefined;
   /**

@@ -8,7 +8,7 @@
  * `point` is a `ReadPoint`.
  *
  *   build:          u8+namespace · u8+name · u16+definition · u64 ready at
- *   index-changes:  build · u16+first term · u16+end of terms · the query `changes`
+ *   index-changes:  build · u16+lower bound of terms · u16+upper bound · the query `changes`
  *     result:       u8 flag: the build exists · [the result of `changes`]
  *   index-terms:    build · point · u16 versions × (u16+key · u64 revision)
  *     result:       u8 flag: the build exists · [u32 versions × (u16 terms × u16+term)]

@@ -3,7 +3,8 @@
  *
  *   branch:    u16 compares × compare · u16 operations × operation, twice: then, else
  *   span:      u16+key · u8 is a range · [u16+end]
- *   compare:   span · u8 target · u8 relation · value: u32+bytes, lease: i64, others: integer
+ *   compare:   span · u8 target · u8 relation · operand
+ *   operand:   u32+bytes for a value, i64 for a lease, and an integer for other targets
  *   operation: u8 kind
  *     put      u16+key · u8 flags · [8: i64 lease] · u32+value · [16: uploaded]
  *     delete   span · u8 with previous

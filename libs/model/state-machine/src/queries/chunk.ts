@@ -3,7 +3,7 @@
  * readable revision has the value.
  *
  *   query:  u64 upload · u32 n
- *   result: u8 exists · then: u32+bytes
+ *   result: u8 exists · [u32+bytes, if the chunk exists]
  */
 import type { ByteReader, ByteWriter } from '@kvstore/std';
 import type { UploadTable } from '../upload-table.ts';

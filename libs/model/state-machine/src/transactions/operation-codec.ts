@@ -1,9 +1,13 @@
 /**
  * The format of the operations of a flat transaction, and the feature level that they need.
  *
- *   operation: u8 kind · u16+key · put, stamped put: content · extras · add: integer
- *              · uploaded put: content · extras · uploaded (`uploaded-values.ts`)
- *              · expiring add: integer · u64 ttl ms
+ *   operation: u8 kind · u16+key · the fields of its kind
+ *
+ *   put, stamped put:  content · extras
+ *   uploaded put:      content · extras · uploaded (`uploaded-values.ts`)
+ *   add:               integer
+ *   expiring add:      integer · u64 ttl ms
+ *   get, delete:       no fields
  */
 import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
 import {

@@ -1,7 +1,7 @@
 /**
- * Estimates the work of an entry without applying it, one key at a time. A member that cannot
- * finish an entry uses this to say how much memory it needs. The estimate affects no outcome, and
- * counts both branches of a transaction.
+ * Estimates the work of an entry without applying it, one key at a time. A member that crashed
+ * while applying an entry uses the estimate to report how much memory the entry needs. The estimate
+ * affects no outcome, and counts both branches of a transaction.
  */
 import { xxh32 } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';
