@@ -212,7 +212,7 @@ export function orderedStoreConformance<Store extends OrderedStore>(
       const scan = store.scan({ from: NOTHING })[Symbol.iterator]();
       scan.next();
       fill('c');
-      expect(() => scan.next()).toThrow('across a write');
+      expect(() => scan.next()).toThrow('after a write');
     });
 
     test('random writes agree with a sorted array', async () => {
@@ -303,8 +303,8 @@ export function replicaStoreConformance(
 
     test('an entry out of order is refused', () => {
       store.endEntry(positionAt(1), 0);
-      expect(() => store.endEntry(positionAt(1), 0)).toThrow('in the order of the log');
-      expect(() => store.endEntry(positionAt(3), 0)).toThrow('in the order of the log');
+      expect(() => store.endEntry(positionAt(1), 0)).toThrow('in log order');
+      expect(() => store.endEntry(positionAt(3), 0)).toThrow('in log order');
     });
 
     test('what was closed is there after a reopen, deletes included', async () => {
