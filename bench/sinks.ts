@@ -6,8 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'nats';
-import { eventually, NatsServer, realClock, realTimers } from '@kvstore/testing';
-import { freePort } from '../test/support/free-port.ts';
+import { eventually, freePort, NatsServer, realClock, realTimers } from '@kvstore/testing';
 import { restCaller } from './load/calls.ts';
 import type { Load } from './load/load.ts';
 import { runOpenLoop } from './load/open-loop.ts';

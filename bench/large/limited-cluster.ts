@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort } from '../../test/support/free-port.ts';
+import { freePort } from '@kvstore/testing';
 import type { Teardown } from '../teardown.ts';
 import { copySegments } from './copy-segments.ts';
 import { LimitedNode, type NodeOptions } from './limited-node.ts';

@@ -1,9 +1,8 @@
 /** A gateway and a backup service keep running while their store is lost and a new one is founded. */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually, NatsServer } from '@kvstore/testing';
+import { eventually, freePort, NatsServer } from '@kvstore/testing';
 import { kvstore } from '../support/stored/encrypted-data.ts';
-import { freePort } from '../support/free-port.ts';
 import { killLeftoverServices, ServiceProcess } from '../support/service-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

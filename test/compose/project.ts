@@ -2,8 +2,7 @@
 import { type ChildProcessWithoutNullStreams, execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { needs } from '@kvstore/testing';
-import { freePort } from '../support/free-port.ts';
+import { freePort, needs } from '@kvstore/testing';
 import { root } from '../support/node-process.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';

@@ -8,9 +8,8 @@ import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { eventually } from '@kvstore/testing';
+import { eventually, freePort } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
-import { freePort } from '../support/free-port.ts';
 
 const ETCD = process.env['ETCD_BIN'] ?? 'etcd';
 const PROGRAMS = [ETCD, 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'];

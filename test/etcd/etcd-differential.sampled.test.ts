@@ -6,10 +6,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { amount, type Dice, eventually, forSeeds } from '@kvstore/testing';
+import { amount, type Dice, eventually, forSeeds, freePort } from '@kvstore/testing';
 import { type EtcdAnswer, EtcdClient } from '../../apps/gateway/test-support/etcd-client.ts';
 import { EtcdRequests } from '../support/workloads/etcd-requests.ts';
-import { freePort } from '../support/free-port.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 

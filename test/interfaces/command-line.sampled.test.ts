@@ -3,12 +3,10 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { KvClient } from '@kvstore/client';
-import { longTest } from '@kvstore/testing';
-import { freePort } from '../support/free-port.ts';
+import { freePort, longTest } from '@kvstore/testing';
 import { largeValue, MIB } from '../support/workloads/large-value.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -198,10 +196,7 @@ test('every operation can be called, by its command and by its name', () => {
 });
 
 test('without a server one line says where it looked, at once', async () => {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const nobody = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  server.close();
+  const nobody = `127.0.0.1:${await freePort()}`;
   const begin = performance.now();
   const { code, out, notices } = kvstore(`get a --endpoints ${nobody}`);
   expect([code, out]).toEqual([4, '']);

@@ -1,8 +1,7 @@
 /** A region that loses its disks and is started with the same command, with the installed package. */
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
-import { freePort } from '../support/free-port.ts';
+import { eventually, freePort } from '@kvstore/testing';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';

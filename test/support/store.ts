@@ -2,8 +2,8 @@
  * A store that is empty at first, for the tests of what clients can do. They run against the one node of `npm start` and
  * against a cluster of each layout.
  */
+import { freePort } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters, type Layout, LAYOUTS } from './cluster-process.ts';
-import { freePort } from './free-port.ts';
 import { killLeftovers, NodeProcess } from './node-process.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 

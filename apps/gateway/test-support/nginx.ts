@@ -3,8 +3,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
-import { freePort } from '../../../test/support/free-port.ts';
+import { eventually, freePort } from '@kvstore/testing';
 import { everyCodeOf } from '../../../test/support/quick-start.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 

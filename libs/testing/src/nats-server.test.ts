@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { reservableRange } from '@kvstore/system/ports';
 import { NatsServer } from './nats-server.ts';
 import { needsNatsServer } from './requirements.ts';
 
@@ -19,6 +20,8 @@ test('a started server accepts clients, and comes back on the same port', async 
   const { socket, line } = await dial(server.port);
   expect(line).toMatch(/^INFO {.*"port":/);
   const { port, pid } = server;
+  // The kernel could give an ephemeral port to another socket while the server is down.
+  expect(port).toBeLessThan(reservableRange()[1]);
   const cut = once(socket, 'close');
   await server.kill();
   await cut;

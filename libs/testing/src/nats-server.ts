@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { assert } from '@kvstore/std';
+import { freePort } from './free-port.ts';
 import { needsNatsServer } from './requirements.ts';
 
 export interface NatsServerOptions {
@@ -29,7 +30,6 @@ export interface NatsServerOptions {
 
 const START_MS_MAX = 10_000;
 const LOG_LINES_KEPT = 20;
-const LISTENING = /Listening for client connections on .*:(\d+)$/;
 const READY = /Server is ready$/;
 
 const STOP_MS_MAX = 60_000;
@@ -37,22 +37,22 @@ const STOP_MS_MAX = 60_000;
 export class NatsServer {
   static readonly #started = new Set<NatsServer>();
 
+  readonly port: number;
   readonly directory: string;
   readonly #program = needsNatsServer();
   readonly #options: NatsServerOptions;
-  #port: number;
   #child: ChildProcess | undefined;
 
-  private constructor(options: NatsServerOptions) {
+  private constructor(options: NatsServerOptions, port: number) {
     this.#options = options;
-    this.#port = options.port ?? -1;
+    this.port = port;
     this.directory = options.directory ?? mkdtempSync(join(tmpdir(), 'nats-server-'));
     mkdirSync(this.directory, { recursive: true });
   }
 
   /** Resolves when the server accepts clients. If it does not, rejects with the end of its log. */
   static async start(options: NatsServerOptions = {}): Promise<NatsServer> {
-    const server = new NatsServer(options);
+    const server = new NatsServer(options, options.port ?? (await freePort()));
     NatsServer.#started.add(server);
     await server.#launch();
     return server;
@@ -62,12 +62,8 @@ export class NatsServer {
     await Promise.all([...NatsServer.#started].map((server) => server.end()));
   }
 
-  get port(): number {
-    return this.#port;
-  }
-
   get url(): string {
-    return `nats://127.0.0.1:${this.#port}`;
+    return `nats://127.0.0.1:${this.port}`;
   }
 
   get pid(): number {
@@ -132,7 +128,7 @@ export class NatsServer {
     });
     this.#child = child;
     try {
-      this.#port = await readyPort(child);
+      await untilReady(child);
     } catch (error) {
       child.kill('SIGKILL');
       throw error;
@@ -140,7 +136,7 @@ export class NatsServer {
   }
 
   #flags(): readonly string[] {
-    const flags = ['-a', '127.0.0.1', '-p', String(this.#port)];
+    const flags = ['-a', '127.0.0.1', '-p', String(this.port)];
     if (this.#options.jetstream === true) flags.push('-js', '-sd', this.directory);
     if (this.#options.config !== undefined) {
       const file = join(this.directory, 'nats.conf');
@@ -155,10 +151,9 @@ export class NatsServer {
  * Reads the log up to the line that says that the server is ready. The rest of the log is
  * discarded.
  */
-function readyPort(child: ChildProcess): Promise<number> {
+function untilReady(child: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     const log: string[] = [];
-    let port = 0;
     const fail = (why: string): void =>
       reject(new Error(`nats-server did not start: ${why}\n${log.join('\n')}`));
     const timer = setTimeout(() => fail(`not ready in ${START_MS_MAX} ms`), START_MS_MAX);
@@ -166,10 +161,9 @@ function readyPort(child: ChildProcess): Promise<number> {
     createInterface({ input: child.stderr }).on('line', (line) => {
       log.push(line);
       if (log.length > LOG_LINES_KEPT) log.shift();
-      port = Number(LISTENING.exec(line)?.[1] ?? port);
       if (!READY.test(line)) return;
       clearTimeout(timer);
-      resolve(port);
+      resolve();
     });
     child.once('error', (error) => fail(error.message));
     // Why `close`: unlike `exit`, it comes after the last line of the log.

@@ -12,7 +12,7 @@ import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { systemClock } from '@kvstore/lifecycle';
 import { openKeyring } from '@kvstore/process';
 import { assert, crash } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
+import { eventually, freePort } from '@kvstore/testing';
 import { Authority } from '../../support/certificates.ts';
 import {
   expectMarkers,
@@ -20,7 +20,6 @@ import {
   reseal,
   writeMarkers,
 } from '../../support/stored/encrypted-data.ts';
-import { freePort } from '../../support/free-port.ts';
 import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { hasVault, Vault } from '../../support/peers/vault.ts';

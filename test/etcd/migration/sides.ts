@@ -1,8 +1,8 @@
 /** A real etcd and a real node, which can be killed and started again at their addresses. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { freePort } from '@kvstore/testing';
 import { type EtcdAnswer, EtcdClient } from '../../../apps/gateway/test-support/etcd-client.ts';
-import { freePort } from '../../support/free-port.ts';
 import { NodeProcess, root } from '../../support/node-process.ts';
 import { ETCD, Program, stopPrograms } from '../programs/programs.ts';
 

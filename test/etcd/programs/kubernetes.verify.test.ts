@@ -1,10 +1,9 @@
 /** Kubernetes keeps its objects in KVStore. `KUBE_MINUTES` lets the controllers run for longer. */
 import { join } from 'node:path';
 import { setTimeout as passed } from 'node:timers/promises';
-import { eventually } from '@kvstore/testing';
+import { eventually, freePort } from '@kvstore/testing';
 import { ControlPlane } from '../../deploy/control-plane.ts';
 import type { Layout } from '../../support/cluster-process.ts';
-import { freePort } from '../../support/free-port.ts';
 import { NodeProcess } from '../../support/node-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Program, startCluster, stopPrograms, testWith } from './programs.ts';

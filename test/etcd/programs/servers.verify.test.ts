@@ -4,8 +4,8 @@ import { Resolver } from 'node:dns/promises';
 import { chmodSync, globSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
+import { freePort, freeUdpPort } from '@kvstore/testing';
 import { type ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
-import { freePort, freeUdpPort } from '../../support/free-port.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { Program, startCluster, stopPrograms, testWith } from './programs.ts';
 

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { freePort } from '../../support/free-port.ts';
+import { freePort } from '@kvstore/testing';
 import { root } from '../../support/node-process.ts';
 import type { Store } from '../../support/store.ts';
 import { testExamplesOf } from './examples.ts';

@@ -1,8 +1,7 @@
 /** Regions with a witness that do not serve until an operator steps in: what they say, and that the remedy works. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually, TcpProxy } from '@kvstore/testing';
-import { freePort } from '../../support/free-port.ts';
+import { eventually, freePort, TcpProxy } from '@kvstore/testing';
 import { killLeftovers } from '../../support/node-process.ts';
 import { startRegions } from '../../support/clusters/regions.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';

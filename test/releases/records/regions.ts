@@ -1,8 +1,7 @@
 /** The other regions of a released store: a partner for an active-active namespace, a standby, and a witness. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
-import { freePort } from '../../support/free-port.ts';
+import { eventually, freePort } from '@kvstore/testing';
 import { type NodeOptions, NodeProcess } from '../../support/node-process.ts';
 import { withoutFields } from './every-definition.ts';
 import { call, senderTo } from './every-record.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort } from '../free-port.ts';
+import { freePort } from '@kvstore/testing';
 
 /** The variables that turn the features on. Their files go into `folder`. */
 export async function optionalFeatures(folder: string): Promise<Record<string, string>> {

@@ -4,9 +4,8 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually, NatsServer } from '@kvstore/testing';
+import { eventually, freePort, NatsServer } from '@kvstore/testing';
 import type { Layout } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { type ServiceApp, ServiceProcess } from '../service-process.ts';
 
 interface Ports {

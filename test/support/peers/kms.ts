@@ -1,8 +1,7 @@
 /** moto, a server with the API of AWS KMS, on a free port. Requires `moto_server` on `PATH`. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { eventually } from '@kvstore/testing';
-import { freePort } from '../free-port.ts';
+import { eventually, freePort } from '@kvstore/testing';
 
 export const hasMoto = spawnSync('which', ['moto_server']).status === 0;
 

@@ -4,9 +4,8 @@ import { once } from 'node:events';
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
+import { eventually, freeUdpPort } from '@kvstore/testing';
 import { anyFreePorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
-import { freeUdpPort } from '../free-port.ts';
 import { Authority } from '../certificates.ts';
 
 export const hasRsyslog = spawnSync('rsyslogd', ['-v']).error === undefined;

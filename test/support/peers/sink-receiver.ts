@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Authority } from '@kvstore/tls/authority';
-import { freePort } from '../free-port.ts';
+import { freePort } from '@kvstore/testing';
 
 export interface Receiver {
   /** The receiver's entry in `sinks.destinations`, without the name. */

@@ -6,8 +6,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
-import { freePort } from '../free-port.ts';
+import { eventually, freePort } from '@kvstore/testing';
 import { codeOf } from '../quick-start.ts';
 
 export const hasVault = spawnSync('which', ['vault']).status === 0;

@@ -10,17 +10,10 @@
  *
  * A node or gateway that is added later gets the next free metrics ports, and keeps them until the
  * supervisor restarts.
- *
- * Free ports are taken from below the range of ephemeral ports: an outgoing connection could
- * otherwise take the port of a process that is down for a moment. For the same reason each port is
- * reserved, so that no other supervisor on this machine picks it.
  */
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { createServer, type Server } from 'node:net';
 import { randomInt } from 'node:crypto';
 import { hostPort } from '@kvstore/std';
-import { readProc } from '@kvstore/system';
+import { listenError, reservableRange, reserveFreePorts } from '@kvstore/system/ports';
 import type { ClusterOptions } from '../cli/arguments.ts';
 import { CommandError } from '../command-error.ts';
 
@@ -75,8 +68,6 @@ interface PortSeries {
 const LOOPBACK = '127.0.0.1';
 const ROUTE_OFFSET = 2_000;
 const PORT_MAX = 65_535;
-/** Browsers and `fetch` refuse to connect to some ports. The highest of them is 10080. */
-const FREE_PORT_MIN = 10_081;
 const LATER_TRIES_MAX = 100;
 
 /**
@@ -166,16 +157,13 @@ export async function laterMetricsPorts(
     const last = Math.min(first + LATER_TRIES_MAX, PORT_MAX);
     for (let port = first; found.length < count && port <= last; port++) {
       if (others.has(port)) continue;
-      const server = await tryListen(host, port);
-      if (typeof server === 'string') continue;
-      await close(server);
-      found.push(port);
+      if ((await listenError(host, port)) === undefined) found.push(port);
     }
   }
   return found.length === count ? found : anyFreePorts(count);
 }
 
-/** The ports stay reserved against other supervisors (see `claim`) until this process exits. */
+/** The ports stay reserved against other supervisors until this process exits. */
 export function anyFreePorts(count: number): Promise<readonly number[]> {
   return freePorts([{ base: 0, offsets: offsets(count) }], randomInt);
 }
@@ -320,82 +308,24 @@ async function bindError({
   flag,
   host,
 }: PortAssignment): Promise<string | undefined> {
-  const outcome = await tryListen(host, port);
-  if (typeof outcome !== 'string') {
-    await close(outcome);
-    return undefined;
-  }
-  if (outcome === 'EADDRINUSE') {
+  const code = await listenError(host, port);
+  if (code === undefined) return undefined;
+  if (code === 'EADDRINUSE') {
     return `port ${port} of ${process} is in use: stop the other process or choose another ${flag}`;
   }
-  return `${process} cannot listen on ${hostPort(host, port)} (${outcome}): check KVSTORE_HOST and ${flag}`;
+  return `${process} cannot listen on ${hostPort(host, port)} (${code}): check KVSTORE_HOST and ${flag}`;
 }
 
 /** Finds free ports for every series with base 0, avoiding the fixed ports of the other series. */
 async function freePorts(allSeries: readonly PortSeries[], random: Random): Promise<number[]> {
-  const low = FREE_PORT_MIN;
-  const high = firstEphemeralPort();
   const count = allSeries.reduce(
     (sum, series) => sum + (series.base === 0 ? series.offsets.length : 0),
     0,
   );
   const isRequested = (port: number): boolean =>
     allSeries.some(({ base, offsets }) => base !== 0 && offsets.includes(port - base));
-  const found: number[] = [];
-  // Give up after a few thousand tries, in case the machine has no free ports.
-  for (let tries = 0; found.length < count && tries < 5_000; tries++) {
-    const port = random(low, high);
-    // Claim the port before probing it, or the probe could collide with another supervisor's
-    // starting process.
-    if (isRequested(port) || !(await claim(port))) continue;
-    const server = await tryListen(LOOPBACK, port);
-    if (typeof server === 'string') continue;
-    await close(server);
-    found.push(port);
-  }
+  const found = await reserveFreePorts(count, { isExcluded: isRequested, random });
   if (found.length < count)
-    throw new CommandError(`cannot find ${count} free ports in ${low}..${high}`);
+    throw new CommandError(`cannot find ${count} free ports in ${reservableRange().join('..')}`);
   return found;
-}
-
-/**
- * Reserves a port against other supervisors, and returns false if it is already reserved. The
- * reservation binds the UDP port of the same number, which leaves the TCP port free. It lasts until
- * this process exits.
- */
-async function claim(port: number): Promise<boolean> {
-  const socket = createSocket('udp4').unref();
-  try {
-    await once(socket.bind({ address: LOOPBACK, port, exclusive: true }), 'listening');
-    return true;
-  } catch {
-    socket.close();
-    return false;
-  }
-}
-
-const FIRST_EPHEMERAL_DEFAULT = 32_768;
-
-function firstEphemeralPort(): number {
-  const range = readProc('sys/net/ipv4/ip_local_port_range')?.toString();
-  const first = Number(range?.split(/\s+/)[0]);
-  // A lower value would leave too few ports above `FREE_PORT_MIN`.
-  return first > 20_000 ? first : FIRST_EPHEMERAL_DEFAULT;
-}
-
-/** The listening server, or the code of the error. */
-async function tryListen(host: string, port: number): Promise<Server | string> {
-  const server = createServer();
-  server.listen({ host, port, exclusive: true });
-  try {
-    await once(server, 'listening');
-    return server;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code ?? 'unknown error';
-  }
-}
-
-async function close(server: Server): Promise<void> {
-  server.close();
-  await once(server, 'close');
 }

@@ -1,6 +1,7 @@
 /** Tests the commands of `npm run cluster` against a store that requires credentials. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { freePort } from '@kvstore/testing';
 import { AdminClient } from './admin-client.ts';
 
 let server: Server;
@@ -23,10 +24,7 @@ test.each([
 });
 
 test('commands wait for gateways that do not answer, because they may be starting', async () => {
-  const ended = createServer();
-  await new Promise<void>((resolve) => ended.listen(0, '127.0.0.1', resolve));
-  const http = `http://127.0.0.1:${(ended.address() as AddressInfo).port}`;
-  await new Promise((resolve) => ended.close(resolve));
+  const http = `http://127.0.0.1:${await freePort()}`;
   const client = new AdminClient([{ name: 'gateway-1', http, grpc: '' }]);
   await expect(client.list()).rejects.toMatchObject({
     code: 'UNAVAILABLE',

@@ -1,6 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { StartError } from '@kvstore/lifecycle';
 import { foldUsername } from '@kvstore/std';
+import { freePort } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import {
   GROUPS,
@@ -121,10 +122,7 @@ test('after StartTLS nothing is sent or trusted without TLS', async () => {
 });
 
 test('a server that is not there is unavailable, and no server is asked about an empty password', async () => {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
+  const port = await freePort();
   const login = LdapLogin.open({ url: `ldap://localhost:${port}`, userDn: USER_DN });
   expect(await login.check('ann', 'password')).toMatchObject({
     code: 'UNAVAILABLE',

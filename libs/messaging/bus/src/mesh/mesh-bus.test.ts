@@ -1,5 +1,5 @@
 import { type Bus, BusError } from '@kvstore/contract';
-import { busConformance, eventually } from '@kvstore/testing';
+import { busConformance, eventually, freePort } from '@kvstore/testing';
 import { JoinedBus } from '../joined-bus.ts';
 import type { LinkEndpoint } from '../links/dial-link.ts';
 import { HOST, identityOf, LANE } from '../links/links.test-support.ts';
@@ -32,9 +32,10 @@ afterEach(async () => {
 async function start(
   name: string,
   knows: readonly Process[] = [],
-  port = 0,
+  port?: number,
   onEvent: (event: LinkEvent) => void = () => undefined,
 ): Promise<Process> {
+  port ??= await freePort();
   const listener = await LinkListener.open({ identity: identityOf(name), host: HOST, port });
   const endpoint = { host: HOST, port: listener.port };
   const peers = new MeshPeers(name, new Map(knows.map((each) => [each.name, each.endpoint])));

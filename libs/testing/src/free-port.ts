@@ -1,14 +1,16 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
+import { assert } from '@kvstore/std';
+import { reserveFreePorts } from '@kvstore/system/ports';
 
 /**
  * A TCP port for a server that cannot choose its own, or that restarts on the same one. It is below the ephemeral
  * range, so the kernel gives it to no other socket, and no other test gets it while this process runs.
  */
 export async function freePort(): Promise<number> {
-  const [port] = await anyFreePorts(1);
-  return port!;
+  const [port] = await reserveFreePorts(1);
+  assert(port !== undefined, 'the machine must have a free port');
+  return port;
 }
 
 /** `freePort` cannot be used for UDP, because it reserves its port by binding it for UDP. */

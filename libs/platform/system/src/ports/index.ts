@@ -1,0 +1,1 @@
+export { listenError, reservableRange, reserveFreePorts } from './free-ports.ts';
