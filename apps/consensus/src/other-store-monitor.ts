@@ -130,6 +130,6 @@ function knowsAnotherDisk(
   node: NodeId,
   disk: string,
 ): boolean {
-  const knownDisk = admitted?.[node] ?? founders?.[node];
+  const knownDisk = new Map(Object.entries({ ...founders, ...admitted })).get(node);
   return removed.includes(node) || (knownDisk !== undefined && knownDisk !== disk);
 }

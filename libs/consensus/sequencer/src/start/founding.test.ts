@@ -71,6 +71,13 @@ describe('founding a cluster', () => {
       expect(decide([a, begun(founders)], [b, admitting])).toEqual({ kind: 'admitted', founders });
     });
 
+    test('may be named like a property of every object', () => {
+      const hellos = answers([a, begun(founders)]);
+      expect(decideFounding('constructor' as NodeId, 'D', voters, hellos).kind).toBe(
+        'not-a-member',
+      );
+    });
+
     test('does not begin under a name that another disk had, or that was removed', () => {
       for (const more of [{ admitted: { [d]: 'other' } }, { removed: [d] }]) {
         const member = { ...begun(founders), ...more };

@@ -89,7 +89,7 @@ function decideByMember(
   if (founders[self] === disk) return [{ kind: 'found', founders }];
   if (admitted[self] === disk) return [{ kind: 'admitted', founders }];
   if (removed.includes(self)) return [{ kind: 'name-is-taken', reporter, isRemoved: true }];
-  const isTaken = self in founders || self in admitted;
+  const isTaken = Object.hasOwn(founders, self) || Object.hasOwn(admitted, self);
   return [{ kind: isTaken ? 'name-is-taken' : 'not-a-member', reporter }];
 }
 
@@ -117,7 +117,8 @@ export function decideRejoin(
   const { disk, clusterId, founders = {} } = own;
   const others = initial.filter((node) => node !== self);
   const isAsConfigured =
-    Object.keys(founders).length === others.length + 1 && others.every((node) => node in founders);
+    Object.keys(founders).length === others.length + 1 &&
+    others.every((node) => Object.hasOwn(founders, node));
   // A disk that is no founder was admitted later, and is not checked. Its `initial` lists the
   // members at the time of its admission, which need not be the founders.
   if (isAsConfigured || founders[self] !== disk) return { kind: 'ours' };
