@@ -207,7 +207,7 @@ longTest()('interrupted between any two steps, nothing starts until it is run ag
     }
     if (steps > 0) {
       const { output } = await NodeProcess.startFails({ dataDir: directory.path });
-      expect(output).toMatch(/^kvstore: a recovery of .* was interrupted.*recover.*--yes\.\n$/);
+      expect(output).toMatch(/^kvstore: a recovery of .* was interrupted.*recover.*--yes\n$/);
       expect(await run({ isConfirmed: false })).toContain('interrupted');
     }
     await run();

@@ -18,7 +18,7 @@ export function unfinishedWorkIn(dataDir: string): StartError | undefined {
     return new StartError(
       'DATA_DIR_DAMAGED',
       `a recovery of ${dataDir} was interrupted`,
-      `Finish it: kvstore recover --data-dir ${shellWord(dataDir)} --yes.`,
+      `Finish it: kvstore recover --data-dir ${shellWord(dataDir)} --yes`,
     );
   }
   const unfinished = join(dataDir, RESTORING);
