@@ -39,8 +39,6 @@ interface Method {
   readonly body: boolean;
   /** The method, a space and the prefix of the target. */
   readonly start: Buffer;
-  /** The offset of the target within `start`. */
-  readonly targetAt: number;
 }
 
 const NO_FIELDS: readonly string[] = [];
@@ -78,7 +76,6 @@ export class HeadParser implements RequestHead {
       name,
       body,
       start: Buffer.from(`${name} ${own}`, 'latin1'),
-      targetAt: name.length + 1,
     }));
     this.#names = new FieldNames(fields);
     this.#headBytesMax = headBytesMax;
