@@ -17,7 +17,10 @@ import { ProtoReader, WireType } from './proto-reader.ts';
  * collect millions.
  */
 const ITEMS_MAX = 100_000;
-/** The limit for all text fields of a message, which handlers split, escape and parse. A batch with the longest keys and tags fits. */
+/**
+ * The limit for all text fields of a message, which handlers split, escape and parse. A batch with
+ * the longest keys fits. Maps are not counted: they hold only tags, which have their own limits.
+ */
 const TEXT_CHARS_MAX = 7 * 1024 * 1024;
 const NANOS_MAX = 999_999_999;
 const UINT32_MAX = 2 ** 32 - 1;
