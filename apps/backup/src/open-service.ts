@@ -179,7 +179,8 @@ export async function openService(
 
 /**
  * Opens a backup destination. For a folder, the file `mountFile` in the data directory records the
- * mount on which the folder lies.
+ * mount on which the folder lies. If that file system is later unmounted, the service can then
+ * refuse the empty mount point instead of writing backups into it.
  */
 async function openMonitoredTarget(
   settings: TargetSettings,

@@ -33,6 +33,8 @@ export async function serveInThread(): Promise<void> {
   // Resolved when the main thread allows the service to start its jobs.
   const beginSignal = Promise.withResolvers<void>();
   let service: BackupService | undefined;
+  // Besides `begin` and `stop`, the main thread sends two requests: `trouble` asks for the current
+  // error of the backup destination, and the remaining kind asks for this thread's metrics.
   main.on('message', (message: ToBackupThread | ToEveryThread) => {
     if (message.kind === 'begin') beginSignal.resolve();
     else if (message.kind === 'stop') start.shutdown.run('the node stops', 0).catch(crash);
@@ -58,6 +60,7 @@ export async function serveInThread(): Promise<void> {
       subjects: new Subjects(cluster, GROUP),
       frames,
     },
+    // This bus reaches only other processes. It is used to detect a process with the same name.
     outside: new PortBus(ports.outside),
     nodes,
     clusterId,

@@ -197,8 +197,10 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
  * The founders may all be gone, so the current members are taken from marks (the leader's periodic
  * announcements).
  *
- * A member of a replaced cluster may still answer. So unless `ownTag` identifies the cluster, this
- * function first waits up to `MARK_LISTEN_MS` for a mark, and prefers the cluster that sent it.
+ * If the cluster was founded again under the same name, a leftover member of the old cluster may
+ * still answer with the old id. `ownTag`, if given, says which cluster is the right one. Otherwise
+ * this function first waits up to `MARK_LISTEN_MS` for a mark, and prefers the cluster whose leader
+ * sent that mark.
  */
 async function clusterIdFrom(
   { lanes, subjects }: Pick<BackupOptions['connection'], 'lanes' | 'subjects'>,

@@ -32,6 +32,7 @@ export function startArchiver(options: ArchiveOptions): void {
   const { encryption } = options;
   const { connection } = lanes.data;
   const streams = { source: sequencer.archive, connection, cluster, group, frames };
+  // With encryption at rest, track which encryption keys the archive's streams use.
   const keys = keyring && new ArchiveKeys({ ...streams, keyring });
   const refreshKeys = (): void => void keys?.refresh().catch(onFatal);
   const archiver = new Archiver({

@@ -37,9 +37,9 @@ export class ConsensusControl {
   }
 
   /**
-   * Reports this member's identity. A starting member also announces its start here. `forgotten` in
-   * the reply is an earlier start that the caller's disk no longer records, which shows that the
-   * disk is an older copy.
+   * Reports this member's identity. A caller that is starting also announces its start, and members
+   * remember each other's starts. If this member remembers a start that the caller's disk does not
+   * record, the reply has that start in `forgotten`: the caller's disk is then an older copy.
    */
   async hello(request: HelloRequest): Promise<Hello | undefined> {
     const hello = this.self.hello(request);
@@ -49,10 +49,14 @@ export class ConsensusControl {
   }
 
   /**
-   * Returns the member's status. Optional fields of the request carry further operations: flushing
-   * the storages, encryption commands, clock synchronization, commit times for traces (`timesOf`),
-   * permission from `kvstore init` to found the cluster (`init`), and the gateways' reports on
-   * whether they require credentials (`protection`).
+   * Returns the member's status. Optional fields of the request ask for more:
+   *   - `featureLevel` reports the feature level that a gateway knows.
+   *   - `init` is the permission from `kvstore init` to found the cluster.
+   *   - `flushTo` makes the storages flush up to that log index.
+   *   - `encryption` is an encryption command.
+   *   - `clock` is the caller's clock, for clock synchronization.
+   *   - `timesOf` asks for the commit times of entries, for traces.
+   *   - `protection` reports whether a gateway requires credentials.
    */
   status(request: StatusRequest): ConsensusStatus {
     const { sequencer, usage, onFeatureLevel, plainTraffic } = this.consensus;

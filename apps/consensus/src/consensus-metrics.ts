@@ -224,7 +224,7 @@ function observeDurations(
     () => hour.tick(Date.now()),
   );
   return () => {
-    // `of` holds the increase of the counters above during the last minute.
+    // `of.electionsWon` is the number of elections won during the last minute.
     const { of, process } = window.growth();
     return { process, ...of, ...latencies(), minutes: hour.minutes };
   };

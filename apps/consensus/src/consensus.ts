@@ -57,8 +57,8 @@ interface Stores {
 
 const TOKEN_BYTES = 8;
 /**
- * A running consensus never replaces these files, so the directory check can pin them, and detect a
- * replacement from outside.
+ * A running consensus never replaces these files. So the check of the data directory pins them: it
+ * keeps each file open, and notices if something else puts a different file at that path.
  */
 const PINNED_FILES = ['hard-state', 'log/durable-mark'];
 
@@ -70,8 +70,8 @@ export class Consensus {
   readonly encryption: DataEncryption;
   readonly warnings = () => processWarnings(this.#logger, this.#context.keyring);
   /**
-   * Receives the feature level. This callback and `plainTraffic` are set if the process has
-   * connections to other processes.
+   * Called with the cluster's feature level. This callback and `plainTraffic` are set only if the
+   * process has connections to other processes.
    */
   onFeatureLevel: ((level: number) => void) | undefined;
   /** Lists the traffic that this process sends over the network without encryption. */
@@ -179,8 +179,8 @@ export class Consensus {
   async answerStart(start: DiskStart): Promise<StartMark | undefined> {
     const { clusterId } = this.#context.directory.identity;
     if (start.clusterId === clusterId) return answerStart(this.#stores.starts, start);
-    // The caller belongs to another cluster. If there is no sequencer yet to report that, the
-    // caller's next request will be reported.
+    // The caller belongs to another cluster, which the sequencer reports. If the sequencer does not
+    // exist yet, the report is left to a later request of that caller.
     if (clusterId !== undefined) this.#sequencer?.reportForeign(start.node);
     return undefined;
   }
@@ -297,11 +297,11 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
     }
     const hold = await openBackupHold(disk, directory);
     // The backup hold keeps log entries until a backup service has archived them. `wasHeld` is
-    // undefined if no hold state was ever saved. Treat that as "not held" if the log is empty, or
-    // if no backup service can exist.
-    //
-    // A service can be ruled out only on a single node without NATS, where it would have left a
-    // `backup` folder.
+    // undefined if no hold state was ever saved, and the sequencer then assumes that a backup
+    // service may exist. Replace undefined with false where no hold can be needed:
+    //   - The log is empty.
+    //   - This is a single node without NATS, and it has no `backup` folder. A backup service of
+    //     such a node would have created that folder.
     const mayHaveService =
       !isAlone || context.hasNats === true || existsSync(`${context.dataPath}/backup`);
     const mayBeHeld = log.recovered.last.index > 0 && mayHaveService;

@@ -1,7 +1,7 @@
 /**
- * Decides whether this member may take part in the cluster. It may in three cases: an earlier start
- * has decided so, it founds the cluster now with all other initial members, or an existing cluster
- * has admitted it.
+ * Decides whether this member may take part in the cluster. It may in three cases: its data
+ * directory already belongs to the cluster, it founds the cluster now with all other initial
+ * members, or an existing cluster has admitted it.
  *
  * Otherwise the member waits without a timeout, and reports why. Its name may have been used with
  * another disk, and voting too early could contradict that disk's votes and acknowledgements.
@@ -89,6 +89,9 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   let requireAllUntilMs = options.waitsForInit ? Infinity : clock.monotonicMs() + PEERS_WAIT_MS;
   for (;;) {
     const decision = await decide(options, clock.monotonicMs() < requireAllUntilMs ? known : nodes);
+    // The answers were enough for a decision, for example because a node has reported an existing
+    // cluster. Cancel the time limit, so that this member does not found a second cluster if that
+    // node later stops answering.
     if (decision.kind !== 'wait') {
       options.consensus.isAskingMembers = false;
       requireAllUntilMs = Infinity;
@@ -145,7 +148,10 @@ async function decide(
   return decideRejoin(node, identity, nodes, await askOthers(options, nodes));
 }
 
-/** The id of a `kvstore init` that still waits for its answer. */
+/**
+ * Returns the id of the running `kvstore init` command, or undefined if no such command has sent a
+ * request within `INIT_VALID_MS`.
+ */
 function runningInit({ consensus: { init }, context }: FoundingOptions): string | undefined {
   if (init === undefined) return undefined;
   return context.clock.monotonicMs() - init.atMs < INIT_VALID_MS ? init.id : undefined;

@@ -9,8 +9,9 @@
  *   2. An existing directory is encrypted only once the feature level reaches `ENCRYPTION_LEVEL`. A
  *      new one is encrypted from its first entry, because writes may arrive before the level rises,
  *      and no older version has to open it.
- *   3. Other processes read the archive, so it is never encrypted below that level. Archiving
- *      pauses while the level is unknown, and while it would copy an encrypted log into plain text.
+ *   3. Below that level, the archive is never encrypted, because other processes read it, and they
+ *      may run a version that cannot decrypt it. Archiving pauses while the level is unknown, and
+ *      while it would copy an encrypted log into plain text.
  *   4. A reseal removes no entry that a backup service may still need, unless the operator allows it.
  *
  * Consensus does not decode commands, so it asks the storages for the feature level until
@@ -72,9 +73,10 @@ export class LogEncryption implements SealedData {
   }
 
   /**
-   * Called before the first append. Resumes encryption in an encrypted directory. If this node is
-   * the cluster's only founder, a new directory is encrypted now too, because no other member can
-   * have a different master key.
+   * Called before the first append. Resumes encryption in an encrypted directory. A new directory
+   * normally stays unencrypted until the master key is known to be the cluster's (see
+   * `encryptIfNew`). A cluster's only founder need not wait, because no other member can have a
+   * different key.
    */
   async open(): Promise<void> {
     const { keyring, directory, node, nodes } = this.#context;
@@ -161,7 +163,8 @@ export class LogEncryption implements SealedData {
     this.archive?.wake();
     if (this.discardsUnarchived) sequencer.releaseBackupHold();
     // Keep the archive's old JetStream streams while the backup service is behind, because they may
-    // hold the only copy of compacted entries.
+    // hold the only copy of compacted entries. If `deleteStale` is given such a reason to keep the
+    // streams, it deletes nothing.
     const hold = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
     const archiveObstacle = await this.archive?.keys.deleteStale(hold);
     // Old log files are not rewritten, but removed by compaction. `staleUpTo` is the index up to
@@ -170,7 +173,8 @@ export class LogEncryption implements SealedData {
     const staleUpTo = await this.#log.encrypt();
     if (staleUpTo === 'none') return archiveObstacle;
     if (staleUpTo === 'new-segment') return 'its disk has no space for another segment';
-    // Compact the log up to there, even if less than its usual reserve of entries remains.
+    // Compact the log up to `staleUpTo`, even if less than its usual reserve of entries remains.
+    // The call returns a reader of the log that still needs those entries, if there is one.
     const blockingReader = sequencer.cutWithoutReserve(staleUpTo);
     const { leader } = sequencer.status();
     if (leader === undefined) return 'the cluster has no leader';

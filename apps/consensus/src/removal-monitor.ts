@@ -1,7 +1,8 @@
 /**
  * Detects that this member was removed, and reports it to the operator. A removed member no longer
- * receives the log, so while it has no leader, it polls the members that it knows, as a new node
- * does.
+ * receives the log, so it may never see the entry that removed it. While it has no leader, a member
+ * therefore asks the other members that it knows, with the same `hello` request that a new node
+ * sends.
  */
 import {
   type Bus,

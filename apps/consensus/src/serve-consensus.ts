@@ -36,9 +36,10 @@ import { logStartNotice } from './logging/start-logging.ts';
 const GROUP = 'g0';
 const ROLE = 'consensus';
 /**
- * Members remember each other's starts, in order to detect a data directory that was replaced by an
- * older copy. A running member renews its start record at this interval, so that any copy older
- * than the interval is detected.
+ * Each start of a member is recorded on its own disk and by the other members. If its data
+ * directory is replaced by an older copy, the copy lacks the latest record, and is detected by
+ * that. A copy made since the last start would go unnoticed, so a running member renews the record
+ * at this interval. Any copy older than the interval is then detected.
  */
 const RENEW_MS = 10 * 60_000;
 
@@ -174,7 +175,8 @@ export async function serveConsensus(
     subjects,
     process: self.process,
   };
-  // Announce this start, and wait until half of the other voters have answered (see `RENEW_MS`).
+  // Announce this start, and wait until half of the other voters have answered. Their answers show
+  // whether this data directory is an older copy (see `RENEW_MS`).
   await takePart({
     ...startOptions,
     configuration: lastConfigurationOf(logStore.recovered, foundersOf(context)),

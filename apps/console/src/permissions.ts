@@ -46,6 +46,11 @@ export function listablePrefixes(access: UserAccess): readonly string[] {
     .toSorted();
 }
 
+/**
+ * Returns the key patterns for which the user has the permission `needed`. A permission has the
+ * form `service:verb:pattern`. The pattern is a key, or a prefix followed by `*`. Without a
+ * pattern, the permission covers all keys.
+ */
 function keyPatternsFor({ permissions = [] }: UserAccess, needed: string): readonly string[] {
   return permissions.flatMap((permission) => {
     const [service, verb, ...keys] = permission.split(':');

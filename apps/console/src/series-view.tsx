@@ -27,6 +27,8 @@ export function SeriesView({
   session: Session;
   query: string;
 }) {
+  // A range of keys, not of time: the first namespace and the shortest prefix that the user's
+  // permissions (`standing`) allow listing.
   const defaultRange = firstRange(standing);
   const shown: PlotSettings = fieldsOf(query, {
     namespace: defaultRange.namespace,
@@ -106,6 +108,7 @@ interface SeriesPlotProps {
  * of values.
  */
 function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
+  // An empty `until` means that the range ends now, so poll for new samples.
   const everyMs = shown.until === '' ? POLL_MS : undefined;
   const { value, error } = useLoaded(() => load(kv, shown), [kv], everyMs);
   if (value === undefined) return <Problem of={error} />;

@@ -23,7 +23,8 @@ const LEVELS: Readonly<Record<string, string>> = {
 /**
  * The state to display. A pull sink waits for a client to read its changes, and the API reports it
  * as running even if no client does. Such a sink is shown as 'no reader' if the API adds a warning
- * (`detail`). If it merely has not been read, it is shown as 'holds history'.
+ * (`detail`). If there is no warning but no read is recorded either, it is shown as 'holds
+ * history': all it does is keep the unread changes from being dropped.
  */
 function stateOf({ state = '', destination, detail, read_at: readAt }: Sink): string {
   if (destination !== 'pull' || LEVELS[state] !== 'ok') return state;

@@ -45,7 +45,8 @@ export interface BackupDutyOptions {
 
 /**
  * How long to wait for the member that last ran the service to restart. That member is preferred,
- * because the same folder path may be a different disk on each node.
+ * because the backup folder may be on its local disk. Another node would not find the earlier
+ * backups under the same path.
  */
 const RESTART_GRACE_MS = 20_000;
 /**
@@ -147,9 +148,9 @@ export class BackupDuty {
 
   /**
    * Returns how long this node waits before starting the service, so that better candidates go
-   * first. `standby` lists the nodes that could run it, and `troubles` those that have a problem
-   * with their destination. A blocked node lets the standby nodes go first, and is then ranked by
-   * name among the nodes with a problem.
+   * first. The nodes that can run the service (`standby`) go first, in name order. The nodes that
+   * have a problem with their destination (`troubles`) follow, also in name order. This node
+   * belongs to the second group if `isBlocked` returns true.
    */
   #startDelayMs({ standby, troubles = [] }: BackupDuties): number {
     const { node, named, isBlocked } = this.#options;

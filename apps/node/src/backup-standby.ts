@@ -1,6 +1,6 @@
 /**
- * Checks the backup destinations of a standby node, so that a missing mount is noticed before the
- * node has to take over the backups.
+ * Checks the backup destinations from a node that is not running the backup service, but stands by
+ * to take it over. So a problem such as a missing mount is noticed before the takeover.
  */
 import type { DestinationProbe, Expectation } from '@kvstore/backup/standby-check';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -16,7 +16,11 @@ export interface BackupStandbyOptions {
 }
 
 interface Probes {
-  /** Reads from the cluster what the destinations are expected to contain. */
+  /**
+   * Reads from the cluster what the destinations are expected to contain. The result's `inUse` is
+   * the primary destination of the running backup service. Resolves to undefined if the cluster
+   * does not respond.
+   */
   readonly readExpectation: () => Promise<Expectation | undefined>;
   /** Checks the primary destination. */
   readonly first: DestinationProbe;

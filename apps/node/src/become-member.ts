@@ -26,8 +26,8 @@ export async function becomeMember(
     const role = isFailure(list)
       ? undefined
       : list.members.find((each) => each.node === node)?.role;
-    // Being listed is not enough: if this node has lost its disk, the listed voter is its former
-    // self, and the node takes no part in Raft. The consensus service logs that case.
+    // Being listed as a voter is not enough. A node that has lost its disk is still listed under
+    // its id, but takes no part in Raft. The consensus service logs that case.
     if (role === 'voter' && (await isParticipating(client, node))) {
       log.event('info', `${node} is a member of the cluster, and votes`);
       return isJoining ? 'joined' : 'member';

@@ -56,13 +56,14 @@ await runMain(async () => {
   monitorCertificates(metrics, log);
   // The bus within this process. `joinLanes` combines it with the lanes to the other nodes.
   const near = new MemoryBus();
+  // A subject is shared if several processes subscribe to it.
   const isShared = (subject: string): boolean => subjects.isShared(subject);
   const joinLanes = (side: MemoryBus): Lanes => ({
     data: new JoinedBus(side, lanes.data, isShared),
     control: new JoinedBus(side, lanes.control, isShared),
   });
-  // The lanes that the main thread uses through its ports. `withoutEcho` keeps its own messages
-  // from coming back to it.
+  // The lanes that the main thread uses through its message ports. `withoutEcho` keeps the main
+  // thread from receiving the messages that it has published itself.
   const mainThreadLanes = joinLanes(near.withoutEcho());
   servers.push(
     new PortServer(ports.data, mainThreadLanes.data),

@@ -1,11 +1,12 @@
 /**
- * Handles the `join` option on a node that is already a member: while some nodes are unreachable,
- * it asks each gateway in `join` for the nodes' addresses. The status lists addresses even without
- * a leader, so a cluster whose nodes have all moved can reconnect.
+ * Finds members whose addresses have changed. This runs on a node that is already a member and has
+ * the `join` option. While some nodes are unreachable, the node asks the gateways in `join` for the
+ * cluster's status. The status lists the nodes' addresses even without a leader, so a cluster whose
+ * nodes have all moved can reconnect.
  *
- * Startup does not wait for this, because a gateway may start later, or never. Reported addresses
- * are only tried in addition to the stored ones, and a link opens only to the expected node of this
- * cluster.
+ * Startup does not wait for this search, because a gateway may start later, or never. A wrong
+ * address does no harm: the stored addresses are still tried too, and a link opens only to the
+ * expected node of this cluster.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { LinkEndpoint } from '@kvstore/bus';

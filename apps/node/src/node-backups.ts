@@ -104,6 +104,7 @@ export class NodeBackups {
       isBlocked: () => isBlocking(this.#trouble),
       startService: () => {
         const host = { nodes: client.memberNames, clusterId: undefined, outside };
+        // With `mayEnd`, the process keeps running when the backup thread ends.
         this.#thread = new BackupThread(start, { ...context, ...host, mayEnd: true });
         this.#thread.begin().catch(crash);
         return this.#thread;
@@ -136,8 +137,8 @@ export class NodeBackups {
       await duty.review();
       await this.#askService();
       if (!duty.isRunning && client.notReady === undefined && !isStopped) {
-        // `others.node` is the node that runs the service. `checkIfDue` needs to know whether that
-        // node or this one has a problem. A `#trouble` that is an object is a problem.
+        // A standby checks its destinations periodically. Force that check to include a test write
+        // if this node has a problem, or if the node that runs the service (`others.node`) has one.
         const isRunnerFailing =
           others?.troubles?.some(({ node }) => node === others?.node) === true;
         standby

@@ -5,9 +5,10 @@
  *   1. Nothing is removed before this node is a voter, so the cluster never has fewer copies than
  *      before.
  *   2. A member that answers the leader is not removed.
- *   3. The option takes effect only during the run in which this node joined. The option may stay
- *      set, and at a later start that member may just be restarting, or may have swapped addresses
- *      with this one.
+ *   3. The option takes effect only during the run in which this node joined.
+ *
+ * Invariant 3 makes it safe to leave the option set. At a later start, a member that looks lost may
+ * only be restarting, or may have swapped addresses with this node.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';

@@ -66,8 +66,8 @@ export async function startNode(
     group: GROUP,
     folder: node,
     part: 'storage',
-    // Include this node, because a node that is added later is not on its own list of initial
-    // nodes.
+    // Include this node, because `initialNodes` omits it if it was added after the cluster was
+    // founded.
     nodes: [...new Set([...initialNodes(config), node])],
     secret: () => Promise.resolve(secret),
     localTag: consensus.localTag,
@@ -169,9 +169,11 @@ export async function startNode(
   shutdown.add('storage', () => stopReplica(replica, log));
   shutdown.add('client', async () => client.stop());
   shutdown.add('gateway', () => gateway.close());
-  // Become a member, then remove the `lost` member that this node replaces, if any. `auto` means
-  // the members that used to have this node's address. Becoming a member is needed even without the
-  // option `join`, because an earlier run may have exited before the node was added.
+  // The steps below make this node a member, and then remove the member that it replaces, if any.
+  // `lost` names that member, or is `auto` for the members that used to have this node's address.
+  //
+  // The steps do not depend on the option `join`. A node that is restarted without `join` may still
+  // have to be added, because its earlier run may have exited before that happened.
   const { replaceMember: lost } = config;
   if (lost === 'auto' && !hasPeers) {
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');

@@ -36,7 +36,10 @@ export interface KnownNodes {
   readonly addresses: ReadonlyMap<string, string>;
   /** The nodes to which this node currently has no link. */
   readonly unreached: readonly string[];
-  /** Names, other than this node's own, that members asked for when they dialed this node's address. */
+  /**
+   * The names of other nodes that members expected to find at this node's address. For example, a
+   * member dials a lost node, and reaches this node, which now has that address.
+   */
   readonly calledHere: readonly string[];
   /** The names of all current, former and prospective members. */
   readonly names: readonly string[];

@@ -1,8 +1,10 @@
 /**
- * Kills the process when its main thread hangs. Otherwise a leader would continue without its
- * storage and gateway, and nothing would replace it.
+ * Kills the process when its main thread hangs. The watchdog runs on the consensus thread, and
+ * pings the main thread, which runs the storage and the gateway. Without the watchdog, a node whose
+ * main thread hangs could remain the leader, because its consensus thread still sends heartbeats.
  *
- * The watchdog counts pings, not time: pausing the machine stops both threads, which is not a hang.
+ * The watchdog counts unanswered pings, not elapsed time. If the whole machine is paused, no pings
+ * are sent either, so the pause is not mistaken for a hang.
  */
 import type { Timer, Timers } from '@kvstore/std';
 

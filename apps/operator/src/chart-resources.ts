@@ -1,9 +1,10 @@
 /**
  * Reads and updates the Kubernetes objects that the Helm chart creates for one cluster.
  *
- * The roster (which node each pod runs) is stored in the ConfigMap from which pods read `peers`, so
- * one write updates both. Like the volumes, the ConfigMap outlives the KVStoreCluster, the custom
- * resource that describes the cluster.
+ * The roster says which node each pod runs. The pods read each other's addresses from the key
+ * `peers` of a ConfigMap. The roster is stored in the same ConfigMap, so one write updates both.
+ * Like the volumes, the ConfigMap outlives the KVStoreCluster, the custom resource that describes
+ * the cluster.
  *
  * The ConfigMap's key `nodes` lists the current members, and pods read it as `initial_cluster`. A
  * pod with an empty disk waits for all of them, so it cannot found a second cluster. This holds

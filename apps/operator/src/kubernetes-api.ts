@@ -89,11 +89,12 @@ export class KubernetesApi {
   }
 
   /**
-   * Deletes the pod if its disruption budget allows that. Rejects with `BudgetError` or
-   * `ConflictError`.
+   * Deletes the pod if its disruption budget allows that. Returns 'forbidden' if the operator lacks
+   * the permission to evict. Rejects with `BudgetError` or `ConflictError`.
    *
    * There is no precondition on `resourceVersion`, which changes with every update of the pod's
-   * status. Such a precondition would often fail, and Kubernetes charges the budget even then.
+   * status. Such a precondition would often fail, and Kubernetes would still count the failed
+   * eviction against the disruption budget.
    */
   async evict({ name, uid }: ObjectState): Promise<'evicted' | 'forbidden'> {
     try {

@@ -3,8 +3,9 @@
  *
  * The roster is the operator's stored state. It has one slot per pod, with the node that the pod
  * runs, the phase of any change in progress, and the uid of its volume claim. A replaced node goes
- * through the phases `leaving` (removed from the cluster), `clearing` (renamed, and its claim
- * deleted), `starting`, `joining` and `member`. A surplus node goes from `leaving` to `retiring`.
+ * through the phases `leaving` (removed from the cluster), `clearing` (the slot gets a new node
+ * name, and its claim is deleted), `starting`, `joining` and `member`. A surplus node goes from
+ * `leaving` to `retiring`.
  *
  * Invariants
  *   1. A member is removed before its pod, and its volume claim is deleted last.
@@ -135,8 +136,10 @@ function start(cluster: Cluster, replica: Replica): Step {
 
 function join(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, pod, member } = replica;
-  // Add the node even if it is no longer wanted, because an earlier request to add it may still be
-  // in flight. Once the node is added and removed, the cluster refuses its name for good.
+  // Add the node even if it is no longer wanted. An earlier request to add it may still be in
+  // flight, and could otherwise create a member after its pod is gone. Adding the node and then
+  // removing it makes that request harmless, because the cluster never accepts the name of a
+  // removed node again.
   if (member === undefined) {
     if (!pod?.isStarted) return waitForPod(cluster, replica, 'start');
     const ifRefused = withSlot(cluster.roster, ordinal, { ...slot, phase: 'leaving' });
@@ -188,8 +191,9 @@ function leave(cluster: Cluster, replica: Replica): Step {
  */
 function clear(cluster: Cluster, replica: Replica): Step {
   const { slot, pod, claim } = replica;
-  // The slot already has its new node name. Record the current claim as the one to delete. Any
-  // later claim must be kept, because it belongs to a pod that has read the new name.
+  // The slot has just received its new node name, and has no recorded claim. The current claim may
+  // hold the old node's data, so record it as the claim to delete. A claim that is created later
+  // must be kept, because its pod already runs under the new name.
   if (claim && slot.claim === undefined) return update(cluster, replica, { claim: claim.uid });
   // Clearing is done when a new claim has replaced the old one, or when both claim and pod are
   // gone.
@@ -306,6 +310,8 @@ function isSurplus({ spec, replicas }: Cluster, { ordinal }: Replica): boolean {
 }
 
 function needsReplacement({ spec }: Cluster, { slot, claim, member }: Replica): boolean {
+  // The node's data counts as lost if its claim is being deleted, or if the node is down and no
+  // longer has the recorded claim.
   const isLost = claim?.isDeleting === true || (claim?.uid !== slot.claim && !member?.isUp);
   return isLost || spec.replace?.includes(slot.node) === true;
 }

@@ -15,6 +15,7 @@ export interface Observation {
 export interface Spec {
   readonly statefulSet: string;
   readonly replicas: number;
+  /** The names of the nodes that the user wants replaced, for example because their data is lost. */
   readonly replace?: readonly string[];
 }
 
@@ -40,6 +41,7 @@ export interface PodState extends ObjectState {
   readonly isStarted: boolean;
   /** Whether the pod has been ready for `minReadySeconds`. */
   readonly isAvailable: boolean;
+  /** Whether the pod was created from an earlier template of the StatefulSet. */
   readonly isOutdated: boolean;
 }
 

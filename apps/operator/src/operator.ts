@@ -41,6 +41,11 @@ export class Operator {
     }
   }
 
+  /**
+   * Takes one step toward the spec, updates the resource's status, and returns the step. If a
+   * Kubernetes object has changed during the round, returns undefined or throws `ConflictError`.
+   * The next round then reads the new state.
+   */
   async #runRound(): Promise<Step | undefined> {
     const cluster = await this.#api.get<KvStoreCluster>('kvstoreclusters', this.#name);
     if (cluster === undefined) {

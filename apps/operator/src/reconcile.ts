@@ -98,7 +98,10 @@ export async function reconcile(
   }
 }
 
-/** Smaller clusters skip the can-stop check: they cannot spare any node, so they would never be upgraded. */
+/**
+ * A cluster with fewer voters than this skips the can-stop check. Stopping any voter costs such a
+ * cluster its majority, so the check would block every upgrade.
+ */
 const VOTERS_MIN = 3;
 
 async function checkCanStop(

@@ -105,6 +105,8 @@ export class RemoteStore implements Store {
    */
   async #membership(): Promise<Membership> {
     const { leader, members = [] } = (await this.#call('MemberList', {})).members ?? {};
+    // The newest log index that any member has now. A member counts as caught up if its log and its
+    // storage reach this index within `LAG_MS_MAX`.
     const index = Math.max(...members.map((each) => each.match_index ?? 0));
     let progress = await this.#progress(index);
     if (progress.caughtUp.length < progress.answering.length) {

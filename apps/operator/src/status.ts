@@ -26,6 +26,11 @@ interface Status {
   readonly conditions: readonly Condition[];
 }
 
+/**
+ * Builds the status after one round of reconciliation. `step` is what the operator has decided, and
+ * `seen` is what it has observed, if it got that far. `seen.store` is either the membership (kind
+ * `members`) or the reason why that could not be read (kind `wait`).
+ */
 export function statusOf(
   { metadata, spec, status: before }: KvStoreCluster,
   { step, seen }: Round,

@@ -1,4 +1,7 @@
-/** The copy of a node's storage, to which the rest of its log is applied. */
+/**
+ * Opens the copy that recovery makes of a surviving node's storage, so that the remaining entries
+ * of the node's log can be applied to the copy.
+ */
 import { systemClock, systemTimers, StartError } from '@kvstore/lifecycle';
 import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
@@ -20,6 +23,7 @@ const FAILING_MS_MAX = 3_000;
 
 interface StoreCopy {
   readonly root: string;
+  /** Names the cluster, group and node. Data with another label is refused. */
   readonly label: string;
   readonly folder: string;
   readonly keyring: Keyring | undefined;

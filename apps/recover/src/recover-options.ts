@@ -4,8 +4,9 @@ import type { Keyring } from '@kvstore/encryption';
 export interface RecoverOptions {
   /** An absolute path. */
   readonly dataDir: string;
-  /** The folder of the node, if there are several. */
+  /** The folder of the node to recover from. Needed if the data directory holds several nodes. */
   readonly from: string | undefined;
+  /** Whether to ignore the Raft log, as when it is damaged, and keep only the data of the storage. */
   readonly withoutLog: boolean;
   /**
    * Set by the user if the data is a copy, and the original store may have accepted writes after

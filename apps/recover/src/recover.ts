@@ -1,6 +1,8 @@
 /**
- * Makes a new single-node cluster from the data of one node. The new cluster is built from copies,
- * next to the old data, so the preview reports exactly what a confirmed run would do.
+ * Implements `kvstore recover`, which makes a new single-node cluster from the data of one
+ * surviving node. The new cluster is built from copies, next to the old data. A run with `--yes`
+ * then moves the result into place. A run without `--yes` does the same build and discards it, so
+ * its preview reports exactly what a confirmed run would do.
  */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -92,8 +94,9 @@ async function build(
       const end = { revision: machine.revision, logTime: machine.logTime };
       const voters = log === undefined ? founders : votersOf(log, survivor);
       const others = voters.filter((other) => other !== node).toSorted();
-      // No write can be missing if the data is current, the log was replayed, and this node was the
-      // only voter. Without recorded founders, the voters are not known for certain.
+      // `isWhole` means that no write can be missing: the data is current, the log was replayed,
+      // and this node was the only voter. The voters are known for certain only if the data
+      // directory records `founders`, the nodes that founded the cluster.
       const isWhole =
         !isOlderCopy && rest !== undefined && others.length === 0 && founders.length > 0;
       // Skip revisions and ids that the lost writes may have used, because clients may still hold

@@ -21,6 +21,7 @@ interface State {
   readonly logTime: LogTimeMs;
 }
 
+/** The findings of a recovery. `revision`, `logTime` and `position` describe the recovered state. */
 export interface Found extends State {
   readonly survivor: Survivor;
   /** The state of the storage before the log was applied. */
@@ -107,7 +108,8 @@ function logText(found: Found, rest: Applied | undefined): string {
 
 function missingText({ others, logTime, survivor, isWhole }: Found): string {
   if (isWhole) return 'nothing';
-  // Without recorded founders, an empty `others` may only mean that the other voters are unknown.
+  // An empty `others` proves that this node was the only voter only if its data records `founders`,
+  // the nodes that founded the cluster. Otherwise there may be unknown voters.
   const isAlone = others.length === 0 && survivor.founders.length > 0;
   if (isAlone) return `writes after ${timeText(logTime)}`;
   const who = others.length === 0 ? 'the other nodes' : others.join(', ');

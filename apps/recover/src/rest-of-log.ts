@@ -1,5 +1,6 @@
 /**
- * Applies the log entries that the storage of the same node has not applied yet.
+ * A step of `kvstore recover`, which makes a new cluster from the disk of one surviving member.
+ * Applies the entries of that member's log that its storage has not applied yet.
  *
  * All entries are applied, committed or not, because a replica does not store which entries are
  * committed. Any entry may have been acknowledged: this disk may have been part of a majority, and
@@ -21,7 +22,10 @@ const NO_ENTRY = new Uint8Array(0);
 
 export interface Applied {
   readonly entries: number;
-  /** The epoch of the archived log: it never decreases. */
+  /**
+   * The highest epoch (number of the archive's stream) found in the log's base and in the applied
+   * entries. Epochs must never decrease.
+   */
   readonly epoch: number;
 }
 

@@ -13,8 +13,8 @@ import { isNodeId, type NodeId } from '@kvstore/std';
 const PARTS = ['consensus', 'storage'];
 /**
  * Matches the files and folders that `kvstore recover` moves aside in addition to
- * `foldersWithData`. The secret is among them, so that processes with the old secret cannot talk to
- * the new cluster.
+ * `foldersWithData`. The secret's file is moved too, so that the new cluster gets a new secret, and
+ * processes of the old cluster cannot talk to it.
  */
 const CLUSTER_FILES = /^((node|nats)-\d+|cluster|cluster\.json|cluster-secret(-also)?)$/;
 /** Matches the folders that `kvstore recover` creates. */

@@ -1,6 +1,7 @@
 /**
- * Joins a cluster through a running node or gateway, and stores its reply: the cluster secret, and
- * the addresses of the other nodes in `<data>/<node>/peers.json`.
+ * Joins a cluster through a running node or gateway, and stores its reply, the invitation. An
+ * invitation has this node's name, the cluster secret and the addresses of the other nodes. The
+ * addresses go to `<data>/<node>/peers.json`.
  */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -28,9 +29,9 @@ const ROUTE = '/api/v1/admin/invitations';
 const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
 const FIRST_ANSWER_MS = 60_000;
 /**
- * The timeout for the invitation, counted from the first response. A standalone node must restart
- * as a cluster member before it can invite. That node must also raise its feature level, which the
- * session of a gateway that no longer runs can delay by a minute.
+ * The timeout for the invitation, counted from the first response. The timeout is long because a
+ * standalone node must restart as a cluster member and raise its feature level before it can
+ * invite. A session left by a stopped gateway can delay that rise by a minute.
  */
 const INVITATION_MS = 180_000;
 const PAUSE_MS = 500;
@@ -121,7 +122,8 @@ export async function tryToJoin(
     }),
   );
   endpoints.set(node, await linkEndpoint());
-  // Check again, because a restore may have finished during the request.
+  // Repeat the check of `checkJoin`, because a restore may have put data into the directory during
+  // the request.
   refuseOtherData(dataDir);
   mkdirSync(join(dataDir, node), { recursive: true, mode: 0o700 });
   if (config.clusterSecret === undefined) {

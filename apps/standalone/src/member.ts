@@ -20,8 +20,11 @@ export async function runMember(start: ServiceStart): Promise<StandaloneStart> {
   // `growAtExit` sets this variable. To grow is to convert a standalone node into the first member
   // of a cluster.
   if (process.env[GROW_VARIABLE] !== undefined) await tryToGrow(config, log);
+  // `data` is undefined if the directory is not that of a cluster member.
   let data = await nodeDataIn(dataDir);
   if (data === undefined) {
+    // `findStore` decides whether the node runs alone or joins a cluster, and returns undefined
+    // once the node has joined.
     const standaloneStart = await findStore(start);
     if (standaloneStart !== undefined) {
       warnOfPeers(start);
@@ -48,7 +51,10 @@ function warnOfPeers({ config, log }: ServiceStart): void {
   });
 }
 
-/** If this fails before the data is moved, nothing has changed, and the node continues standalone. */
+/**
+ * Converts this standalone node into the first member of a cluster. If the conversion fails before
+ * the data is moved, nothing has changed, and the node continues standalone.
+ */
 async function tryToGrow(config: Config, log: KvLogger): Promise<void> {
   try {
     await grow(config);

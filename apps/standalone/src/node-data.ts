@@ -23,7 +23,10 @@ export interface NodeData {
   readonly peers: readonly string[];
 }
 
-/** `dataDir` is absolute. */
+/**
+ * Reads the member's data in `dataDir`, an absolute path. Returns undefined if the directory holds
+ * a local cluster, a standalone node, or no node at all.
+ */
 export async function nodeDataIn(dataDir: string): Promise<NodeData | undefined> {
   if (existsSync(join(dataDir, 'cluster'))) return undefined;
   if (existsSync(join(dataDir, STANDALONE, 'identity.json'))) return undefined;
@@ -34,7 +37,10 @@ export async function nodeDataIn(dataDir: string): Promise<NodeData | undefined>
   return { node, cluster, founders: foundersIn(join(dataDir, node, 'consensus')), peers };
 }
 
-/** A directory that cannot be read is reported when the node opens it. */
+/**
+ * Lists the directory. Errors are ignored here, because they are reported later, when the node
+ * opens the directory.
+ */
 function namesIn(dataDir: string): readonly string[] {
   try {
     return readdirSync(dataDir);
@@ -43,7 +49,11 @@ function namesIn(dataDir: string): readonly string[] {
   }
 }
 
-/** Empty until the node has participated in a cluster. A damaged file is reported when the node opens it. */
+/**
+ * Returns the names of the cluster's founding members, or an empty list if the node has not been in
+ * a cluster yet. A damaged file is ignored here, because it is reported later, when the node opens
+ * it.
+ */
 function foundersIn(folder: string): readonly string[] {
   try {
     const text = readFileSync(join(folder, 'identity.json'), 'utf8');

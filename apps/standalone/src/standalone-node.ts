@@ -80,8 +80,9 @@ export async function startStandalone(
       `gateway_name has no effect on a single node: its gateway is ${GATEWAY}, also in audit records`,
     );
   }
-  // This node may be a cluster member that has lost its disk. The guard keeps an empty store from
-  // serving if a cluster dials this address.
+  // An empty node may really be a cluster member that has lost its disk. The other members would
+  // then keep dialing this address, and `standalone.calls` listens for them. If one dials, the
+  // guard keeps the empty store from serving.
   const guard = standalone.calls && new NewStoreGuard(start, standalone.calls);
   const context = await openNode(start);
   const metrics = new MetricRegistry();
@@ -132,7 +133,8 @@ export async function startStandalone(
     await untilReady(client);
     await regionOf(gateway.service).mirror?.follower.prepareEdge();
   }
-  // Answer the `kvstore init` that created this store, if any. That also frees the HTTP port.
+  // Answer the `kvstore init` that created this store, if any. The node was waiting for that
+  // command on the HTTP port, which is now freed for the gateway.
   await standalone.onFounded?.();
   await gateway.listen();
   shutdown.add('gateway', () => gateway.close().finally(() => consensus.close()));
@@ -279,7 +281,8 @@ async function startServices(
       'Keep this data directory: only it has the newest writes. Restore another data_dir from a copy or a backup.',
     );
   }
-  // Record that this node takes part. From now on, a missing log counts as damage.
+  // Record on disk that this node has begun to take part in Raft. On later starts, a missing log
+  // then counts as damage.
   await directory.markEstablished();
   // Start the client first, or it would miss the storage's first beacon (status broadcast), and
   // wait a second for the next one.

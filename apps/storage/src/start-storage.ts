@@ -59,6 +59,7 @@ export async function startStorage(start: ServiceStart): Promise<void> {
   shutdown.add('control', () => app.close());
   const replica = app.get<Replica>(REPLICA);
   observeStorage(metrics, replica, GROUP);
+  // For each component that writes to the disk, a function that returns its write error, if any.
   const writers = [() => replica.status().flushError];
   const { dataPath: path, probe } = context;
   monitorDisk({ path, probe, writers, metrics, log, shutdown });
@@ -66,6 +67,7 @@ export async function startStorage(start: ServiceStart): Promise<void> {
   monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
   await serveMetrics(metrics, config, shutdown);
 
+  // Throws if another storage process already runs under this node's name.
   await claimName(bus, frames, subjects, app.get<Self>(STORAGE_SELF));
   if (context.incarnation === 1) {
     log.event('info', 'the data directory of this storage is new', {

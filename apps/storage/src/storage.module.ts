@@ -50,7 +50,10 @@ export interface StorageOptions {
 
 interface OpenedReplica {
   readonly replica: Replica;
-  /** The interface through which encryption at rest inspects and re-encrypts the stored files. */
+  /**
+   * The interface through which encryption at rest inspects and re-encrypts the stored files.
+   * "Sealed" means encrypted here, and is unrelated to sealing a memtable.
+   */
   readonly sealed: SealedData;
 }
 
@@ -177,8 +180,8 @@ async function openReplica(
     replica = await openOrSetAside(open, store, nodes.length > 1);
     lockOutFirstRelease(context, replica);
     const manifest = join(dataPath, 'storage', group, 'manifest.db');
-    // From now on, the check of the data directory requires the manifest to exist while the replica
-    // is readable.
+    // From now on, the check of the data directory reports a fault if the manifest is missing while
+    // the replica is readable.
     context.directoryCheck?.require(manifest, () => replica?.isReadable === true);
     return { replica, sealed: new SealedStore(store, keyring, () => leftoversOf(context)) };
   } catch (error) {

@@ -20,8 +20,8 @@ const FORMAT = 1;
 const CRASHES_MIN = 2;
 /**
  * The estimated bytes of memory per byte of work. An entry's changes are in memory three times: in
- * a memtable, in the file being built from that memtable, and as garbage. The fourth byte allows
- * for caches, which grow with the memory limit.
+ * a memtable, in the file being built from that memtable, and as garbage. The factor is 4 instead
+ * of 3 to leave room for caches, which grow with the memory limit.
  */
 const MEMORY_PER_WORK = 4;
 const ADVICE_STEP_MIB = 256;
@@ -129,6 +129,10 @@ export class UnfinishedEntries implements EntryMonitor {
   }
 }
 
+/**
+ * Returns the cause and the remedy for the log message. `presentBytes` is the memory limit of the
+ * current process.
+ */
 function diagnosisOf({ work, memoryBytes, error }: Unfinished, presentBytes: number) {
   if (error !== undefined && work === 0) {
     return {
@@ -137,6 +141,8 @@ function diagnosisOf({ work, memoryBytes, error }: Unfinished, presentBytes: num
         'more memory will not help: keep the data directory, and fix the cause or report it as a bug',
     };
   }
+  // Advise the memory of the failed attempt plus the entry's estimated need, but at least twice the
+  // memory of that attempt.
   const neededBytes = memoryBytes + Math.max(memoryBytes, MEMORY_PER_WORK * work);
   const mib = Math.ceil(neededBytes / MIB / ADVICE_STEP_MIB) * ADVICE_STEP_MIB;
   return {

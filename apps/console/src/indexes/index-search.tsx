@@ -24,6 +24,8 @@ export function IndexSearch({ session, search, fields }: IndexSearchProps) {
   const [refreshCount, setRefreshCount] = useState(0);
   const find = (entered: Fields): void => {
     const link = viewLink('#indexes', { namespace, name, ...entered });
+    // Repeating the same search does not change the URL. Give `Matches` a new key instead, which
+    // makes it load again.
     if (link === location.hash) setRefreshCount(refreshCount + 1);
     location.hash = link;
   };

@@ -40,7 +40,11 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
   );
 }
 
-/** Ends both texts with a newline, so that appending a line does not mark the previous line as changed. */
+/**
+ * Ends both texts with a newline, so that appending a line does not mark the previous line as
+ * changed. If only one text lacks the final newline, both get one more, so that this difference
+ * still shows.
+ */
 function withFinalNewlines(from: string, to: string): [string, string] {
   const haveFinalNewlines = [from, to].every((text) => text === '' || text.endsWith('\n'));
   return haveFinalNewlines ? [from, to] : [from && `${from}\n`, to && `${to}\n`];

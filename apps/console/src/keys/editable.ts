@@ -126,8 +126,8 @@ export function replaceOptions({ opened, base }: Edit, ttl: string): PutOptions 
 
 /**
  * Whether the user must enter a TTL, because a write cannot keep the key's expiry. That happens if
- * the expiring key no longer exists. It also happens for the keys `.` and `..`, because `ttl:
- * 'keep'` works only on a route that has the key in its URL.
+ * the expiring key no longer exists. It also happens for the keys `.` and `..`, which cannot appear
+ * in a URL path: `ttl: 'keep'` works only on a route that has the key in its path.
  */
 export function needsTtl({ opened, base }: Edit): boolean {
   if (base === undefined) return Boolean(opened?.expiresAt ?? opened?.lease);

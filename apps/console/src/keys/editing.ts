@@ -2,7 +2,8 @@
  * The state of the key that is open in the editor, and the writes that change it.
  *
  * Invariant: every write and delete is conditional on the key still being what the user has seen.
- * After a conflict the draft stays, and the user is shown what saving would overwrite.
+ * If the key has changed meanwhile (a conflict), the unsaved edits (the draft) are kept, and the
+ * user is shown what saving would overwrite.
  */
 import { type Entry, KvError, type PutOptions } from '@kvstore/client';
 import { useMemo, useState } from 'preact/hooks';
@@ -50,6 +51,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
   // `entry` is the version that the user opened. `round` counts its reloads, so that dependent
   // views can reload too.
   const [{ entry, round }, setSeen] = useState({ ...first, round: 0 });
+  // The key as it was read again after a conflict. Undefined while there is no conflict.
   const [conflict, setConflict] = useState<Seen>();
   const action = useAction();
   const editable = useMemo(() => editableOf(entry), [entry]);

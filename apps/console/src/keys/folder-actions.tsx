@@ -23,8 +23,9 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   const [deleteCount, setDeleteCount] = useState<number>();
   const mayWrite = may(session.standing, 'kvstore:write');
   const parent = folderOf(prefix, separator);
-  // New keys go into the enclosing folder. A user may be allowed to write only a narrower prefix,
-  // such as `app/user-`, which is then used instead.
+  // `folder` is the prefix for new keys. If the page lists the prefix `app/user-`, new keys
+  // normally go into its folder `app/` (`parent`). For a user who may not write to that whole
+  // folder, they begin with `app/user-` instead.
   const folder = may(session.standing, 'kvstore:write', parent) ? parent : prefix;
   const runAndRefresh = (work: () => Promise<string>): void =>
     action.run(() => work().finally(onChanged));

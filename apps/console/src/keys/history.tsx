@@ -16,6 +16,11 @@ interface HistoryProps {
   readonly onRestore: ((version: Entry) => void) | undefined;
 }
 
+/**
+ * In the table, a title that begins with `#` marks a numeric column. An entry's `removed` is
+ * 'delete' or 'expire' if the key was removed at that revision, and is shown as "deleted" or
+ * "expired".
+ */
 export function History({ session, place, onRestore }: HistoryProps) {
   const firstPage = useLoaded(() => fetchVersions(session, place), []);
   const [allLoaded, setAllLoaded] = useState<Versions>();

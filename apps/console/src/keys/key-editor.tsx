@@ -61,6 +61,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
   const [confirmation, setConfirmation] = useState<Confirmation>();
   // `standing` is the store's `WhoAmI` reply, against which `may` checks the user's permissions.
   const mayWrite = may(session.standing, 'kvstore:write', place.key);
+  // The stored value as text, or undefined if the value cannot be edited as text.
   const stored = editable.kind === 'text' ? editable : undefined;
   const { hasSchema, violation } = useSchemaCheck(props, stored && mayWrite ? text : undefined);
   const language = hasSchema
@@ -70,6 +71,8 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
     () => stored && syntaxError(module, language, text),
     [language, text],
   );
+  // The user must enter a TTL if a save cannot keep the key's expiry, for example because the key
+  // has expired since it was opened.
   const isTtlNeeded = needsTtl({ opened: entry, base });
   const keepsExpiry = (base?.expiresAt ?? base?.lease) && !isTtlNeeded;
   const confirmThen = (answer: string, question: string, onConfirm: () => void): void =>

@@ -13,6 +13,7 @@ import { KeyEditor } from './key-editor.tsx';
 import { KeyList } from './key-list.tsx';
 
 export function KeysView({ session, query }: { session: Session; query: string }) {
+  // `standing` is the reply to `WhoAmI`: the user's roles and permissions.
   const { kv, standing } = session;
   const listable = listablePrefixes(standing);
   const defaultRange = { ...firstRange(standing), ...(listable.length > 1 && { prefix: '' }) };

@@ -15,6 +15,7 @@ const toUtc = (text = ''): string => new Date(text).toJSON() ?? text;
 
 export function RangePicker({ range, secondsMax = Infinity, onRange }: RangePickerProps) {
   const span = spanOf(range);
+  // An empty `until` means now, and an empty `from` means one period before the end.
   const isFixed = range.from !== '' || range.until !== '';
   const periods = [...PERIODS]
     .filter(([, seconds]) => seconds <= secondsMax)

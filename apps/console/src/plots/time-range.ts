@@ -1,6 +1,9 @@
 /** The time range of a plot. Durations are in seconds, and instants are Unix time. */
 
-/** A range as written in the URL. It ends at `until` or now, and begins at `from` or one `period` earlier. */
+/**
+ * A range as written in the URL. The range ends at `until`, or now if that is empty. It begins at
+ * `from`, or one `period` before the end if `from` is empty.
+ */
 export type TimeRange = Readonly<Record<'period' | 'from' | 'until', string>>;
 export type Span = readonly [from: number, until: number];
 
@@ -31,7 +34,10 @@ export function spanOf({ period, from, until }: TimeRange, nowMs = Date.now()): 
   return start < end ? [start, end] : new Error('"From" must be earlier than "Until".');
 }
 
-/** The times are in UTC, so that a link shows the same range in every time zone. */
+/**
+ * Converts a span to the fields of a URL. The times are in UTC, so that a link shows the same range
+ * in every time zone. The empty `period` is replaced by the default when the URL is read.
+ */
 export function rangeOf([from, until]: Span): TimeRange {
   const textOf = (second: number): string => new Date(second * 1_000).toISOString();
   return { period: '', from: textOf(Math.floor(from)), until: textOf(Math.ceil(until)) };

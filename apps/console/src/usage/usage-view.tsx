@@ -25,8 +25,12 @@ export function UsageView({
   session: Session;
   query: string;
 }) {
+  // `address` is the selected folder. `standing` is the reply of `WhoAmI`, which says what the user
+  // may access.
   const address = addressOf(query, firstRange(standing));
   const { namespace, prefix, separator } = address;
+  // The count is part of the section's `key`. Raising it remounts `Sizes`, which measures the same
+  // folder again.
   const [refreshCount, setRefreshCount] = useState(0);
   const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
   const measure = (fields: Readonly<Record<string, string>>): void => {

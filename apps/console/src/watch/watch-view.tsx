@@ -26,6 +26,7 @@ export function WatchView({
   const action = useAction();
   const start = async ({ namespace: given, prefix = '', after }: Fields): Promise<void> => {
     const namespace = given || 'default';
+    // A minimal listing returns the current revision, after which the watch starts by default.
     const { revision = 0 } = await kv.call('List', {
       namespace,
       prefix,
@@ -33,6 +34,7 @@ export function WatchView({
       keys_only: true,
     });
     const link = viewLink('#watch', { namespace, prefix, after: after || String(revision) });
+    // An unchanged URL would not restart the watch, so give `Changes` a new key.
     if (link === location.hash) setRestartCount(restartCount + 1);
     location.hash = link;
   };

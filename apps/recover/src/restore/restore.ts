@@ -44,9 +44,10 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
   if (created !== undefined) await sync(dirname(created));
   expectEmpty(dataDir);
   const unfinished = join(dataDir, RESTORING);
-  // No node starts while `restore.new` (`RESTORING`) exists. If an interrupted restore left that
-  // folder behind, remove it only when this restore succeeds. Otherwise a node could start with an
-  // empty store in place of the restored data.
+  // No node starts while `restore.new` (`RESTORING`) exists. A restore that fails normally removes
+  // that folder. But if an earlier, interrupted restore left the folder behind, it must stay until
+  // a restore succeeds. Otherwise a node could start with an empty store in place of the restored
+  // data.
   let mayRemove = !existsSync(unfinished);
   const root = join(unfinished, STANDALONE);
   const lock = acquireDirectoryLock(unfinished);

@@ -46,6 +46,8 @@ async function run(
   point: RestorePoint,
   nodeFlags: readonly string[],
 ): Promise<void> {
+  // The argument `false` skips the check that an encrypted store has a backup key. That check is
+  // for making backups.
   const destination = destinationOf(config, false);
   if (destination === undefined) {
     const remedy = 'Set backup_folder or backup_bucket to the value that the old cluster used.';
@@ -84,6 +86,10 @@ async function run(
   }
 }
 
+/**
+ * If backups are also copied to a second destination, extends the remedy of a `BackupError` with
+ * how to restore from there.
+ */
 function withCopyHint(
   error: unknown,
   { backupCopyFolder, backupCopyBucket }: Config & FeatureConfig,

@@ -41,8 +41,8 @@ export class ClusterCalls {
   readonly endpoint: LinkEndpoint;
   onCall: (call: Call) => void = () => undefined;
   /**
-   * Whether this node has a store of its own that is in use. Every handshake is refused, and the
-   * refusal then tells the caller that a different store runs at this address.
+   * Whether this node has a store of its own that is in use. Handshakes are refused either way. If
+   * true, the refusal tells the caller that a different store runs at this address.
    */
   hasStore = false;
   #listener: LinkListener | undefined;
@@ -60,7 +60,8 @@ export class ClusterCalls {
    */
   static async open(start: ServiceStart): Promise<ClusterCalls | undefined> {
     const { config, log, shutdown } = start;
-    // A node on a system-chosen port cannot be at the address of an earlier node.
+    // Port 0 lets the system choose a port, so this node cannot be at the address of a former
+    // member.
     if ((config.linkPort ?? config.httpPort) === 0) return undefined;
     try {
       const calls = new ClusterCalls(config, await ownEndpoint(config));

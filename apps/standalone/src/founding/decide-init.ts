@@ -19,7 +19,10 @@ export interface InitFacts {
    * one of their nodes here.
    */
   readonly isCalled: boolean;
-  /** True while the node has been listening too briefly to be sure that no member will dial it. */
+  /**
+   * True during the node's initial wait for members to dial it. Until that wait is over, a false
+   * `isCalled` does not rule out an existing cluster.
+   */
   readonly isListening: boolean;
   /** Set if a restore or a copy has put data into this node's directory since it started. */
   readonly lateData?: Reason | undefined;

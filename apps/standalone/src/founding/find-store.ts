@@ -42,8 +42,10 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   const dataDir = resolve(config.dataDir);
   const waitsForInit = config.waitForInit === 'true';
   const hasStore = existsSync(join(dataDir, STANDALONE, 'identity.json'));
-  // `checkJoin` rejects the option `join` on a node that has its own store. The node that received
-  // `kvstore init` is exempt, because it runs alone until the others join it.
+  // `checkJoin` rejects the option `join` on a node that has its own store. The founder, the node
+  // that received `kvstore init`, is exempt: it has `join` set like all the other nodes, but runs
+  // its own store until they join it. A node counts as the founder only if no node listed in `join`
+  // reports a store.
   const isFounder = hasStore && waitsForInit && !(await isStoreElsewhere(config));
   if (!isFounder) checkJoin(config);
   if (config.join !== undefined && !waitsForInit) {

@@ -41,8 +41,8 @@ export class NewStoreGuard {
   #isUnusedAtStop = false;
 
   /**
-   * Create the guard before the store is opened, so that the guard's shutdown step runs after the
-   * store has closed.
+   * Create the guard before the store is opened. Shutdown steps run in reverse order of
+   * registration, so the guard's step then runs after the store has closed.
    */
   constructor(start: ServiceStart, calls: ClusterCalls) {
     this.#start = start;
@@ -58,13 +58,14 @@ export class NewStoreGuard {
   /** Must be called after the storage has started, and before the gateway listens. */
   watchForCalls(storeUse: () => StoreUse, alarm: OtherStoreAlarm): void {
     this.#storeUse = storeUse;
-    // Check again at shutdown, because writes can be acknowledged until the gateway is closed.
+    // Check that the store is still unused at shutdown, because writes can be acknowledged until
+    // the gateway is closed.
     this.#start.shutdown.add('use of the store', async () => {
       this.#isUnusedAtStop = this.#isYielding && storeUse() === 'unused';
     });
     this.#calls.onCall = (call) => {
-      // With `hasStore`, the refused handshake tells the caller that a different store runs at this
-      // address.
+      // The handshake of a call is refused. If `hasStore` is set, the refusal tells the caller that
+      // a different store runs at this address.
       this.#calls.hasStore = storeUse() === 'used';
       if (this.#calls.hasStore) alarm.raise(describeCall(call));
       else if (storeUse() === 'unused') this.#yieldToCluster(call);

@@ -1,7 +1,9 @@
 /**
- * Sets an unused store aside when a cluster turns out to expect a member at this address. The
- * folder is renamed, not deleted. While the folder exists, the node does not create a store by
- * itself, even if the cluster's members are down.
+ * Handles a node that has created a store of its own, and then learns that a cluster expects a
+ * member at its address. If the store is still unused, its folder is renamed, not deleted.
+ *
+ * The renamed folder also serves as a marker. While it exists, the node does not create a store of
+ * its own again, even if the cluster's members are down.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

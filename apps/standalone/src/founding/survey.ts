@@ -5,11 +5,17 @@ import { refusedWith } from '../accept-invitation.ts';
 
 /** A node without a store answers every request with a problem document that includes these fields. */
 export type WaitingNode = {
-  /** A random id of this process, by which a node recognizes itself in `join`. */
+  /**
+   * A random id of the answering process. The `join` option may list the asking node itself, which
+   * recognizes its own answer by this id.
+   */
   readonly process: string;
   /** Whether the node is carrying out `kvstore init`. */
   readonly founding: boolean;
-  /** Whether data has arrived, or is arriving, in the node's directory. */
+  /**
+   * Whether data has been, or is being, restored or copied into the node's directory while the node
+   * waits.
+   */
   readonly has_data?: boolean;
 };
 

@@ -45,7 +45,12 @@ class StoreWait {
   /** Detects data that a restore or a copy puts into the directory during the wait. */
   readonly #lateData: LateData;
   readonly #processId = randomUUID();
+  /** Resolves when `kvstore init` has decided that this node creates the store, which ends the wait. */
   readonly #initApproved = Promise.withResolvers<true>();
+  /**
+   * The answer to `kvstore init`. Resolves when the caller reports through `OnFounded` that the
+   * store is durable.
+   */
   readonly #founded = Promise.withResolvers<InitResult>();
   /** The `kvstore init` in progress. It stays set once it has succeeded. */
   #init: Promise<InitResult> | undefined;
@@ -143,6 +148,10 @@ class StoreWait {
     }
   }
 
+  /**
+   * The failure with which requests are refused during the wait. Its `waiting_node` field reports
+   * this node's state to other nodes that poll it.
+   */
   #refusal(): Failure {
     const founding = this.#init !== undefined;
     // Skip the check while founding, because the new files are then this node's own.

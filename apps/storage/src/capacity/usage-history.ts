@@ -3,8 +3,8 @@
  *
  *   {"format": 1, "days": [{"at_ms": …, "disk_bytes": …, "peak_rate": …}]}
  *
- * Nothing but projections depends on it. A file that cannot be read is logged, and the history
- * starts over.
+ * The file is used only to project future usage. A file that cannot be read is logged, and the
+ * history starts over.
  */
 import { readFile } from 'node:fs/promises';
 import { replaceFile } from '@kvstore/files';
@@ -53,8 +53,8 @@ export class UsageHistory {
   }
 
   /**
-   * Records a measurement. Days after `now` are kept, because the clock may have been set back.
-   * Projections ignore those days.
+   * Records the measurement `now` for its day. If the clock was set back, the history may already
+   * have later days. Those days are kept, but projections ignore them.
    */
   record(now: Day): void {
     const dayOf = ({ atMs }: Day): number => Math.floor(atMs / DAY_MS);

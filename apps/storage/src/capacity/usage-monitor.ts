@@ -37,6 +37,8 @@ export class UsageMonitor {
     const { replica } = options;
     this.#options = options;
     this.#history = history;
+    // Returns running totals. `recentCommands` counts the commands that were applied within a
+    // minute of their timestamp, so a replay of the log does not count as load.
     const counters = () => {
       const { blockCache, compaction } = replica.storeStatistics;
       const { user, system } = process.threadCpuUsage();
