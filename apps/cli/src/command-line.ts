@@ -34,6 +34,8 @@ export async function runCommandLine(
       return await runClientCommand(command, [...options, ...rest]);
     }
     const [option] = options;
+    // `own` is set if the command runs a service, or is `completion`. Such commands do not take the
+    // client options that may precede a command, such as `--endpoints`.
     const own = [...services.map(({ name }) => name), 'completion'].find(
       (each) => each === words[0],
     );

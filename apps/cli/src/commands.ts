@@ -46,6 +46,8 @@ function service(name: string, app: string): Command {
       // The service parses `process.argv` itself, and shows the program name in its help.
       process.argv.splice(1, Infinity, `kvstore ${name}`, ...words);
       markCalledByKvstore(process.env);
+      // npm and npx run the program under a shell that forwards no signals, so shut down when that
+      // shell exits.
       exitWithShell(process);
       ignoreOutputErrors();
       const program = new URL(`../../../dist/${app}/main.js`, import.meta.url);

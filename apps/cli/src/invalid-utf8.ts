@@ -20,8 +20,9 @@ export function refuseInvalidUtf8(line: readonly string[]): void {
 }
 
 /**
- * Invalid UTF-8 is also replaced in the variables that a program inherits. This is only a warning,
- * because the program may not need them.
+ * Warns of environment variables with invalid UTF-8, because a child program that the command
+ * starts inherits them with U+FFFD in place of those bytes. This is only a warning, because the
+ * child may not need these variables.
  */
 export function warnOfInvalidVariables(): void {
   const names = Object.keys(process.env).filter((name) => process.env[name]?.includes('\ufffd'));

@@ -22,7 +22,10 @@ export interface ClientCommand {
   readonly name: string;
   /** The arguments after the command name: `KEY [BY]`, `KEY…`, `NAME -- COMMAND`. */
   readonly usage: string;
-  /** The API operations that the command calls. The first operation's comment is the default help text. */
+  /**
+   * The API operations that the command calls. The help text defaults to the comment on the first
+   * operation in the API's declaration (see `commentOf`).
+   */
   readonly operations: readonly ApiOperation[];
   readonly summary?: string;
   readonly details?: string;

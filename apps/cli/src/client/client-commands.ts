@@ -53,7 +53,10 @@ const dedicatedCommands: readonly ClientCommand[] = [
   ...activeCommands,
 ];
 
-/** Built lazily, because most invocations do not need the generated commands. */
+/**
+ * One generated command for each API operation that no dedicated command covers. Built lazily,
+ * because most invocations do not need them.
+ */
 let generatedCommands: readonly ClientCommand[] | undefined;
 
 export function allClientCommands(): readonly ClientCommand[] {

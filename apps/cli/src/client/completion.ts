@@ -70,6 +70,10 @@ export async function completion(
   process.stdout.write(script);
 }
 
+/**
+ * Returns the candidates for the last word of `line`, which is still being typed. `names` lists all
+ * commands. A name is one word, or a group and a verb, such as `backup list`.
+ */
 async function wordsFor(
   line: readonly string[],
   names: readonly string[],

@@ -138,7 +138,8 @@ export function yamlOf(options: object): string {
 
 /**
  * Returns a node's `initial_cluster`. Founding nodes always get the list of founders. A node added
- * later gets all other nodes, but never itself.
+ * later gets all other nodes, but never itself: a node that is in its own list acts as a founder,
+ * instead of waiting to be added.
  */
 function initialClusterOf(node: string, { founders, nodes }: Machines): readonly string[] {
   return founders.includes(node) ? founders : Object.keys(nodes).filter((each) => each !== node);

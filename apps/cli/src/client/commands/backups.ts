@@ -71,8 +71,9 @@ const backupNow: ClientCommand = {
       before = await fetchBackups(session);
     }
     if (before.entries.length === 0 && before.trouble?.code === 'TARGET_UNREACHABLE') {
-      // The new backup is recognised by an id that was not listed before. The listing has failed,
-      // so an old backup would be mistaken for the new one.
+      // The existing backups could not be listed, so give up. The new backup is recognised by an id
+      // that was not listed before, and with an empty list any old backup would pass for the new
+      // one.
       throw errorOf(before.trouble);
     }
     const known = new Set(before.entries.map(({ id }) => id));
@@ -199,9 +200,9 @@ async function verifyAll(session: Session): Promise<void> {
 }
 
 /**
- * A failed verification starts a repair, which clears the error, possibly before a poll has seen
- * it. So if a repair ran between the two health readings, this function returns the repaired damage
- * as the error.
+ * Returns an error that describes the damage, if a repair ran between the two health readings. A
+ * failed verification starts a repair, and the repair clears the verification's error. If that
+ * happens between two polls, the repair is the only sign of the failure.
  */
 function repairSince(before: Backups['health'], after: Backups['health']): Backups['trouble'] {
   if (!after?.repaired || after.repaired_at === before?.repaired_at) return undefined;

@@ -87,8 +87,8 @@ const call: ClientCommand = {
 };
 
 /**
- * A put without a value is valid, but rarely intended. The store has already validated the shape of
- * the request.
+ * Warns of each put without a value, which is valid but rarely intended. The casts are safe,
+ * because the store has already accepted the request.
  */
 function warnOfEmptyPuts(request: object): void {
   const lists = {
@@ -112,6 +112,8 @@ function warnOfEmptyPuts(request: object): void {
  */
 function checkRequest(name: ApiOperation, request: object, given: Arguments): void {
   const namespace = given.text('namespace');
+  // `takesNamespace` is true for `Restore`, but its request has `only_namespace` instead of a
+  // `namespace` field.
   if (namespace !== undefined && (!takesNamespace(name) || name === 'Restore')) {
     throw new UsageError(`--namespace has no effect: ${name} has no namespace field`);
   }

@@ -12,6 +12,8 @@ export const init: ClientCommand = {
   usage: '',
   operations: ['Init'],
   async run({ kv, output }) {
+    // `members` is the number of members that the new store will have. It is set only if nodes have
+    // yet to join.
     const { founded = false, members } = await kv.call('Init', {});
     if (members !== undefined && !(await waitForVoters(kv, members))) {
       notice(

@@ -65,8 +65,9 @@ const get: ClientCommand = {
     const found = entries.filter((entry) => entry !== undefined);
     const [first] = found;
     if (given.words.length === 1 && first && !output.isJson) {
-      // Stream the value if it is large, because the reply has omitted it, or if it is compressed,
-      // because it must be decoded. `plainParts` handles both cases.
+      // Two kinds of value cannot be printed straight from the reply: a large value, which the
+      // reply omits, and a compressed value, which must be decoded. `plainParts` streams both
+      // kinds.
       const isPlain = first.hasValue && first.contentEncoding === undefined;
       await (isPlain ? output.value(first.bytes()) : output.valueInParts(plainParts(first)));
     } else await output.rows(found.map((entry) => rowOf(entry, output)));

@@ -1,6 +1,6 @@
 /**
  * Produces the lines of `mirror export`, which prints the last writes of a demoted region. Such a
- * region serves only past revisions, so every read here names one.
+ * region serves only past revisions, so every read here specifies a revision.
  */
 import { type KvClient, KvError, type ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
@@ -14,6 +14,7 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
   for (let after = String(from - 1), more = true; more;) {
     const page = await kv.call('Changes', { after }).catch(explainCompaction);
     for (const change of page.changes ?? []) {
+      // Skip leased keys, which are never copied to another region.
       if (!change.lease)
         yield await withValue(kv, change, after).catch((error: unknown) =>
           withoutValue(change, error),

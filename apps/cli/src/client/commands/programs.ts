@@ -11,8 +11,8 @@ import { durationOf, secondsOf } from '../session.ts';
 import { plainBytes } from '../values.ts';
 
 /**
- * Imported lazily: most commands start no program, and loading this module takes as long as a whole
- * command.
+ * Imports `run-program.ts` lazily: most commands start no program, and loading that module takes as
+ * long as a whole command.
  */
 export async function runProgram(
   program: readonly string[],

@@ -52,8 +52,9 @@ const exportKeys: ClientCommand = {
     const readOptions = revision === undefined ? {} : { revision };
     const checkedKeys = new Set<string>();
     // Throws if the stored key is not valid UTF-8. A listing replaces invalid bytes with U+FFFD,
-    // but a valid key may contain that character too. Bytes were replaced if no key of the listed
-    // name exists, or if the name is listed twice.
+    // but a valid key may contain that character too. To tell the two apart, read the key by its
+    // listed name: only a valid key is found. A name that is listed twice fails too, because at
+    // most one of the two keys can really have that name.
     const checkName = async (key: string): Promise<void> => {
       if (checkedKeys.has(key) || (await kv.get(key, readOptions)) === undefined)
         throw invalidUtf8Error(key);

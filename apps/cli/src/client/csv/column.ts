@@ -56,11 +56,16 @@ export class Column {
   readonly decimals: DecimalMarkDetector;
   readonly #header: Row;
   readonly #options: CellOptions;
+  /** True if the type was passed to the constructor, and so is not detected from the cells. */
   readonly #isTypeGiven: boolean;
   #type: ColumnType | undefined;
   /** A column has one unit: 5 g and 5 kg must not become the same number. */
   #unit: string | undefined;
   #hasNumbers = false;
+  /**
+   * Whether some unquoted cell holds text, as opposed to a number or a marker for a missing value.
+   * Such a cell suggests that the program that wrote the file does not quote text.
+   */
   #hasUnquotedText = false;
   #firstText: Example | undefined;
   #firstEscape: Example | undefined;
@@ -162,9 +167,12 @@ export class Column {
   }
 
   /**
-   * A cell such as `1,2` may be a list rather than a number with a decimal comma. `withPoints` is
-   * another column that uses decimal points. If there is one, the file is inconsistent, and this
-   * method throws `Unreadable`. Otherwise it returns a warning if commas also separate the cells.
+   * Checks a column that was detected as numbers with decimal commas, because a cell such as `1,2`
+   * may really be a list.
+   *
+   * `withPoints` is another column of the file that uses decimal points, if there is one. The file
+   * would then mix two decimal marks, so this method throws `Unreadable`. Without such a column,
+   * the method returns a warning if the file's separator is also a comma.
    */
   checkCommas(withPoints: Column | undefined): string | undefined {
     if (this.#firstComma === undefined || !this.hasDecimalMark('comma')) return undefined;
@@ -200,6 +208,7 @@ export class Column {
     return this.#options.missing?.includes(cell) === true ? '' : cell;
   }
 
+  /** Whether the cell is numerically equal to one of the `missing` markers, as `-999.0` is to `-999`. */
   #isMissingNumber(cell: string): boolean {
     const { missing } = this.#options;
     return (

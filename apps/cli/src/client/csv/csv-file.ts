@@ -1,7 +1,7 @@
 /**
  * Reads the rows of a CSV file, a chunk at a time. The start of the file can be previewed with each
- * candidate separator, so that the caller can find the table. Empty rows are skipped, and spaces
- * outside of quotes are trimmed.
+ * candidate separator, so that the caller can detect the separator and the line on which the table
+ * begins. Empty rows are skipped, and spaces outside of quotes are trimmed.
  */
 import { Limits } from '@kvstore/contract';
 import { CsvError, type Options, parse } from 'csv-parse';
@@ -225,8 +225,9 @@ export function widthOf({ cells }: Row): number {
 }
 
 /**
- * Throws `Unreadable` if the row's cell count differs from that of `first`, because cells are then
- * missing or in the wrong columns.
+ * Throws `Unreadable` if the row does not have the expected number of cells, because cells are then
+ * missing or in the wrong columns. The expected number is the width of `first` (the header or first
+ * row), but at least `widthMin`. Extra empty cells at the end are allowed.
  */
 export function checkWidth(
   row: Row,
@@ -237,7 +238,8 @@ export function checkWidth(
   const width = Math.max(widthOf(first), widthMin);
   if (row.cells.length >= width && widthOf(row) <= width) return;
   const isShort = row.cells.length < width;
-  // A single cell is more likely a footer, which padding would turn into a record.
+  // `--pad-rows` accepts a short row as if its last cells were empty. A row of one cell is
+  // excepted, because it is more likely a footer than a record.
   const canPad = isShort && row.cells.length > 1;
   if (canPad && padsRows) return;
   const remedies = [

@@ -41,7 +41,10 @@ const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
 /**
  * Each preview holds the first rows of the file, split at a different separator. In each, the first
  * row that names the key column is a candidate for the header. The candidate with the most cells
- * wins.
+ * wins. (`widthOf` counts cells, without the empty ones at the end.)
+ *
+ * If the key column is `firstColumn`, its name does not appear in the file. The candidate is then
+ * the first row whose first cell is empty or missing.
  */
 export function findHeader(previews: readonly Preview[], options: HeaderOptions): Heading {
   if (options.header !== undefined) return givenHeader(previews, options.header, options);

@@ -66,7 +66,10 @@ export function isMarkedNumber(
   });
 }
 
-/** Compares the digits too, because neighbouring 64-bit integers are the same double. */
+/**
+ * Compares the digits as well as the values, because two different large integers can round to the
+ * same double.
+ */
 function isSameNumber(a: string, b: string | undefined): boolean {
   return (
     b !== undefined && Number(a) === Number(b) && significantDigits(a) === significantDigits(b)
@@ -125,6 +128,7 @@ export class DecimalMarkDetector {
   observeCell(cell: string, line: number): void {
     if (this.#decimal !== undefined || !/[.,]/.test(cell)) return;
     const [point, comma] = [numberText(cell, 'point'), numberText(cell, 'comma')];
+    // Equal results are no evidence. For example, both are undefined if the cell is not a number.
     if (point === comma) return;
     if (comma === undefined) this.#decimal = 'point';
     else if (point === undefined) this.#decimal = 'comma';

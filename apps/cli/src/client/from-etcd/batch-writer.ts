@@ -27,9 +27,10 @@ export class BatchWriter {
     if (problem !== undefined) throw limitExceededError(problem);
     const bytes = key.length + (entry?.value.length ?? 0);
     const isFull = this.#batch.size === BATCH.keys || this.#bytes + bytes > BATCH.bytes;
-    // A contender is a key that queues for an etcd lock or election, ordered by create revision.
-    // The batch keeps only the last change of each key, so flush a pending delete first. Otherwise
-    // the key would not be recreated, and would keep its old place in the queue.
+    // A contender is a key that queues for an etcd lock or election. Its create revision is its
+    // place in the queue. If a contender is deleted and then put again, the delete must be flushed
+    // first, because the batch keeps only the last change of each key. Without the delete, the key
+    // would keep its old create revision, and so its old place.
     const contends = entry !== undefined && isContender(entry);
     if (isFull || (contends && this.#batch.has(key))) await this.flush();
     // Copy the value, because it is a view that would keep a whole response in memory.

@@ -144,6 +144,10 @@ export class Connection {
     return Math.ceil(this.#options.timeoutMs / 2);
   }
 
+  /**
+   * Runs `attempt`, and repeats it at the next endpoint after a transient error. A long-running
+   * attempt, such as a watch, calls `onProgress` to restart the timeout.
+   */
   async #retrying<Result>(
     attempt: (metadata: Metadata, onProgress: () => void) => Promise<Result>,
   ): Promise<Result> {

@@ -58,7 +58,8 @@ export class EtcdCopy {
     const marker = new Marker(target, cluster);
     await marker.checkTarget();
     const jump = { revision, drop_history: dropsHistory };
-    // Reading all keys is slow, so run the checks that do not need the keys first.
+    // Check that the store's revision can be raised. This check comes before the check of the
+    // data's size, which is slow because it reads all keys.
     await target.call('CheckImport', jump);
     // A snapshot with revision 0 reads the latest state.
     const size = await checkLimits(new Snapshot(source, 0), report);
@@ -93,6 +94,8 @@ export class EtcdCopy {
       this.#report.advance();
     });
     for await (const change of changes) {
+      // A change without an entry is a delete. Contenders are not written here, but afterwards in
+      // their queue order (invariant 3).
       if (change.entry === undefined || !isContender(change.entry)) await this.#writer.add(change);
     }
     await this.#recreateInOrder(contenders, source);

@@ -1,6 +1,7 @@
 /**
  * Replays etcd's changes through a watch, up to its current revision. Every etcd revision has at
- * least one change, so the events themselves show when the replay is complete.
+ * least one change, so a watch on all keys is sure to receive events of the current revision. They
+ * mark the end of the replay.
  */
 import { EventType } from '@kvstore/features/etcd/api';
 import type { Connection } from './connection.ts';
@@ -26,6 +27,8 @@ const ALL_KEYS = { key: keyBytes('\0'), range_end: keyBytes('\0') };
 export async function replayChanges(source: Connection, replay: Replay): Promise<number> {
   const { revision: currentRevision } = await currentState(source);
   if (currentRevision <= replay.after) return currentRevision;
+  // The first revision that has not been replayed completely. After a reconnect, the watch starts
+  // there.
   let next = replay.after + 1;
   const request = () => ({
     create_request: {

@@ -1,4 +1,7 @@
-/** Connects an import from etcd to its two sides and to the terminal. */
+/**
+ * Runs an import from etcd: connects to etcd (the source) and to KVStore (the target), and handles
+ * the progress reports and the prompt in the terminal.
+ */
 import { createInterface } from 'node:readline';
 import type { Arguments } from '@kvstore/config';
 import type { Output } from '../output.ts';
@@ -29,8 +32,8 @@ export async function importFromEtcd(output: Output, given: Arguments): Promise<
 }
 
 async function followUntilEnter(migration: Migration, report: Report): Promise<void> {
-  // Read stdin from the start, so that pressing Enter during the copy does not answer the later
-  // prompt.
+  // Consume stdin from the start. Otherwise an Enter pressed during the copy would stay buffered,
+  // and would answer the later prompt.
   const lines = createInterface({ input: process.stdin });
   const enterPressed = new AbortController();
   let hasPrompted = false;

@@ -1,6 +1,6 @@
 /**
- * The key that marks an import as unfinished. Every transaction of the import checks the marker's
- * revision and rewrites the marker.
+ * The marker is a key in KVStore that exists while an import from etcd is unfinished. Every
+ * transaction of the import checks the marker's revision and rewrites the marker.
  *
  * Invariants
  *   1. A write that is retried or delayed is applied at most once, and never after a later one.
@@ -74,8 +74,9 @@ export class Marker {
    * Runs the `success` operations if the marker is unchanged since this import last wrote it.
    * `valueAfter` is the marker's value after those operations.
    *
-   * The connection retries calls, so the check may fail only because an earlier attempt was
-   * applied. The marker then already holds `valueAfter`, which counts as success.
+   * The connection retries calls, so a failed check is not always a conflict: an earlier attempt of
+   * this same transaction may have changed the marker. The marker then already holds `valueAfter`,
+   * which counts as success.
    */
   async #transact(success: readonly Sparse<RequestOp>[], valueAfter: Buffer): Promise<void> {
     const { header, succeeded, responses } = await this.#target.call('Txn', {

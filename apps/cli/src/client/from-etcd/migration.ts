@@ -50,10 +50,16 @@ export class Migration {
     await this.#untilQuiet();
   }
 
-  /** Throws `CommandError` if programs still write to etcd. Then the import stays unfinished. */
+  /**
+   * Compares both sides a last time, gives the copied leases their real TTLs, and finishes the
+   * import. Throws `CommandError` if programs still write to etcd. Then the import stays
+   * unfinished.
+   */
   async handOver() {
     const copy = this.#copy;
     const { keys, leases, missed } = await this.#withCompleteCopy(async () => {
+      // Take at least `QUIET_MS`, so that a program that still uses etcd has time to write.
+      // `findMissedKey` then finds a key that was written after the copied revision.
       const [compared] = await Promise.all([copy.compare(), sleep(QUIET_MS)]);
       return {
         keys: compared,

@@ -35,8 +35,9 @@ export async function* checked(
   records: AsyncIterable<Imported>,
   target: Target,
 ): AsyncGenerator<Imported> {
-  // All records must come from one namespace. Without `--namespace`, that must be the target
-  // namespace. With `--namespace`, it may be any, and the first record that names one decides.
+  // A record may name the namespace that it comes from, and all records must name the same one.
+  // Without `--namespace`, this source namespace must equal the target namespace. With
+  // `--namespace`, any source namespace is allowed, and the first record that names one sets it.
   let sourceNamespace = target.isNamespaceGiven ? undefined : target.namespace;
   let previous: Imported | undefined;
   for await (const given of records) {

@@ -32,8 +32,8 @@ export interface RecordOptions extends HeaderOptions, Pick<CellOptions, 'missing
 
 const TOTAL = /^(?:(?:grand |sub)?totals?|sum|summe|gesamt):?$/i;
 /**
- * The memory cost of one `Column`, measured in cells. Converts the limit on cells per row into a
- * limit on columns.
+ * One `Column` takes about as much memory as this many cells. So the limit on columns is the limit
+ * on cells per row, divided by this number.
  */
 const CELLS_PER_COLUMN = 8;
 const COLUMNS_NAMED_MAX = 50;
@@ -49,9 +49,12 @@ export async function scanCsv(
 ): Promise<Records> {
   const file = await CsvFile.open(source, options);
   const heading = findHeader(await file.previews(), options);
+  // `header` has the final column names. `written` is the header as it appears in the file, which
+  // may repeat that row further down.
   const { separator, header, written, firstLine } = heading;
   const keyIndex = keyColumnOf(header, options.keyColumn);
   const columns = columnsOf(heading, keyIndex, options);
+  // Detects rows that are probably mistakes, such as the header of another table.
   const suspects = new SuspectRows(header, keyIndex);
   // Detects rows that stray quotes have merged into one cell.
   const swallowed = new SwallowedRows(header, separator, options);

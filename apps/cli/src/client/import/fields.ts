@@ -11,6 +11,7 @@ export type Member = readonly [name: string, source: string];
 const UINT64_MAX = 2n ** 64n - 1n;
 
 export class Fields<Name extends string> {
+  /** The object's location in the input, for error messages. */
   readonly place: string;
   readonly #sources = new Map<Name, string>();
 

@@ -128,6 +128,7 @@ export class ImportFile {
     const rest = this.#topMembers();
     const head: TopMember[] = [];
     let [chars, isComplete] = [0, false];
+    // Read ahead until the object ends, `kvs` begins, or the object is too large to be one record.
     while (head.length <= FIELDS_MAX && chars <= RECORD_CHARS_MAX) {
       const { value: member } = await rest.next();
       isComplete = member === undefined;
@@ -172,6 +173,7 @@ export class ImportFile {
     if (!names.includes('key')) return false;
     if (isOneLine && (names.includes('value') || names.includes('omitted_bytes'))) return true;
     if (!isComplete) return false;
+    // A second top-level object follows, which happens only in an export.
     if ((await this.#input.peek()) === '{') return true;
     const isField = (name: string): boolean => similarName(name, KVSTORE_FIELDS) !== undefined;
     const others = names.filter((name) => name !== 'key');
@@ -230,8 +232,8 @@ export class ImportFile {
       if (buffered.push(record) > EMPTY_VALUES_MAX) break;
       if (hasValues) yield* buffered.splice(0);
     }
-    // Records are still buffered only if no value has appeared. That is accepted if all of them
-    // have a lease.
+    // Records are still buffered only if every value was empty. That is harmless if all of them
+    // have a lease, because the import skips keys with a lease.
     const empty = buffered.find(({ isLeased }) => isLeased !== true);
     if (empty !== undefined || buffered.length > EMPTY_VALUES_MAX) {
       throw new Unreadable(

@@ -114,9 +114,9 @@ export class Input {
   }
 
   /**
-   * Reads more text into the buffer, and returns false at the end of the input. `value()` rescans
-   * the buffer from the start after every call, so the buffer grows up to eightfold each time, to
-   * keep those scans few.
+   * Reads more text into the buffer, and returns false at the end of the input. Each call grows the
+   * buffer up to eightfold. Small steps would be slow, because `value()` rescans the whole buffer
+   * after every call.
    */
   async #readMore(): Promise<boolean> {
     const before = this.#text.length;

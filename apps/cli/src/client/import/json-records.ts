@@ -12,6 +12,10 @@ export interface JsonRecord {
 
 const LEAF_DEPTH_MAX = 4;
 
+/**
+ * Guesses whether the file is JSON: it must begin with `{`, or with a `[` that is followed by `{`,
+ * `[` or `]`.
+ */
 export async function isJson(source: Source): Promise<boolean> {
   const input = new Input(source());
   try {

@@ -27,6 +27,8 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
   const repeats = new Repeats<string>();
   const scan = (await isJson(source)) ? scanJson : scanCsv;
   const records = await scan(source, options, repeats);
+  // A suspect is a key hash that the first pass saw more than once. If there are too many suspects
+  // to hold in memory, this step rereads the keys to narrow them down.
   await repeats.narrowSuspects(async function* () {
     for await (const { key } of records()) yield key;
   });
@@ -38,8 +40,9 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
           place,
           `the key ${quoted(options.keyColumn)} is empty: complete or remove the record; in CSV, --skip-footer 1 leaves out totals, and --skip-lines with --header skips a row of units`,
         );
-      // The records may be read more than once, so an earlier occurrence at the same place is not a
-      // duplicate.
+      // `place` is the record's position in the file. If the caller iterates a second time, a
+      // record can find itself as the earlier occurrence of its key. Only an occurrence at another
+      // place is a duplicate.
       const earlier = repeats.findEarlier(key, place) ?? place;
       if (earlier !== place) {
         throw new Unreadable(

@@ -5,7 +5,10 @@
  */
 import { crc32 } from 'node:zlib';
 
-/** The shortest assignment is `a=` and a line break. Sizing the table by this guarantees a free slot. */
+/**
+ * The shortest assignment is `a=` and a line break. The table has one slot more than the number of
+ * such assignments that fit in the text, so probing always finds a free slot.
+ */
 const ASSIGNMENT_CHARS_MIN = 3;
 const FREE = -1;
 

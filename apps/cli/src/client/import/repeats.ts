@@ -13,7 +13,10 @@ import { crc32 } from 'node:zlib';
 import { HashSet } from './hash-set.ts';
 
 const HASHES = 2 ** 27;
-/** Roughly the number of hash collisions among ten million distinct texts. */
+/**
+ * The number of suspects in one batch. Ten million distinct texts produce roughly this many by hash
+ * collisions alone.
+ */
 const SUSPECTS_MAX = 400_000;
 
 export class Repeats<Place> {

@@ -21,11 +21,14 @@ export class ImportWriter {
   readonly #ifAbsent: boolean;
   readonly #written: Progress;
   readonly #clock: StoreClock;
+  /** The batch that is being collected, by key. */
   #part = new Map<string, Imported>();
   #bytes = 0;
-  /** Counts of keys that were not written. */
+  /** The number of keys skipped because `ifAbsent` is set and they already exist. */
   existed = 0;
+  /** The number of keys skipped because they were attached to a lease. */
   leased = 0;
+  /** The number of keys skipped because their expiry time has passed. */
   expired = 0;
 
   constructor(kv: KvClient, ifAbsent: boolean, written: Progress, clock: StoreClock) {
@@ -101,6 +104,8 @@ export class ImportWriter {
       ...(ttl !== undefined && { ttl }),
     };
     try {
+      // A plain put cannot express every record: for example, its URL cannot hold the key `..`. In
+      // both branches, comparing with 0 means that the key must not exist.
       if (needsTransaction(record)) {
         const checks = this.#ifAbsent ? [{ key, revision: 0 }] : [];
         const { ok } = await this.#kv

@@ -82,6 +82,8 @@ export async function runProgram(
     // found.
     tree?.scan();
     const wasSentToGroup = (await groupSignals?.wasSentToGroup(signal)) === true;
+    // A signal that was sent to our whole process group, such as Ctrl-C, has already reached the
+    // program, unless the program has left the group. Do not deliver it twice.
     if (!wasSentToGroup || !isInOurGroup(child?.pid)) child?.kill(signal);
     if (!wasSentToGroup || !SUSPENDING.includes(signal)) return;
     // The listener is gone if the program has exited during the `await` above.

@@ -1,7 +1,9 @@
 /**
  * Assigns the rows of a file to time series. A label is a cell that tells where a sample comes
  * from, such as a sensor's name. The labels in the `--series-column` columns form the name of the
- * series. The other columns are checked for labels that the user may have overlooked.
+ * series. The other columns are checked for labels that the user may have overlooked: if an unused
+ * column says `kitchen` in one row and `garage` in another row of the same series, two sources are
+ * probably being mixed.
  */
 import { crc32 } from 'node:zlib';
 import { UsageError } from '@kvstore/config';
@@ -18,6 +20,7 @@ import { isDate } from './times.ts';
 export interface LabelOptions {
   /** The name of the series, or the prefix of all series names. */
   readonly series: string;
+  /** Turns off the check for overlooked labels (`--ignore-labels`). */
   readonly ignoresLabels?: boolean;
 }
 
@@ -26,7 +29,10 @@ const NAME_BYTES_MAX = 256;
 /** The search for overlooked labels covers at most this many columns, and this many series. */
 const COMPARED_MAX = 500;
 const LABEL_CHARS_MAX = 256;
-/** Names of columns in which integers also count as labels. */
+/**
+ * Matches column names that suggest labels, such as `sensor_id`. An integer counts as a label only
+ * in such a column.
+ */
 const LABEL_NAME =
   /[ _./-]id$|(?:sensor|device|station|channel|node|host|meter|room|site|entity|name|field|label|cpu)[ _]?(?:id|no|nr|number)?$/i;
 const FRACTION = /^-?\d+[.,]\d+$/;

@@ -56,6 +56,8 @@ const POSITION = /^\d+$/;
  */
 export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layout | undefined {
   const previews = all.length === 1 ? all : all.filter((each) => !isAlignedByTabs(each));
+  // Choose the separator. Prefer one that splits some row into a sample, then one that yields
+  // several cells with a number or a date among them. Otherwise take the last candidate.
   const preview =
     previews.find(({ rows }) => rows.some(isSample)) ??
     previews.find(({ rows }) => rows.some((row) => row.cells.length > 1 && hasData(row))) ??
@@ -160,6 +162,7 @@ function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefine
   // numbers, which may be the names of sensors.
   const isHeading = (row: Row): boolean =>
     !hasData(row) || (TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate));
+  // Whether the row has a number or a date directly below a column name such as `time`.
   const followsTimeName = ({ cells }: Row, i: number): boolean =>
     cells.some((cell, column) => isData(cell) && TIME_NAME.test(rows[i - 1]?.cells[column] ?? ''));
   const sample =
@@ -209,6 +212,10 @@ function timeColumns(
   return timeParts(table, givenColumn(table, given) ?? timeColumn(table, value), options);
 }
 
+/**
+ * Returns the 0-based index of a column that the user gave by name or by 1-based position. Digits
+ * count as a name if the header has a column of that name.
+ */
 function givenColumn({ first, hasHeader }: Table, name: string | undefined): number | undefined {
   if (name === undefined) return undefined;
   if (!POSITION.test(name) || (hasHeader && first.cells.includes(name)))

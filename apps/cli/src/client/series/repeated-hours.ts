@@ -1,7 +1,8 @@
 /**
  * When summer time ends, an hour of local times occurs twice. This file uses the order of the rows
  * to tell which occurrence a row belongs to. In chronological rows, the time jumps back once within
- * that hour: rows before the jump belong to the first occurrence, and the others to the second.
+ * that hour: rows before the jump belong to the first occurrence, and the others to the second. For
+ * example, in 02:00, 02:30, 02:00, 02:30, the jump is at the third row.
  *
  * Invariant: an hour is resolved only if its rows are consecutive within their series, and have
  * exactly one jump.
@@ -79,7 +80,10 @@ class Hour {
     this.leave(step);
   }
 
-  /** The rows around the hour show whether the file is in ascending or descending order. */
+  /**
+   * Records the step out of the hour. That step shows the order of the file: a step forward rules
+   * out descending order, and a step back rules out ascending order.
+   */
   leave(step: number): void {
     this.#mayAscend &&= step >= 0;
     this.#mayDescend &&= step <= 0;
@@ -106,7 +110,8 @@ class Hour {
       return position >= jumpsIfAscending.position;
     // In a descending file, time steps back from row to row, and the jump goes forward. The rows
     // before the jump then belong to the second occurrence. If the surrounding rows allow both
-    // orders, the hour counts as descending only if it steps back more than once.
+    // orders, the hour counts as descending only if it steps back more than once, because a single
+    // step back could be the jump of an ascending file.
     const isDescending = this.#mayDescend && (!this.#mayAscend || this.#back.count > 1);
     return isDescending && jumpsIfDescending.count === 1
       ? position < jumpsIfDescending.position

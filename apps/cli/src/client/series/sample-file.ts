@@ -52,7 +52,10 @@ interface SampleRow {
 
 type SeriesSample = Sample & { readonly series: string };
 
-/** Excludes headings and footers such as `UTC`, `Total` or `(3 rows)`. */
+/**
+ * Matches a cell that could be a time: it has a digit with no `(` before it. Headings and footers
+ * such as `UTC`, `Total` or `(3 rows)` do not match.
+ */
 const MAY_BE_TIME = /^[^(]*\d/;
 const HOUR_MS = 3_600_000;
 /**
@@ -237,6 +240,10 @@ class SampleFile {
     return time;
   }
 
+  /**
+   * Returns the instant of a row's time, or two instants if that local time occurs twice.
+   * `position` is the row's number among the selected rows, counted from 1.
+   */
   #instantsOf(row: Row, position: number): Instants {
     const text = this.#timeText(row);
     if (!this.#table.isCsv || MAY_BE_TIME.test(text))

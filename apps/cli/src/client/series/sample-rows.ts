@@ -60,12 +60,16 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
   const file = await CsvFile.open(source, options);
   const layout = layoutOf(await file.previews(), options);
   if (layout === undefined) return undefined;
+  // `first` is the header, or the first sample if there is no header. `time` and `value` are column
+  // indexes. A time may span several columns.
   const { separator, first, hasHeader, time, value } = layout;
   const names = [...time, value].map((column) => first.cells[column] ?? '');
   function* checked(rows: readonly Row[]): Generator<Row> {
     for (const written of rows.map(splitTimeAndValue)) {
       if (hasHeader && isHeader(written, first)) continue;
       if (hasHeader && isAnnotation(written, first)) continue;
+      // A row that differs from the header, but contains the names of the time and value columns,
+      // is the header of another table.
       if (hasHeader && names.every((name) => name !== '' && written.cells.includes(name))) {
         throw new Unreadable(
           `line ${written.line}`,
@@ -110,6 +114,7 @@ function jsonRows(
   if (csvOption !== undefined) throw new UsageError(`--${csvOption} is for CSV, and this is JSON`);
   const [start] = preview;
   if (start === undefined) return undefined;
+  // A single object may be a wrapper around the real records, as in `{"data": [{…}, {…}]}`.
   const advice = preview.length === 1 && valueColumn === undefined && unwrappingAdvice(start.text);
   if (advice)
     throw new Unreadable(

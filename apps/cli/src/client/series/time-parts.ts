@@ -1,6 +1,6 @@
 /**
- * In a CSV file that is imported as a time series, a timestamp may be spread over several columns:
- * the date, the time of day, and AM or PM.
+ * Finds the time columns of a CSV file that is imported as a time series. A timestamp may be spread
+ * over several columns: the date, the time of day, and AM or PM.
  *
  * Invariant: a column that looks like such a part is either read or reported.
  */
@@ -60,6 +60,8 @@ export function checkTimeParts(
   const unused = columnsExcept(table, [...time, value]);
   const hasOnlyDays = time.every((column) => areDays(cellsOf(table, column)));
   const isLocal = time.some((column) => hasCell(table, column, ENDS_WITHOUT_ZONE));
+  // If only dates are read, look for a column with the time of day. If times without a zone are
+  // read (`isLocal`), look for a column with seconds, milliseconds or the zone.
   const missed = unused.find((column) => {
     const name = nameOf(table, column);
     if (hasOnlyDays) return CLOCK_NAME.test(name) || hasCell(table, column, TIME_OF_DAY);

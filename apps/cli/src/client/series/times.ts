@@ -139,6 +139,7 @@ export class TimeReader {
     const unit = this.#useOption('unit');
     if (unit === undefined) {
       this.doubt ??= unitWarning(whole, what);
+      // Without a unit, the number must be whole milliseconds. NaN makes `readInstants` reject it.
       return [Number(fraction) === 0 ? Number(whole) : NaN];
     }
     if (unit === 'excel') {

@@ -67,6 +67,8 @@ function hostOf(word: string): string {
   }
   const host = word.toLowerCase();
   const isMistypedAddress = isIP(host) === 0 && /(^|\.)\d+$/.test(host);
+  // The comparison with `reachableHost` rejects wildcard addresses such as 0.0.0.0, the only hosts
+  // that it changes.
   if (!isHost(host) || isMistypedAddress || reachableHost(host) !== host) {
     throw new UsageError(`"${word}" is not the IP address or name of a machine, without a port`);
   }
