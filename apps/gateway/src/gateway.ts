@@ -140,7 +140,10 @@ export class Gateway {
     this.#startWork();
   }
 
-  /** Serves connections that another thread has accepted. Call it once. */
+  /**
+   * Returns, for each port, a function that serves a connection which another thread has accepted.
+   * Call this method only once.
+   */
   async createAcceptors(): Promise<Acceptors> {
     return {
       http: await this.http.createAcceptor(),
@@ -281,7 +284,10 @@ async function faultyMembers({ kv, identity }: Service): Promise<string | undefi
   return faulty.length === 0 ? undefined : faulty.join('; ');
 }
 
-/** Reports an unfinished import from etcd in `/readyz?verbose`, and returns the same check for the status. */
+/**
+ * Adds a check for an unfinished import from etcd to `/readyz?verbose`. Also returns the check, so
+ * that the cluster status can report the same.
+ */
 async function monitorImport({ etcd, client, health }: GatewayOptions) {
   if (etcd === undefined) return {};
   const { unfinishedImport } = await import('@kvstore/features/etcd/api');

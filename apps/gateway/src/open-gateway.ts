@@ -64,7 +64,10 @@ export interface GatewayHost {
   /** Other services on this thread, which share the application and the control plane. */
   readonly imports?: readonly DynamicModule[];
   readonly services?: ControlServices;
-  /** The shared memory that backs `cluster.lease`, for additional gateway threads. */
+  /**
+   * The shared memory behind `cluster.lease`, which holds the Raft leader's lease. Additional
+   * gateway threads need it for their `lease` reads.
+   */
   readonly leases?: SharedArrayBuffer;
 }
 
@@ -121,7 +124,8 @@ export async function openGateway(
     onOtherStore: isMain ? (detail) => OtherStoreAlarm.of(metrics, log).raise(detail) : undefined,
     tracksWorkLimit: true,
     tracksLogTime: true,
-    // Leave room for every request body that the public ports admit, plus small writes.
+    // The limit for queued and in-flight writes. It leaves room for all request bodies that the
+    // public ports admit at once (`bodyBytes`), plus small writes (`requestBytes`).
     heldBytesMax: memory.bodyBytes + memory.requestBytes,
     sentBytesMax: Math.min(memory.sentBytes, Limits.sentBytesMax / memory.gatewayThreads),
     batchLimits: {

@@ -1,6 +1,7 @@
 /**
- * The checks `backups`, `master-key`, `nats-servers` and `tls` of `/readyz?verbose`. The checks
- * query all members, because only gateways serve that page.
+ * Adds the checks `backups`, `master-key`, `nats-servers` and `tls` to the page `/readyz?verbose`.
+ * Only gateways serve that page. So that it also shows the warnings of other processes, the checks
+ * query all members.
  */
 import { type Config, hasEncryption } from '@kvstore/config';
 import { isFailure, type ProcessWarning } from '@kvstore/contract';
@@ -37,8 +38,9 @@ export function addWarningChecks(
     });
   }
   if (config.natsUrl.length > 1) add('nats-servers', (text) => text);
-  // Add the `tls` check if any certificate is used. `CertificatesInUse` misses files that are
-  // loaded later or by another thread, so look for those in the configuration.
+  // Add the `tls` check if any certificate is used. `CertificatesInUse` knows only the files that
+  // this thread has loaded so far, so also look in the configuration for files that are loaded
+  // later or by another thread.
   const { natsTlsCaFile, mirrorCaFile, mirrorCertFile, failoverCaFile, failoverCertFile } = config;
   const otherCertFile =
     natsTlsCaFile ?? mirrorCaFile ?? mirrorCertFile ?? failoverCaFile ?? failoverCertFile;

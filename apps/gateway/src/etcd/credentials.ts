@@ -22,7 +22,10 @@ const UNKNOWN_TOKEN = failure(
   'The token has expired, or does not belong to this store. Log in again, or compare it with auth_token_file.',
 );
 
-/** A token comes in the `token` field, or in an `Authorization` header without a scheme. */
+/**
+ * An etcd token comes in the `token` field, or in an `Authorization` header without a scheme. A
+ * header with a space has a scheme, such as `Bearer`, and is used unchanged.
+ */
 export function credentialsOf(
   name: MethodName,
   exchange: Exchange,
@@ -38,8 +41,8 @@ export function refusalOf(name: MethodName, { credentials }: Exchange, why: Fail
   if (why.code !== 'UNAUTHENTICATED') return why;
   if (name === 'Authenticate') return EtcdErrors.loginFailed;
   if (credentials === undefined) return EtcdErrors.noUser;
-  // The authenticator parses every unknown token as a JWT. For a token that is not one, its error
-  // would mislead, so a general error replaces it.
+  // The authenticator parses every unknown token as a JWT. A JWT parsing error would mislead the
+  // sender of any other kind of token, so report a general error instead.
   const isOpaqueToken =
     credentials.startsWith('Bearer ') && credentials.split('.').length !== JWT_PARTS;
   return isOpaqueToken ? UNKNOWN_TOKEN : why;

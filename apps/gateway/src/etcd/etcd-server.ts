@@ -172,12 +172,14 @@ export class EtcdServer {
       proxies?.registerIfTrusted(socket);
       isStarting &&= client.notReady !== undefined && performance.now() < startupDeadlineMs;
       // Refuse gRPC connections during startup. A client spreads its calls over all open
-      // connections, so it would send writes here, and it does not retry those that fail.
+      // connections, and does not retry failed writes. With a connection to this gateway, the
+      // client would send it writes that it cannot serve yet.
       if (protocol === 'h2' && isStarting) socket.destroy();
       else if (protocol === 'h2') this.#grpc.accept(socket);
       else for (const listener of httpListeners) Reflect.apply(listener, http, [socket]);
     };
-    // h2 is last, because a client that offers both, such as curl, wants JSON.
+    // The protocols are in order of preference. HTTP/2 always goes to the gRPC server, but a client
+    // that offers both protocols, such as curl, wants JSON. So HTTP/1.1 comes first.
     const secure = tls?.createListener(['http/1.1', 'h2'], serve);
     http.removeAllListeners('connection').on('connection', (socket: Socket) => {
       this.#sockets.add(socket);

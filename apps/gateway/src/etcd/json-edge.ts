@@ -121,6 +121,8 @@ function readMessages(request: IncomingMessage, inbox: Inbox): void {
     }, text.length);
   request.on('data', (chunk: Buffer) => {
     for (const text of splitter.push(chunk)) deliver(text);
+    // An incomplete message that is already too large is delivered now, so that it fails instead of
+    // growing further.
     if (splitter.pendingBytes > STREAM_MESSAGE_BYTES_MAX) deliver(splitter.takeBuffered());
   });
   request.on('end', () => {

@@ -89,7 +89,8 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
 
   /**
    * Keeps the unsent bytes of the response counted against the memory budget, until the response
-   * closes.
+   * closes. The memory is released at once if the answer is too small to be counted, or if the
+   * response has not been ended.
    */
   holdUntilSent(memory: AnswerMemory): void {
     const response = this.#response;

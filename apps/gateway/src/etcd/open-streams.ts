@@ -1,5 +1,6 @@
 /**
- * Ends the streams of the etcd port that must not continue.
+ * Tracks the open streams of the etcd port. Ends a stream when its credentials are revoked, when it
+ * requires a leader and there is none, when this region may not serve, or when the gateway stops.
  *
  * Invariant: a stream ends at most a minute after the authenticator begins to refuse its credentials.
  */

@@ -10,6 +10,7 @@ import { answerError, answerJson } from './json-exchange.ts';
 
 export interface PageSources {
   readonly metrics: MetricSource;
+  /** Returns the reason why the gateway is not ready, or undefined if it is ready. */
   readonly notReady: () => string | undefined;
   /** Resolves to the reason why a serializable read fails, if it does. Never rejects. */
   readonly notReadable: () => Promise<string | undefined>;

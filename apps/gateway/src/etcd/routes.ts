@@ -38,12 +38,13 @@ import type { OpenStreams } from './open-streams.ts';
 export type Route =
   | { readonly kind: 'unary'; serve(exchange: UnaryExchange): void }
   /**
-   * Both kinds take a single request. A 'waiting' call, such as Lock, may block for a long time
-   * before its single response.
+   * 'waiting' and 'server-stream' calls both take a single request. A 'waiting' call, such as Lock,
+   * may block for a long time before its single response.
    */
   | { readonly kind: 'waiting' | 'server-stream'; serve(exchange: StreamExchange): void }
   | { readonly kind: 'bidi-stream'; serve(exchange: StreamExchange): Inbox };
 
+/** The call for one request within an open stream. See `streamRequestRunner`. */
 interface StepCall<Request> extends Call {
   readonly request: Request;
 }

@@ -2,8 +2,8 @@
  * Builds the JSON text of one HTTP answer within that answer's memory budget.
  *
  * GraphQL aliases and JSON escapes can make the text far larger than the data that was read, so its
- * size is counted while it is written. Most values are not copied into it: a placeholder stands for
- * each, and is expanded piece by piece while the answer is sent.
+ * size is counted while it is written. Most stored values are deferred: the text holds only a
+ * placeholder, which is replaced with the value piece by piece while the answer is sent.
  */
 import { SLICE_BYTES, stringParts } from '@kvstore/api';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
@@ -30,7 +30,7 @@ const SHORT_BYTES_MAX = 256;
  * when strings are joined.
  */
 const CHARACTER_BYTES = 3;
-/** Text is reserved in steps of this size. */
+/** Memory for the text is reserved in steps of at least this size. */
 const STEP_BYTES = 96 * 1024;
 
 export class AnswerText implements TextMeter {
@@ -133,7 +133,7 @@ export class AnswerText implements TextMeter {
   }
 }
 
-/** No slice ends within a surrogate pair. */
+/** Splits `text` into slices of about `SLICE_BYTES` characters, without splitting a surrogate pair. */
 function* slicesOf(text: string): Generator<string> {
   for (let start = 0; start < text.length;) {
     let end = start + SLICE_BYTES;

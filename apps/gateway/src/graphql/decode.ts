@@ -2,9 +2,11 @@
  * Decodes a GraphQL request over HTTP (graphql.github.io/graphql-over-http): JSON in a POST, or a
  * query in the URL of a GET. The JSON may be a batch: a list of requests.
  *
- * A POST must be JSON, because browsers let any page send other types without a CORS preflight. For
- * the same reason a GET may only read. An invalid request causes a `FailureException`, which says
- * what to send instead.
+ * To prevent cross-site request forgery, a POST must be JSON and a GET may only read. Browsers let
+ * a page of any origin send a GET or a form POST without a CORS preflight, so neither must be able
+ * to write.
+ *
+ * An invalid request causes a `FailureException`, which says what to send instead.
  */
 import { FieldError } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
@@ -174,7 +176,8 @@ function checkType(contentType: string | undefined): void {
 /**
  * Parses JSON strictly, as REST does: a member that occurs twice is refused, because one of its
  * values would be lost. Numbers within the member `exactMember` keep all their digits, so that
- * values of the scalar `JSON` are not rounded. With `WHOLE_TEXT`, that holds for all numbers.
+ * values of the scalar `JSON` are not rounded. If `exactMember` is `WHOLE_TEXT`, all numbers keep
+ * their digits.
  */
 function jsonOf(bytes: Uint8Array, what: string, exactMember: string): unknown {
   try {

@@ -178,8 +178,9 @@ export class GraphqlEdge {
     }
     const isMutation = prepared.plan.operation === OperationTypeNode.MUTATION;
     const warnings = isMutation ? this.#checkInputs(prepared) : [];
-    // `context.text` tracks the answer's text. Once `isWrite` is set, a refusal must not claim that
-    // nothing was written.
+    // `context.text` tracks the answer's text, which may turn out not to fit in memory. `isWrite`
+    // records that a mutation has begun, so that the resulting error does not claim that nothing
+    // was written.
     context.text.isWrite ||= isMutation;
     const executed = await execute(prepared, context, undefined, context.text);
     const errors = responseErrors(executed.errors, this.#calls, exchange.requestId);

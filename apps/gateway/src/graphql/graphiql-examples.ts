@@ -48,7 +48,15 @@ const WATCH = `subscription Watch {
 }
 `;
 
-/** A script for the page. It defines `examplesFor`, which takes the answer of `/api/v1/whoami`. */
+/**
+ * A script for the page. It defines `examplesFor`, which takes the answer of `/api/v1/whoami`.
+ *
+ * The script parses each permission (`service:verb:pattern`) into a grant, whose `start` is a key
+ * or a key prefix. Grants are narrowed to `own`, the prefix that the user is confined to. For
+ * example, if `own` is `app/`, the pattern `*` becomes the prefix `app/`, and the pattern `other*`
+ * is dropped. The script then picks a suitable grant for each example, and replaces the placeholder
+ * `KEYS` with arguments that select its keys.
+ */
 export const EXAMPLES_SCRIPT = `
   function examplesFor({ everything_allowed, permissions = [], namespace_prefix, namespaces = [] }) {
     const own = namespace_prefix ?? '';

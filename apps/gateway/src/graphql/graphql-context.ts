@@ -1,4 +1,4 @@
-/** The context of one running document. Resolvers use it to call the store. */
+/** The context of one GraphQL document (a request) while it runs. Resolvers use it to call the store. */
 import type { OperationName, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import {
@@ -62,8 +62,9 @@ export class GraphqlContext {
   ): Promise<ReplyOf<Name>> {
     const arrivedMs = performance.now();
     const request = requestOf(name, args);
-    // A growing answer may have priority in the shared memory budget. Give that priority up before
-    // waiting for a lock, so that other answers are not held up.
+    // When the gateway's memory for answers runs short, only one answer at a time may keep growing.
+    // Waiting for a lock can take long, so give up that right first, if this answer has it.
+    // Otherwise the other answers would have to wait too.
     if (name === 'LockAcquire') this.#memory.finishGrowing();
     const answer = await this.#running.run(() => {
       const { credentials, requestId, socket, forwardedFor } = this.#documentCall;

@@ -79,7 +79,10 @@ export class GraphqlController implements OnModuleDestroy {
     else await edge.answer(exchange, body);
   }
 
-  /** If loading fails, the next request tries again. */
+  /**
+   * Loads and starts the `GraphqlEdge`, which answers GraphQL requests, on first use. If loading
+   * fails, the next request tries again.
+   */
   loadEdge(): Promise<GraphqlEdge> {
     this.#edge ??= import('./edge.ts')
       .then(async ({ startEdge }) => {

@@ -47,6 +47,9 @@ export function withGraphqlRoute(
       const accept = head.field('accept');
       return !wantsPage(accept) && !wantsEvents(accept);
     },
+    // A second check, once the body has arrived. `serves` has declined the requests that prefer an
+    // event stream to JSON. A subscription gets an event stream even if it merely accepts one, so
+    // it must go to the controller too.
     servesBody: (target, head, body) =>
       !(isGraphql(target) && acceptsEvents(head.field('accept')) && maySubscribe(target, body)),
     handler: (request) => {

@@ -1,7 +1,7 @@
 /**
  * Converts between the GraphQL schema and the API's protobuf messages, each of which a
- * `MessageSchema` describes. A field `create_revision` of a message is `createRevision` in the
- * schema. GraphQL has no maps, so tags are a list of names and values there.
+ * `MessageSchema` describes. A field `create_revision` of a message is `createRevision` in GraphQL.
+ * GraphQL has no maps, so tags are a list of names and values there.
  */
 import {
   newMessage,
@@ -19,7 +19,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Builds an operation's request from GraphQL arguments, with defaults filled in. `args` may also
- * set message fields that the schema does not expose, by their camelCase names.
+ * set message fields that the GraphQL schema does not expose, by their camelCase names.
  */
 export function requestOf<Name extends OperationName>(name: Name, args: Fields): RequestOf<Name> {
   return messageOf(operationOf(name).request, args) as RequestOf<Name>;

@@ -21,7 +21,10 @@ interface Result {
   readonly text: AnswerText | undefined;
 }
 
-/** With the type `EVENT_STREAM`, the result is the only event of a stream. Throws `FailureException` before anything is sent. */
+/**
+ * Sends the result with the media type `type`. For `EVENT_STREAM`, the result is the only event of
+ * a stream. If `FailureException` is thrown, nothing has been sent yet.
+ */
 export function respond(
   exchange: KeyExchange,
   type: string,

@@ -29,7 +29,11 @@ export function encodeFound(name: KeyName, found: Found): Buffer {
   return writeFound(name, found).finish();
 }
 
-/** Encodes a `GetResponse` without the bytes of its value, which must follow it. */
+/**
+ * Encodes the start of a `GetResponse` whose value is streamed. The result ends with the tag and
+ * length of the value field, and the caller must send the value's `valueBytes` bytes right after
+ * it.
+ */
 export function encodeFoundHead(name: KeyName, found: Found, valueBytes: number): Buffer {
   return writeFound(name, found).bytesHeader(3, valueBytes).finish();
 }

@@ -43,8 +43,9 @@ export function acceptsJson(accept: string | undefined): boolean {
 }
 
 /**
- * Whether the request is a browser navigation. Only then does `Accept` name XHTML. Scripts in a
- * page accept anything by default, and some HTTP libraries name `text/html`.
+ * Whether the request is a browser navigation. The test looks for XHTML, which only a navigation
+ * names in `Accept`. Accepting HTML would prove nothing: scripts in a page accept anything by
+ * default, and some HTTP libraries name `text/html`.
  */
 export function isPageRequest(accept: string | undefined): boolean {
   return accept?.includes('application/xhtml+xml') === true;

@@ -58,7 +58,8 @@ async function* partsOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
       yield next.value;
     }
   } finally {
-    // Do not await `return`, which would queue behind the pending `next` of a stalled client.
+    // Close the iterator, then discard the rest of the body. `parts.return()` is not awaited: if
+    // the client has stalled, that call waits behind a `parts.next()` that is still pending.
     const drop = (): void => void request.resume();
     parts.return?.().then(drop, drop);
   }

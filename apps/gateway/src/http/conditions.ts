@@ -6,8 +6,9 @@
  * `"12-gzip"`, others into `"12--gzip"` or `"12;gzip"`. `If-None-Match` compares weakly and accepts
  * all of them as 12. `If-Match` compares strongly, so only `"12"` can match.
  *
- * A tag that is not a revision can never match. Writes refuse such a tag, because `If-None-Match`
- * would always hold. Reads ignore it, because a cache may have kept it from another server.
+ * A tag that is not a revision can never match. Writes refuse such a tag: in `If-None-Match` it
+ * would silently make the write unconditional. Reads ignore the tag, because a cache may have kept
+ * it from another server.
  */
 import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';
 import type { Condition } from '@kvstore/state-machine';

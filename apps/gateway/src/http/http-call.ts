@@ -25,6 +25,7 @@ export class HttpCall implements TraceableCall {
   readonly forwardedFor: string | undefined;
   readonly arrivedMs = performance.now();
   timeoutMs: number = Limits.timeoutMsDefault;
+  /** Whether the response shows a JSON value as a string (`text`) or as inline JSON (`json`). */
   valueForm: ValueForm = 'text';
 
   constructor(request: HttpRequest, reply: HttpReply) {

@@ -6,8 +6,9 @@
  * A large JSON document is encoded twice: first to measure its `Content-Length`, and again piece by
  * piece, as fast as the client reads.
  *
- * Only one answer at a time may grow beyond the shared part of the budget. `memory.finishGrowing()`
- * passes that right on to another answer.
+ * All answers reserve memory from one budget. Once its shared part is used up, only one answer at a
+ * time may reserve more. An answer calls `memory.finishGrowing()` when it needs no more, so that
+ * another answer can have its turn.
  */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { PIECE_BYTES_MAX, PIECE_BYTES_MIN } from '@kvstore/api';

@@ -3,7 +3,10 @@ import type { GatewayThread } from '@kvstore/lifecycle';
 
 export class ClusterBoard {
   readonly #index: number;
-  /** The session of each thread by index, or 0 if it has none yet. */
+  /**
+   * The session of each thread by index, or 0 if it has none yet. Index 0 is the main thread, which
+   * `thread.count` does not include.
+   */
   readonly #sessions: BigUint64Array;
   /** Holds `diskTag` plus 1, so that 0 can stand for undefined. */
   readonly #diskTag: BigUint64Array;

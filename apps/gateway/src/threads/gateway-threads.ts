@@ -31,6 +31,7 @@ import { SharedPort } from './shared-port.ts';
 
 interface MainGateway {
   readonly cluster: ClusterClientOptions;
+  /** The memory of the node's `LeaseBoard`, which holds the Raft leader's lease for reads. */
   readonly leases: SharedArrayBuffer | undefined;
   readonly client: ClusterClient;
   readonly identity: GatewayIdentity;
@@ -41,6 +42,7 @@ interface MainGateway {
 export class GatewayThreads implements ServingThreads {
   readonly #start: ServiceStart<FeatureConfig>;
   readonly #thread: GatewayThread;
+  /** Facts that the threads share through memory, such as the session of each thread. */
   readonly #board: ClusterBoard;
   readonly #ports: Readonly<Record<PortName, SharedPort>>;
   /** Element `i` is thread `i + 1`, because thread 0 is the main thread. */
@@ -62,6 +64,8 @@ export class GatewayThreads implements ServingThreads {
     };
     linkClient(main.client, thread, this.#board);
     thread.channel(Topic.health, (question: HealthQuery) => health.answer(question));
+    // Only the main thread can run these functions of `identity`. The other threads call each one
+    // through a channel of the same name.
     const identityCalls = IDENTITY_CALLS.filter((name) => identity[name] !== undefined);
     for (const name of identityCalls) {
       thread.channel<number, unknown>(name, (timeoutMs) => identity[name]?.(timeoutMs));

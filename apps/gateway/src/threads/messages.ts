@@ -45,9 +45,9 @@ export interface GatewayThreadData extends ThreadData<FeatureConfig> {
 }
 
 /**
- * Messages from the main thread to a gateway thread. They use the same `MessagePort` as the request
- * to stop, so that request cannot overtake them. `nats` passes on the status of the NATS
- * connection. `leave` tells the thread to report not ready ahead of a shutdown.
+ * Messages from the main thread to a gateway thread. The request to stop the thread uses the same
+ * `MessagePort`, and therefore cannot overtake these messages. `nats` passes on the status of the
+ * NATS connection. `leave` tells the thread to report not ready ahead of a shutdown.
  */
 export type ToGatewayThread =
   | { readonly kind: 'connection'; readonly port: PortName; readonly socket: Socket }

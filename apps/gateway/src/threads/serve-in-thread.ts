@@ -32,9 +32,10 @@ import { ThreadConnections } from './thread-connections.ts';
 
 const MAIN_THREAD_INDEX = 0;
 /**
- * A gateway with `busyReadsMin` recent reads counts as busy, and its ReadIndex requests wait to be
- * batched with others (ADR 33). That threshold is divided among the threads. This floor keeps a
- * single client from making a thread count as busy.
+ * The lower limit for a thread's `busyReadsMin`. A gateway with that many recent reads counts as
+ * busy, and its ReadIndex requests wait to be batched with others (ADR 33). Each thread gets
+ * `BUSY_READS_MIN` divided by the number of threads. Without this limit, the result could be so low
+ * that a single client makes a thread count as busy.
  */
 const THREAD_BUSY_READS_MIN = 4;
 
@@ -46,6 +47,7 @@ await runMain(async () => {
   const thread = joinThreads(data.links, log);
   shutdown.add('messages', async () => thread.close());
   limitGarbage(start.memory);
+  // Facts about the cluster that the gateway threads exchange through shared memory.
   const board = new ClusterBoard(thread);
   const metrics = new MetricRegistry();
   observeThread(metrics, { thread: `gateway-thread-${thread.index}` });

@@ -41,9 +41,9 @@ export class ServedLanes {
     const frames = gatewayFrames(options);
     this.#rounds = options.isAlone ? undefined : new SharedRounds(lanes.data, frames, options);
     this.#data = new ThreadLane(lanes.data, recipientsBySession(options, frames, board));
-    // The callback chooses the recipients of each control message: all threads. It also refreshes
-    // what the threads know of the bus status, and of the cluster to which this node's disk belongs
-    // (`diskTag`).
+    // `ThreadLane` calls this function for each control message, to choose its recipients. The
+    // answer is always all threads. The function also uses the occasion to refresh two facts for
+    // the threads: the bus status, and the cluster to which this node's disk belongs (`diskTag`).
     this.#control = new ThreadLane(lanes.control, () => {
       board.diskTag = diskTag?.();
       for (const server of this.#servers) server.publishStatus();

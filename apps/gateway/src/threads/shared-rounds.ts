@@ -45,7 +45,8 @@ export class SharedRounds {
    * forwarded immediately.
    */
   requesterFor(index: number): Bus['request'] {
-    // The barrier groups requests from different gateways, so each thread acts as one gateway.
+    // `ReadBarrier` is the class with which the leader groups the requests of different gateways.
+    // To reuse it here, each thread poses as a separate gateway.
     const gateway = String(index);
     return (subject, payload, timeoutMs) => {
       const request =

@@ -1,7 +1,8 @@
 /**
  * Extracts the credentials of a request: its `Authorization`, or else a client certificate. The TLS
- * listener records each connection's certificate with `recordCertificate`. A trusted proxy may
- * instead forward the identity from its own client's certificate.
+ * listener records each connection's certificate with `recordCertificate`. Behind a trusted proxy,
+ * that certificate is the proxy's, so the proxy may forward the client's identity (a SPIFFE ID) in
+ * a header instead.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -75,8 +76,8 @@ export function originOfCall(call: CallWithCredentials): Origin {
 }
 
 /**
- * The common name, or the SPIFFE ID if there is no common name. Empty if the certificate has none
- * or several.
+ * Returns the certificate's common name, or its SPIFFE ID if it has no common name. Returns an
+ * empty string if it has several common names, or neither a common name nor a valid SPIFFE ID.
  */
 function usernameOf(certificate: X509Certificate): string {
   // Avoid `certificate.subject`, whose text is escaped, as in `CN=Doe\, Jane`.

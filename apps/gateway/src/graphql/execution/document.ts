@@ -38,7 +38,10 @@ export class Document {
   readonly #schema: GraphQLSchema;
   readonly #syntax: DocumentNode;
   readonly #checkComplexity: (variables: Variables) => void;
-  /** Throws if the copies of variables that the document uses repeatedly would exceed a size limit. */
+  /**
+   * Each repeated use of a variable in the document counts as a copy of its value. This check
+   * throws if the copies together exceed a size limit.
+   */
   readonly #checkRepetitions: (variables: Variables) => void;
   readonly #fragments: Fragments;
   /** The variables of `@skip` and `@include`. */

@@ -51,7 +51,10 @@ export class RawJson {
 /** A list of objects that can write some selections as JSON, without running their resolvers. */
 export abstract class EncodableList {
   abstract readonly length: number;
-  /** Returns undefined if the resolvers must run on `items`. */
+  /**
+   * Returns the list as JSON, with the selected `fields` of each item. Returns undefined if the
+   * resolvers must run on `items` instead.
+   */
   abstract encode(fields: readonly PlannedField[]): string | undefined;
   abstract items(): readonly unknown[];
 }
@@ -60,6 +63,7 @@ export const FIELDS_PER_TURN = 2_000;
 /** An error with its stack takes as much memory as this much text. */
 const ERROR_CHARACTERS = 1_000;
 
+/** A piece of the answer's JSON text, or a promise of it. */
 type Json = string | Promise<string>;
 
 /** A position in the result tree. */
@@ -258,6 +262,10 @@ class Execution {
     return withCommas(parts);
   }
 
+  /**
+   * Yields to the event loop, and then renews the budget of fields. All lists that are waiting
+   * share one pause.
+   */
   #nextTurn(): Promise<void> {
     return (this.#pause ??= othersHadTheirTurn().then(() => {
       this.#pause = undefined;

@@ -35,7 +35,7 @@ export type Fragments = Readonly<Record<string, FragmentDefinitionNode>>;
 export interface Plan {
   readonly operation: OperationTypeNode;
   readonly root: ObjectShape;
-  /** The number of fields at all levels. */
+  /** The number of fields at all levels, from which the memory of a cached plan is estimated. */
   readonly size: number;
 }
 

@@ -52,6 +52,8 @@ function usesByScope(schema: GraphQLSchema, syntax: DocumentNode): ReadonlyMap<s
   const types = new TypeInfo(schema);
   let scope: ASTNode = syntax;
   const visitor = visitWithTypeInfo(types, {
+    // Returning false skips the node, so that the declaration of a variable does not count as a
+    // use.
     VariableDefinition: () => false,
     Field(field) {
       scope = types.getParentType() === schema.getMutationType() ? field : syntax;

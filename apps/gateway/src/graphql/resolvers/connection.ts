@@ -11,11 +11,13 @@ export type ListedEntry = Draft<Entry>;
 export interface Page {
   /** Called for each field that needs the entries. */
   readonly entries: () => readonly ListedEntry[];
+  /** The store's cursor for the next page, if there is a next page. */
   readonly next: string | null | undefined;
   /**
-   * If true, `endCursor` points right after this page's last entry. Otherwise it is `next`, the
-   * store's cursor, which may point further ahead, and so would skip keys created in that gap
-   * later.
+   * If true, `endCursor` points right after this page's last entry. Otherwise `endCursor` is
+   * `next`, which may point further ahead. The difference matters if each page is read at the
+   * latest revision: continuing at `next` would skip a key that was created between the last entry
+   * and `next`.
    */
   readonly endsAtLastEntry?: boolean;
 }

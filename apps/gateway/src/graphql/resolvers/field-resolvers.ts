@@ -10,9 +10,10 @@ import type { ValueRoom } from '../value-room.ts';
 import { asPast, entryId, type KeyLocation, writtenEntry } from './entry-identity.ts';
 
 /**
- * The context that the value resolvers need. `countValue` enforces the limit on the total size of
- * an answer's values. `context.text` (unrelated to the GraphQL field `text`) builds the answer's
- * JSON text, and is absent for subscription events.
+ * The context that the value resolvers need:
+ *   - `countValue` enforces the limit on the total size of an answer's values.
+ *   - `text` is the object that builds the answer's JSON text. Subscription events have none. It is
+ *     unrelated to the GraphQL field `text`.
  */
 type ValueContext = Pick<ValueRoom, 'countValue'> & Partial<Pick<GraphqlContext, 'text'>>;
 
@@ -81,7 +82,8 @@ const valueFields = {
   ) => {
     const names = pointerOf(pointer ?? '', 'pointer');
     if (value === undefined) return null;
-    // Count the whole value, because all of it is parsed for each pointer.
+    // Count the whole value even if `pointer` selects only a part, because the whole value is
+    // parsed.
     context.countValue(value.length);
     const stored = { value, chunks: undefined, contentEncoding: coding || undefined };
     const select = (): unknown => {

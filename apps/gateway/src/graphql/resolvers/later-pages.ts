@@ -17,8 +17,9 @@ type Entries = readonly ListedEntry[];
 type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
 
 /**
- * Converts the arguments of a paged field for its request. `presentCursor` returns the cursor
- * without its pinned revision.
+ * Converts the GraphQL arguments of a paged field to those of the API request. A cursor normally
+ * pins the revision of the first page. With `present`, `presentCursor` is called to remove that
+ * revision from the cursor.
  */
 export function pageArguments(
   args: Arguments,
@@ -42,6 +43,8 @@ export async function pastMarker(
   readCurrent: (keys: readonly string[]) => Promise<Versions>,
 ): Promise<(entry: ListedEntry) => ListedEntry> {
   if (args['revision']) return asPast;
+  // Nothing needs marking on the first page or with `present`, where the entries are current. Nor
+  // without `id`, because the mark changes only the id.
   if (!args['after'] || args['present'] || !selected.includes('id')) return (entry) => entry;
   const keys = page.entries?.map(({ key }) => key ?? '') ?? [];
   const present = keys.length === 0 ? [] : await readCurrent(keys).catch(noneIfRefused);

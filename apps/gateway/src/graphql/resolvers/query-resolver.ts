@@ -30,8 +30,9 @@ export class QueryResolver {
     @Info() info: FieldInfo,
   ): Promise<ReplyOf<'Get'> | null> {
     const entry = await readEntry(args, context, info);
-    // An entry read at an earlier revision may be outdated. `asPast` marks it, so that a client's
-    // cache does not take it for the current version.
+    // An entry read at an earlier revision may be outdated. `asPast` makes the entry's GraphQL `id`
+    // include its revision, so that a client's cache does not take the entry for the current
+    // version.
     return entry && args['revision'] ? asPast(entry) : entry;
   }
 
@@ -53,8 +54,9 @@ export class QueryResolver {
     // `pageFields` are the fields that the query selects on the page itself, and `ofEntries` those
     // that it selects on the entries.
     const { own: pageFields, ofEntries } = askedFields(info);
-    // A cursor is pinned to the revision of its listing. `unpinListCursor` makes it read the
-    // current revision instead.
+    // A cursor normally reads at the revision of the listing's first page. With the argument
+    // `present: true`, `pageArguments` calls `unpinListCursor`, so that the cursor reads the latest
+    // revision instead.
     const pageArgs = pageArguments(args, (given) => unpinListCursor(requestOf('List', given)));
     // Counts the entries of all pages. With `every: N`, the listing has only every Nth key.
     const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> => {
@@ -68,13 +70,15 @@ export class QueryResolver {
     }
     const keysOnly = ofEntries.every((name) => WITHOUT_VALUE.has(name));
     const page: ListMessage = await context.run('List', { ...pageArgs, keysOnly });
+    // `markPast` applies `asPast` to the entries that may be outdated.
     const markPast = await pastMarker(page, args, ofEntries, (keys) =>
       currentVersionsInRange(keys, args, context),
     );
     const entries = () => page.entries?.map(markPast) ?? [];
     const request = requestOf('List', pageArgs);
-    // With the argument `present: true`, each page is read at the latest revision. The next page
-    // must then start right after the last entry, or it would skip keys created in the meantime.
+    // With `present: true`, keys may appear between two pages. The store's `next_cursor` may point
+    // further ahead than the last entry, and would skip keys created in that gap. So the next page
+    // must start right after the last entry.
     const endsAtLastEntry = args['present'] === true && !page.prefixes?.length;
     const connection = connectionOf(
       { entries, next: page.next_cursor, endsAtLastEntry },

@@ -36,8 +36,9 @@ const BigInteger = new GraphQLScalarType<number, number>({
 });
 
 /**
- * No argument in the schema has this type. A client can use a `DateTime` variable only inside a
- * JSON literal, so `parseValue` returns the text unchanged.
+ * No argument in the schema has this type, so a client can use a `DateTime` variable only inside a
+ * literal of the `JSON` scalar. The time should stay text there, so `parseValue` validates it but
+ * does not convert it to milliseconds.
  */
 const DateTime = new GraphQLScalarType<number | string, string>({
   name: 'DateTime',

@@ -1,7 +1,8 @@
 /**
- * Writes the GraphQL field `nodes`, the entries of a small page of a listing, as JSON straight from
- * the stored records, without an object for each entry. Large pages, and selections with other
- * fields than those of `WRITERS`, go through the resolvers.
+ * A fast path for the GraphQL field `nodes`, which holds the entries of one page of a listing. The
+ * JSON is written straight from the stored records, without creating an object for each entry. The
+ * ordinary resolvers are used instead if the page is large, or if the query selects a field that is
+ * not in `WRITERS`.
  *
  * Invariant: the JSON equals what the resolvers of `Entry` produce. A seeded test compares them.
  */
@@ -56,7 +57,8 @@ export class StoredNodes extends EncodableList {
 
   /**
    * `items` returns the same entries as objects, for the fallback to the resolvers. If the query
-   * selects `id`, the entries must be the current versions of their keys.
+   * selects `id`, the entries must be the current versions of their keys. Past versions have a
+   * different form of id, which this class does not write.
    */
   constructor(stored: StoredEntries, items: () => readonly unknown[], counter: ValueCounter) {
     super();

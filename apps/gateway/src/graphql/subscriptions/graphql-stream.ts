@@ -36,7 +36,8 @@ export class GraphqlStream implements Subscriber {
     // store.
     this.#response.write(':\n\n');
     if (this.sender.hasDisconnected() || this.sender.method === 'HEAD') return this.#response.end();
-    // Only an outage is handled here. Starting the subscription reports invalid credentials.
+    // If authentication failed because of an outage, ask the client to reconnect. Invalid
+    // credentials are reported later, by `subscription.start`.
     if (isFailure(caller) && isOutage(caller)) return this.askToReconnect(caller);
     this.sender.reply.raw
       .on('drain', () => this.outbox.flush())
@@ -67,6 +68,7 @@ export class GraphqlStream implements Subscriber {
     this.complete(
       resultJson(refusalErrors(cause, this.#parts.service.calls, this.sender.requestId)),
     ).catch((error: unknown) => {
+      // `failureOf` is called only to log an unexpected error.
       this.#parts.service.calls.failureOf(error, this.sender.requestId);
       this.#response.disconnect();
     });

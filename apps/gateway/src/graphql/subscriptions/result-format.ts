@@ -16,9 +16,10 @@ const ERROR_BYTES = 2_000;
 const TAG_BYTES_MIN = 23;
 const BASE64_GROWTH = 4 / 3;
 /**
- * Subscribers share a result only if it has at most this many copies of a value. More copies could
- * exceed the limit on the size of a result's values (`ValueRoom`). That causes an error, and errors
- * are specific to one subscriber.
+ * Subscribers with the same `fingerprint` can share one result, but only if it has no errors,
+ * because errors are specific to one subscriber. A result with more than this many copies of a
+ * value is not shared: it could exceed the limit on the size of its values (`ValueRoom`), which
+ * causes an error.
  */
 const SHARED_COPIES_MAX = 2;
 /** The fields whose size `nameJson` bounds. */
@@ -26,10 +27,15 @@ const NAME_FIELDS: ReadonlySet<string> = new Set(['key', 'namespace', 'id', 'ent
 
 /** Counts the copies that a selection makes of each part of an event, or of the key's previous version. */
 class Copies {
+  /** The bytes of the field labels and scalars, which do not depend on the event. */
   fixedBytes = 0;
   names = 0;
   values = 0;
   attributes = 0;
+  /**
+   * The number of `json` fields with an invalid `pointer` argument. Each yields an error instead of
+   * a value.
+   */
   errors = 0;
 }
 
@@ -55,6 +61,8 @@ export function resultFormat(
     }
   };
   for (const field of fieldsOf(root.shape)) count(field.shape, event);
+  // `bytesOf` cannot tell whether its sizes belong to events or to previous versions, so the bound
+  // uses the larger of the two counts.
   const most = (name: keyof Copies): number => Math.max(event[name], previous[name]);
   const eventBytes = most('fixedBytes') + most('errors') * ERROR_BYTES;
   const [names, values, attributes] = [most('names'), most('values'), most('attributes')];

@@ -1,11 +1,12 @@
 /**
- * One subscription, over any transport: a watch whose changes wait for their turn on the connection.
+ * One GraphQL subscription, over any transport. It runs a watch, and queues the changes until it is
+ * this subscription's turn to send on the shared connection.
  *
  * Invariants
  *   1. Changes are sent in order. The watch pauses while a change is queued here.
- *   2. Nothing is sent after the watch has ended, for example because its caller loses a
- *      permission. A client that resumes from the last revision it received gets the dropped
- *      changes again.
+ *   2. When the watch ends, for example because its caller loses a permission, the queued changes
+ *      are dropped and nothing more is sent. A client gets those changes if it resumes from the
+ *      last revision that it received.
  */
 import { WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, FailureException, refuse } from '@kvstore/contract';

@@ -42,8 +42,8 @@ export function answerProblem(call: HttpCall, why: Failure, { path, method }: Ro
   const { raw } = call.reply;
   if (raw.headersSent) return void raw.destroy();
   call.reply.hijack();
-  // `why.http` overrides the usual status 412, and so marks a failure that is not about a
-  // precondition.
+  // A failed precondition has the default status 412. If `why.http` sets another status, the
+  // failure is not about a precondition.
   const isKeyConditionFailure =
     KEY_PATHS.has(path) && why.code === 'CONDITION_FAILED' && why.http === undefined;
   const etag = isKeyConditionFailure ? currentEntityTag(why) : undefined;

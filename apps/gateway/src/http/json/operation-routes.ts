@@ -18,7 +18,8 @@ export function operationRoutes(calls: Calls): Type {
   class Routes {}
   for (const name of operationNames) {
     if (name === 'Put' || name === 'Get' || name === 'Delete') continue;
-    // `SetTtl` shares the route of `Patch`.
+    // `SetTtl` has the same HTTP method and path as `Patch`, so `endpointOf` serves both from one
+    // route.
     if (name === 'SetTtl') continue;
     for (const [i, route] of operationOf(name).routes.entries()) {
       const serve = endpointOf(calls, name, route);
@@ -45,6 +46,8 @@ function endpointOf(
   const shared = operationOf('SetTtl').routes.find(({ path }) => path === route.path);
   if (shared === undefined) return serve;
   const setTtl = declaredRoute(calls, 'SetTtl', shared);
+  // A PATCH request that carries a patch changes the value. Without a patch, it changes only the
+  // time to live.
   return (call) => (hasPatch(call) ? serve(call) : setTtl(call));
 }
 

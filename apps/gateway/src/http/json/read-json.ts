@@ -25,8 +25,9 @@ export function readJson(bytes: Uint8Array, exactMember?: string): unknown {
 }
 
 /**
- * Only ASCII characters are decoded correctly. That is enough, because the structure of JSON is
- * ASCII.
+ * Decodes the body for the depth check: as UTF-16 if it has that byte order mark, otherwise as
+ * Latin-1. Latin-1 garbles the non-ASCII characters of UTF-8. That is harmless, because the
+ * brackets and quotes of JSON are ASCII.
  */
 function decodeAscii(bytes: Uint8Array): string {
   const [first, second] = bytes;

@@ -1,7 +1,7 @@
 /**
  * Converts an HTTP request to the request message of its method, from path, query, header fields
- * and JSON body. Unknown parameters and fields are rejected. Throws `FailureException`, and
- * `FieldError` for a body.
+ * and JSON body. Unknown parameters and fields are rejected. Throws `FieldError` for an invalid
+ * JSON body, and `FailureException` for other problems.
  */
 import { isUtf8 } from 'node:buffer';
 import {
@@ -133,8 +133,8 @@ function restOfPath(target: string, path: string, field: string): RestOfPath {
 }
 
 /**
- * Reads the idempotency key and the conditions of a write from the header fields. A request without
- * the field `idempotency_key` takes neither.
+ * Reads the idempotency key and the conditions of a write from the header fields. Reads nothing if
+ * the message type does not declare the field `idempotency_key`.
  */
 function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): Fields {
   if (!schema.byName.has('idempotency_key')) return {};

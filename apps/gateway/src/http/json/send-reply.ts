@@ -32,8 +32,8 @@ type SendReply = (
 
 export function replySender(name: OperationName, route: Route): SendReply {
   const schema: MessageSchema = operationOf(name).reply;
-  // `BatchGet` and `Traverse` use POST, but only read. The reply to a write is never refused for
-  // lack of memory.
+  // `sendJson` needs `isWrite` because it never refuses the reply to a write for lack of memory:
+  // the write has already happened. `BatchGet` and `Traverse` use POST, but only read.
   const isWrite = route.method !== 'GET' && name !== 'BatchGet' && name !== 'Traverse';
   return (exchange, reply, context, form) => {
     const fields = `${JSON_HEADER_LINES}${revisionLines(reply, route)}${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;

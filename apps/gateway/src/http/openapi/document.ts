@@ -101,7 +101,10 @@ export function openApiDocument(version: string): Schema {
   };
 }
 
-/** Returns the operation whose declaration documents `name`. The shared route is documented as `Patch`. */
+/**
+ * Returns the operation whose declaration documents `name`. The route that `SetTtl` shares with
+ * `Patch` has the id `SetTtl`, but takes its texts and parameters from `Patch`.
+ */
 const describedAs = (name: OperationName): OperationName => (name === 'SetTtl' ? 'Patch' : name);
 
 function routesOf(name: OperationName): readonly Route[] {

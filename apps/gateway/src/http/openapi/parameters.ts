@@ -94,8 +94,8 @@ export function queryParameters(
       ...(field?.rule === 'required' && { required: true }),
       ...queryParameterDoc(schemas, request, name, field),
       ...(given !== undefined && {
-        // The names differ for a `_seconds` field, whose example is shown as a duration such as
-        // `30s`.
+        // A parameter such as `ttl` may stand for the field `ttl_seconds`. The field's example,
+        // such as 30, is then shown as the duration `30s`.
         example: typeof given === 'number' && field?.name !== name ? `${given}s` : given,
       }),
     };

@@ -4,7 +4,8 @@
  * value can ever be loaded as a script. The editor and the plots are separate scripts, fetched on
  * demand and also allowed by hash.
  *
- * Invariant: names and versions contain no characters that need HTML escaping.
+ * Invariant: the cluster name, the gateway name and the version contain no characters that need
+ * HTML escaping, so they are inserted as they are.
  */
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';

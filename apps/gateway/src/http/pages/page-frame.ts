@@ -3,8 +3,8 @@
  * security policy. The pages load nothing from other servers. Their links are relative, so that
  * they work behind a proxy that serves the store under a path prefix.
  *
- * The policy uses a nonce instead of `'self'`, because stored values have the same origin, and
- * could run as scripts of these pages.
+ * The policy allows scripts by nonce, not by `'self'`. The REST API serves stored values from the
+ * same origin, so `'self'` would allow any stored value as a script of these pages.
  *
  * Invariant: names and versions contain no characters that need HTML escaping.
  */

@@ -1,9 +1,11 @@
 /**
  * Streams a watch as server-sent events (HTML, 9.2): `open`, then `change` for each revision, and
  * `progress` while idle. Each event's id is its revision, so a browser that reconnects resumes
- * where it left off. A watch with the option `current` starts with a snapshot. Its event ids also
- * name the store, as `REVISION@STORE` (`hasStoreInIds`), so that a client that reconnects to a
- * different store gets a new snapshot.
+ * where it left off.
+ *
+ * A watch with the option `current` starts with a snapshot of the existing keys. For such a watch,
+ * `hasStoreInIds` is set, and event ids have the form `REVISION@STORE`. A client that reconnects to
+ * a different store can then be recognized, and gets a new snapshot.
  */
 import type { ValueForm } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
@@ -61,6 +63,8 @@ export class EventStream implements WatchOutput {
    */
   changes(watched: WatchedRevision): boolean {
     const json = watched.renderCached(JSON_FORMS[this.#valueForm].encode);
+    // With the default id and value form, the whole event is the same for all watchers. A small
+    // event is then cached and written in one piece.
     if (this.#idSuffix === '' && this.#valueForm === 'text' && json.length <= SMALL_MESSAGE_BYTES)
       return this.#write(watched.renderCached(changeEvent));
     // Write in parts, so that all watchers share the JSON without copying it.

@@ -82,8 +82,8 @@ export class Subscription implements WatchOutput {
   end(why: Failure, deliveredRevision: Revision | undefined): void {
     this.#owner.ended(this);
     const op = why.code === 'REVISION_COMPACTED' ? 'compacted' : 'error';
-    // Tell the client where to resume. The watch counts a pending revision as delivered, although
-    // it was never sent.
+    // Tell the client where to resume. If a revision is pending, `deliveredRevision` includes it
+    // although it was never sent, so report the last sent revision instead.
     const revision = this.#pending === undefined ? deliveredRevision : this.#lastSentRevision;
     this.#sendMessage(op, { revision, ...problemOf(why, this.connection.requestId) });
   }

@@ -90,7 +90,7 @@ export class WatchSocket implements SocketHandler {
     }
   }
 
-  /** The subscription may have ended by itself a moment ago, which is not an error. */
+  /** An unknown id is not an error, because the subscription may have ended by itself a moment ago. */
   #unsubscribe(id: SubscriptionId, fields: object): void {
     const [extraField] = Object.keys(fields);
     if (extraField !== undefined)

@@ -37,9 +37,12 @@ export class WatchController {
       );
     }
     const call = new HttpCall(request, reply);
-    // After decoding, an empty key cannot be told from a missing one.
+    // Detect `?key=` in the URL, so that the watch can refuse it. After decoding, an empty key
+    // looks like a missing one.
     const hasEmptyKey = new URLSearchParams(queryOf(call.target)).get('key') === '';
     const watchRequest = { ...withLastEvent(await decode(call), request), hasEmptyKey };
+    // Resolves to the failure if the watch is refused, and to undefined once the stream has begun
+    // or the client has left.
     const opened = Promise.withResolvers<Failure | undefined>();
     const output = new EventStream(request, reply, opened.resolve, {
       hasStoreInIds: watchRequest.current,
@@ -48,6 +51,7 @@ export class WatchController {
     const { calls, watches } = this.#service;
     const caller = await calls.authenticateWatcher(call.credentials);
     if (reply.raw.destroyed) return;
+    // Only an outage is handled here. `watches.watch` reports all other authentication failures.
     if (isFailure(caller) && isOutage(caller)) opened.resolve(caller);
     else {
       const watching = watches.watch('sse', call, watchRequest, output, call.timeoutMs);
@@ -60,9 +64,10 @@ export class WatchController {
     }
     const refusal = await opened.promise;
     if (refusal === undefined) return;
-    // An EventSource stops reconnecting after an HTTP error. So an outage is sent as an event if
-    // the client is resuming or asked for a snapshot (`current`). Other clients need the HTTP
-    // status, for example to try another gateway.
+    // A browser's EventSource stops reconnecting after an HTTP error. To keep it retrying, an
+    // outage is reported as an event of the stream instead. This is done only for a client that is
+    // resuming, or has asked for a snapshot (`current`). Other clients need the HTTP status, for
+    // example to try another gateway.
     const isResuming = 'last-event-id' in request.raw.headers;
     // A resuming client should also retry after RATE_LIMITED, because its previous watch may still
     // count toward the user's limit.
@@ -81,6 +86,7 @@ export class WatchController {
 function withLastEvent(message: StreamRequestOf<'Watch'>, { raw }: HttpRequest): WatchCall {
   const last = raw.headers['last-event-id'];
   if (typeof last !== 'string' || last === '') return message;
+  // An event id is `REVISION` or `REVISION@STORE_ID`.
   const [, digits, store] = /^(\d{1,16})(?:@(.*))?$/.exec(last) ?? [];
   const revision = Number(digits);
   if (isCount(revision) && (store === undefined || isStoreId(store))) {

@@ -1,9 +1,9 @@
 /**
  * The credentials of a WebSocket. A web page cannot add headers to a WebSocket, only subprotocol
  * names. So it may send its credentials as a subprotocol, as with Kubernetes: `kvstore.bearer.`
- * followed by the token in base64url, or `kvstore.basic.` followed by a username, a colon and the
- * password. The server must select one of the offered names, and selects one without a secret, such
- * as `kvstore`.
+ * followed by the token in base64url, or `kvstore.basic.` followed by `username:password` in
+ * base64url. The server must select one of the offered names, and selects one without a secret,
+ * such as `kvstore`.
  */
 import type { IncomingMessage } from 'node:http';
 import { type Origin, originOfRequest } from '../../tls/client-certificate.ts';

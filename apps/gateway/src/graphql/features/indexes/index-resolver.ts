@@ -66,8 +66,8 @@ export class IndexResolver {
       refuse('The list eq is empty, so any key would match: pass the value to find.');
     const query = { ...args, name: args['index'], limit: 1 };
     let page = await context.run('IndexQuery', query);
-    // After many deletes, a page may be empty although more follow. The document's deadline bounds
-    // this loop.
+    // After many deletes, a page may be empty although more follow. The deadline of the GraphQL
+    // request bounds this loop.
     while (!page.entries?.length && page.next_cursor) {
       page = await context.run('IndexQuery', { ...query, cursor: page.next_cursor });
     }
