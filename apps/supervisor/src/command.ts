@@ -48,7 +48,8 @@ import type { Program } from './processes/supervised-process.ts';
 import type { Programs } from './processes/supervisor.ts';
 
 export async function runCommand(argv: readonly string[], env: Environment): Promise<never> {
-  // Why: a terminal that is gone must not keep the supervisor from stopping its children.
+  // Ignore output errors. If the terminal is closed, a failed write must not crash the supervisor
+  // before it has stopped its children.
   process.stdout.on('error', () => undefined);
   process.stderr.on('error', () => undefined);
   const flags = Object.keys(OPTIONS).map((name) => `--${name}`);
@@ -160,9 +161,10 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
     processes: services,
     timeoutMs,
     async adoptBuild() {
-      // The running supervisor copies the new package into `cluster/`. An older supervisor (commit
-      // 540eda48) omits the native addons, so put them in `cluster/node_modules`, where the copy
-      // can resolve them.
+      // On `take-build`, the running supervisor copies the new package into `cluster/`. An older
+      // supervisor (commit 540eda48) leaves the native addons out of that copy. So put the addons
+      // in `cluster/node_modules`, where Node.js finds them when it searches the copy's parent
+      // folders.
       copyAddons(join(ROOT, 'package.json'), join(dataDir, 'cluster'));
       const request = { kind: 'take-build', node: process.execPath, root: ROOT } as const;
       const reply = await askSupervisor(join(dataDir, 'cluster'), request);
@@ -333,6 +335,7 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
     notice(`this cluster uses TLS because it was once started with --tls: ${HOW_TO_DISABLE_TLS}`);
   }
   const terminal = { out: (text: string) => process.stdout.write(text), notice };
+  // Schedule a garbage collection that returns the memory used during startup to the system.
   shrinkAfterStart();
   return runCluster(file.options, env, findPrograms, terminal);
 }

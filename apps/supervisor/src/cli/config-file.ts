@@ -89,6 +89,10 @@ export async function withConfigFile(
   }
 }
 
+/**
+ * Returns the gateways' TLS settings, and the client certificate with which this command connects
+ * to them. `isSecure` means that the cluster has its own certificate authority (`--tls`).
+ */
 function tlsOf(
   { tlsEnabled, tlsCertFile, tlsCaFile, tlsClientAuth }: Config,
   { KVSTORE_CERT_FILE: certFile, KVSTORE_KEY_FILE: keyFile }: Environment,

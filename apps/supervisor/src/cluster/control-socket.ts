@@ -34,7 +34,8 @@ export type ControlRequest =
   | { readonly kind: 'add-gateway'; readonly name: string | undefined }
   /**
    * Adds a node. `replaces` names the node that the new one will replace, if any. Without `name`,
-   * an interrupted addition for the same purpose is resumed, or else the next free name is used.
+   * an interrupted addition with the same `replaces` is resumed, or else the next free name is
+   * used.
    */
   | {
       readonly kind: 'add-node';
@@ -57,8 +58,9 @@ export interface Outdated {
   /** The processes that do not run the selected build yet. */
   readonly older: readonly string[];
   /**
-   * The subset of `older` that the most recent `renew` restarted. If an earlier upgrade failed, it
-   * failed at these processes.
+   * The subset of `older` that the most recent `renew` restarted, with a previously selected build.
+   * An upgrade stops at its first failure, so these are the processes that a failed upgrade may
+   * have left not ready.
    */
   readonly last: readonly string[];
 }

@@ -45,6 +45,10 @@ type Bases = Pick<
 > & {
   /** The gateway numbers, starting at 1. */
   readonly gateways: readonly number[];
+  /**
+   * The number of nodes with separate consensus and storage processes. 0 in the layout `nodes`,
+   * where each node is one process and is listed in `gateways`.
+   */
   readonly nodes: number;
   /** Maps a replacement node's number to the number of the node whose ports it has taken over. */
   readonly portsOf?: Readonly<Record<number, number>> | undefined;
@@ -76,6 +80,8 @@ const LATER_TRIES_MAX = 100;
  */
 export async function planPorts(bases: Bases, random = randomInt as Random): Promise<PortPlan> {
   const { nodes, nats, portsOf } = bases;
+  // A gateway's place is the `i` in `base + i − 1`: its own number, or the number of the node whose
+  // ports it has taken over.
   const placeOf = (number: number): number => portsOf?.[number] ?? number;
   const gateways = bases.gateways.toSorted((a, b) => placeOf(a) - placeOf(b));
   const places = gateways.map(placeOf);
@@ -211,8 +217,9 @@ export async function laterGatewayPorts(
 }
 
 /**
- * Removes a node from the plan. Its successor, if any, inherits its position and ports, but keeps
- * its own link port, which the other nodes already know.
+ * Removes the node `number` from the plan. `successor` is the node that replaces it, if any. The
+ * successor takes over the removed node's ports and position in the list. Only the successor's link
+ * port stays the same, because the other nodes already know that port.
  */
 export function withoutNode(plan: PortPlan, number: number, successor?: number): PortPlan {
   const successorPorts = plan.gateways.find((each) => each.number === successor);

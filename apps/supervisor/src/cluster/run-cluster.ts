@@ -43,7 +43,7 @@ const MISSING_NOTICE_MS = 10_000;
  *
  * `findPrograms` returns the command line of each app. That callback may write to the data
  * directory, because it runs after the directory is locked and leftover processes are killed. An
- * upgrade calls it again with the `newer` build.
+ * upgrade calls `findPrograms` again with the `newer` build.
  */
 export async function runCluster(
   options: ClusterOptions,
@@ -64,8 +64,8 @@ export async function runCluster(
   for (const each of [folderWarning, otherDataWarning])
     if (each !== undefined) terminal.notice(each);
   const members = memberList(options, directory);
-  // Find the programs before choosing ports. Finding them is slow, and another process could take a
-  // chosen port meanwhile.
+  // Find the programs first, because that is slow. If the ports were chosen before, another process
+  // could take one of them meanwhile.
   const programs = await findPrograms(directory);
   const isNodesLayout = options.layout === 'nodes';
   const gateways = isNodesLayout

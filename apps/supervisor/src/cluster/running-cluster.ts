@@ -192,7 +192,8 @@ export class RunningCluster {
   async #planNewNode(members: MemberList): Promise<void> {
     const { directory, ports, options } = this.#input;
     const node = nodeName(members.highest);
-    // Check the subfolders, because the folder itself may be a disk that was mounted for this node.
+    // Look for old data in the subfolders. The node's folder itself may already exist without data,
+    // as the mount point of a disk for this node.
     if (PARTS.some((part) => existsSync(join(directory.dataDir, node, part)))) {
       throw new CommandError(`${node} has a data directory already: choose another name`);
     }
@@ -257,8 +258,9 @@ export class RunningCluster {
   }
 
   /**
-   * Saves the new plan before any process starts from it. If saving fails, the in-memory state is
-   * unchanged too.
+   * Plans the cluster's processes for these members and ports, and hands the plan to the
+   * supervisor. The member list is saved first, before any process can start from the plan. If
+   * saving fails, the in-memory state is unchanged too.
    */
   #applyPlan(members: MemberList, ports: PortPlan): void {
     const next = { ...this.#input, members, ports };

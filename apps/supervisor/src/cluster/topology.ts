@@ -63,7 +63,10 @@ interface PlanContext extends TopologyInput {
   readonly tls: ClusterTls | undefined;
 }
 
-/** Also generates any missing secrets and certificates, and writes the configurations of the nats-servers. */
+/**
+ * Plans all processes of the cluster. As side effects, generates any missing secrets and
+ * certificates, and writes the configurations of the nats-servers.
+ */
 export function planCluster(given: TopologyInput): ClusterPlan {
   const { options, ports } = given;
   const isNodesLayout = options.layout === 'nodes';
@@ -151,9 +154,10 @@ function memberPlans(
 }
 
 /**
- * The `initial_cluster` of a consensus process. Founders always get the same list, even after nodes
- * were added. A node added later gets the other members. Leaving it off its own list keeps it from
- * founding a new cluster.
+ * Returns the `initial_cluster` option of a consensus process. A founder (a member since the
+ * cluster's first start) always gets the list of founders, even after nodes were added. A node
+ * added later gets all members except itself, because a node that is not on its own list cannot
+ * found a new cluster.
  */
 function initialCluster({ founders, numbers }: MemberList, number: number): string {
   const listed = founders.includes(number) ? founders : numbers.filter((each) => each !== number);

@@ -34,7 +34,8 @@ export class RefusedRequestError extends CommandError {
 
 /**
  * The hint for authentication errors. It names environment variables, because the cluster commands
- * have no credential flags. A token file needs no hint, because they find it themselves.
+ * have no credential flags. The hint mentions no token file, because the commands find that file
+ * automatically.
  */
 export const CREDENTIALS_HINT =
   'KVSTORE_USER and KVSTORE_PASSWORD_FILE set the user to log in as; KVSTORE_CERT_FILE and KVSTORE_KEY_FILE set a client certificate';

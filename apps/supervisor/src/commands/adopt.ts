@@ -1,6 +1,6 @@
 /**
- * `kvstore cluster adopt`: the data of a standalone node becomes that of the first member of a
- * cluster. Both keep the same files, in different folders:
+ * `kvstore cluster adopt`: turns a standalone node, with its data, into the first member of a
+ * cluster. A standalone node and a member keep the same files, in different folders:
  *
  *   standalone/{identity.json, consensus/g0, storage/g0}
  *   node-1/consensus/{identity.json, g0}, node-1/storage/{identity.json, g0}
@@ -28,7 +28,7 @@ interface Adopted {
 }
 
 interface Identity extends Adopted {
-  /** Absent in files of the first version. Later versions add it at startup. */
+  /** Absent if the first version of KVStore wrote the file. Later versions add the field at startup. */
   readonly founders?: Readonly<Record<string, string>>;
 }
 

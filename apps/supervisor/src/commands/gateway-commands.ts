@@ -9,8 +9,9 @@ import { notReady } from '../cluster/readiness.ts';
 
 export interface GatewayCommands {
   /**
-   * Asks the supervisor; resolves when the process is spawned. Without a name, resumes the pending
-   * gateway, or else uses the next free name.
+   * Asks the supervisor to add a gateway, and resolves when the process is spawned. Without a name,
+   * the supervisor continues with the gateway that an interrupted command began to add. If there is
+   * none, it uses the next free name.
    */
   addGateway(
     name: string | undefined,

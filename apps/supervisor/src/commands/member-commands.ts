@@ -4,7 +4,8 @@
  * again.
  *
  * `add` starts the processes, adds the member, waits until it is a voter, and then notifies the
- * supervisor. Until then, `add` without a name resumes this node.
+ * supervisor. If the command is interrupted before that last step, the next `add` without a name
+ * continues with the same node instead of starting another one.
  *
  * `remove` removes the member, then stops its processes.
  *

@@ -23,9 +23,9 @@ export interface UpgradeCommands {
   readonly timeoutMs: number;
   /**
    * Makes the supervisor use this version for the processes that it restarts from now on. In the
-   * result, `older` lists the processes on another version. `last` lists those among them that an
-   * earlier upgrade restarted in its final step, so they are the ones that a failed upgrade may
-   * have left not ready.
+   * result, `older` lists the processes that run another version. `last` is the subset of `older`
+   * that the most recent `renew` restarted. If an earlier upgrade failed, it failed at the
+   * processes in `last`.
    */
   adoptBuild(): Promise<Outdated>;
   /**

@@ -174,6 +174,8 @@ function memberFault(
   if (typeof group === 'string') return group;
   const member = group.members.find((each) => each.node === node);
   if (member === undefined) return `${node} is not a member yet`;
+  // Each fault begins with the name of its service, `consensus` or `storage`. An `App.node` process
+  // runs both services, so every fault applies to it.
   const fault = faultsOf(member).find((each) => app === App.node || each.startsWith(app));
   if (fault !== undefined) return fault;
   if (group.commit_index === null) return 'there is no leader';

@@ -1,7 +1,7 @@
 /**
  * The certificates of `kvstore cluster --tls`, below `<data>/tls`: a certificate authority (CA),
- * generated once, one certificate for each process, and one for a client. While that authority
- * exists, every start uses TLS, because clients identify the cluster by it.
+ * generated once, one certificate for each process, and one for a client. Once the CA exists, every
+ * start uses TLS, even without `--tls`, because clients rely on the CA to identify the cluster.
  */
 import { existsSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';

@@ -1,8 +1,9 @@
 /**
- * The member list, for the next start of the supervisor: `<data>/cluster/members.json`, replaced as
- * a whole. `highest` is the highest number that a node ever had: names of removed members are never
- * reused. A directory of an earlier version has no such file; the processes in `cluster.json` are
- * the members.
+ * The supervisor's record of which nodes to run at its next start. The list is stored in
+ * `<data>/cluster/members.json`, which is always replaced as a whole.
+ *
+ * A data directory written by an earlier release has no such file. The members are then derived
+ * from the processes in `cluster.json`.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,6 +31,10 @@ export interface MemberList {
   readonly founders: readonly number[];
   /** The node numbers (node-1, node-2 …), in the order in which the nodes were added. */
   readonly numbers: readonly number[];
+  /**
+   * The highest number that any node has ever had. New nodes are numbered above it, so that the
+   * names of removed members are never reused.
+   */
   readonly highest: number;
   /** The unfinished additions: at most one from `add`, and one for each node being replaced. */
   readonly begun: readonly PendingNode[];

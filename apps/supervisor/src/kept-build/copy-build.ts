@@ -53,6 +53,8 @@ export function copyBuild({ node, root }: Build, to: string): void {
  * platform binaries.
  */
 export function copyAddons(importer: string, to: string, names: readonly string[] = ADDONS): void {
+  // List the `node_modules` folders that Node.js searches from `importer`. The package name does
+  // not matter.
   const folders = createRequire(importer).resolve.paths('any-package') ?? [];
   for (const name of names) {
     const manifest = folders.map((folder) => join(folder, name, 'package.json')).find(existsSync);
@@ -68,8 +70,9 @@ export function copyAddons(importer: string, to: string, names: readonly string[
 }
 
 /**
- * Uses hard links, which take no space and are safe because builds and installs write new files.
- * Falls back to copying.
+ * Copies a file or folder with hard links, which take no space. A later build or install cannot
+ * change the copy, because it creates new files instead of writing into the existing ones. A file
+ * that cannot be linked is copied.
  */
 function linkAll(from: string, to: string): void {
   if (statSync(from).isDirectory()) {

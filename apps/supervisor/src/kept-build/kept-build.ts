@@ -6,9 +6,9 @@
  * supervisor takes the first unlocked folder, and copies again only if the build has changed.
  * Folders are reused because V8 reuses its compiled code only at the same path.
  *
- * For an installed package, the copy is `cluster/running` in the data directory, because npm
- * replaces the package folder, which may also belong to another user. Each upgrade makes a further
- * copy, since processes of the previous build are still running.
+ * For an installed package, the copy is `cluster/running` in the data directory. The package's own
+ * folder would not do: npm replaces it on an update, and it may belong to another user. Each
+ * upgrade makes a further copy, since processes of the previous build are still running.
  */
 import {
   existsSync,

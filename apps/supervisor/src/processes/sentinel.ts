@@ -1,8 +1,8 @@
 /**
- * Kills the children when the supervisor cannot: a shell in its own session holds the read end of a
- * pipe. The shell gets the list of live process groups as arguments, and each line on the pipe
- * replaces that list. When the pipe closes, however the supervisor died, the shell kills the groups
- * on the last list.
+ * Kills the supervisor's child processes if the supervisor dies without stopping them. The sentinel
+ * is a shell that runs in its own session, and reads a pipe from the supervisor. The shell gets the
+ * list of live process groups as arguments, and each line on the pipe replaces that list. The pipe
+ * closes no matter how the supervisor dies, and the shell then kills the groups on the last list.
  *
  * Children that exit are removed from the list at once, so a reused pid is never on it.
  */

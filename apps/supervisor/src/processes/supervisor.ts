@@ -126,10 +126,12 @@ export class Supervisor {
   }
 
   /**
-   * Selects the programs for processes that are added or passed to `renew` from now on. Other
-   * processes keep theirs, even across restarts. Returns the names of the processes that still run
-   * another program, as `older`. `last` lists those of them that the latest `renew` restarted, with
-   * a previously selected program.
+   * Begins an upgrade: selects the programs for processes that are added or passed to `renew` from
+   * now on. Every other process keeps its current program, even across restarts.
+   *
+   * Returns two lists of names. `older` has the processes that do not run the selected programs
+   * yet. `last` is the subset of `older` that the most recent `renew` restarted. If an earlier
+   * upgrade failed, it failed at these processes.
    */
   selectPrograms(programs: Programs): Outdated {
     this.#programs = programs;
@@ -179,7 +181,6 @@ export class Supervisor {
   /** Resolves when the process has exited. It stays stopped until `start`. Rejects with `CommandError`. */
   async stop(name: string): Promise<void> {
     const child = this.#find(name);
-    // `isRunningOrRestarting` is true while the process runs or waits to be restarted.
     if (!child.isRunningOrRestarting) throw new CommandError(`${name} is not running`);
     await child.stop(STOP_GRACE_MS);
   }
