@@ -22,8 +22,8 @@ export const ADAPTER_RULES: Rules = {
 
 /**
  * Returns a client for the namespace `chosen` (the adapter's option), or else for
- * `defaultNamespace`. The namespace of `kv` is ignored with a warning, because existing programs
- * already have their data in `defaultNamespace`.
+ * `defaultNamespace`. The namespace of `kv` is ignored with a warning. Using it would hide the data
+ * that existing programs have already stored in `defaultNamespace`.
  */
 export function adapterClient(
   kv: KvClient,

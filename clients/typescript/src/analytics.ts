@@ -84,6 +84,8 @@ export async function usageOf(kv: Caller, prefix: string, options: UsageOptions)
   let usage: Usage = { keys: 0, bytes: 0, groups: [], revision };
   for await (const page of pagesOf(kv, 'Usage', request, call)) {
     const { keys, bytes, groups } = page as Usage;
+    // The store reports each group whole, in one page. So groups need no merging, and only the
+    // largest so far must be kept.
     const sorted = [...usage.groups, ...groups].sort((a, b) => b.bytes - a.bytes);
     usage = {
       keys: usage.keys + keys,

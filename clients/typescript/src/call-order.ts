@@ -161,6 +161,8 @@ export class CallOrder {
     const { promise: end, resolve } = deferred<void>();
     const earlier: Completion[] = [];
     const waitBehind = ({ write, reads }: Queue): void => {
+      // `end` is this call's own completion. A call that names a key twice must not wait for
+      // itself.
       if (write !== undefined && write !== end) earlier.push(write);
       if (writes) for (const read of reads ?? []) earlier.push(read);
     };
@@ -209,6 +211,7 @@ export class CallOrder {
   #limitWait({ timeout }: CallOptions, giveUp: (error: KvError) => void): () => void {
     const limitMs = timeout === undefined ? this.#transport.timeoutMs : millisecondsOf(timeout);
     const check = (): void => {
+      // The default timeout counts from `progressAt`, the time at which any call last got a result.
       const leftMs = this.#transport.progressAt + limitMs - nowMs();
       if (timeout === undefined && leftMs > 0) {
         timer = setTimeout(check, Math.min(leftMs, limitMs));

@@ -20,7 +20,10 @@ const WRITES: ReadonlySet<OperationName> = new Set([
 /** Request fields that list keys, or objects with a `key`. */
 const LISTS = ['keys', 'entries', 'operations', 'compare', 'success', 'failure'];
 
-/** Returns undefined for operations that wait for no other call, such as listings, leases and locks. */
+/**
+ * Returns the call's claim: the keys that it touches, and whether it writes them. Returns undefined
+ * for operations that wait for no other call, such as listings, leases and locks.
+ */
 export function claimOf(
   name: OperationName,
   request: object,

@@ -212,8 +212,8 @@ export class Collection<Schema extends StandardSchema> {
       // Reading `value` decodes it, which may throw.
       void entry.value;
     } catch (thrown) {
-      // The value is invalid JSON, or large and omitted. Defer the error, so that a listing can
-      // continue.
+      // The value is invalid JSON, or was omitted because of its size. Return an entry that throws
+      // only when its value is read, so that a listing can continue.
       return entry.unreadable(key, thrown);
     }
     return entry.as(key, await this.#schema.read(entry));

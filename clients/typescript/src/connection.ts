@@ -80,11 +80,16 @@ function checkHeaders(headers: unknown, name: string): void {
 
 export class Connection {
   readonly transport: Transport;
+  /** Makes calls on the same key take effect in the order in which they were made. */
   readonly order: CallOrder;
   /** The pending calls that `order` does not track. */
   readonly unordered = new PendingCalls();
   readonly gets: Batches<GetItem>;
   readonly large: LargeValues;
+  /**
+   * Returns a fingerprint of the current token, which tells a different login from a refreshed
+   * token. Undefined if the token cannot change.
+   */
   readonly readLogin: LoginReader | undefined;
   readonly #writes: Batches<WriteItem>;
   readonly #leases = new Set<Lease>();

@@ -94,8 +94,9 @@ export function errorOf(problem: Problem): KvError {
 }
 
 /**
- * Matches the message text, because an unknown parameter, field or index option has no dedicated
- * error code.
+ * Whether the gateway does not know something that the request uses, as happens if the gateway is
+ * older than this client. An unknown parameter, field or index option has no dedicated error code,
+ * so the message text is matched.
  */
 function isUnknownToGateway({ code, detail }: Problem): boolean {
   if (code === 'ROUTE_NOT_FOUND' || code === 'METHOD_NOT_ALLOWED') return true;

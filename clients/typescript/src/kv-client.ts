@@ -252,8 +252,10 @@ export class KvClient implements AsyncDisposable {
     const given = { ...options };
     const read = readOf(place, callOptionsOf(given));
     const { order, gets } = this.#connection;
-    // `position` is this call's place in the queue of calls on the key. `step` runs a request from
-    // that place, and `hold` keeps the place for a limited time while application code runs.
+    // Calls on one key wait in a queue, and `position` is this call's place in it. `position.step`
+    // sends a request without queueing again. `position.hold` keeps the place while `change` runs,
+    // but only for a limited time: if `change` awaited another call on this key, the two would
+    // deadlock.
     return order.runSteps(this.#claim(key, true), read.options, async (position) => {
       for (;;) {
         const found = (await orAbsent(position.step(() => gets.run(read)))) as
@@ -466,7 +468,8 @@ export class KvClient implements AsyncDisposable {
    */
   async lock(name: string, options?: LockOptions): Promise<Lock> {
     const lock = await Lock.acquire(this, name, options);
-    // If the client is closing, `close` is about to release the lock.
+    // Do not return the lock if the client has begun to close, because `close` is about to release
+    // it.
     this.#connection.closing.throwIfAborted();
     return lock;
   }
@@ -508,6 +511,8 @@ export class KvClient implements AsyncDisposable {
     const { order, unordered, transport } = this.#connection;
     const given = callOptionsOf(options);
     const send = () => transport.run(call, given, (answer) => replyOf(name, answer));
+    // A claim names the keys that the call reads or writes, so that it waits for earlier calls that
+    // conflict. Listings, leases and locks have no claim, and are sent at once.
     const claim = claimOf(name, request, this.#namespace);
     if (claim !== undefined) return order.run(claim, given, send);
     return NOT_AWAITED.has(name) ? send() : unordered.track(send());

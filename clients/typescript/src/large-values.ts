@@ -100,9 +100,11 @@ export class LargeValues {
 
   /**
    * Opens the entry's value at `at`, the revision that the caller has read at. Returns undefined if
-   * there is no `at`, or the version is not found there. This is tried before `#openExactVersion`,
-   * which starts at the current revision: a region that is fenced (barred from acting as the
-   * primary) serves only past revisions.
+   * there is no `at`, or the version is not found there.
+   *
+   * This method is tried first, because `#openExactVersion` starts with a read of the current
+   * revision. That read fails in a region that is fenced (barred from acting as the primary), which
+   * serves only past revisions.
    */
   async #openAtReadRevision(
     json: JsonEntry,
@@ -126,8 +128,8 @@ export class LargeValues {
    */
   async #openExactVersion(json: JsonEntry, options: CallOptions): Promise<Version> {
     const { key, mod_revision: revision = 0 } = json;
-    // Try the current revision first, because a key's newest version may be older than the retained
-    // history.
+    // Undefined stands for the current revision. That revision is tried first, because it still has
+    // an unchanged key even if the revision that wrote the key has been compacted.
     let at: number | undefined;
     for (;;) {
       const found = await this.#open(json, at, options).catch((thrown: unknown) => {

@@ -170,6 +170,7 @@ export class Lease implements AsyncDisposable {
    */
   #renewThroughSocket({ socket, namespace }: LeaseClient): Promise<void> {
     const started = deferred<void>();
+    // True while a gateway is serving the subscription, and so renewing the lease.
     let isRenewed = false;
     this.#scheduleExpiry();
     const id = socket.add({
@@ -203,8 +204,9 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * Schedules the local expiry, measured on this machine's clock from before the last grant or
-   * renewal was sent.
+   * Sets the timer that aborts `signal` at `#expiresAt`, on this machine's clock. After a grant or
+   * renewal, the time to live is counted from just before the request was sent, so that the lease
+   * expires here no later than in the store.
    */
   #scheduleExpiry(): void {
     clearTimeout(this.#expiryTimer);

@@ -94,6 +94,8 @@ export class Patch {
           if (!KvError.is(thrown, 'CONDITION_FAILED') || conditionsFail(options, entry))
             throw thrown;
           entry = await position.step(() => this.#read());
+          // The key is unchanged, so no concurrent write caused the failure, and a retry would fail
+          // too.
           if (entry.revision === revision) throw thrown;
         }
       }

@@ -8,8 +8,8 @@
  *   isAlone  true if the item must not share a batch
  *   alone    the single-key request to use if the item ends up being sent by itself
  *
- * Without `alone`, such an item is sent as a batch of one. That suits the keys `.` and `..`, which
- * a URL path cannot hold.
+ * If `alone` is undefined, an item that is sent by itself goes as a batch of one. The keys `.` and
+ * `..` need this, because a single-key request has the key in its URL path, which cannot hold them.
  */
 import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
@@ -169,6 +169,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   const codeUnits = encoded.text?.length ?? 0;
   const isTooLargeToBatch = bytes > BATCHED_BYTES_MAX || codeUnits > BATCHED_TEXT_MAX;
   const hasWholeSeconds = seconds === undefined || Number.isInteger(seconds);
+  // Whether the put can be sent as a batch of one, even if it is too large to share a batch.
   const fitsBatch = () =>
     hasWholeSeconds && !keeps && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
   // A put through a `Collection` has the flag `JSON_IF_REQUIRED`. If a schema refuses its string as

@@ -8,13 +8,17 @@
  *   2. A member returns to its original object, even if that object was moved or copied with a
  *      spread.
  *   3. An object that the program builds from scratch gets the stripped members of the object that
- *      it replaces. This does not apply to array items, whose index is no identity.
+ *      it replaces. This does not apply to array items, because the same index may now hold another
+ *      item.
  */
 import { isRecord, isSame } from './plain-data.ts';
 
 /** The members of a stored object or array that are missing from the schema's output. */
 export interface Stripped {
-  /** The schema's output as the program receives it, with `ORIGIN` marks on the children in `nested`. */
+  /**
+   * The schema's output as the program receives it. Each child that is listed in `nested` carries
+   * an `ORIGIN` mark.
+   */
   readonly shown: unknown;
   readonly members: readonly (readonly [name: string, value: unknown])[];
   /** The children that have stripped members themselves, by member name or array index. */
@@ -126,7 +130,11 @@ export function restore(
   return Object.fromEntries([...given, ...kept]);
 }
 
-/** An item that has lost its mark, as in `structuredClone`, is recognized if it is unchanged. */
+/**
+ * Like `restore`, for the items of an array. An item's stripped members are found through its
+ * `ORIGIN` mark. An item that has lost the mark, as in `structuredClone`, is matched by content
+ * instead, which works only if the item is unchanged.
+ */
 function restoreItems(
   items: readonly unknown[],
   stripped: Stripped | undefined,

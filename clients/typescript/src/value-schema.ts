@@ -93,10 +93,10 @@ export class ValueSchema {
   }
 
   /**
-   * Puts the stripped members back into `next`. A member can be missing from the schema's output
-   * because it is unknown, or because a transform has consumed it, as in a rename. Only unknown
-   * members are restored. They are recognized by trial: adding them leaves the schema's output
-   * unchanged.
+   * Puts the stripped members back into `next`, but only those that the schema does not know. A
+   * member can also be missing from the schema's output because a transform has consumed it, as in
+   * a rename. The two cases are told apart by trial: adding an unknown member to the input leaves
+   * the schema's output unchanged.
    */
   async #restoreUnknownMembers(key: string, next: unknown, stripped: Stripped): Promise<unknown> {
     const withMembers = (names: Iterable<string>) => restore(next, stripped, new Set(names));
@@ -106,8 +106,9 @@ export class ValueSchema {
       const result = await this.#validate(withMembers(names));
       if (result.issues !== undefined) return false;
       if (isSame(result.value, intended)) return true;
-      // The output has changed. Still count the members as ignored if the output also changes
-      // without them, as with a random default.
+      // The output differs, but the added members may not be the cause: a schema with a random
+      // default gives a different output every time. So validate again without the members. If that
+      // output differs too, count the members as ignored.
       return !isSame(outputOf(key, await this.#validate(bare)), intended);
     };
     const names = new Set(strippedNames(stripped));

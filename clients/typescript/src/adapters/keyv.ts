@@ -42,9 +42,12 @@ export class KeyvKvStore {
   #isKeyv5 = false;
   #namespace: string | undefined;
   /**
-   * Whether a `Keyv` instance uses this adapter. Each instance first calls `on('error')`, and then
-   * accesses `namespace`, which sets this flag. So an `on('error')` while the flag is set reveals a
-   * second instance (`#hasSecondKeyv`), which must not change the namespace.
+   * Whether a `Keyv` instance uses this adapter. The flag helps to detect a second instance, which
+   * must not change the namespace that the first one uses.
+   *
+   * Every new instance calls `on('error')`, and then accesses `namespace`. That access sets this
+   * flag. So if `on('error')` finds the flag already set, its caller is a second instance
+   * (`#hasSecondKeyv`).
    */
   #hasKeyv = false;
   #hasSecondKeyv = false;
@@ -141,8 +144,8 @@ export class KeyvKvStore {
   }
 
   /**
-   * Deletes the keys of keyv's namespace. Without one, deletes all keys: NUL is the lowest possible
-   * key.
+   * Deletes the keys of keyv's namespace. If keyv has no namespace, deletes all keys, as the range
+   * that starts at NUL, the lowest possible key.
    */
   async clear(): Promise<void> {
     await this.#kv.deleteRange(

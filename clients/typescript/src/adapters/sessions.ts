@@ -87,9 +87,10 @@ export function sessionStore<Store = object>(
       if ((await kv.get(tombstoneKeyOf(id), call)) !== undefined) return;
       let ifRevision = before?.revision;
       if (ifRevision === undefined) {
-        // A put can only check its own key, not the tombstone. So first create a small stub, in a
-        // transaction that requires both keys to be absent (revision 0). A later destroy deletes
-        // the stub, which makes the put fail.
+        // The session does not exist yet, and must not be written if it is destroyed meanwhile. But
+        // a put can check only its own key, not the tombstone. So first create a small stub of the
+        // session, in a transaction that requires both keys to be absent (revision 0). The put
+        // below then requires the stub's revision, and fails if a destroy has deleted the stub.
         const createStub = kv
           .atomic()
           .check({ key: tombstoneKeyOf(id), revision: 0 }, { key: sessionKey, revision: 0 });
@@ -119,7 +120,8 @@ export function sessionStore<Store = object>(
     if (entry === undefined) return undefined;
     const { value: session, expiresAt } = entry;
     // Express extends a session with `touch`, which does not update the stored cookie. So take the
-    // cookie's expiry from the key. `Store` is `Object` under Fastify, which needs no correction.
+    // cookie's expiry from the key. Fastify needs no such correction. It is recognized by the
+    // missing `Store` option, which defaults to `Object`.
     if (Store === Object || !session?.cookie?.expires || expiresAt === undefined) return session;
     return { ...session, cookie: { ...session.cookie, expires: expiresAt.toISOString() } };
   };

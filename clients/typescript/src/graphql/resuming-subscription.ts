@@ -89,6 +89,7 @@ export class ResumingSubscription {
     this.#client = client;
     this.#revisionVariable = revisionVariableOf(payload.query);
     this.#variables = { ...payload.variables };
+    // `store: null` asks the gateway to send the store's id with the first result.
     this.#extensions = { store: null, ...payload.extensions };
     this.#payload = { ...payload, variables: this.#variables, extensions: this.#extensions };
     this.#sink = sink;
@@ -146,7 +147,8 @@ export class ResumingSubscription {
 
   /** Schedules another attempt and returns true, or returns false if the error is final. */
   #recover(error: unknown): boolean {
-    // Expired credentials may have been renewed, but only a new connection sends the new ones.
+    // This attempt has had results, so its credentials were valid and have since expired. The
+    // caller may have renewed them, but only a new connection sends the new credentials.
     const hasExpired = this.#hasResults && isUnauthenticated(error);
     // An earlier attempt succeeded, so the request is valid. A gateway that does not understand it
     // runs an older version, and a new connection may reach another gateway.

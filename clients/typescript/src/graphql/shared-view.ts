@@ -1,6 +1,7 @@
 /**
- * A live view of a `watch` subscription that several components can share. It bypasses Apollo and
- * urql, whose late subscribers would miss the snapshot.
+ * A live view of a `watch` subscription that several components can share. The subscription begins
+ * with a snapshot of the existing keys. With Apollo or urql, a component that joins a running
+ * subscription would miss that snapshot, so the view bypasses them.
  */
 import { checkText } from '../checks.ts';
 import { KvError, type KvErrorCode } from '../errors.ts';
@@ -19,8 +20,9 @@ interface GraphqlError {
 }
 
 /**
- * `client` must come from `resuming`. The subscription needs `current: true`, and the fields that
- * `resuming` and `LiveView` need. The same client, document and variables return the same view.
+ * `client` must have been created with `resuming()`. The subscription must set `current: true`,
+ * pass a variable as `fromRevision`, and select `revision`, `snapshot { first last }` and `events {
+ * type key }`. The same client, document and variables return the same view.
  */
 export function sharedView<Event extends KeyEvent = KeyEvent>(
   client: IteratingClient,

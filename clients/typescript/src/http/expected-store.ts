@@ -15,7 +15,10 @@ import type { Fetch } from './fetch.ts';
 
 export const STORE_ID_HEADER = 'kv-store-id';
 
-/** An endpoint that does not answer delays the first call by this time, or by half of the call's timeout. */
+/**
+ * The timeout of a survey, which is how long a silent endpoint can delay the first call. Half of
+ * the call's timeout is used if that is shorter.
+ */
 const SURVEY_MS_MAX = 1_000;
 const IDS_MAX = 16;
 
@@ -68,11 +71,15 @@ export class ExpectedStore {
    */
   refused(endpoint: Endpoint, reported: unknown): KvError | undefined {
     const ids = String(reported).split(',');
+    // The gateway's report shares an id with the expected store, so it counts as the same store.
+    // Add its ids, and resend.
     if (areRelated(ids, this.#expectedIds)) {
       this.#setExpectedIds([...ids, ...this.#expectedIds]);
       return undefined;
     }
     this.#refusals.set(endpoint, ids);
+    // No survey has found a store id so far. Repeat the survey, which can now use the ids of this
+    // refusal.
     if (this.#expectedIds.length === 0) {
       this.needsSurvey = true;
       return undefined;

@@ -1,6 +1,6 @@
 /**
- * Tells a refreshed token for the same login from a token for a different login. Nothing is
- * verified here: the result only decides when to reconnect.
+ * Decides whether a new token is just a refresh of the previous one, or belongs to a different
+ * login. Tokens are not verified here: the result only decides when to reconnect.
  */
 import { currentToken, type Token } from './token.ts';
 import type { Transport } from './transport.ts';

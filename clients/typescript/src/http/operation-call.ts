@@ -103,6 +103,7 @@ export function callOf<Name extends OperationName>(
   const key = once ? takeField('idempotency_key') : '';
   if (key !== '') headers['idempotency-key'] = key;
   const writes = method !== 'GET' && !READS_WITH_A_BODY.has(name);
+  // `needsKey` asks for a generated idempotency key, because the caller gave none.
   const retryTraits = { writes, needsKey: once && key === '' };
   if (body === '*') {
     headers['content-type'] = 'application/json';
@@ -164,9 +165,10 @@ export function replyOf<Name extends OperationName>(
 ): ReplyOf<Name> {
   const document = text === '' ? {} : (JSON.parse(text) as object);
   const { answer } = routes[name];
-  // `answer` names the one field of the reply that the route sends as its body. If `answer` is '',
-  // the body is the whole reply. The same is true for 'value', because `callOf` asks for the whole
-  // entry through the Accept header.
+  // `answer` says what the response body holds:
+  //   ''         the whole reply
+  //   'value'    also the whole reply, because `callOf` asks for it through the Accept header
+  //   otherwise  only the reply's field of that name
   if (answer !== '' && answer !== 'value') return { [answer]: document };
   const revision = Number(headers.get('kv-revision') ?? 0);
   return { ...document, ...(revision > 0 && !('revision' in document) && { revision }) };

@@ -3,8 +3,8 @@
  * time out. Retrying a write is safe, because the store applies each idempotency key only once.
  *
  * Regions do not share these keys, so a retry after a failover could apply a write twice. To
- * prevent that, the header `kv-retry-age` says how long ago the write may have been applied. A
- * region that has become primary since then refuses the retry.
+ * prevent that, a retry carries the header `kv-retry-age`: the time since the first attempt whose
+ * outcome is unknown. A region that has become primary within that time refuses the retry.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
@@ -62,15 +62,16 @@ export interface TransportOptions {
 
 const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
 /**
- * With several gateways, one attempt gets a third of the remaining time, because a paused gateway
- * never answers.
+ * With several gateways, one attempt gets a third of the remaining time, so that a gateway that
+ * hangs leaves time to try the others.
  */
 const ATTEMPT_TIME_DIVISOR = 3;
 const ATTEMPT_MS_MIN = 500;
 /**
- * How often a request is resent after WRONG_STORE. After the first refusal, the client may ask all
- * endpoints for their store ids (a survey). From the second refusal, it may learn the id of a
- * region that the survey missed.
+ * How many times a request is resent after WRONG_STORE, which means that the gateway does not
+ * accept the store id in the request. Two resends may be needed. The first follows a survey, in
+ * which the client asks all endpoints for their store ids. If the survey has missed a region, the
+ * client learns that region's id from the next refusal, and resends once more.
  */
 const RESENDS_MAX = 2;
 /** The assumed upload speed. A slower client must set its own timeout. */
@@ -100,9 +101,10 @@ export class Transport {
   }
 
   /**
-   * When a call last got a result or a permanent error. Calls queued behind other calls measure
-   * their default timeout from this time. During a large upload, this is the future time at which
-   * the upload should end.
+   * The time at which a call last got a result or a permanent error. Calls queued behind other
+   * calls measure their default timeout from this time, so that they do not time out while the
+   * queue is moving. A large upload counts as progress until its expected end, so the time may be
+   * in the future.
    */
   get progressAt(): number {
     return this.#progressAt;
@@ -385,7 +387,10 @@ function withStoreError(last: KvError, answer: KvError | undefined): KvError {
   );
 }
 
-/** An earlier attempt may have been applied, whatever the outcome of the last one. */
+/**
+ * Turns the last attempt's error into COMMIT_UNKNOWN, for a write of which an earlier attempt may
+ * have been applied.
+ */
 function commitUnknownError(last: KvError): KvError {
   return new KvError('COMMIT_UNKNOWN', `it may have been applied; at last: ${last.message}`, {
     cause: last,

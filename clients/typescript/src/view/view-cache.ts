@@ -1,8 +1,10 @@
 /**
- * Caches one view per query, so that a component can ask for it in every render.
+ * Caches one view (the live result of a query) per query, so that a UI component can ask for the
+ * view in every render.
  *
- * Views belong to a connection, so different clients never share one. They are held weakly, because a render
- * may ask for a view and never subscribe.
+ * Views belong to a connection, so different clients never share one. The cache holds views weakly:
+ * a render may ask for a view and never subscribe, so the cache cannot rely on an unsubscribe to
+ * remove the view.
  */
 import { typeOf } from '../checks.ts';
 import type { LoginReader } from '../http/login.ts';

@@ -50,7 +50,10 @@ export class View<Item> {
   #watchController: AbortController | undefined;
   /** The login that the watch has started with. Undefined after a failure. */
   #login: Promise<string | undefined> | undefined;
-  /** Whether the snapshot comes from an earlier watch. */
+  /**
+   * True from the start of a watch until the next snapshot is set. Meanwhile, `#snapshot` may hold
+   * the entries of an earlier watch, which may have had another login.
+   */
   #isStale = false;
   #stopTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -110,10 +113,12 @@ export class View<Item> {
   };
 
   /**
-   * Restarts the watch if the login has changed, or cannot be read. Existing subscribers keep their
-   * snapshot during the restart, to avoid a loop: a parent component that got `loading` might
-   * unmount the child that has just subscribed, and mounting the child again would start another
-   * check.
+   * Restarts the watch if the login has changed, or cannot be read.
+   *
+   * Existing subscribers keep their snapshot during the restart. Sending them `loading` could cause
+   * an endless loop in React: a child component subscribes and causes a restart. Its parent gets
+   * `loading`, and unmounts the child. When the data arrives, the child is mounted again,
+   * subscribes, and starts another check.
    */
   async #checkLogin(): Promise<void> {
     const running = this.#watchController;

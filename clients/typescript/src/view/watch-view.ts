@@ -16,7 +16,7 @@ import type { View, ViewSource } from './view.ts';
 
 export type ViewOptions = LiveQueryOptions & Pick<WatchOptions, 'omitLarge'>;
 
-/** The scope within which views are shared. */
+/** Calls with the same scope, keys and options share one cached view. */
 export interface ViewScope {
   readonly connection: object;
   readonly namespace?: string;
@@ -33,8 +33,8 @@ export function watchView<Value>(
   open: (options: WatchOptions) => Watch<Value>,
 ): View<Entry<Value>> {
   checkMembers(options, 'options', RULES);
-  // An explicit `eq: undefined` must throw. Otherwise `{ eq: user.id }` would show everyone's
-  // entries when `id` is missing.
+  // `textsOf` throws on an explicit `eq: undefined`. Otherwise `{ eq: user.id }` would show
+  // everyone's entries when `id` is missing.
   const query = { ...options, ...('eq' in options && { eq: textsOf(options.eq, 'eq') }) };
   const source: ViewSource<Entry<Value>> = async (publish, signal) => {
     const byKey = new Map<string, PutEvent<Value>>();

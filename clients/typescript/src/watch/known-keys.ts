@@ -59,7 +59,8 @@ export class KnownKeys {
 
   /**
    * Forgets the revisions of the keys, which are meaningless once the watch reaches a different or
-   * restored store.
+   * restored store. The state 0 matches no revision, so the next snapshot reports every key as
+   * changed or deleted.
    */
   forgetRevisions(): void {
     for (const key of this.#states.keys()) this.#states.set(key, 0);

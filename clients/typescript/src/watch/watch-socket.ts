@@ -75,8 +75,8 @@ const RATE_LIMITED_PAUSE_MS = 500;
 const POLICY_VIOLATION = 1_008;
 /**
  * The watches fail after this many consecutive refusals per gateway. A refusal is a socket that
- * does not open although the gateway is up. One is not conclusive: the gateway may have been
- * starting.
+ * does not open although the gateway is up. A single refusal is not conclusive: the gateway may
+ * have been starting.
  */
 const REFUSALS_MAX = 3;
 
@@ -132,11 +132,14 @@ export class WatchSocket {
 
   #open(): void {
     const { store, timeoutMs } = this.#transport;
-    // A survey asks all endpoints for their store id, which the socket then sends as a subprotocol.
+    // A survey asks all endpoints for their store id, to find out which store the client should
+    // expect. The socket then sends the expected id as a subprotocol.
     const needsSurvey = store?.needsSurvey === true;
     if (this.#token === undefined && !needsSurvey) return this.#connect();
     if (this.#isOpening) return;
     this.#isOpening = true;
+    // The token is about to be read again, so the watches added so far need no separate login
+    // check.
     this.#awaitingLoginCheck.clear();
     Promise.all([this.#readToken(), needsSurvey ? store.survey(timeoutMs) : undefined])
       .then(([token]) => {
@@ -181,7 +184,8 @@ export class WatchSocket {
         this.#transport.store?.refused(endpoint, message.store_ids);
         return this.#reopen();
       }
-      // Keep backing off, because a token function may return one rejected token after another.
+      // UNAUTHENTICATED does not reset the backoff. Otherwise a token function that returns one
+      // invalid token after another would cause rapid reconnects.
       if (message.code !== 'UNAUTHENTICATED') this.#backoff.reset();
       this.#resetIdleTimer(socket);
       this.#onMessage(message);
@@ -347,8 +351,8 @@ export class WatchSocket {
     } else if (op === 'error' && isTransient(code)) {
       this.#subscribeLater(id, subscription, RETRY.pauseMsMin);
     } else if (code === 'RATE_LIMITED' && subscription.hasBegun) {
-      // The watch of a lost connection counts toward the user's limit until the gateway notices the
-      // loss.
+      // A resumed watch may be counted twice toward the user's limit, until the gateway notices
+      // that the old connection is lost. So retry instead of failing.
       this.#subscribeLater(id, subscription, withJitter(RATE_LIMITED_PAUSE_MS));
     } else if (op === 'error') {
       this.#failSubscription(id, new KvError(code as KvError['code'], String(detail)));

@@ -2,6 +2,10 @@
  * Delivers key changes once and in order, for `for await`. A watch resumes automatically after an
  * interruption. Unconsumed events are buffered up to a limit. Beyond that, the watch pauses, and
  * later resumes from the store's history.
+ *
+ * With the option `current`, the watch first delivers a snapshot: all existing entries, as of one
+ * revision. If the watch cannot resume from history, it takes another snapshot and delivers only
+ * the differences.
  */
 import { checkBoolean, checkCount, checkOptions, type Rules } from '../checks.ts';
 import { deferred } from '../deferred.ts';
@@ -103,9 +107,9 @@ export class Watch<Value = unknown>
   #subscriptionId: number | undefined;
   #queue: WatchEvent<Value>[] = [];
   #nextEventIndex = 0;
-  /** The index in `#queue` after the last event of a snapshot, or 0. */
+  /** The index in `#queue` after the last event of a snapshot. 0 if the queue holds no snapshot events. */
   #snapshotEndIndex = 0;
-  /** The value of `revision` until the events before `#snapshotEndIndex` are delivered. */
+  /** The revision that the `revision` getter reports while snapshot events are still waiting in the queue. */
   #revisionBeforeSnapshot = 0;
   /** The revision of the last change or whole snapshot that was queued. */
   #queuedRevision: number;
@@ -172,7 +176,8 @@ export class Watch<Value = unknown>
 
   /** All changes up to this revision have been delivered. */
   get revision(): number {
-    // A snapshot is not in revision order, so a part of one completes no revision.
+    // The entries of a snapshot do not come in revision order. After an entry of revision 9, one of
+    // revision 3 may still follow. So the reported revision does not advance within a snapshot.
     if (this.#nextEventIndex < this.#snapshotEndIndex) return this.#revisionBeforeSnapshot;
     return this.#nextEventIndex < this.#queue.length
       ? (this.#queue[this.#nextEventIndex] as WatchEvent<Value>).revision - 1
@@ -370,8 +375,9 @@ export class Watch<Value = unknown>
     if (this.#getsSnapshots) return hasGap ? this.#restartFromSnapshot() : this.#fail(error);
     if (hasGap) return this.#beginListing();
     if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#wasAccepted) return this.#fail(error);
-    // The store accepted this subscription before, and only its start revision has changed since.
-    // So that revision is what is invalid: it belongs to a different or restored store.
+    // The store now rejects a subscription that it accepted before. Only the start revision has
+    // changed in between, so that revision must be the invalid argument: it comes from a different
+    // or restored store. Start over with a new listing.
     this.#wasAccepted = false;
     this.#knownKeys.forgetRevisions();
     return this.#beginListing();
@@ -384,9 +390,11 @@ export class Watch<Value = unknown>
   }
 
   /**
-   * Lists the range once a temporary subscription, the probe, is accepted. Waiting for the probe
-   * delays the listing until an outage is over, and reveals the id of the store. The probe stays
-   * subscribed during the listing, so that the socket stays open to the same gateway.
+   * Takes a snapshot by listing the range. First opens a temporary subscription, the probe, and
+   * lists only once the store has accepted it. During an outage, the listing thus waits until the
+   * store is back. The acceptance also reports the store's id, which shows whether this is still
+   * the same store. The probe stays subscribed during the listing, so that the socket stays open to
+   * the same gateway.
    */
   #beginListing(): void {
     if (this.#isDone) return;
@@ -406,7 +414,8 @@ export class Watch<Value = unknown>
       },
       changed: () => undefined,
       failed: (error) => {
-        // A failure during the listing is ignored, because the next subscription hits it again.
+        // Ignore a failure of the probe during the listing. If the cause persists, the real
+        // subscription fails in the same way afterwards.
         if (!isListing) this.#fail(error);
       },
     };
