@@ -144,8 +144,9 @@ export class BackupMaker {
 
 const NOTHING_APPLIED = logIndex(0);
 /**
- * The maximum number of rounds, each of which tries all storages. A storage must flush before it
- * can send a snapshot, and answers `behind` if that takes over five seconds, as on a busy disk.
+ * The maximum number of rounds, each of which tries all storages. Another round follows only if a
+ * storage answered `behind`. A storage gives that answer if the flush that precedes its snapshot
+ * takes over five seconds, as on a busy disk.
  */
 const ROUNDS_MAX = 6;
 const SECOND_MS = 1_000;

@@ -69,7 +69,7 @@ export class ClusterFeed {
     ];
   }
 
-  /** Undefined before the first mark. */
+  /** The tag from the options or, failing that, from the first mark. Undefined until it is known. */
   get clusterTag(): number | undefined {
     return this.#clusterTag;
   }

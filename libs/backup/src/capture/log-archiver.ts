@@ -72,6 +72,8 @@ export class LogArchiver {
     let buffer = new EntryBuffer();
     let isDue = false;
     let timer: Timer | undefined;
+    // `tail` yields empty lists while the log is idle, so `isDue` is noticed even without new
+    // entries.
     for await (const entries of tail.read()) {
       this.#throwIfFailed();
       if (entries.length > 0) {
@@ -116,6 +118,7 @@ export class LogArchiver {
     }
     const shouldMerge =
       this.#smallPieces.length === MERGE_PIECES_MAX || this.#smallBytes >= MERGE_BYTES;
+    // Only consecutive pieces can be merged, so a large piece ends the current run of small ones.
     if (shouldMerge || !isSmall) await this.#mergeSmallPieces();
   }
 

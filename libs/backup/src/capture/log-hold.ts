@@ -1,7 +1,7 @@
 /**
- * Asks the members not to compact the log entries that are not archived yet. A member keeps them up
- * to its size limit for lagging readers. It does so even after the requests stop, so a restarted
- * backup service can continue where it left off.
+ * Asks the members not to compact the log entries that are not archived yet. A member keeps those
+ * entries until its log reaches the size limit for lagging readers. The hold remains when the
+ * requests stop, so a restarted backup service can continue where it left off.
  */
 import type { ConsensusPulls } from '@kvstore/replica';
 import { crash, logIndex, type LogIndex, type Timer, type Timers } from '@kvstore/std';
@@ -11,6 +11,10 @@ const RENEW_MS = 5_000;
 export class LogHold {
   readonly #pulls: ConsensusPulls;
   readonly #timers: Timers;
+  /**
+   * The first entry to retain. 0 if that position is not known yet, and undefined until a hold is
+   * requested.
+   */
   #firstNeeded: LogIndex | undefined;
   #timer: Timer | undefined;
   #isStopped = false;

@@ -38,8 +38,9 @@ const PULL_BYTES = 1024 * 1024;
 /** Poll interval for the mark, and the delay after a round without answers. */
 const PAUSE_MS = 100;
 /**
- * A gap is reported after this many rounds in which the next entry was both compacted away at a
- * member and missing from the archive. One round is not enough, because a member may be lagging.
+ * A round is one attempt to get the next entry from all sources. A gap is reported after this many
+ * rounds in which a member had compacted the entry away, and no other member or the archive
+ * supplied it. One round is not enough, because a lagging member may still receive the entry.
  */
 const GAP_ROUNDS = 3;
 /** The maximum number of pulls after `stop`. More would delay the shutdown. */

@@ -61,10 +61,10 @@ async function compare(
     if (reply === undefined) continue;
     const [memberEntry] = reply.entries;
     if (memberEntry?.index === index) return verdict(memberEntry.chain === chain);
-    // The member has compacted its log exactly up to the archived entry. The archived chain can
-    // still be checked in two ways. The leader's latest mark may have the chain at that index.
-    // Otherwise, the archived chain and the member's next entry must hash to that next entry's
-    // chain.
+    // The archived entry is the last one that this member has compacted away. The archived chain
+    // can still be checked in two ways. If the leader's latest mark is at that index, compare with
+    // the mark's chain. Otherwise, extend the archived chain by the member's next entry: the result
+    // must equal that entry's chain.
     if (reply.firstIndex === index + 1 && chain !== undefined) {
       const mark = marked();
       if (mark?.commitIndex === index) return verdict(mark.chain === chain);

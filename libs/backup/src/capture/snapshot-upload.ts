@@ -27,6 +27,7 @@ export interface UploadedSnapshot {
    * store's own revision is higher if its counter has jumped ahead since the last write.
    */
   readonly revision: Revision;
+  /** The SHA-256 of the snapshot's manifest, under which the repository stores the manifest. */
   readonly manifest: string;
   readonly files: readonly BackupFile[];
   /** Total size of the files that this backup had to upload. */
@@ -70,9 +71,9 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   async receive(received: Uint8Array): Promise<IncomingSnapshot> {
     const manifest = await backupManifest(received, this.#keyring, this.#repository.folder.keys);
     const { segments, position, historyFrom } = decodeSnapshotManifest(manifest);
-    // The last change may be a deletion that was compacted away, and so is in no segment. Such a
-    // deletion is no newer than `historyFrom`, the start of the retained history, so that revision
-    // is included in the maximum.
+    // Find the revision of the last change. That change may be a deletion that was compacted away,
+    // and so is in no segment. Such a deletion is no newer than `historyFrom`, the start of the
+    // retained history, so `historyFrom` is included in the maximum.
     const revisions = segments.map(({ newestRevision }) => newestRevision);
     const newest = revision(Math.max(historyFrom, ...revisions));
     const id = backupIdOf(this.#timeMs, newest);
@@ -136,7 +137,7 @@ class IncomingFiles implements IncomingSnapshot {
     await this.#upload.parts.write(bytes);
   }
 
-  /** Returns false if the content does not match the manifest. */
+  /** Completes the upload of the current file. Returns false if its content does not match the manifest. */
   async finish(): Promise<boolean> {
     const upload = this.#upload;
     this.#upload = undefined;

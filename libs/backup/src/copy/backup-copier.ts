@@ -1,6 +1,7 @@
 /**
- * Keeps a copy of the current history (the backups and the archived log) in a second target. The
- * copier runs concurrently with the service's jobs and never blocks them.
+ * Copies the current history (the backups and the archived log) from the primary backup
+ * destination, the "source", to a second destination, the "copy". The copier runs concurrently with
+ * the service's jobs and never blocks them.
  *
  * A normal round copies the newest pieces (files) of the log. A full round compares all backups and
  * pieces, and applies the copy's retention rule. A full round runs at startup, after each backup,
@@ -217,13 +218,14 @@ export class BackupCopier {
   async #copyAll(source: CopySource, isVerification: boolean): Promise<Progress> {
     const { clock, health, onNotice } = this.#options;
     const { repository, sharedTo } = source;
-    // Check first that this service is still the writer of the source. If another service has
-    // replaced it, it must not take the copy's claim away from that successor.
+    // Check first that this service is still the writer of the source. A service that has been
+    // replaced must not take the copy's claim away from its successor.
     await source.claim.check();
     const { copy, claim } = await this.#claim(source);
     await health?.load(copy);
-    // If the target is out of space, prune it first. Otherwise it would stay full, even after its
-    // retention was lowered.
+    // If the copy is out of space, prune before copying. Otherwise every round would fail before it
+    // reached the pruning at its end, and the copy would stay full even after its retention was
+    // lowered.
     if (this.#error?.code === 'TARGET_FULL') await this.#prune(copy, sharedTo);
     const stored = (await copy.backups.list()).backups;
     this.#newest = stored[0];
@@ -235,7 +237,8 @@ export class BackupCopier {
     // round.
     const kept = retainedBackups([...stored, ...missing], rule, nowMs, sharedTo);
     const [newest, ...older] = missing.filter((backup) => kept.has(backup));
-    // Without `sharedTo`, the backups that are kept only for a forked history are left out.
+    // `kept` includes backups that only a forked history needs. This second call omits `sharedTo`,
+    // and so returns just the backups that the retention rule itself keeps.
     const keptByRule = retainedBackups([...kept], rule, nowMs);
     const isUnneeded = unneededObjects([...kept], new Set(), sharedTo, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
@@ -268,8 +271,9 @@ export class BackupCopier {
       await transfer.copyBackup(newest, clock.wallMs());
       await health.check(copy, { isFull: true });
     }
-    // `point` is how far the copy's log is verified. Copy the piece after it again, until the fault
-    // is gone or the point stops advancing.
+    // Repair the copy's log. `point` is the position up to which that log is verified, so the piece
+    // with the next entry is copied again. Repeat until the fault is gone or `point` stops
+    // advancing.
     let lastReplacedIndex = 0;
     while (health.state.fault !== undefined) {
       const next = (health.state.point?.position.index ?? -1) + 1;
@@ -304,9 +308,9 @@ export class BackupCopier {
     const { clusterId: history, keys } = repository.folder;
     const found = new Repository(target, history, keys);
     const writer = await readWriter(found.folder);
-    // Each claim has a random token. If both targets hold the same one, they are the same location.
-    // Comparing names would miss that, because links, mounts and endpoints give one location many
-    // names.
+    // Each claim has a random token. If the source and the copy hold the same token, they are the
+    // same location. Comparing names would miss that, because links, mounts and endpoints give one
+    // location many names.
     if (writer?.token && writer.token === (await readWriter(repository.folder))?.token) {
       throw new BackupError(
         'TARGET_INVALID',

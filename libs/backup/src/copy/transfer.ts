@@ -16,9 +16,9 @@ import type { Repository } from '../repository/repository.ts';
 import { fileName } from '../repository/stored-files.ts';
 
 /**
- * The archiver keeps merging recent small pieces of the source into larger ones. To find those,
- * each call of `copyLog` lists this many of the newest pieces again, which is more than one merge
- * covers.
+ * How many of the newest pieces the next call of `copyLog` lists again. In the source, the archiver
+ * keeps merging recent small pieces into larger ones, which must be copied too. One merge combines
+ * fewer pieces than this, so the listing includes the merged piece.
  */
 const RECENT_PIECES = 128;
 const UNREADABLE = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);

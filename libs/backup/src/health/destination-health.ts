@@ -92,6 +92,11 @@ export class DestinationHealth {
     this.#checkedAtMs = this.#options.clock.monotonicMs();
   }
 
+  /**
+   * Switches to `repository`, and reads its stored health record. If the previous repository had
+   * the same cluster id and a check result is still unsaved, that result is kept instead of the
+   * stored record.
+   */
   async #load(repository: Repository): Promise<void> {
     if (repository === this.#repository) return;
     const isSameHistory = repository.folder.clusterId === this.#repository?.folder.clusterId;

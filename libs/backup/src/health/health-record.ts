@@ -32,8 +32,8 @@ const pointSchema = z.object({
   position: positionSchema,
   timeMs: z.number(),
   /**
-   * The log index at which later checks start listing the archived log files. It is where the file
-   * begins that holds the first entry after the backup.
+   * The first log index of the archived file that holds the entry right after the backup. Later
+   * checks list the archived log files from this index on.
    */
   listFrom: z.number(),
 });
@@ -48,8 +48,8 @@ const recordSchema = z.object({
   /** Why a restore of the latest state would fail, or would skip the newest backup. */
   fault: faultSchema.optional(),
   /**
-   * Faults, keyed by the SHA-256 of a file, or by the id of a backup that failed although its files
-   * are intact.
+   * The faults found. A damaged file is keyed by its SHA-256. A backup that failed the check
+   * although its files are intact is keyed by its id.
    */
   damage: z.record(z.string(), faultSchema),
   damagedBackups: z.array(z.string()),

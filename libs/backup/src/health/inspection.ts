@@ -18,7 +18,7 @@ import { type LogProof, proveLog } from './prove-log.ts';
 export interface CheckOptions {
   /** Reads the newest backup and its log again, including parts that an earlier check has verified. */
   readonly isFull?: boolean;
-  /** The log must reach this entry. */
+  /** The log index that the archived log must reach. A log that ends earlier is reported as a fault. */
   readonly archived?: number | undefined;
   /** The result of a trial restore that has just ended. */
   readonly trial?: Trial;
@@ -90,7 +90,11 @@ export class Inspection {
     };
   }
 
-  /** Returns the log indexes known to be damaged, including the one at which `proof` stopped on damage. */
+  /**
+   * Returns the log indexes known to be damaged. `proof` is the result of verifying the log, and
+   * its `point` is the last intact entry. If the verification stopped at damage, the index after
+   * that point is added.
+   */
   #damagedEntries(proof: LogProof | undefined): number[] | undefined {
     const known = this.#previous.damagedEntries;
     if (proof?.fault?.code !== 'DAMAGED') return known;
@@ -103,14 +107,18 @@ export class Inspection {
       for (const sha256 of filesOf(backup)) this.#checkedFiles.add(sha256);
       return;
     }
-    // Why: a trial restore stops at the first damaged file, but every damaged file must be found
-    // and uploaded again.
+    // Read all files of the backup. The trial restore stopped at the first damaged file, but every
+    // damaged file must be found, so that it can be uploaded again.
     await this.#readFiles(backup);
     if (error.code === 'DAMAGED' && this.#faultOf(backup) === undefined) {
       this.#damage.set(backup.id, faultOf(error));
     }
   }
 
+  /**
+   * Returns the newest backup without a fault. `provenId` names the backup that an earlier check
+   * has verified, whose files are not read again.
+   */
   async #firstIntact(
     backups: readonly BackupRecord[],
     provenId: string | undefined,

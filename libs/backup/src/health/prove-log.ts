@@ -23,7 +23,7 @@ const ATTEMPTS_MAX = 3;
 /**
  * Returns the point up to which the log is intact, and a fault if the log is broken or ends before
  * the index `archived`. `known` is the point that an earlier proof reached. Throws `BackupError` if
- * the target fails.
+ * the backup destination fails.
  */
 export async function proveLog(
   log: LogArchive,
@@ -36,6 +36,8 @@ export async function proveLog(
   let point = known ?? { backup: id, position, timeMs: Date.parse(time), listFrom: 0 };
   const first = logIndex(position.index + 1);
   for (let attempt = 1; ; attempt++) {
+    // The index up to which this attempt has found pieces without a gap. `point` may be further
+    // ahead, because it includes what earlier proofs and attempts have read.
     let reached = position.index;
     try {
       for await (const step of log.coveringPieces(
@@ -43,8 +45,9 @@ export async function proveLog(
         undefined,
         attempt === 1 ? point.listFrom : 0,
       )) {
-        // This piece holds the first entry after the backup, so later proofs can start listing
-        // here.
+        // A step is a piece with the entries `step.first` to `step.last`, which is needed from
+        // `step.from` on. If it holds the first entry after the backup, later proofs can start
+        // listing at this piece.
         if (step.from === first) point = { ...point, listFrom: step.first };
         if (step.last > point.position.index) point = await readPiece(log, step, backup, point);
         reached = step.last;

@@ -3,8 +3,9 @@
  * log has a gap (the fault `OUT_OF_RANGE`), the missing entries are archived again. Any other
  * fault, or a gap that persists, triggers a new backup, which uploads the damaged files again.
  *
- * A fault caused by a wrong encryption key is not repaired. Backups share files, so a new backup
- * would overwrite the files of older ones, encrypted with that wrong key.
+ * A fault caused by a wrong encryption key is not repaired. A new backup would upload the seemingly
+ * damaged files again, now encrypted with the wrong key. Older backups share those files, and would
+ * be ruined.
  */
 import type { Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';

@@ -54,9 +54,10 @@ export class DestinationGuard {
       this.#registryRecord &&
       (await recognize(this.#target, this.#registryRecord, location)) === 'emptied'
     ) {
-      // The destination was emptied, and backups may start over, so delete its record now. If the
-      // first new backup is interrupted, it leaves a folder that is not empty and lacks the
-      // recorded backup. With the old record, the next verification could refuse that folder.
+      // The destination was emptied, and backups may start over. Delete the old record now, without
+      // waiting for a new backup to replace it. Otherwise, if that backup were interrupted, the
+      // next verification would find a folder that is neither empty nor has the recorded backup,
+      // and could refuse it.
       await registry.delete(name).catch(ignoreBackupError);
       this.#registryRecord = undefined;
     }

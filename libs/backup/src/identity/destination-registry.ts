@@ -42,9 +42,11 @@ export type RegistryClient = Pick<
 >;
 
 /**
- * A new kind of definition normally needs a new feature level. This one does not, because older
- * releases already handle it correctly: they store any kind, and never copy kinds with the prefix
- * `region-` to a mirror.
+ * The definition kind of these records. The prefix `region-` keeps them from being copied to a
+ * mirror.
+ *
+ * A new kind normally needs a new feature level. This kind does not, because older releases already
+ * store definitions of any kind, and already respect the prefix.
  */
 const KIND = 'region-backups';
 const TIMEOUT_MS = 10_000;

@@ -1,6 +1,8 @@
 /**
- * Decides whether a target is the destination that the cluster remembers under its name. The same
- * path may be on a different disk on each node, and the same address may reach a different server.
+ * Checks that a target (a folder or bucket) really is the place where the cluster's earlier backups
+ * went. The target's name does not prove that: the same path may be on a different disk on each
+ * node, and the same address may reach a different server. So for each destination the cluster
+ * remembers the id of the newest backup there (`known.backup`), and looks for that backup.
  */
 import { join } from 'node:path';
 import { BackupError, ignoreBackupError } from '../backup-error.ts';
@@ -12,8 +14,8 @@ import type { KnownDestination } from './destination-registry.ts';
 
 /**
  * Returns `same` if the target has the backup that the cluster remembers, or a newer one. An older
- * one is enough if the calling service wrote here last. `writer` identifies that service by its
- * host and data directory.
+ * backup is enough if the calling backup service was the last to write to this destination.
+ * `writer` identifies that service by its host and data directory.
  *
  * Returns `emptied` if the remembered backup is gone but backups may start over: either the
  * directory is physically the same, or the operator has created an empty folder for the cluster.
@@ -73,8 +75,9 @@ export async function checkKeys(
 }
 
 /**
- * A history is one line of backups. The first is named after the cluster, and later ones are called
- * forks.
+ * Returns a repository for each of the cluster's histories. A history is one sequence of backups
+ * with their archived log. The first history has the cluster's id. A later one, called a fork, is
+ * started when the previous history cannot be continued.
  */
 async function historiesIn(target: BackupTarget, clusterId: string): Promise<Repository[]> {
   const forks = await new Forks(target, clusterId, []).list();

@@ -43,9 +43,10 @@ export async function readExpectation({
   const registry = clusterRegistry(client, clusterId);
   try {
     const known = await registry.list();
-    // Ask the active service for its destination, which both requests return as `target`.
-    // `restore-state` is the cheap one, because it lists no backups. That list is needed only if
-    // the registry is empty.
+    // Ask the active service for its destination (`report.target`). Normally the cheap request
+    // `restore-state` is enough, whose report lists no backups. If the registry is empty, `list` is
+    // sent instead, because the record of the destination must then be built from its newest
+    // backup.
     const report = await client.backups(
       { kind: known.length === 0 ? 'list' : 'restore-state' },
       REPLY_TIMEOUT_MS,
@@ -55,9 +56,9 @@ export async function readExpectation({
     if (newest === undefined)
       return { known, inUse: known.find(({ place }) => place === report.target) };
     const inUse = { clusterId, place: report.target, backup: newest.id };
-    // The field `ranges` only serves to tell the version: a 0.3.0 service omits it. Such a service
-    // does not record its destination in the registry. Record it here, before that service is
-    // stopped for its upgrade.
+    // A service of version 0.3.0 does not record its destination in the registry, so record it
+    // here, before that service is stopped for its upgrade. Such a service is recognised by a
+    // report without `ranges`.
     if (report.ranges === undefined) await registry.set(inUse);
     return { known, inUse };
   } catch (error) {
@@ -80,7 +81,10 @@ export class DestinationProbe {
     this.#options = options;
   }
 
-  /** With `shouldTestWrite`, also stores and removes an object. Has no timeout of its own. */
+  /**
+   * Returns what is wrong with the destination, or undefined if nothing is. With `shouldTestWrite`,
+   * also stores and removes an object. Has no timeout of its own.
+   */
   async check(
     expectation: Expectation,
     shouldTestWrite: boolean,
@@ -124,7 +128,7 @@ export class DestinationProbe {
     } else if ((await recognize(target, expected)) === 'same') {
       // The target has the backup that the cluster remembers, or a newer one, so it is the
       // cluster's. (`recognize` throws for a foreign target.) Check this node's encryption keys
-      // against it.
+      // against the target.
       await checkKeys(target, expected, destinationOf(config, isEncrypted)?.keys ?? []);
       if (!shouldTestWrite) return;
       const path = `${clusterId}/standby-probe`;

@@ -60,7 +60,10 @@ export class BackupKeyring implements Keyring {
     return this.wrap(key, (await from.open(key)).secret);
   }
 
-  /** Wrapping is deterministic, so a manifest that has not changed is stored once. */
+  /**
+   * Wrapping is deterministic. A manifest contains wrapped data keys, so an unchanged manifest has
+   * the same bytes in every backup, and is stored only once.
+   */
   wrap({ id, createdAt }: Pick<WrappedKey, 'id' | 'createdAt'>, secret: Uint8Array): WrappedKey {
     const wrapped = cipherOf(this.#first, id).seal(NONCE, secret);
     return { id, createdAt, masterKey: nameOf(this.#first), wrapped };

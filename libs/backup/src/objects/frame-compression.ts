@@ -1,7 +1,9 @@
 /**
- * Compresses each frame separately with zstd, off the main thread. Unlike one stream per object,
- * this bounds the decompressed size even of a corrupt frame, and an object needs only one zstd
- * context at a time, with a window of at most 1 MiB.
+ * Compresses the objects (files) of a backup with zstd, off the main thread. An object is split
+ * into frames of up to 1 MiB, and each frame is compressed separately.
+ *
+ * Unlike one stream per object, separate frames bound the decompressed size, even if a frame is
+ * corrupt. An object also needs only one zstd context at a time, with a window of at most 1 MiB.
  */
 import { promisify } from 'node:util';
 import { constants, zstdCompress, zstdDecompress } from 'node:zlib';

@@ -55,8 +55,8 @@ export async function* open(
           : await decompressFrame(frame.bytes).catch((error: unknown) => {
               throw damaged(path, `cannot be decompressed in frame ${number}`, error);
             });
-      // Check before yielding the content, so that a reader that stops at a known length also gets
-      // the error.
+      // Check for trailing data before yielding the last frame. A caller that knows the content's
+      // length may stop iterating after that frame, and a later check would never run.
       if (isLast && !(await reader.isAtEnd())) throw damaged(path, 'has data after its last frame');
       if (plain.length > 0) yield plain;
     }

@@ -1,10 +1,10 @@
 /**
- * Determines the time ranges that can be restored from a destination. It lists all backups and all
- * pieces (files) of the archived log, and reads only the pieces at the ends of ranges and those
- * that were found damaged before.
+ * Determines the time ranges that can be restored from a backup destination. The reader lists all
+ * backups and all pieces (files) of the archived log. It reads only the pieces at the ends of
+ * ranges, and the pieces that were found damaged before.
  *
- * Invariant: either end of a range is a valid target time for a restore, unless the two ends are
- * equal, as for a backup with no log after it.
+ * Invariant: both ends of a range are valid target times for a restore. The exception is a range of
+ * zero length, as for a backup with no log after it.
  */
 import { decodeEntryHeader, type RestoreRange } from '@kvstore/contract';
 import { type HealthRecord, isFault } from '../health/health-record.ts';
@@ -82,8 +82,8 @@ export class RangeReader {
     const nextMs = await this.#stampOf(repository, pieces.first, backup.position.index + 1);
     const lastMs = await this.#stampOf(repository, pieces.last, pieces.last.last);
     const fromMs = Math.max(createdMs, nextMs);
-    // Before a gap, the range ends 1 ms earlier, because a missing entry may have the same time as
-    // the last one.
+    // A restore to a time needs all entries with that timestamp. If a gap follows, the first
+    // missing entry may also have the timestamp `lastMs`, so the range ends 1 ms earlier.
     const toMs = Math.max(fromMs, endsAtGap ? lastMs - 1 : lastMs);
     return { backup: backup.id, fromMs, toMs, endsAtGap };
   }
@@ -96,10 +96,13 @@ export class RangeReader {
     let stamp = this.#stamps.get(key) ?? this.#earlierStamps.get(key);
     if (stamp === undefined) {
       try {
+        // `false`: the piece is not required to be encrypted.
         for await (const entry of decodeEntries(log.read(piece, false), name)) {
           if (entry.index === index) stamp = decodeEntryHeader(entry.body).stamp;
         }
       } catch (error) {
+        // A "fault" concerns only this piece. Other errors, such as an unreachable destination, end
+        // the read.
         if (!isFault(error)) throw error;
         stamp = undefined;
       }
@@ -110,7 +113,10 @@ export class RangeReader {
   }
 }
 
-/** Returns the backups oldest first. */
+/**
+ * Returns the backups oldest first, except those that are known to be damaged or whose encryption
+ * key is not available.
+ */
 async function usableBackups(
   { backups, folder }: Repository,
   damage: KnownDamage | undefined,

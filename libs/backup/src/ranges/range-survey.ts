@@ -1,6 +1,6 @@
 /**
- * Tracks the ranges of log time that can be restored from one backup destination. Reports each gap,
- * where archived log is missing after a range, once.
+ * Tracks the ranges of log time that can be restored from one backup destination. A range ends at a
+ * gap if the archived log after it is missing. Each gap is reported once.
  *
  * A survey (a scan of the destination) can be slow, because a year of log has hundreds of thousands
  * of files. So the pause between surveys grows with their duration.

@@ -1,6 +1,7 @@
 /**
  * The folder in a backup target that holds one history (the backups and archived log) of a cluster.
- * Objects are addressed by their names relative to the folder.
+ * A cluster can have several histories, because its log diverges when a data directory is copied or
+ * rolled back. Objects are addressed by their names relative to the folder.
  */
 import type { z } from 'zod';
 import { assert } from '@kvstore/std';

@@ -110,6 +110,8 @@ export class LogArchive {
     let best: LogPiece | undefined;
     for await (const piece of this.pieces(listFrom)) {
       if (piece.last < from) continue;
+      // Pieces arrive ordered by their first entry. Once a piece starts after `from`, no later
+      // piece can contain `from`, so `best` is final.
       if (piece.first > from && best !== undefined) {
         yield { ...best, from };
         from = logIndex(best.last + 1);

@@ -1,6 +1,9 @@
 /**
- * One history of a cluster (a series of backups and their archived log), as laid out in a target (a
- * folder or bucket). Sealed means encrypted or checksummed.
+ * Gives access to the files of one backup history in a target (a folder or bucket). A history is a
+ * series of backups and their archived log. A cluster starts a new history when, for example, its
+ * data was cloned or rolled back.
+ *
+ * Each history has a folder with the following files. "Sealed" means encrypted or checksummed.
  *
  *   about.json              which cluster it is
  *   writer.json             which service writes to it
@@ -60,7 +63,7 @@ export class Repository {
 
 /**
  * Returns the ids of the histories that have a folder in the target. A cluster's first history has
- * the cluster's id. Lists every object in the target.
+ * the cluster's id. Finding the ids takes a listing of every object in the target.
  */
 export async function clustersIn(target: BackupTarget): Promise<readonly string[]> {
   const ids = new Set<string>();

@@ -71,9 +71,9 @@ export class WriterClaim implements WriteGuard {
     if (found?.token === this.#writer.token) return;
     if (found !== undefined) {
       await this.#folder.remove([name]);
-      // The object just removed may have overwritten an object of the same name from the other
-      // writer, which is now missing. Invalidate that writer's claim, so that it checks the history
-      // again.
+      // The other writer may have written an object of the same name, which this writer has then
+      // overwritten and removed. The history would now have a gap. Clear the token in the other
+      // writer's claim, so that the other writer checks the history again.
       await this.#folder.writeJson(
         WRITER,
         { ...found, token: UNKNOWN_WRITER.token },

@@ -163,8 +163,9 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   /**
-   * Raises the cluster's revision to `to`, and the base of its ids to `idBase`. Returns false,
-   * without effect, if the cluster's feature level is too low for the `skip-ahead` command.
+   * Raises the cluster's revision to `to`, and its counter for new ids (such as lease ids) to
+   * `idBase`. Returns false, without effect, if the cluster's feature level is too low for the
+   * `skip-ahead` command.
    */
   skipAhead(to: Revision, idBase: number): Promise<boolean> {
     const request = { kind: 'skip-ahead', ...STORE_ORIGIN, revision: to, idBase } as const;
@@ -175,6 +176,10 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
+  /**
+   * The fallback for `skipAhead` while processes of an older version run. Returns false if the
+   * cluster has any key that is not attached to a lease.
+   */
   advanceRevision(to: Revision): Promise<boolean> {
     // Read first, because an attempt that timed out may have succeeded.
     return this.#retrier.run(
@@ -193,7 +198,8 @@ export class ClusterTarget implements RestoreTarget {
     const request = { kind: 'set-access', ...STORE_ORIGIN, replaces, document } as const;
     return this.#retrier.run(async () => {
       if (await writeIf(this.#client, request, 'access-set')) return true;
-      // Why: an attempt that timed out may have succeeded.
+      // The condition also fails if an earlier attempt timed out but was applied. So check whether
+      // the document is already stored.
       const current = await ask(this.#client, { kind: 'access' });
       return Buffer.compare(current.document, document) === 0;
     });
@@ -269,9 +275,9 @@ export class ClusterTarget implements RestoreTarget {
   async #pauseKind(kind: string, pause: RestorePause): Promise<void> {
     const definitions = await this.definitions(kind);
     const claimExpiries = await Promise.all(definitions.map(({ id }) => this.#pause(id, pause)));
-    // Wait until no gateway runs these definitions. A gateway holds an expiring claim on each one
-    // that it runs. It usually notices the pause within a second, and at the latest when renewing
-    // the claim fails.
+    // Wait until no gateway runs these definitions. A gateway holds an expiring claim on each
+    // definition that it runs. The gateway usually notices the pause within a second, and at the
+    // latest when it fails to renew the claim. So wait for the last claim to expire.
     const waitMs = Math.min(Math.max(0, ...claimExpiries) - this.#clock.wallMs(), pause.claimMs);
     if (waitMs > 0) await sleep(waitMs);
   }
@@ -300,8 +306,11 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   /**
-   * Returns false if a leased key has this name. Each write is conditional on the revision that it
-   * replaces, so that it never overwrites a leased key.
+   * Restores one key. Returns false if the cluster has a leased key of this name, which must never
+   * be overwritten.
+   *
+   * The first try requires the key to be absent. If the key exists without a lease, the next try
+   * requires it to still have the revision that was just read (`replaces`).
    */
   async #put(live: LiveKey): Promise<boolean> {
     const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } = live;

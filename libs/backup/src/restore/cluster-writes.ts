@@ -167,8 +167,8 @@ export async function advance(client: ClusterCalls, to: Revision): Promise<boole
 }
 
 /**
- * The changes of all namespaces that the cluster still has. Undefined if all were dropped, or they
- * exceed a page.
+ * Returns all changes in the cluster's history, across namespaces. Returns undefined if the history
+ * has no changes left, or if they do not fit in one page.
  */
 export async function retainedChanges(
   client: ClusterCalls,
@@ -206,9 +206,10 @@ export async function uploadValue(
   const send = async (n: number, piece: Uint8Array): Promise<void> => {
     const chunk = { kind: 'upload-chunk', ...origin, upload, n, bytes: piece } as const;
     const { chunks } = await write(client, chunk, 'upload');
-    // `chunks` is the number of chunks that the cluster has accepted. The cluster accepts chunks
-    // only in order. So the number excludes this chunk if an earlier one was late, e.g. after a
-    // leader change. The retry sends the whole value again.
+    // `chunks` is the number of chunks that the cluster has accepted, so chunk `n` is stored only
+    // if `chunks > n`. The cluster accepts chunks only in order, so it drops a chunk that has
+    // overtaken an earlier one, e.g. after a leader change. The retry then sends the whole value
+    // again.
     if (chunks <= n) {
       const reason = 'the cluster received the chunks of a value out of order';
       throw new BackupError('NO_SOURCE', reason, 'Restore again.');

@@ -31,8 +31,9 @@ export interface CopyOptions {
   /** The progress of an earlier call with the same keys in the same order. */
   readonly before: Copied;
   /**
-   * Ids (`idOf`) of the keys skipped because a live lease holds a key of the same name. The copy
-   * adds to this set.
+   * Ids (`idOf`) of the keys that were skipped, because the cluster has a key of the same name
+   * under a live lease. The copy adds to this set. When a copy resumes, the set must hold the ids
+   * from the earlier call, because they count towards its progress.
    */
   readonly held: Set<string>;
   readonly nowMs: () => number;

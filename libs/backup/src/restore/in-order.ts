@@ -3,9 +3,10 @@ import type { LiveKey } from '../scratch/live-keys.ts';
 
 const KEYS_MAX = 256;
 /**
- * Total size of the values in flight. A larger value is processed alone. The limit is this low
- * because a leader refuses writes above 4 MiB while its log starts a new file, and each refused
- * write would wait before its retry.
+ * The limit on the total size of the values in flight. A larger value is processed alone.
+ *
+ * The limit stays below 4 MiB, above which a leader refuses writes while its log starts a new file.
+ * Each refused write would wait before its retry, and slow down the restore.
  */
 const BYTES_MAX = 3 * 1024 * 1024;
 

@@ -39,9 +39,10 @@ export async function lastIssued(
   signal: AbortSignal,
 ): Promise<LastIssued> {
   const recorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
-  // A backup records the revision of its last write, and so misses a jump after that write.
-  // Therefore scan the log from the newest backup whose revision is below `recorded`.
-  // `source.backups` is sorted newest first.
+  // A backup records the revision of its last write, and so misses a jump between that write and
+  // the backup. The scan of the log must therefore begin before the write of revision `recorded`.
+  // Any backup with a lower revision was made before that write, so start at the newest such
+  // backup. `source.backups` is sorted newest first.
   const earlier = source.backups.find((each) => each.revision < recorded);
   const index = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
   const start = { ...backup, position: { ...backup.position, index } };
@@ -81,7 +82,8 @@ async function* readableCommands(
       }
       return;
     } catch (error) {
-      // After the restored point, the old cluster was upgraded to a version newer than this build.
+      // This build cannot decode the entry, because the old cluster was upgraded to a newer version
+      // after the restored point. End the scan here.
       if (error instanceof FeatureLevelError) return;
       if (!(error instanceof BackupError) || error.retryable) throw error;
       const unreadable = index + 1;

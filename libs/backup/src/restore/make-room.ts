@@ -31,8 +31,9 @@ const IDS_WARNING =
   'This cluster has processes of an older version, so it may reuse lease ids of the old cluster. Finish the upgrade before you let clients in, or restart the clients that held leases or locks there.';
 
 /**
- * `foreign` has the last revision and id that the old cluster issued. It is undefined if the backup
- * comes from this cluster's own history.
+ * The "old cluster" is the cluster of which the backup was made. `foreign` has the last revision
+ * and id that the old cluster issued. `foreign` is undefined if the backup comes from the target
+ * cluster's own history.
  */
 export async function makeRoom(
   options: PrepareOptions,
@@ -49,9 +50,10 @@ export async function makeRoom(
   const firstRevision = startsOver
     ? firstRevisionAfter(Math.max(oldClusterRevision, current))
     : undefined;
-  // `progress.note` is the saved checkpoint, so a resumed restore reuses these two values. `base`
-  // is the revision to jump to, if any. `undo` names the cluster's state before this restore, which
-  // an operator can restore to undo it.
+  // `base` is the revision to jump to, if any. `undo` names the cluster's state before this
+  // restore, so that an operator can go back to that state. Both values are saved in the checkpoint
+  // (`progress.note`): a first attempt uses the defaults below, and a resumed restore reuses the
+  // saved values.
   const { base = firstRevision, undo = { history: clusterId, revision: current } } = progress.note;
   await progress.save({ isChanging: true, undo, base });
   // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and

@@ -1,9 +1,11 @@
 /**
- * A restored key that replaces a live one gets a version above both its backed-up version and the
- * live key's version. The live keys are removed before the first restored key is written, so their
- * versions are saved in a file of the scratch folder.
+ * Keeps the versions of keys rising across a restore. A restored key that replaces an existing key
+ * of the cluster gets a version above both its backed-up version and the existing key's version.
+ * The existing keys are removed before the first restored key is written, so their versions are
+ * first saved in a file of the scratch folder.
  *
- *   for each key of the backup, in the order of `LiveKeys`: u64 version of the live key (0: none)
+ * The file has one u64 for each key of the backup (a `LiveKey`), in the order of `LiveKeys`. The
+ * number is the version of that key in the cluster, or 0 if the cluster lacks the key.
  *
  * Invariant: the file is durable before a key is removed and is not written again after that. It
  * contains no key names, and so needs no encryption.
@@ -62,7 +64,11 @@ async function* raiseVersions(
   }
 }
 
-/** A merge join: within a namespace, both sides are in the order of their keys. */
+/**
+ * For each key of the backup, yields its version in the cluster, or 0 if the cluster lacks the key.
+ * This is a merge join: within a namespace, the backup and the cluster both list their keys in
+ * order.
+ */
 async function* liveVersions(
   keys: AsyncIterable<LiveKey>,
   cluster: Cluster,

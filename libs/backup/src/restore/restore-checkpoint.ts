@@ -16,8 +16,8 @@ export interface RestoreCheckpoint {
   /** True once the restore may have modified the cluster. */
   readonly isChanging?: boolean;
   /**
-   * The revision that the cluster jumps to before the keys are written. The revision is saved
-   * before the jump, so that a resumed restore uses the same one.
+   * A full restore, or one into a new cluster, raises the cluster's revision to this value before
+   * it writes the keys. The value is saved first, so that a resumed restore uses the same one.
    */
   readonly base?: number | undefined;
   /**
@@ -33,8 +33,9 @@ export interface RestoreCheckpoint {
   /** The number of keys that the cluster has refused, and the first of them with its error. */
   readonly refused?: RefusedKeys | undefined;
   /**
-   * Restoring this revision from the cluster's own backups undoes this restore. `history` is the id
-   * of the sequence of backups that has the revision.
+   * The cluster's state before this restore. To undo the restore, an operator restores `revision`
+   * from the cluster's own backups. `history` is the id of the sequence of backups that has that
+   * revision.
    */
   readonly undo?: { readonly history: string; readonly revision: number };
   /** Time of the last save, on the wall clock. */

@@ -5,8 +5,8 @@
  *   1. A full restore adds the definitions that the cluster lacks, and keeps those that it has.
  *      Gateways' claims to run a definition are not restored. Definitions that can be paused, such
  *      as sinks, are paused before any key is removed. A partial restore changes no definitions.
- *   2. Definitions are added after the keys, so that a namespace which was above its quota comes
- *      back whole.
+ *   2. Definitions are added after the keys, because a quota that was restored first would refuse
+ *      some keys of a namespace that was above its quota.
  *   3. A warning lists definitions that the cluster refuses or already has with different content.
  */
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
@@ -75,6 +75,8 @@ export async function copyDefinitions(
       if (restore.isEquivalent(backedUp.body, existing.body)) same += 1;
       else differing.push(backedUp);
     }
+    // `planDefinitions` assumed that nothing is refused. Correct its outcome if, after refusals,
+    // the cluster has none of the backup's definitions of this kind.
     const isNoneRestored = same === 0 && refused.some(({ id }) => id.kind === kind);
     if (isNoneRestored && restore.setting !== undefined) {
       outcomes[restore.setting] = present.size > 0 ? 'kept' : 'skipped';

@@ -66,6 +66,8 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const { outcome } = planSettings(settingsOf(scratch), EMPTY_CLUSTER_SETTINGS, true);
     const settings = { ...outcome, ...definitions };
     const paused = await pauseWarnings(definitionsIn(scratch), scratch.definitionKinds);
+    // The new cluster's revisions and ids start above all those that the original cluster is known
+    // to have issued.
     const issued = await lastIssued(source, backup, scratch.machine, signal);
     const newRevision = revision(firstRevisionAfter(issued.revision));
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));
@@ -95,10 +97,12 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
 /**
  * Throws if the replay has applied a write after the requested revision `at`.
  *
- * A replay stops only between commands, and one command can use several revisions. Overshooting by
- * expiries is harmless, because expired keys are not restored. But a write to an expired key uses
- * one revision for the expiry and the next for the write. If `at` is that expiry, the write was
- * applied too.
+ * A replay stops only between commands, and one command can use several revisions, so the replay
+ * can end beyond `at`. That is harmless if the extra revisions are expiries, because expired keys
+ * are not restored.
+ *
+ * But a write to an expired key uses two revisions: say, 10 for the expiry and 11 for the write. A
+ * restore of revision 10 would then wrongly contain the write.
  */
 function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
   const { revision: last } = scratch.machine;

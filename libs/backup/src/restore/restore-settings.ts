@@ -1,4 +1,8 @@
-/** Applies the plan for users, roles, limits and retention, before any key changes. */
+/**
+ * Restores a backup's users, roles, limits and history retention, before the restore changes any
+ * key. `planSettings` decides which of them to write. Users, roles and limits are stored in one
+ * document, the access rules.
+ */
 import type { RestoredSettings, RestoreRequest } from '@kvstore/contract';
 import { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
@@ -20,8 +24,9 @@ export async function restoreSettings(
   progress: RestoreProgress,
   definitions: DefinitionOutcomes,
 ): Promise<void> {
-  // Keep the outcome of the first attempt: after an interruption, settings that were already
-  // restored look like the cluster's own.
+  // `before` is the progress recorded so far. If an interrupted run has recorded an outcome for the
+  // settings, that outcome is kept below. A new plan would mistake the settings that were already
+  // restored for the cluster's own.
   const { request, state: before } = progress.note;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const own = await cluster.settings();
@@ -49,9 +54,14 @@ export async function restoreSettings(
 const UNPROTECTED_WARNING = 'every client that can connect may read and write them';
 
 /**
- * Warns if keys are restored into a store without authentication. A backup without users gets a
- * warning too: a token or a certificate may have protected its keys, and backups do not record
- * that.
+ * Warns if keys are restored into a store without authentication. The store has no users in two
+ * cases:
+ *   - 'skipped': the backup has users, but they were not restored.
+ *   - 'none': the backup has no users either. A token or a certificate may still have protected its
+ *     keys, and backups do not record that.
+ *
+ * `isProtected` says whether the gateway requires credentials even without users. It is undefined
+ * if the gateway is too old to report that.
  */
 export function accessWarnings(
   { users }: RestoredSettings,

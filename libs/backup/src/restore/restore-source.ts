@@ -12,6 +12,7 @@ import { readWriter } from '../repository/writer-claim.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
 
 export interface SourceOptions {
+  /** The folder or bucket that holds the backups. */
   readonly target: BackupTarget;
   readonly keys: readonly BackupKey[];
   /** The id of the current history of the destination: the cluster that receives the restored data. */
@@ -55,6 +56,8 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
     if (own !== undefined) return own;
   }
   const found: SourceCluster[] = [];
+  // Collect the histories that have backups. If the destination cluster is new, its own history is
+  // skipped, unless the user has asked for it by id.
   for (const id of await clustersIn(target)) {
     const cluster =
       id === clusterId && isNew && from !== id ? undefined : await clusterOf(options, id);

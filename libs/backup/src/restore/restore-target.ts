@@ -43,7 +43,8 @@ export interface RestoreTarget {
   skipAhead(to: Revision, idBase: number): Promise<boolean>;
   /**
    * Advances the revision to at least `to`. This is the fallback for `skipAhead` while processes of
-   * an older version run. Returns false if the cluster has any key that is not attached to a lease.
+   * an older version run. It works only on a cluster that is empty apart from keys attached to
+   * leases, and returns false otherwise.
    */
   advanceRevision(to: Revision): Promise<boolean>;
   settings(): Promise<Settings>;

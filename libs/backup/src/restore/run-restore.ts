@@ -48,12 +48,16 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   progress.begin('choosing');
   if (isEmptied !== true) await options.cluster.requirePrimary();
   if (isUntouched) await expectEmpty(options, range);
+  // `state.source` is set if an earlier attempt has already chosen the backup. A rollback returns
+  // some keys to an earlier point, and so prefers this cluster's own backups to those of other
+  // clusters.
   const isRollback = state.source === undefined && looksLikeRollback(request);
   const source = await sourceOf(options, isRollback);
   /**
-   * Called when the chosen backups have nothing to restore. A rollback chooses this cluster's own
-   * backups, but the user may have meant another cluster's. So choose again without that
-   * preference, which throws SEVERAL_CLUSTERS if other clusters have backups there too.
+   * Called when the chosen backups have nothing to restore. If the request was taken for a
+   * rollback, the user may have meant another cluster's backups after all. So choose again without
+   * preferring this cluster. That call throws SEVERAL_CLUSTERS if the backup destination also has
+   * backups of other clusters.
    */
   const expectNoOtherSource = async (): Promise<void> => {
     if (isRollback) await sourceOf(options, false);
@@ -61,8 +65,9 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const scratch = await ScratchStore.open({ ...scratchOptions, backupKeys: options.keys });
   const warnings = [...(source.warnings ?? [])];
   try {
-    // Pin the revision after the first attempt, because the log may keep growing, even with this
-    // restore's own writes.
+    // A resumed restore uses the revision that the first attempt chose. The request itself might
+    // now select a later revision, because the archived log keeps growing, even with this restore's
+    // own writes.
     const point = state.source === undefined ? request : { revision: state.source.revision };
     const rebuilt = await rebuild(scratch, { ...options, source, request: point }).catch(
       async (error: unknown) => {
@@ -80,9 +85,9 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     progress.update({
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
-    // The last revision and id that the backup's cluster issued, which this cluster must skip. Not
-    // needed if the backup is this cluster's own, because a cluster never reuses its own revisions
-    // and ids.
+    // The last revision and id that the backup's cluster issued, which this cluster must skip past,
+    // because clients may still remember them. Not needed if the backup is this cluster's own,
+    // because a cluster never reuses its own revisions and ids.
     const issuedBySource =
       isEmptied === true || id === options.clusterId
         ? undefined
@@ -94,6 +99,8 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       const nowMs = scratchOptions.clock.wallMs();
       await expectWithinRules({ cluster: options.cluster, scratch, at, range, nowMs });
       const restored = new LiveKeys(scratch, at, range);
+      // Save the version numbers of the existing keys before they are removed, because a restored
+      // key must get a higher version than the key that it replaces.
       await saveReplacedVersions(scratchOptions.folder, restored, options.cluster, range);
     }
     // Restore users and roles before keys, so that keys that need credentials are never readable
@@ -106,6 +113,8 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       );
       await restoreSettings(settingsOf(scratch), options.cluster, progress, planned);
     }
+    // `makeRoom` removes the existing keys in the range, and skips the revisions and ids of
+    // `issuedBySource`.
     if (isEmptied !== true) await makeRoom(options, range, issuedBySource);
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);

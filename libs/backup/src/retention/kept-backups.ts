@@ -15,8 +15,9 @@ export interface RetentionRule {
   /** The time zone that defines day boundaries, e.g. `Europe/Berlin`. */
   readonly timeZone: string;
   /**
-   * A forward clock jump makes backups look older than they are. So `prune` also applies the rule
-   * with these jumps subtracted, and keeps the backups of both results.
+   * The forward jumps of the clock, which make earlier backups look older than they are.
+   * `keptBackups` ignores this field. `prune` applies the rule twice, with and without a correction
+   * for these jumps, and keeps the backups of both results.
    */
   readonly jumps?: readonly ClockJump[];
 }

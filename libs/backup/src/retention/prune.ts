@@ -36,9 +36,10 @@ const BATCH = 1_000;
 const RECENT_MS = 24 * 3_600_000;
 
 /**
- * Prunes one history, which is a line of backups. Another history may have forked from this one at
- * the log index `sharedTo`. That fork shares everything up to this index, so that part is kept. -1
- * means that there is no fork. Throws `BackupError` if the backup destination fails.
+ * Prunes one history, which is a sequence of backups with their archived log. If another history
+ * has forked from this one, `sharedTo` is the log index of the fork, and otherwise -1. The other
+ * history still needs the backups and the log up to that index, so they are kept. Throws
+ * `BackupError` if the backup destination fails.
  */
 export async function prune(
   repository: Repository,
@@ -106,6 +107,8 @@ async function nextUnneeded(
   const unfinished = await repository.backups.filesOfUnfinished(nowMs);
   const { backups, unreadable } = await repository.backups.list();
   if (unreadable.length > 0) return names;
+  // `sharedTo` is left out on purpose: a backup that is kept only for a fork does not need the log
+  // after `sharedTo`.
   const keptByRule = retainedBackups(backups, rule, nowMs);
   const isUnneeded = unneededObjects(backups, unfinished, sharedTo, keptByRule);
   for (const prefix of ['files/', 'log/']) {

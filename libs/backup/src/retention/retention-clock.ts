@@ -27,16 +27,17 @@ export interface RetentionClockOptions {
   readonly notePath: string;
   readonly isSingleNode: () => boolean;
   /**
-   * Lists the backups, whose times stand in for the last reading if the file at `notePath` does not
-   * exist. Throws `BackupError`.
+   * Lists the backups, newest first. Their times stand in for the last reading if the file at
+   * `notePath` does not exist. Throws `BackupError`.
    */
   readonly backups: () => Promise<readonly DatedBackup[]>;
   readonly onJump: (ms: number) => void;
 }
 
 /**
- * The longest time between two readings. It is well below `JUMP_MS_MIN`, so the midpoint of two
- * readings separates the backups made before a jump from those made after it.
+ * The longest time between two readings: 5 minutes. A jump is dated at the midpoint of the readings
+ * before and after it. A jump is at least 15 minutes (`JUMP_MS_MIN`), so that midpoint lies within
+ * the skipped time, and separates the backups made before the jump from those made after it.
  */
 export const RETENTION_CLOCK_MS = 5 * 60_000;
 const JUMP_MS_MIN = 15 * 60_000;
@@ -94,6 +95,8 @@ export class RetentionClock {
     const { clock, notePath, isSingleNode, backups } = this.#options;
     const startMs = clock.wallMs() - (clock.monotonicMs() - this.#readAtMs);
     const saved = await readStateFile(notePath, stateSchema);
+    // With several nodes, downtime does not count as a jump, so measure from the start of this
+    // service.
     if (!isSingleNode()) return { nowMs: startMs, jumps: saved?.jumps ?? [] };
     if (saved !== undefined) return saved;
     try {

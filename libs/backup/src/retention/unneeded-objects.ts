@@ -15,7 +15,8 @@ export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
  *
  * Another line of backups may have forked from this one, and shares its log up to the index
  * `sharedTo`. Some backups are then kept only for that fork: they are in `kept`, but not in
- * `keptByRule`. They need the log only up to `sharedTo`.
+ * `keptByRule`, which has the backups that the retention rule keeps. The fork's backups need the
+ * log only up to `sharedTo`.
  */
 export function unneededObjects(
   kept: readonly KeptBackup[],
@@ -26,6 +27,7 @@ export function unneededObjects(
   const files = new Set(kept.flatMap(filesOf));
   const indexes = kept.map(({ position }) => position.index);
   const oldestIndex = Math.min(...indexes);
+  // The log indexes of the backups, except those that are kept only for a fork.
   const nonForkIndexes = kept
     .filter((each) => each.position.index > sharedTo || keptByRule.has(each))
     .map(({ position }) => position.index);
@@ -36,6 +38,9 @@ export function unneededObjects(
     if (sha256 !== undefined) return !files.has(sha256) && !unfinished.has(sha256);
     const piece = pieceOfName(name);
     if (piece === undefined || kept.length === 0) return false;
+    // A backup needs only the log after its own index. For a piece after `sharedTo`, backups that
+    // are kept only for a fork do not count. For example, with such a backup at 100, `sharedTo` at
+    // 150 and the next backup at 300, the pieces within 151 to 300 can be removed.
     return piece.last <= (piece.first > sharedTo ? oldestNonForkIndex : oldestIndex);
   };
 }

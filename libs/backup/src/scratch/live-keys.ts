@@ -53,7 +53,10 @@ export interface LeftOut {
 
 const EMPTY = new Uint8Array(0);
 const PAGE_KEYS = 1_000;
-/** Range queries have their own size limit. This one is higher, so that pages are as large as they allow. */
+/**
+ * Deliberately above the built-in size limit of range queries, so that every page is as large as a
+ * range query allows.
+ */
 const PAGE_BYTES = 1024 * 1024;
 
 /** The live keys in order of namespace and key. Can be read once. */

@@ -44,9 +44,10 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   const { source, request } = options;
   const point = pointOf(request);
   const backups = await backupsBefore(source, request, point);
-  // `proven` is how far the last health check found the log intact. A replay that ends earlier has
-  // lost entries. Read it before the replay: a later check might cover newer entries, and cause a
-  // false warning.
+  // `proven` is the position up to which the last health check found the log intact. If a replay to
+  // the end stops before that position, the log has lost entries. Read `proven` before the replay:
+  // a later health check might cover entries that were archived after the replay, and cause a false
+  // warning.
   const isLatest = point.kind === 'end' && request.backup === undefined;
   const proven = isLatest ? (await readHealth(source.repository.folder)).point : undefined;
   let failure: unknown;
@@ -61,8 +62,9 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
       if (!isBackupSpecific) throw error;
       failure ??= error;
       // `OUT_OF_RANGE` means that the backup is intact but newer than the restore point, so it gets
-      // no warning. It was tried only because its record shows a lower revision than its data has.
-      // The two differ if the cluster's revision had jumped ahead while the cluster was empty.
+      // no warning. `backupsBefore` can select such a backup because it goes by `backup.revision`,
+      // the revision of the last write. The store in the backup is at a higher revision if its
+      // counter jumped ahead without a write, as it can while a cluster is empty.
       if (error.code !== 'OUT_OF_RANGE') skipped.push({ backup, error });
       continue;
     }

@@ -32,9 +32,10 @@ export function expectNotBefore({ origin }: ScratchStore, point: RestorePoint): 
 }
 
 /**
- * Throws `BackupError` OUT_OF_RANGE if the revision `wanted` never existed, because an earlier
- * restore jumped over it. Such a jump also moves the oldest retained revision past `wanted`.
- * `before` is the revision before the entry that was just applied.
+ * Throws `BackupError` OUT_OF_RANGE if the revision `wanted` never existed. An earlier restore may
+ * have made the revisions jump, say from 100 to 5,000. Replaying that jump makes 5,000 the oldest
+ * retained revision, so a skipped revision is recognized by being older than that. `before` is the
+ * revision before the entry that was just applied, here 100.
  */
 export function expectNotSkipped(
   { machine }: ScratchStore,
@@ -93,8 +94,9 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
 }
 
 /**
- * Returns the time of the first change at or after this revision. Building an index uses revisions
- * without changing keys, so a page of changes may be empty.
+ * Returns the time of the first change at or after this revision, or Infinity if there is none.
+ * Several pages may have to be read: building an index uses up revisions without changing keys, so
+ * a page of changes may be empty.
  */
 function changeTime(scratch: ScratchStore, revision: Revision): number {
   // The empty namespace selects all namespaces. With `bytesMax: 0`, a page holds at most one

@@ -18,9 +18,10 @@ const SIZE_MAX = 32 * MIB;
 const SIZE_MIN = 2 * MIB;
 const MEMORY_DIVISOR = 128;
 /**
- * A process's work limit caps the bytes that applying a command may take. The limit is derived from
- * the process's memory, and leaves room for caches and requests. An entry that takes this multiple
- * of the limit would run the process out of memory.
+ * An entry that takes this multiple of the process's work limit would run the process out of
+ * memory. The work limit caps the bytes that applying a command may take. Exceeding it slightly is
+ * not fatal, because it is set well below the process's memory, to leave room for caches and
+ * requests.
  */
 const FATAL_LIMIT_FACTOR = 3;
 

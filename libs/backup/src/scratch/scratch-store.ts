@@ -68,7 +68,7 @@ export interface ScratchStoreOptions {
   readonly thread?: SegmentThread;
   /** Set if the store is to become a node's storage. */
   readonly storage?: NewStorage;
-  /** No command is applied after this revision. */
+  /** The revision to restore. Once the store has reached it, no further command is applied. */
   readonly lastRevision?: number | undefined;
 }
 
@@ -200,6 +200,8 @@ export class ScratchStore {
       try {
         applier.apply(entry);
       } catch (error) {
+        // These two errors refuse the entry as a whole. After any other error, the entry may be
+        // partly applied (invariant 3).
         const isRefused = error instanceof DivergedError || error instanceof FeatureLevelError;
         if (!isRefused) this.#health.failure ??= error as Error;
         throw error;
@@ -222,9 +224,9 @@ export class ScratchStore {
     await this.#guarded(() => removeOrigin(this.#disk));
     this.#content = undefined;
     const steps = startOver(store, this.#options.features, start);
-    // Each step is recorded as a synthetic log entry with this body. The new cluster's first
-    // revision, `start.revision`, is random, so two restores of one backup get different chains,
-    // and cannot be mistaken for each other.
+    // Each step is recorded as a synthetic log entry, and this body is hashed into the log's chain.
+    // The body contains the new cluster's first revision, which is random. So two restores of one
+    // backup get different chains, and cannot be mistaken for each other.
     const body = encodeUtf8(`restored at ${start.revision}`);
     try {
       let step = steps.next();

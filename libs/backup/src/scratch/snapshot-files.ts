@@ -19,6 +19,8 @@ export type ReadFile = (sha256: string, from: number) => AsyncIterable<Uint8Arra
  * durable and verified, the next one is read.
  */
 export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<void> {
+  // The verification of the previous file. Resolves to false if that file does not match the
+  // manifest.
   let finishing: Promise<boolean> = Promise.resolve(true);
   try {
     for (const [fileIndex, { received }] of snapshot.files.entries()) {

@@ -15,7 +15,7 @@ type Base = Pick<BackupRecord, 'position'>;
 
 /**
  * Returns the position after which archiving resumes. If the archive lags, this position may be
- * before the newest backup. `older` is sorted newest first. Throws `BackupError`.
+ * before the newest backup. `older` lists the other backups, newest first. Throws `BackupError`.
  */
 export async function resumePoint(
   repository: Repository,

@@ -1,7 +1,8 @@
 /**
- * The age of the oldest committed entry that is not archived yet. The leader announces its commit
- * index in periodic messages called marks. A service that receives none cannot know what is
- * committed, so everything since the last mark counts as lag.
+ * Measures the archive's lag: the age of the oldest committed entry that is not archived yet. The
+ * leader announces its commit index in periodic messages called marks. If the marks stop arriving,
+ * the backup service cannot know what is committed, so the whole time since the last mark counts as
+ * lag.
  */
 import type { Mark } from '@kvstore/contract';
 import type { LogIndex } from '@kvstore/std';
@@ -17,8 +18,9 @@ interface SeenCommit {
  */
 const SEEN_COMMITS_MAX = 1_000;
 /**
- * Missing marks count as lag after this time, which is longer than an election. An idle leader
- * announces a pause (`restMs`), which is added.
+ * The time without marks counts as lag once it exceeds this limit, which is longer than an
+ * election. An idle leader sends marks less often, so the pause that it announces (`restMs`) is
+ * added to the limit.
  */
 const SILENCE_MS_MAX = 10_000;
 

@@ -16,7 +16,7 @@ interface ArchiveProgressOptions extends Pick<LogTailOptions, 'marked'> {
 }
 
 export class ArchiveProgress {
-  /** The last entry that is in the target. */
+  /** The last entry that is archived in the backup target. Undefined until `recordArchived` reports one. */
   end: LogIndex | undefined;
   /** The highest `end` so far. `end` itself moves back when archiving restarts at a gap. */
   endMax = 0;
@@ -42,7 +42,10 @@ export class ArchiveProgress {
     };
   }
 
-  /** Forgets the position, because another history has begun. */
+  /**
+   * Forgets the position. Called when the archive starts over with a new history, as after a
+   * rollback of the cluster's log.
+   */
   reset(): void {
     this.end = undefined;
     this.#lag.recordArchived(logIndex(0), this.#options.clock.monotonicMs());

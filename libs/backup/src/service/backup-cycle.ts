@@ -46,7 +46,10 @@ interface CycleOptions extends CycleSettings {
   readonly updateHealth: () => Promise<void>;
 }
 
-/** The newest backup, if a target failure interrupted its verification. */
+/**
+ * The newest backup, if its verification was interrupted because the backup target (the folder or
+ * bucket) was unreachable.
+ */
 interface Unverified {
   readonly backup: BackupRecord;
   readonly failures: number;
@@ -55,7 +58,10 @@ interface Unverified {
 }
 
 const MISDATED_MS = 5 * 60_000;
-/** A backup that is due at once is scheduled this far in the past. */
+/**
+ * A backup that is due at once is scheduled this far in the past, so that it is also due for a
+ * caller that read the clock a moment earlier, as `tick` does.
+ */
 const OVERDUE_MS = 250;
 /** These pauses are longer than those of other jobs, because each attempt may read the whole backup. */
 const VERIFY_RETRY = { pauseMsMin: 1_000, pauseMsMax: 3_600_000 };
@@ -166,7 +172,7 @@ export class BackupCycle {
     if (health?.state.isRestorable === false) return;
     const { id, repository } = await histories.verifiedCurrent();
     // A copied or rolled-back cluster forks a new history. Such forks share this history's log up
-    // to this index, so that part must be kept.
+    // to the index `sharedTo`, so that part must be kept.
     const sharedTo = sharedEnd(await histories.readForks(), id);
     const { nowMs = clock.wallMs(), jumps = [] } = (await retentionClock?.read()) ?? {};
     const pruned = await prune(repository, { ...retention, jumps }, () => nowMs, sharedTo);

@@ -89,9 +89,9 @@ export class BackupService {
     this.#jobs = options.jobs;
     this.#runner = new JobRunner({
       ...options,
-      // `#cycle.last` is the last backup. Until there is one, a failed backup is retried as early
-      // as possible, whatever the schedule. Why: the archived log needs a backup to start from, so
-      // the archive keeps requesting one.
+      // Chooses when to retry a failed backup. If an earlier backup exists (`#cycle.last`), the
+      // schedule decides. Otherwise the retry comes as early as possible: the archived log needs a
+      // backup to start from, so the archive keeps requesting one.
       nextTryAtMs: (earliestMs) => (this.#cycle.last ? this.#cycle.nextAtMs : earliestMs),
     });
     this.#progress = new ArchiveProgress({
@@ -138,9 +138,11 @@ export class BackupService {
       onFailure: (error, againInMs) => {
         this.#progress.recordFailure(error);
         const isTargetError = error instanceof BackupError;
-        // Record the outage here, because no health check runs until the backups have been listed.
+        // Periodic health checks run only once a backup is known (`#cycle.last`). Until then they
+        // cannot notice an outage, so record it here.
         if (isTargetError && this.#cycle.last === undefined) this.#health?.recordOutage(error);
-        // `wasAway` requests a fresh backup once the target is back: see `#onArchived`.
+        // A missing or invalid target may have lost data. Setting `wasAway` makes `#onArchived`
+        // start a fresh backup once the target is back.
         if (isTargetError && error.code === 'TARGET_INVALID') this.#cycle.wasAway = true;
         options.onNotice({ kind: 'archive-failed', error, againInMs });
       },
@@ -379,6 +381,7 @@ export class BackupService {
   }
 
   #onArchived(last: LogIndex): void {
+    // `recordArchived` returns true if the archive has advanced or caught up.
     if (!this.#progress.recordArchived(last)) return;
     // `wasAway` means that the target was invalid for a while, so a fresh backup is due. A
     // rejection is ignored, because the job has already reported the error.

@@ -1,4 +1,4 @@
-/** Lists the backups within a time limit, even while the target does not answer. */
+/** Lists the backups within a time limit, even while the target (the backup destination) does not answer. */
 import type { Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupList } from '../repository/backup-records.ts';
@@ -14,7 +14,10 @@ export class CachedList {
   readonly #read: () => Promise<BackupList>;
   readonly #targetName: string;
   readonly #timers: Timers;
-  /** A listing that timed out. Later calls share it, so there is at most one. */
+  /**
+   * A listing that has timed out but is still running. Later calls wait for it instead of starting
+   * another, so that requests to a hanging target do not pile up.
+   */
   #overdueListing: Promise<BackupList> | undefined;
   #last: BackupList | undefined;
 

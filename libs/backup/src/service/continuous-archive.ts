@@ -4,8 +4,9 @@
  *
  * Archiving runs in rounds, each until a failure or a `restart`. A round continues the history (a
  * line of backups and their log) that `Histories` has chosen. The round starts where the archive
- * ends, even if a newer backup exists. If the cluster no longer has the next entry, the round
- * starts from a backup that includes that entry. Such a backup is made if there is none.
+ * ends, even if a newer backup exists. The exception is a gap: if the cluster no longer has the
+ * entry after the archive's end, the round starts from a backup that includes that entry. Such a
+ * backup is made if there is none.
  */
 import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -34,9 +35,10 @@ interface Monitor {
 
 const CHECK_MS = 5_000;
 /**
- * If the archive's end is still unknown after this time, a hold is requested that names no first
- * entry. Such a hold is not requested at once, because members of earlier releases then report a
- * gap that does not exist.
+ * A hold normally names the first entry to retain, which is the entry after the archive's end. If
+ * the archive's end is still unknown this long after the start, a hold is requested without naming
+ * an entry. This fallback is delayed because it makes members of earlier releases report a gap that
+ * does not exist.
  */
 const SLOW_START_MS = 20_000;
 
@@ -47,7 +49,10 @@ export class ContinuousArchive {
   #checkTimer: Timer | undefined;
   /** Requests the hold after `SLOW_START_MS`, in case the backup target neither answers nor fails. */
   #slowStartTimer: Timer | undefined;
-  /** The last entry that could not be read from the cluster, and whether a backup has it. */
+  /**
+   * The entry at which reading from the cluster last failed, because of a gap or a broken chain.
+   * `isBackedUp` says whether a backup includes that entry.
+   */
   #lost: { history: string; index: number; isBackedUp: boolean } | undefined;
   #isStopped = false;
   #failures = 0;
@@ -93,8 +98,8 @@ export class ContinuousArchive {
   }
 
   /**
-   * Ends the current round. The next round starts at the first gap in the archive, in the next
-   * history if the current one was lost.
+   * Ends the current round. The next round starts at the first gap in the archive. If the current
+   * history was lost, that round continues the history that `Histories` chooses next.
    */
   restart(): void {
     this.#tail?.stop();
@@ -112,6 +117,8 @@ export class ContinuousArchive {
     const [newest = await this.#makeBaseBackup(), ...older] = await this.#options.backups();
     if ((await histories.current()) !== history) return;
     const lost = this.#lost?.history === history.id ? this.#lost.index : 0;
+    // Ignore backups from before a lost entry, because archiving from there would run into the same
+    // entry again.
     const usable = older.filter(({ position }) => position.index >= lost);
     const end = await resumePoint(repository, newest, usable);
     if (this.#isStopped) return;
@@ -138,7 +145,11 @@ export class ContinuousArchive {
     if (monitor.failure !== undefined) throw monitor.failure;
   }
 
-  /** Stops the tail if the target or the cluster has changed. An idle archiver would not notice. */
+  /**
+   * Checks periodically whether this service is still the history's writer, and whether the cluster
+   * was rolled back. Stops the tail if a check fails. An idle archiver would notice neither change
+   * by itself.
+   */
   #startMonitor(history: History, tail: LogTail): Monitor {
     const { histories, timers, marked } = this.#options;
     const monitor: Monitor = { failure: undefined };
@@ -173,7 +184,10 @@ export class ContinuousArchive {
     this.#options.onArchived(last, history);
   }
 
-  /** Holds the log first, because the backup takes a while and the entries after it are needed. */
+  /**
+   * Makes a backup from which archiving can start. The log is held first, so that the entries
+   * committed during the backup are not compacted away before they are archived.
+   */
   #makeBaseBackup(): Promise<BackupRecord> {
     const mark = this.#options.marked();
     if (mark !== undefined) this.#hold.holdFrom(logIndex(mark.commitIndex + 1));

@@ -14,10 +14,17 @@ import type { BackupTarget } from '../target/backup-target.ts';
 import type { BackupNotice } from './backup-notice.ts';
 
 export interface MonitorOptions extends Omit<GuardOptions, 'registry'> {
-  /** If absent, targets are trusted by name, without an identity check. */
+  /**
+   * The cluster's record of the newest backup in each destination. The guard uses it to detect a
+   * different destination under the same name, such as the same path on another disk. If absent,
+   * there is no such check.
+   */
   readonly registry?: GuardOptions['registry'];
   readonly keys: readonly BackupKey[];
-  /** Id of the history in use. Throws `BackupError`. */
+  /**
+   * Returns the id of the history (a series of backups with their archived log) that the service
+   * writes to. Throws `BackupError`.
+   */
   readonly history: () => Promise<string>;
   readonly onNotice: (notice: BackupNotice) => void;
 }

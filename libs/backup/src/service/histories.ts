@@ -1,10 +1,11 @@
 /**
- * Chooses the history (a series of backups and their archived log) that this service writes to, and
- * holds the writer's claim on it.
+ * Chooses the history that this backup service writes to. A history is a series of backups and
+ * their archived log. The service also holds the claim on the history: a record in the backup
+ * target that names the history's only writer.
  *
- * A data directory that is copied or rolled back keeps the cluster's id, and its log diverges. So
- * one cluster can have several histories in a target, each in a folder of its own. The first has
- * the id of the cluster.
+ * A data directory that is copied or rolled back keeps the cluster's id, but its log diverges. So
+ * one cluster can have several histories in a target, each in a folder of its own. The first
+ * history has the id of the cluster, and later ones are called forks.
  *
  * Invariant: a history is continued only if its last entry is in the cluster's log. That cannot be
  * checked once the cluster has compacted the entry away. The history is then continued only if no
@@ -151,6 +152,8 @@ export class Histories {
       candidates.push(await this.#examine(id));
     }
     const previous = candidates.find(({ id }) => id === saved?.history);
+    // The history that this data directory last wrote to has vanished: the target has neither its
+    // claim nor any of its entries.
     if (saved !== undefined && previous?.writer === undefined && previous?.end === undefined) {
       this.#lostClaimError ??= this.#report(archiveLost(target.name, saved.history));
     }
@@ -178,7 +181,11 @@ export class Histories {
     return { id, writer, end };
   }
 
-  /** Returns undefined if no candidate can be continued. */
+  /**
+   * Returns the history to continue: of those that the invariant allows, the one with the highest
+   * last index. Without such a history, an empty one may be reused. Undefined means that a new
+   * history must be started.
+   */
   #bestOf(candidates: readonly Candidate[], saved: SavedClaim | undefined): Candidate | undefined {
     const hasNoOtherWriter = ({ writer }: Candidate): boolean =>
       writer === undefined || writer.token === saved?.token || writer.token === this.#writer.token;
@@ -210,7 +217,10 @@ export class Histories {
     return history;
   }
 
-  /** Another writer may have added to the history between its examination and the claim. */
+  /**
+   * Throws if another writer has changed the history between `#examine` and `#claim`. A change is
+   * accepted if the history now ends with an entry of this cluster's log.
+   */
   async #expectUnchanged({ id, end: before }: Candidate): Promise<void> {
     const { end } = await this.#examine(id);
     const isSame = end?.index === before?.index && end?.ancestry !== 'foreign';

@@ -65,9 +65,13 @@ export class JobRunner {
     this.#counted.add(error);
   }
 
-  /** Returns the time until the next attempt. */
+  /**
+   * Postpones the next backup after a failure. Returns the time until the next attempt, or
+   * undefined if there will be none.
+   */
   #delayBackup(): number | undefined {
     const { clock, nextTryAtMs } = this.#options;
+    // In the backup service, `wallMs` returns log time.
     const nowMs = clock.wallMs();
     this.retryAtMs = nowMs + backoffMs(JOB_RETRY, this.#consecutiveFailures++);
     const atMs = nextTryAtMs(this.retryAtMs);

@@ -127,7 +127,8 @@ export class RestoreService {
    */
   async restore(request: RestoreRequest): Promise<void> {
     const { clock, clusterId } = this.#options;
-    // A restore is reported as ended before its files are removed, and the next request may come at once.
+    // The previous restore is reported as ended while it is still removing its files. Wait for that
+    // cleanup, so that a request that follows at once is not refused as BUSY.
     if (this.#progress !== undefined && hasEnded(this.#progress.note)) await this.#running;
     const isInterrupted = this.#loaded !== undefined && !hasEnded(this.#loaded);
     if (this.#running !== undefined || isInterrupted) {
@@ -145,7 +146,7 @@ export class RestoreService {
     if (progress.refusal !== undefined) throw progress.refusal;
   }
 
-  /** Undefined if the last restore went into another cluster. */
+  /** Returns undefined if there is no checkpoint, or if it belongs to a restore into another cluster. */
   async #readCheckpoint(): Promise<RestoreCheckpoint | undefined> {
     const { clusterId } = this.#options;
     const saved = await readCheckpoint(this.#checkpointPath);

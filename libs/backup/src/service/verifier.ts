@@ -6,8 +6,8 @@
  *   2. It responds, and accepts writes to the archived log.
  *   3. Its verified log has everything committed before the last verification was requested.
  *
- * Retention requires only the first, so that a destination that is out of space can still be
- * pruned.
+ * Removing old backups requires only condition 1. A destination that is out of space fails
+ * condition 2, but must still be pruned.
  */
 import { backoffMs, type Clock, type Timers } from '@kvstore/std';
 import { BackupError, ignoreBackupError } from '../backup-error.ts';
@@ -49,7 +49,7 @@ export interface VerifierOptions {
 const POLL_MS = 250;
 /** A verification waits up to 45 seconds for an archive that neither fails nor advances. */
 const IDLE_POLLS_MAX = 180;
-/** Enough to outlast an election. */
+/** The attempts to get a commit index from the leader. Together they outlast an election. */
 const COMMIT_TRIES = 5;
 /** The pauses are long, because each attempt may read the whole backup. */
 const RETRY = { pauseMsMin: 30_000, pauseMsMax: 3_600_000 };
@@ -93,9 +93,10 @@ export class Verifier {
   }
 
   /**
-   * Records the result of a trial restore of the newest backup. An error that kept the trial from
-   * running schedules a retry. A damaged object (`isFault`) does not, because the destination's
-   * health record tracks it.
+   * Records the result of a trial restore of the newest backup. `error` is undefined on success. If
+   * the error kept the trial from running, a retry is scheduled. If the trial found a damaged
+   * object (`isFault`), no retry is scheduled, because the destination's health record tracks the
+   * damage.
    */
   recordTrialResult(error?: BackupError): void {
     if (error === undefined || isFault(error)) {
@@ -191,6 +192,7 @@ export class Verifier {
     for (let idlePolls = 0; idlePolls < IDLE_POLLS_MAX && !this.#isStopped;) {
       const end = archive.end();
       const error = archive.error();
+      // `errorBefore` is from an attempt before `retryNow`, so only a new error ends the wait.
       const isSettled = error === undefined ? end >= requiredIndex : error !== errorBefore;
       if (isSettled || target.stall !== undefined) return;
       await this.#pause();

@@ -2,8 +2,9 @@
  * Serializes calls to a file system that may hang, such as a network drive whose server is down.
  *
  * Each call blocks a thread of the pool shared by all file I/O of the process, including the
- * database's. So only one call runs at a time. A call that times out fails, and no other call is
- * made until it returns.
+ * database's. So only one call runs at a time. A call that times out is reported as failed, but
+ * still blocks its thread. Until that call really returns, all other calls fail at once with the
+ * same error.
  */
 import { crash } from '@kvstore/std';
 const TIMEOUT_MS = 5 * 60_000;

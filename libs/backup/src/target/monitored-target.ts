@@ -1,5 +1,6 @@
 /**
- * Detects a target that hangs, long before its calls time out. It aborts nothing.
+ * Detects that a backup target (a folder or bucket) hangs, long before its calls time out. The
+ * stall is only reported, and no call is aborted.
  *
  * Only time within the target counts: not the time in which an upload waits for its source, or a download
  * for its reader.
@@ -9,7 +10,10 @@ import { BackupError } from '../backup-error.ts';
 import type { BackupTarget, StoredObject } from './backup-target.ts';
 
 interface Call {
-  /** The time at which the call counts as stalled, on the monotonic clock. */
+  /**
+   * The time at which the call counts as stalled, on the monotonic clock. Infinity while an upload
+   * waits for its source.
+   */
   overdueAtMs: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Validates object paths in a target. The same paths must work in a folder and in S3, so few
- * characters are allowed.
+ * Validates the paths of objects in a backup target, which is a folder or an S3 bucket. The same
+ * paths must work in a folder and in S3, so few characters are allowed.
  *
  * Invariant: no path escapes its target. No segment begins with a dot, so none is `.` or `..`, and
  * a target can use names with a leading dot for its internal files.

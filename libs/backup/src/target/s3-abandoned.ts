@@ -20,7 +20,10 @@ export class AbandonedUploads {
     this.#bucket = bucket;
   }
 
-  /** `folder` ends with a slash. */
+  /**
+   * Cleans `folder`, which ends with a slash, if a scan is due: once a day, or an hour after a scan
+   * that found old uploads. `#leftovers` remembers the previous scan.
+   */
   async clean(folder: string): Promise<void> {
     if (folder !== this.#folder) this.#leftovers = new Leftovers();
     this.#folder = folder;

@@ -41,6 +41,8 @@ export async function* download(
       throw new Error('the server did not return the requested byte range');
     }
     IfMatch = response.ETag;
+    // Without a content length, `end` is NaN and never equals `at`. The download then ends when a
+    // further request gets the status 416.
     const end = at + (response.ContentLength ?? Number.NaN);
     try {
       for await (const bytes of response.Body as Readable as AsyncIterable<Uint8Array>) {

@@ -91,8 +91,9 @@ class S3Target implements BackupTarget {
     try {
       etag = (await upload.done()).ETag;
     } catch (error) {
-      // An error from reading `parts` is rethrown unchanged. Compare by identity, because a failed
-      // upload aborts the source, and so sets `sourceFailure` too.
+      // An error from reading `parts` is rethrown unchanged, and any other error is reported as an
+      // S3 error. It is not enough to test whether `sourceFailure` is set: a failed upload aborts
+      // `source`, which sets `sourceFailure` too, but to a different error.
       throw error === sourceFailure ? error : s3Error(error, this.name);
     }
     if (etag === undefined) throw notS3Error(this.name);
