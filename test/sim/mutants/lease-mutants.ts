@@ -31,8 +31,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/consensus/sequencer/src/sequencer.ts',
-        find: 'or asks another member to lead.\n    this.#leases?.publish();',
-        replace: 'or asks another member to lead.',
+        find: '// member to lead.\n    this.#leases?.publish();',
+        replace: '// member to lead.',
       },
     ],
   },

@@ -95,8 +95,9 @@ export class AppendQueue {
   }
 
   /**
-   * The entries with which the log will end once everything here is written. They are contiguous.
-   * Where appends overlap, the last one wins.
+   * Returns the contiguous entries with which the log will end once the whole queue is written. As
+   * in Raft, an entry replaces any earlier entries at or above its index. For example, appending 5,
+   * 6, 7 and then a new 6 gives 5 and the new 6.
    */
   overlay(): readonly Entry[] {
     let tail: Entry[] = [];

@@ -3,8 +3,9 @@
  * unrelated to the leader's marks. Its file has two slots (`slot-file.ts`), of which the one with
  * the higher generation is current.
  *
- * Recovery uses the mark to judge an unreadable record at the end of the log. A record up to the
- * mark is damaged, and one beyond the mark may be a torn write (`DESIGN.md`, "Crash points").
+ * Recovery uses the mark to judge an unreadable record at the end of the log. If the record is at
+ * or below the mark, it was once durable and has been damaged since. If it is beyond the mark, it
+ * may just be a torn write (`DESIGN.md`, "Crash points").
  *
  * Invariants
  *   1. The mark may lag behind the log, but is never ahead.
@@ -46,7 +47,10 @@ export class DurableMark {
     this.#sequence = sequence;
   }
 
-  /** Lowers the mark in both slots, after the log was truncated below its durable end. */
+  /**
+   * Lowers the mark after the log was truncated below its durable end. Saves twice, so that neither
+   * slot keeps the old, higher mark.
+   */
   async reset(sequence: number): Promise<void> {
     await this.save(sequence);
     await this.save(sequence);

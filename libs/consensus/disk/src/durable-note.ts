@@ -3,13 +3,14 @@
  * followed by its CRC-32C. Recovery uses that number to tell damage from a torn write: a record at
  * or below the number was written completely, so if it is unreadable, it was damaged later.
  *
- * Despite its name, the note itself is not synced. So it can be written more often than its synced
- * counterpart (`durable-mark.ts`). If the process is killed, the note survives in the page cache.
- * After a power cut the note may be missing, old or torn, and recovery relies on the counterpart.
+ * A second file, the durable mark (`durable-mark.ts`), serves the same purpose. The mark is synced
+ * and the note is not, so the note can be written more often. If the process is killed, the note
+ * survives in the page cache. After a power cut the note may be missing, old or torn, and recovery
+ * relies on the mark.
  *
- * A note is written after the sync of its record, so it is never ahead of the log. Even an unsynced
- * write costs half as much as a synced write to the log, so the note is written at most every 20
- * ms. Records from the last 20 ms may therefore not be covered.
+ * The note names a record only after that record was synced, so it is never ahead of the log. But
+ * the note may lag, because it is written at most every 20 ms. Writing it more often would be
+ * expensive: even without a sync, each write costs half as much as a synced write to the log.
  */
 import { ByteReader, ByteWriter, crc32c, DecodeError, DiskError } from '@kvstore/std';
 import type { Disk, DiskFile, Timer, Timers } from '@kvstore/std';

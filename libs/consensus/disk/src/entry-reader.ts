@@ -63,8 +63,11 @@ export class EntryCollector {
 }
 
 /**
- * Reads consecutive records of one file, at most up to index `to`. The index is sparse, so the run
- * may start before the first wanted entry. Those earlier records are skipped.
+ * Reads a run: the consecutive records of one file from `place` up to, but not including, entry
+ * `until`. Stops earlier after entry `to`, or when `collected` is full.
+ *
+ * `EntryIndex` knows the file offsets of only some entries, so the run may start before the first
+ * wanted entry. Those earlier records are skipped.
  */
 async function readRun(
   disk: Disk,

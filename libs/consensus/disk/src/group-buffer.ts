@@ -1,7 +1,7 @@
 /**
- * Collects the records of a group, which are written and synced together. The buffer is reused, so
- * the bytes of a group are valid until `clear`. A record is encrypted once, when it is added, so a
- * write that is retried repeats the same bytes.
+ * Collects log records for a group commit: the records of a group are written and synced together.
+ * The buffer is reused, so the bytes of a group are valid until `clear`. A record is encrypted
+ * once, when it is added, so a write that is retried repeats the same bytes.
  */
 import type { Entry } from '@kvstore/raft';
 import { CIPHER_OVERHEAD_BYTES } from './log-cipher.ts';
@@ -9,7 +9,7 @@ import { encodeRecord, RECORD_BYTES_MAX, RECORD_HEADER_BYTES, recordBytes } from
 import type { RecordMarks } from './log-record.ts';
 import type { LogSegment } from './log-segment.ts';
 
-/** Size limit of a group. The first record always fits. */
+/** The size limit of a group. The first record of a group may exceed it. */
 export const GROUP_BYTES_MAX = 2 << 20;
 const INITIAL_BYTES = 64 << 10;
 
@@ -39,6 +39,10 @@ export class GroupBuffer {
     return end <= limitBytes && (this.#length === 0 || end <= GROUP_BYTES_MAX);
   }
 
+  /**
+   * Appends a record for `entry`. `marks` are the fields of the record's header that do not come
+   * from the entry, and are unrelated to the leader's marks.
+   */
   add(entry: Entry, marks: RecordMarks, segment: LogSegment): void {
     const { cipher, fingerprint } = segment;
     const bytes = storedBytesOf(segment, entry);

@@ -4,17 +4,19 @@
  * A replica that forgets its vote can vote twice in a term, and a replica that forgets its term can
  * accept an old leader. So recovery from a damaged copy must never return a state older than the
  * last completed save. A checksum cannot distinguish a torn write from later damage, but the order
- * of the writes can.
+ * of the writes makes the other copy safe to use in both cases.
  *
  * Invariants
  *   1. A save writes slot 0, syncs it, writes slot 1, syncs it, and only then resolves. So every
  *      state that the replica acted upon was written intact to both slots.
  *   2. If one slot is bad, the other holds the last completed save or a later state. A bad slot 0
  *      is either a torn save, which never completed, or damage after a completed save. In both
- *      cases slot 1 has the last completed save. If slot 1 is bad, slot 0 is never older.
+ *      cases slot 1 has the last completed save. If slot 1 is bad, slot 0 is at least as new,
+ *      because it is written first.
  *   3. Opening rewrites the recovered state to both slots before it resolves, because that state
  *      may have been only in the page cache. The slot with that state is rewritten first, with
- *      identical bytes. If those bytes are already on disk, the write cannot tear them. If not, the
+ *      identical bytes, so that a crash during this write is harmless. If the bytes were already on
+ *      disk, a partial write changes nothing. If they were not, their save never completed, and the
  *      other slot is intact and has the last completed save.
  *   4. The term never decreases, and a vote does not change within its term.
  */
@@ -110,8 +112,8 @@ export class HardStateFile implements HardStateStore {
   }
 
   /**
-   * The term entered when log entries were last lost, or 0. The replica does not campaign until its
-   * log has an entry of this term or a later one.
+   * The term to which `beginRepair` last advanced after log entries were lost, or 0 if that never
+   * happened. The replica does not campaign until its log has an entry of this term or a later one.
    */
   get repairTerm(): Term {
     return this.#recovered.repairTerm;

@@ -1,14 +1,16 @@
 /**
  * Stores the log's base (the position up to which it has been compacted, or cut) and the sequence
  * number of its first record. The file has two slots, each with a checksummed copy
- * (`slot-file.ts`). It is created with the log, so that cutting the log needs no space.
+ * (`slot-file.ts`). The file is created with the log, so that the log can be cut even on a full
+ * disk.
  *
  * Invariants
  *   1. A save writes slot 0, syncs it, writes slot 1, syncs it, and only then resolves. Entries
- *      below the new base are deleted after that. So one damaged copy never leads back to a base
- *      whose entries are gone.
+ *      below the new base are deleted after that. So if one slot is damaged, the other never has an
+ *      older base that would need deleted entries.
  *   2. `openLogBase` writes the newest copy into both slots before it resolves, because that copy
- *      may have been only in the page cache. The slot that held the copy is written first.
+ *      may have been only in the page cache. The slot that held the copy is written first, since
+ *      until then the other slot may have the only durable copy.
  *
  * The payload is the first sequence number (u64), followed by the base (`encodeLogBase`). If the
  * base's chain hash is encrypted, a seal follows: the wrapped data key and the encrypted hash

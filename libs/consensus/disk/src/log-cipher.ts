@@ -1,7 +1,8 @@
 /**
  * Encryption of one file of the log. Both the entry bodies and the chains (running hashes of the
- * log) are encrypted, because an unkeyed hash would let an attacker confirm a guessed body. The
- * unencrypted chain fields in the headers are then zero.
+ * log) are encrypted. A chain needs no key to compute, so with readable chains an attacker could
+ * hash a guessed body and see whether it matches. The headers are not encrypted, so their chain
+ * fields hold zero.
  *
  * The seal is the encryption metadata of a file. Below, `·` means "followed by", and sizes are in
  * bytes.

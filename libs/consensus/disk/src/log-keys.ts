@@ -1,7 +1,7 @@
 /**
- * Opens the data keys of a log before anything else is done with it. Nothing is written here, so a
- * missing or wrong key fails the open before recovery could truncate or repair. Files that cannot
- * be read are skipped: recovery deals with them.
+ * Unwraps the data keys of a log, as the first step of opening the log. This step writes nothing.
+ * So a missing or wrong master key is reported before recovery could truncate or repair any file.
+ * Files that cannot be read are skipped: recovery deals with them.
  */
 import { type Keyring, openKeys, type WrappedKey } from '@kvstore/encryption';
 import type { Disk } from '@kvstore/std';
@@ -18,6 +18,7 @@ import { joinPath } from './slot-file.ts';
 interface LogFolder {
   readonly disk: Disk;
   readonly directory: string;
+  /** Names the cluster and the Raft group that own the log. */
   readonly label: string;
   readonly keyring?: Keyring | undefined;
 }
@@ -36,6 +37,8 @@ export async function openLogKeys(
     : undefined;
   if (base?.seal !== undefined) files.push({ key: base.seal.key, bytes: BASE_FILE_BYTES });
   for (const name of names.filter(isSegmentName)) {
+    // Skip segments before the log's first record. They are left over from a compaction that a
+    // crash interrupted.
     if (firstSequenceOf(name) < (base?.firstSequence ?? 0)) continue;
     const file = await disk.open(joinPath(directory, name));
     try {

@@ -17,7 +17,8 @@
  *
  * The fingerprint is the checksum of the segment's header. As the seed, it ties a record to its
  * segment: a stale block, or one of another file, fails its checksum. The seed depends on the whole
- * log before the segment, so a client cannot write a body that passes for a record.
+ * log before the segment, so a client cannot predict it. A client therefore cannot store a value
+ * whose bytes recovery would mistake for a record.
  *
  * The header has its own checksum. So a length is checked before it is used, and testing whether a
  * record begins at some offset costs 64 bytes.
@@ -72,7 +73,10 @@ export function recordBytes(bodyBytes: number): number {
   return Math.ceil((RECORD_HEADER_BYTES + bodyBytes) / RECORD_ALIGNMENT) * RECORD_ALIGNMENT;
 }
 
-/** The header fields that do not come from the entry. They are unrelated to the leader's marks. */
+/**
+ * Despite the name, a record's marks are unrelated to the leader's marks: they are the header
+ * fields that do not come from the entry.
+ */
 export interface RecordMarks {
   readonly sequence: number;
   readonly synced: number;

@@ -21,8 +21,9 @@
  * Damage makes the open fail with LOG_CORRUPT, unless the caller accepts the loss (`damage.ts`).
  * Then everything after the last good record is truncated.
  *
- * Without such proof, the tail is truncated as a torn write. It might still be damage, so the
- * highest index that it could contain is first reported to the caller.
+ * Without such proof, the tail is truncated as a torn write. The tail might still be damage, and
+ * hold entries that this replica has acknowledged. So before the truncation, the highest index that
+ * the tail could contain is reported to the caller.
  *
  * Finally, the last records are rewritten and synced. They may have been only in the page cache. A
  * sync alone is not enough, because after a failed sync the kernel may treat such pages as clean.
@@ -332,9 +333,9 @@ class LogRecovery {
     await this.#rewriteLastGroup(file);
     const bytes = usedEnd - this.#offset;
     if (bytes > 0) {
-      // Compute how many more entries the tail could hold. The bytes after the last record with a
-      // readable header, up to the last non-zero byte (`usedEnd`), may be further records, each at
-      // least a header long.
+      // Compute an upper bound on the entries after the last record with a readable header. All
+      // bytes from that record's end to the last non-zero byte (`usedEnd`) may be further records,
+      // and a record is at least a header long.
       const unknown = Math.ceil(Math.max(0, usedEnd - lastReadable.end) / RECORD_HEADER_BYTES);
       await this.#damage.acceptTornTail(logIndex(lastReadable.index + unknown));
       this.#cut = { file: segment.path, offset: this.#offset, bytes };

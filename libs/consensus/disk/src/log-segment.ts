@@ -3,8 +3,8 @@
  * be compacted.
  *
  * The log is append-only: after a Raft conflict, a new record replaces an entry by repeating its
- * index. So records also have a sequence number, which never repeats, and a segment is named after
- * that of its first record.
+ * index. Since indexes can repeat, each record also has a unique sequence number. A segment is
+ * named after the sequence number of its first record.
  */
 import type { DataKey } from '@kvstore/encryption';
 import type { Disk, DiskFile, LogPosition } from '@kvstore/std';
@@ -70,8 +70,9 @@ export async function beginSegment(
   });
   let isRenamed = false;
   await retryOnNoSpace(async () => {
-    // Undo the rename before a retry: after a sync that failed for lack of space, another sync
-    // alone does not prove that the new name is durable.
+    // On a retry, undo the rename and repeat it. After a failed sync, the kernel may treat the
+    // directory as already written, so a second sync alone could succeed without making the new
+    // name durable.
     if (isRenamed) await disk.rename(path, spare.path);
     isRenamed = false;
     await disk.rename(spare.path, path);

@@ -1,8 +1,8 @@
 /**
  * Converts the folder layout of a standalone node to that of a cluster member:
  *
- *   standalone/{identity.json, consensus/g0, storage/g0}
- *   node-1/consensus/{identity.json, g0}, node-1/storage/{identity.json, g0}
+ *   before: standalone/{identity.json, consensus/g0, storage/g0}
+ *   after: node-1/consensus/{identity.json, g0}, node-1/storage/{identity.json, g0}
  *
  * Invariant: there is always exactly one copy of the data, which either the standalone node or the
  * member serves. `moveMember` moves the data with one rename. `prepareMember` runs before that, and

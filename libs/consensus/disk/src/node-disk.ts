@@ -7,9 +7,10 @@
  *
  * Invariants
  *   1. `write` writes all bytes or fails: short writes are continued.
- *   2. After a failed `sync` the file accepts no write and no sync. A later success would prove
- *      nothing about the pages that the kernel has dropped. The exception is a sync that failed for
- *      lack of space or resources: then the caller writes the same bytes again.
+ *   2. After a failed `sync` the file accepts no write and no sync. The kernel may have dropped the
+ *      unwritten pages, so a later sync could succeed without having stored them. The exception is
+ *      a sync that failed for lack of space or resources: then the caller writes the same bytes
+ *      again.
  *   3. A call that failed for lack of memory or file descriptors is retried for a second and a
  *      half at most. `sync` is not retried, because of invariant 2. Nor is `close`, which has
  *      closed the file in any case.
@@ -99,8 +100,8 @@ export class NodeDisk implements Disk {
   }
 
   /**
-   * Creates the root and syncs its parent. If the root already existed, a parent that this process
-   * may not access is tolerated.
+   * Creates the root and syncs its parent. If the root already existed and this process may not
+   * access the parent, the sync is skipped.
    */
   async #makeRoot(): Promise<void> {
     const made = await this.#makeOne(this.#root);
@@ -301,7 +302,7 @@ class NodeFile implements DiskFile {
   }
 
   #assertOpen(): void {
-    // Why: the descriptor's number may already belong to another file.
+    // Never use a closed descriptor, because its number may already belong to another file.
     if (this.#closed) throw new DiskError('IO', `${this.#absolute} is closed`);
   }
 

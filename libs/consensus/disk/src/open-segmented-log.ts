@@ -46,11 +46,13 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
     openFiles.push(mark);
     const base = await openBase(options, names, keys, damage);
     openFiles.push(base);
-    // The note is a counterpart of the durable mark that is written without fsync.
+    // The note also holds the number of the last durable record. Unlike the mark, it is written
+    // without fsync, so it can be updated more often.
     const note = await DurableNote.open(disk, directory, options.timers, (error) => fail(error));
     openFiles.push(note);
     const log = await recover({ ...options, segmentBytes }, { mark, base, note }, keys, damage);
     fail = (error) => log.fail(error);
+    // The log owns the files from here on, so the `catch` below must not close them.
     openFiles.length = 0;
     await log.start();
     return log;

@@ -9,6 +9,7 @@ import type { DecodedRecord, RecordHeader } from './log-record.ts';
 
 export class RecordWindow {
   readonly #file: DiskFile;
+  /** The checksum of the segment's header, which is the seed for the checksums of its records. */
   readonly #fingerprint: number;
   readonly #chunkBytes: number;
   #bytes: Uint8Array = new Uint8Array(0);

@@ -3,8 +3,10 @@
  * has been compacted). To "cut" the log means to compact it. Segments before the base are deleted
  * only after the base is durable.
  *
- * Records have sequence numbers, in write order, and a segment is named after its first one. An
- * encrypted file has a `seal`, which holds its data key, wrapped by a master key.
+ * Records have sequence numbers, in write order, and a segment is named after the number of its
+ * first record. A segment's `previous` is the position of the log's last entry at the time when the
+ * segment was begun. An encrypted file has a `seal`, which holds its data key, wrapped by a master
+ * key.
  */
 import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
 import { assert } from '@kvstore/std';
@@ -76,9 +78,11 @@ export class SegmentFiles {
   }
 
   /**
-   * A segment is stale if it is not encrypted with the current master key although it should be.
-   * Returns the lowest index at which a cut removes all stale segments. Returns 'none' if none is
-   * stale, or 'new-segment' if such a cut needs a new segment first.
+   * Returns the lowest index at which a cut removes all stale segments. A segment is stale if it
+   * should be encrypted with the current master key, but is not.
+   *
+   * Returns 'none' if no segment is stale. A cut is only possible at the start of a segment, so the
+   * result is 'new-segment' if no suitable segment follows the stale ones yet.
    */
   get staleUpTo(): LogIndex | 'none' | 'new-segment' {
     const last = this.#segments.findLastIndex(({ cipher }) => this.#isStale(cipher?.seal));

@@ -4,7 +4,7 @@
  *
  *   magic (8) · version (2) · label (1 + n) · segment bytes (8) · first sequence (8) ·
  *   index, term and chain of the log's last entry when the segment was begun (24) ·
- *   in version 2, which is encrypted, a seal (`log-cipher.ts`) · zeros · CRC-32C (4) over all before it
+ *   [seal: the encryption metadata (`log-cipher.ts`), only in version 2] · zeros · CRC-32C (4) over all before it
  *
  * This checksum is also the segment's fingerprint, the seed for the checksums of its records. The
  * file is named after the sequence number of its first record. Sequence numbers count records in

@@ -64,9 +64,12 @@ export interface SegmentedLogOptions extends DamageHandlers {
 const MARK_DELAY_MS = 200;
 
 /**
- * The small files beside the segments. `mark` and `note` both hold the number of the last durable
- * record, by which recovery tells damage from a torn write. This mark, which is unrelated to the
- * leader's marks, is synced. The note is not, and is written more often.
+ * The small files beside the segments. `mark` and `note` both hold the sequence number of the last
+ * durable record. Recovery uses that number to recognize damage: an unreadable record at or below
+ * it cannot be a torn write.
+ *
+ * The note is written after every group, without a sync. The mark is written less often, and is
+ * synced. This mark is unrelated to the leader's marks.
  */
 export interface SideFiles {
   readonly mark: DurableMark;
@@ -87,6 +90,7 @@ export class SegmentedLog implements LogStore {
   readonly #options: SegmentedLogOptions & { readonly segmentBytes: number };
   readonly #retry: SpaceRetry;
   readonly #spare: SpareSegment;
+  /** The in-memory table of where each durable entry is in the segment files. */
   readonly #index: EntryIndex;
   readonly #files: SegmentFiles;
   readonly #queue: AppendQueue;
@@ -97,10 +101,15 @@ export class SegmentedLog implements LogStore {
    */
   readonly #terms: TermSpans;
   #lastIndex: LogIndex;
+  /**
+   * The sequence number of the next record. Records are numbered in the order of writing, so a
+   * record that replaces an entry has the same log index, but a new sequence number.
+   */
   #nextSequence: number;
   #active: ActiveSegment | undefined;
   /** Size of the segment that is being begun: it is no longer the spare, and not yet active. */
   #pendingSegmentBytes = 0;
+  /** The offset at which writing resumes in the newest segment after recovery. */
   readonly #tailOffset: number;
   readonly #note: DurableNote;
   readonly #mark: DurableMark;
@@ -168,8 +177,9 @@ export class SegmentedLog implements LogStore {
 
   /**
    * The bytes that can be appended without running out of disk space. An entry takes its body plus
-   * 72 bytes, or plus 108 with a keyring. The room is the rest of this segment plus the next
-   * segment, minus the most that can stay unused at the boundary between them.
+   * 72 bytes, or plus 108 with a keyring. The room is the rest of the active segment plus the next
+   * segment, minus the queued entries. A record cannot span two segments, so the last
+   * `RECORD_BYTES_MAX` before the next segment may stay unused, and are not counted.
    */
   get roomBytes(): number {
     const rest = this.#active === undefined ? 0 : this.#active.segment.bytes - this.#active.offset;
@@ -215,7 +225,8 @@ export class SegmentedLog implements LogStore {
     this.#isEncrypting = true;
     if (this.#files.staleUpTo === 'new-segment') await this.requestSpace();
     let begun: Promise<void> | undefined;
-    // Serialized with cuts, because no segment may begin while a base is installed.
+    // Run through `#rebase`, one at a time with cuts and installations, because no segment may
+    // begin during an installation.
     await this.#rebase(async () => {
       await this.#files.encryptBase();
       if (this.#files.staleUpTo !== 'new-segment') return;
@@ -252,8 +263,9 @@ export class SegmentedLog implements LogStore {
     for (;;) {
       this.#assertUsable();
       if (from <= this.#index.base.index) return [];
-      // A cut during the read may delete its files, so the read starts over if the number of cuts
-      // changes. Queued appends take precedence over the stored entries that they replace.
+      // A concurrent cut may delete the files that are being read, so the read starts over if the
+      // number of cuts changes. Queued appends take precedence over the stored entries that they
+      // replace.
       const { cutCount } = this.#index;
       const waiting = this.#queue.overlay();
       const lastStoredIndex = (waiting[0]?.index ?? this.#index.last.index + 1) - 1;
@@ -469,6 +481,10 @@ export class SegmentedLog implements LogStore {
     let sequence = this.#nextSequence;
     for (const { entry, acknowledged } of this.#queue.pendingEntries()) {
       if (!this.#group.fits(entry, active.segment, rest)) break;
+      // Recovery uses these fields to tell damage from a torn write. `synced` is the sequence
+      // number of the last durable record, and `acknowledged` the highest log index that this
+      // member has acknowledged. The format requires `acknowledged` to be below the record's own
+      // index.
       const marks = { sequence, synced, acknowledged: Math.min(acknowledged, entry.index - 1) };
       this.#group.add(entry, marks, active.segment);
       sequence += 1;
@@ -476,7 +492,10 @@ export class SegmentedLog implements LogStore {
     return this.#group.length > 0;
   }
 
-  /** Called when everything before is durable. Waits for space if there is none. */
+  /**
+   * Turns the spare into the active segment, and waits for disk space if there is none. Called only
+   * when all earlier records are durable.
+   */
   async #beginSegment(): Promise<ActiveSegment> {
     const { disk, directory, label } = this.#options;
     const spare = await this.#spare.take();

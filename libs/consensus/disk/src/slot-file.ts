@@ -1,15 +1,18 @@
 /**
- * A small durable value in two checksummed copies. Each copy has its own slot in the file, 4 KiB by
- * default, and is written in place. So a write needs no space and changes no metadata.
+ * Stores a small value durably, as two checksummed copies in one file. Each copy has its own slot,
+ * 4 KiB by default, and is overwritten in place. So a write allocates no disk space and changes no
+ * metadata.
  *
- * A slot has these fields, in order, with sizes in bytes. `2 + n` is a two-byte length followed by
- * that many bytes. The copy with the higher generation is the newer one, and the extension is an
- * optional second payload.
+ * A slot has these fields, with sizes in bytes. `2 + n` is a two-byte length followed by that many
+ * bytes.
  *
- * magic (8) · label (1 + n) · generation (8) · payload (2 + n) · extension (2 + n) · zeros ·
- * CRC-32C (4) over all before it. Versions before 0.2.0 skip the extension and write an empty one.
+ *   magic (8) · label (1 + n) · generation (8) · payload (2 + n) · extension (2 + n) · zeros
+ *   · CRC-32C (4) of all preceding bytes
  *
- * The file is written under another name and renamed when it is complete, so both slots start out
+ * The copy with the higher generation is the newer one. The extension is an optional second
+ * payload. Releases before 0.2.0 ignore the extension, and write an empty one.
+ *
+ * A new file is written under another name and renamed when it is complete, so both slots start out
  * intact. The caller decides which slot is written when, and what it means if neither is intact.
  */
 import {

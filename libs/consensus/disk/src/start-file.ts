@@ -1,16 +1,15 @@
 /**
- * Records the process starts of this member and of the others, so that a rolled-back disk can be
- * detected (`disk-starts.ts` in the sequencer). Each start is identified by a mark: a counter
- * (`at`) and a random token. These marks are unrelated to the leader's marks. The file holds two
- * checksummed copies.
+ * Records the process starts of this member and of the others, so that a rolled-back disk (one
+ * restored from an older copy) can be detected. See `disk-starts.ts` in the sequencer.
  *
- * A member announces its mark at each start. If another member remembers a mark that the disk does
- * not know, the disk was rolled back. If the file's newest copy is damaged, the previous copy is
- * used, so this start may be announced under an older mark. The other members then treat this disk
- * as rolled back, which costs a repair but loses no data.
+ * Each start is identified by a mark: a counter (`at`) and a random token. These marks are
+ * unrelated to the leader's marks. A member announces its mark at each start. If another member
+ * remembers a start of this member that the disk does not know, the disk was rolled back.
  *
- * If neither copy is intact, or the file does not exist (as in directories of the first version),
- * no start is known.
+ * The file stores its content twice, in two checksummed slots. If the newer slot is damaged, the
+ * older slot is used, so this start may be announced under an older mark. The other members then
+ * treat this disk as rolled back, which costs a repair but loses no data. If neither slot is
+ * intact, or the file does not exist (as in directories of the first version), no start is known.
  */
 import type { StartStore } from '@kvstore/sequencer';
 import {
@@ -48,7 +47,7 @@ const NODES_MAX = 64;
 
 export interface StoredStarts {
   readonly mark: StartMark;
-  /** The mark that this disk had before `mark`. */
+  /** This disk's previous mark, if it had one. The name means that `mark` comes after it. */
   readonly after: StartMark | undefined;
   /** Whether this start has taken part in Raft. If not, the next start reuses its mark. */
   readonly tookPart: boolean;
@@ -174,8 +173,8 @@ class StartFile implements StartStore {
     this.#stored = { ...this.#stored, ...changes };
     this.#generation += 1;
     const [payload, generation] = [encodeStarts(this.#stored), this.#generation];
-    // A full disk is ignored: a copy-on-write file system needs room even for an overwrite. A
-    // forgotten start costs a repair at most.
+    // Even this overwrite can fail on a full disk, if the file system is copy-on-write. That
+    // failure is ignored, because a start that is not recorded costs a repair at most.
     const saved = this.#queueTail
       .then(() => this.#slots?.writeBoth(generation, payload))
       .catch(undefinedWhenFull);

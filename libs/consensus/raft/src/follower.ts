@@ -3,7 +3,8 @@
  * log bases (sent when the needed entries were compacted away), and acknowledges them.
  *
  * Invariant: an acceptance acknowledges only what the request covered, and only once those entries
- * and the term are durable here. It never simply reports the end of the log.
+ * and the term are durable here. An acceptance never simply reports the end of this log, because
+ * entries beyond the request may differ from the leader's.
  */
 import { assert, assertNever, logIndex, term, type LogIndex, type NodeId } from '@kvstore/std';
 import { appendEntries } from './log/append-entries.ts';

@@ -10,11 +10,12 @@
  *    position of the last entry, the term spans (the first index of each term), and the
  *    configurations in the log. The base of a new log is LOG_START with the founding configuration,
  *    or with NO_CONFIGURATION if the replica waits to be admitted.
- * 2. Call `tick()` regularly with the time of a monotonic clock. Two ticks are never closer
- *    together than `tickMs`: the lease of another replica depends on it. Do not make up for missed
+ * 2. Call `tick()` regularly with the time of a monotonic clock. Two ticks must be at least
+ *    `tickMs` apart. Faster ticks would shorten this replica's election timeout, so it could vote
+ *    for a new leader while the old leader's read lease is still valid. Do not make up for missed
  *    ticks. Pass every message to `step()`, however late, duplicated or out of order. Drain the
  *    inbox before a tick. An idle leader (`isQuiescent`) may delay its next tick. Its followers
- *    must then know the delay, and delay their own ticks by more.
+ *    must then know the delay, and delay their own ticks for longer than the leader does.
  * 3. After any call, while `hasReady()`, take `ready()` and carry out all of it. Many calls may
  *    share one `ready()`: the proposals of one turn become one append per follower. First publish
  *    any change of `lease` to its readers. The old lease must be out of use before a message names
@@ -47,15 +48,15 @@
  * 6. Never reuse an id: it names one disk. A member that lost its disk comes back under another id.
  *    A member that lost only log entries at the end, or all of them, but still has its hard state,
  *    keeps its id. To repair such a member, first raise the term in its hard state by one, clear
- *    the vote, and record the new term as `repairTerm`. Make all that durable, and only then the
- *    remaining log. Store `repairTerm` forever. The replica takes part in elections again once a
- *    leader of that term or a later one has sent it an entry. Before truncating a torn tail (a
- *    partly written end of the log), likewise raise the term and clear the vote. Make that durable
- *    together with `tornTail`, which says how far the tail may have reached.
+ *    the vote, and record the new term as `repairTerm`. Make that hard state durable first, and the
+ *    shortened log only afterwards. Store `repairTerm` forever. The replica takes part in elections
+ *    again once a leader of that term or a later one has sent it an entry. Before truncating a torn
+ *    tail (a partly written end of the log), likewise raise the term and clear the vote. Make that
+ *    durable together with `tornTail`, which says how far the tail may have reached.
  * 7. When a write or a load fails, stop the process. There is no way to report it to the core.
  * 8. Never change a body, an entry or a message that went in or came out: they are shared.
- * 9. Let an `InvariantError` end the process. It means that replicas diverged or that there is a bug. A `LostEntriesError`
- *    means that the disk was replaced by an older copy: see 6.
+ * 9. Let an `InvariantError` end the process. It means that replicas diverged or that there is a
+ *    bug. A `LostEntriesError` means that the disk was replaced by an older copy: see duty 6.
  *
  * ## Surprising behavior
  *
@@ -76,8 +77,9 @@
  *   leader, and a leader without a majority stops claiming to lead. Vote requests are ignored for
  *   one minimum election timeout after hearing a leader *and after the start*, because the replica
  *   may have heard a leader just before it restarted.
- * - A follower that refuses an append names the highest entry that may still agree, by term, and
- *   the leader skips its own terms too. That takes one probe per term, not one per entry (4.2.3
+ * - A follower that refuses an append names its highest entry that, judging by its term, may still
+ *   match the leader's log. The leader likewise skips its own entries whose terms are too high to
+ *   match. Finding the last common entry thus takes one probe per term, not one per entry (4.2.3
  *   sketches half of it).
  * - Requests of an older term are answered, also pre-votes and heartbeats, so that their sender learns the
  *   term. Otherwise a replica with a higher term could be shut out forever.

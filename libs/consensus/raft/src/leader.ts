@@ -178,7 +178,10 @@ export class Leader {
     return true;
   }
 
-  /** Returns false when too many reads wait already. */
+  /**
+   * Queues a linearizable read. `context` is the caller's opaque id for the read. Returns false if
+   * too many reads are already waiting.
+   */
   addRead(context: number): boolean {
     return this.#reads.add(context);
   }
@@ -206,9 +209,9 @@ export class Leader {
     if (progress === undefined) return false;
     const { log } = this.#state;
     if (result.kind === 'rejected') {
-      // The hint is the follower's last entry that may match. Up to that index, the follower has no
-      // term above `hintTerm`. So this leader's entries with a higher term cannot match, and are
-      // all skipped at once.
+      // `hintIndex` and `hintTerm` name the follower's last entry that may match. Terms never
+      // decrease along a log, so up to that index the follower has no term above `hintTerm`. So
+      // this leader's entries with a higher term cannot match, and are all skipped at once.
       const agreed = log.lastIndexWithTermAtMost(result.hintIndex, result.hintTerm);
       progress.rejected(result.rejectedIndex, agreed);
     } else if (
@@ -294,6 +297,7 @@ export class Leader {
     if (to !== undefined) this.transferTo(to);
   }
 
+  /** Once the target of a leadership transfer has the whole log, tells it to start an election. */
   #maybeHandOver(): void {
     const transfer = this.#transfer;
     if (transfer === undefined || transfer.isSent) return;
@@ -303,6 +307,8 @@ export class Leader {
   }
 
   #sendTimeoutNow(to: NodeId): void {
+    // The target may be elected at once, before the lease would end. So the lease no longer makes
+    // reads safe.
     this.#lease.giveUp();
     this.#state.outbox.send({ kind: 'timeout-now', ...addressTo(this.#state, to) });
   }

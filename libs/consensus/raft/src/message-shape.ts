@@ -1,8 +1,8 @@
 /**
  * Checks whether a correct replica could have sent a message. Malformed messages are dropped before
  * they touch any state: those with numbers out of range, with gaps or falling terms among the
- * entries, or with a term below that of their entries. Chains are checked where entries are
- * appended, because that reads the bodies.
+ * entries, or with a term below that of their entries. Verifying the hash chain requires reading
+ * the entries' bodies, so it is left to the code that appends them.
  */
 import { isCount } from '@kvstore/std';
 import { EntryKind, type Entry } from './entry.ts';

@@ -1,6 +1,8 @@
 /**
  * The messages between replicas, as the core sees them: no codec, no addresses. Every message
  * carries the sender's term, except pre-votes, which carry the term the sender would campaign in.
+ *
+ * "Thesis" refers to Diego Ongaro's dissertation on Raft.
  */
 import type { Chain, LogIndex, NodeId, Term } from '@kvstore/std';
 import type { Entry } from './entry.ts';
@@ -76,8 +78,9 @@ export interface AppendResponse extends Addressed {
 }
 
 /**
- * Sent when the leader's log no longer has the entries that the follower needs. Answered like an
- * append that ends at the base.
+ * Sent when the leader's log no longer has the entries that the follower needs. `base` is the point
+ * up to which the leader's log is compacted. The follower replies with an `AppendResponse`, as if
+ * it had been sent all entries up to the base.
  */
 export interface BaseRequest extends Addressed {
   readonly kind: 'base-request';

@@ -1,6 +1,6 @@
 /**
- * The inputs of a replica: its settings, and what its disk held. Both are checked here once, so
- * that the rest of the core may rely on them.
+ * The inputs of a Raft replica (a `RaftNode`): its settings, and what its disk held. Both are
+ * checked here once, so that the rest of the core may rely on them.
  */
 import {
   assert,
@@ -20,7 +20,10 @@ import {
 import type { HardState } from './ready.ts';
 import type { LogEnd } from './torn-tail.ts';
 
-/** Bytes are counted by `entryBytes`: the body and a fixed overhead per entry. */
+/**
+ * The settings of a replica. In the byte limits, an entry counts as its body plus a fixed overhead
+ * (`entryBytes`).
+ */
 export interface RaftConfig {
   readonly id: NodeId;
   /** Minimum election timeout in ticks; the timeout is drawn from [electionTicks, 2 × electionTicks). */
@@ -55,7 +58,8 @@ export interface RaftConfig {
 /**
  * The state that was read from disk. The `base` of a log that was never compacted is LOG_START with
  * the founding configuration, or with NO_CONFIGURATION if the replica waits to be admitted. An
- * empty log has `last` at the base, no spans and no configurations.
+ * empty log has `last` at the base, no `spans` (runs of entries with the same term) and no
+ * `configurations`.
  */
 export interface RestoredState {
   readonly hardState: HardState;

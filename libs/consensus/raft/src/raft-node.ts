@@ -38,6 +38,7 @@ import { TornTail } from './torn-tail.ts';
 export class RaftNode {
   readonly #state: ReplicaState;
   readonly #roles: Roles;
+  /** The role, term and leader as of the last `ready()`, kept to detect a change. */
   #softStateTaken: SoftState;
   #configurationTaken: Configuration;
 
@@ -108,9 +109,9 @@ export class RaftNode {
   }
 
   /**
-   * Makes this leader campaign for the next term at once; it keeps leading there if a majority
-   * votes for it. Returns false, without effect, if this replica is not the leader, is transferring
-   * leadership, or may not campaign.
+   * Makes this leader campaign for the next term at once; it stays the leader in that term if a
+   * majority votes for it. Returns false, without effect, if this replica is not the leader, is
+   * transferring leadership, or may not campaign.
    */
   campaignForNextTerm(): boolean {
     return this.#roles.forceReelection();
@@ -127,10 +128,13 @@ export class RaftNode {
   }
 
   /**
-   * The leader's lease, or undefined if this replica has none. No other replica can lead before it
-   * expires, so linearizable reads need no heartbeat round and only wait for its index. The caller
-   * checks the expiry. It must discard a cached lease before sending the messages of the next
-   * `Ready`, which may announce a new commit index or transfer leadership.
+   * The leader's lease, or undefined if this replica has none. No other replica can lead before the
+   * lease expires. Until then, a linearizable read needs no heartbeat round, and only waits for the
+   * lease's index.
+   *
+   * The caller checks the expiry. The caller must also discard a cached lease before sending the
+   * messages of the next `Ready`, because those messages may announce a new commit index or
+   * transfer leadership.
    */
   get lease(): HeldLease | undefined {
     return this.#roles.leaderRole?.lease;
@@ -185,7 +189,10 @@ export class RaftNode {
     return true;
   }
 
-  /** Answers a `LoadRequest`: `entries` follow `previous`, which is at `from` − 1. */
+  /**
+   * Answers a `LoadRequest` with entries that the driver has loaded for the slow follower `to`.
+   * `entries` begin at `LoadRequest.from`, and `previous` is the position of the entry before them.
+   */
   provideLoadedEntries(to: NodeId, previous: LogPosition, entries: readonly Entry[]): void {
     this.#roles.leaderRole?.onLoaded(to, previous, entries);
   }

@@ -79,6 +79,7 @@ export class Roles {
     this.#tickedAtMs = nowMs;
     timer.tick();
     if (this.#role.kind === 'leader') {
+      // The leader's `tick` returns false once it has lost contact with a majority.
       if (!this.#role.tick(nowMs)) this.#becomeFollower(this.#term, undefined);
     } else if ((timer.isExpired || this.#wasAlwaysAlone) && this.#mayLead) {
       this.#campaign();
@@ -122,8 +123,8 @@ export class Roles {
   }
 
   /**
-   * A node is reluctant if, for example, its disk is full. Such a node leads only if no other
-   * replica can.
+   * A reluctant node should not lead, for example because its disk is full. Such a node leads only
+   * if no other replica can.
    */
   setReluctant(node: NodeId, isReluctant: boolean): void {
     const { config, reluctant, timer } = this.#state;
@@ -133,8 +134,9 @@ export class Roles {
   }
 
   /**
-   * Starts a forced election, as if transferring leadership to itself, so that voters do not ignore
-   * the vote requests.
+   * Makes this leader campaign for a new term, as if transferring leadership to itself. The
+   * election is forced, so that voters do not ignore the vote requests. Returns false if no
+   * election was started.
    */
   forceReelection(): boolean {
     const leads = this.#role.kind === 'leader' && this.#role.transferringTo === undefined;
@@ -176,8 +178,9 @@ export class Roles {
   }
 
   /**
-   * True for a sole voter if no member was ever removed. No other leader can then hold a lease, so
-   * this replica need not wait for the election timeout.
+   * True if this replica is the only voter, and no member was ever removed. A removed member might
+   * be a former leader whose lease is still valid. Without such a member, this replica can campaign
+   * without waiting for the election timeout.
    */
   get #wasAlwaysAlone(): boolean {
     return this.#isSoleVoter && this.#state.membership.configuration.removed.length === 0;
@@ -247,9 +250,10 @@ export class Roles {
 
   /**
    * Tells the other voters, and `requesters`, where this log ends. A voter with a torn tail may
-   * need that from every other voter before an election can succeed. Pre-vote requests carry the
-   * log end, so a replica that may not campaign still sends them once per timeout, and ignores the
-   * responses.
+   * need the log end of every other voter before an election can succeed.
+   *
+   * The log end travels in pre-vote requests. So even a replica that may not campaign sends these
+   * requests, once per election timeout, and ignores the responses.
    */
   #reportLogEnd(requesters: readonly NodeId[]): void {
     requestPreVotes(this.#state, new Set([...otherVotersOf(this.#state), ...requesters]));
@@ -316,6 +320,8 @@ export class Roles {
   }
 
   #onPreVoteResponse(response: PreVoteResponse): void {
+    // A grant names the term that this replica would campaign in. A refusal names the voter's
+    // current term.
     const isGrant = response.granted && response.term === this.#term + 1;
     const isRefusal = !response.granted && this.#isForThisTerm(response);
     if (this.#role.kind !== 'pre-candidate' || !(isGrant || isRefusal)) return;
@@ -363,6 +369,8 @@ export class Roles {
   }
 
   #onHeartbeatRequest(request: HeartbeatRequest): void {
+    // A deposed leader learns the current term from the response. Round 0 confirms none of its
+    // heartbeats.
     if (request.term < this.#term) return answerHeartbeat(this.#state, request.from, 0);
     this.#follow(request).onHeartbeatRequest(request);
   }

@@ -1,8 +1,9 @@
 /**
  * Protects entries that a replica truncated from its log as a torn write. The replica cannot
  * distinguish a write that never finished from an acknowledged one that was damaged later
- * (Alagappan et al., FAST'18). So it takes part in elections as if it still had them (`DESIGN.md`,
- * "A torn tail").
+ * (Alagappan et al., FAST'18). The truncated entries may therefore be committed, and a leader
+ * without them would lose data. So the replica takes part in elections as if it still had those
+ * entries (`DESIGN.md`, "A torn tail").
  *
  * Invariant: a candidate's log is accepted only if it holds every entry that was committed with
  * this replica's acknowledgement. Either of two conditions proves that:

@@ -1,6 +1,7 @@
 /**
  * Responds to vote and pre-vote requests (thesis 3.4, 3.6.1, 9.6). The responses do not depend on
- * this replica's role or configuration: a candidate may know a newer configuration.
+ * this replica's role or configuration, because the candidate may know a newer configuration in
+ * which this replica is a voter.
  *
  * Invariant: a grant is sent only when the vote is durable, and never after the term has moved on.
  */
@@ -61,11 +62,14 @@ export class Voter {
     leader: NodeId | undefined,
   ): boolean {
     const { hardState, log, tornTail } = this.#state;
+    // Within its current term, this replica may repeat its vote for the same candidate. It casts a
+    // new vote only if it has not voted yet and knows no leader.
     const hasNoVoteOrLeader = hardState.vote === undefined && leader === undefined;
     if (term === hardState.term && hardState.vote !== from && !hasNoVoteOrLeader) return false;
     if (!log.isUpToDate(lastIndex, lastTerm)) return false;
-    // If a torn write was truncated from the end of this log, it may have held acknowledged
-    // entries. The candidate's log must contain all of those that may have been committed.
+    // A torn (partly written) tail that was truncated from this log may have held entries that this
+    // replica had acknowledged. Such entries may be committed, so vote only if the candidate's log
+    // is certain to contain every committed one.
     return tornTail.isCoveredBy({ index: lastIndex, term: lastTerm }, otherVotersOf(this.#state));
   }
 }

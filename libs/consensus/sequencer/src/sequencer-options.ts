@@ -33,7 +33,7 @@ export interface SequencerOptions {
    * restart ends the hold.
    */
   readonly backupHold?: BackupHoldStore;
-  /** The findings of test writes to the disk of the log. */
+  /** The disk of the log is checked with test writes. `fault` is the problem that they have found, if any. */
   readonly probe?: { readonly fault: DiskFault | undefined };
   readonly clock: Clock;
   readonly timers: Timers;
@@ -58,10 +58,12 @@ export interface SequencerConfig {
   readonly tickMs: number;
   readonly heartbeatTicks: number;
   readonly electionTicks: number;
+  /** The maximum bytes of batches that wait to be put into an entry. Further batches are refused. */
   readonly queueBytesMax: number;
   readonly uncommittedBytesMax: number;
   /** Bytes of entries in one message to a follower. One entry is always sent, however large. */
   readonly appendBytesMax: number;
+  /** The maximum bytes of entries that are sent to one follower and not yet acknowledged. */
   readonly inflightBytesMax: number;
   readonly inflightAppendsMax: number;
   /** How long a voter of higher priority has to keep up with the leader before leadership moves to it. */
@@ -73,8 +75,8 @@ export interface SequencerConfig {
    */
   readonly tailBytesMax: number;
   /**
-   * The number of entries by which the storages of the voters may lag behind the commit index. The
-   * median of their lags counts.
+   * Proposals are refused while the voters' storages lag behind the commit index by more than this
+   * many entries. The lag is the median over those storages.
    */
   readonly unappliedEntriesMax: number;
   /**
@@ -91,8 +93,8 @@ export interface SequencerConfig {
    */
   readonly logLagBytesMax: number;
   /**
-   * Whether to hold the log for a backup service from the start, even if no hold is stored. Earlier
-   * versions did not store holds.
+   * If true, the log is retained for a backup service from startup on, even if `backupHold` has no
+   * record of a hold. Earlier versions did not write such records.
    */
   readonly expectsBackups: boolean;
   /**

@@ -154,10 +154,11 @@ export class Sequencer {
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
     this.#reads = new ReadRequests(this.#raft);
     this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
-      // The barrier holds back read-index requests, so that several share one ReadIndex round.
-      // Storages need the entries that these reads will wait for, so `onReadIndexRequest` flushes
-      // the live lane. That is done on release and not on arrival, because more entries may be
-      // committed while a request is held.
+      // The barrier holds back read-index requests, so that several share one ReadIndex round, and
+      // calls this function when it releases them. The reads will wait until their storage has
+      // applied the commit index, so `onReadIndexRequest` sends the entries that the live lane has
+      // buffered. Sending them when a request arrives would miss the entries that are committed
+      // while the request is held.
       for (const { gateway } of requests) this.#liveLane?.onReadIndexRequest(gateway);
       this.#requestReads(requests.map(({ answer }) => answer));
     });
@@ -377,8 +378,9 @@ export class Sequencer {
   *#positions(): Generator<PartPosition> {
     const nowMs = this.#options.clock.monotonicMs();
     for (const { node, matchIndex } of this.#raft.status().progress) {
-      // `recentlyActive` is not used, because one late heartbeat would make a stuck log count as
-      // healthy again.
+      // A member counts as answering for `GRACE_MS` after its last message. The core's
+      // `recentlyActive` is too strict here: one late heartbeat would drop the member from this
+      // list, and its stuck log would count as healthy again.
       const silentMs = nowMs - (this.#clusterMonitor.lastMessageAtMs(node) ?? -Infinity);
       if (silentMs <= GRACE_MS) yield { node, part: 'consensus', index: matchIndex };
       const applied = this.#storages.appliedIndexOf(node, nowMs);
@@ -523,8 +525,9 @@ export class Sequencer {
     this.#clusterMonitor.tick(this.#options.clock.monotonicMs());
     this.#ticker.decideRest(this.#isIdle);
     if (this.#softState.leader === undefined) this.#probeLanes();
-    // A follower whose data lane is down does not tick: it could still win an election, and would
-    // then lead without committing anything.
+    // A follower whose data lane is down (`isCutOff`) does not tick the core, so that it starts no
+    // election. Votes travel on the control lane, so the follower could win, but it could then
+    // commit nothing.
     if (this.#softState.role === Role.leader || !this.#leaderMonitor.isCutOff) {
       const nowMs = this.#options.clock.monotonicMs();
       this.#leases?.recordTick(nowMs);
@@ -575,7 +578,8 @@ export class Sequencer {
     if (this.#advancing || this.#stopped) return;
     this.#advancing = true;
     while (this.#raft.hasReady()) this.#processReady(this.#raft.ready());
-    // Publish again: heartbeat responses extend the lease without producing a `Ready`.
+    // Write the lease to the lease board even if there was no `Ready`: heartbeat responses extend
+    // the lease without producing one.
     this.#leases?.publish();
     this.#advancing = false;
     this.#checkRepair();
@@ -594,7 +598,8 @@ export class Sequencer {
   }
 
   #processReady(ready: Ready): void {
-    // Publish before any message announces the new commit index, or asks another member to lead.
+    // Update the lease board before any message announces the new commit index, or asks another
+    // member to lead.
     this.#leases?.publish();
     // Handle the role change first: the new entries may overwrite proposals of an earlier
     // leadership that are still pending, which must not be answered as committed.
@@ -626,6 +631,7 @@ export class Sequencer {
   #commit(commitIndex: LogIndex, entries: readonly Entry[]): void {
     const { role, term } = this.#softState;
     const isLeader = role === Role.leader;
+    // Whether this is the leader's first commit in its own term.
     const first = isLeader && this.#raft.termAt(this.#commitIndex) !== term;
     this.#commitIndex = commitIndex;
     this.counters.entriesCommitted += entries.length;
@@ -787,6 +793,8 @@ export class Sequencer {
     const { clock } = this.#options;
     return {
       propose: (propose, reply) => {
+        // The gateway waits for the outcome from its home storage, so the next append to that node
+        // must not be delayed.
         if (this.#liveLane !== undefined) this.#outgoing.expedite(propose.route.home);
         this.#proposer.enqueue(propose, reply);
       },
@@ -807,8 +815,10 @@ export class Sequencer {
         this.#raft.reportStorageDurable(node, beacon.healthy ? beacon.durable : logIndex(0));
         if (this.#softState.role === Role.leader) this.#proposer.onBeacon();
       },
-      // The mark may be this node's own, or that of a deposed leader. A cut point stays valid for ever, because voters
-      // change only if a majority of their storages holds every earlier cut point.
+      // Any mark is accepted, whether it is this node's own or even that of a deposed leader,
+      // because an old cut point is still safe. A cut point says that the storages of a majority
+      // hold everything up to it. That stays true when the voters change, because the change waits
+      // until a majority of the new voters' storages holds that much.
       mark: ({ cutPoint, archiveFrom }) => this.#cutter.recordMark(cutPoint, archiveFrom),
       raft: (message, { wallMs, restMs, disk, feedsStorage }) => {
         // Record the sender's wall clock first. If the message is a vote, it may make this node
@@ -820,10 +830,11 @@ export class Sequencer {
         if (message.term === this.#softState.term) this.#outgoing.onMessage(message);
         if (!this.#step(message)) return;
         this.#advance();
-        // Only members count: a removed node may not know this leader, and would wake all others
-        // again and again.
+        // Only a member's pre-vote request ends the rest of an idle cluster. A removed node may not
+        // know this leader, so it would keep asking for votes, and wake the members each time.
         const isMember = this.#members.all.includes(message.from);
         if (message.kind === 'pre-vote-request' && isMember) this.#missed();
+        // With a positive `restMs`, an idle leader announces that it will be silent for that long.
         if (restMs === 0 || message.from !== this.#softState.leader) return;
         this.#ticker.restWithLeader(restMs);
         this.#cutter.tick(clock.monotonicMs(), this.#commitIndex);

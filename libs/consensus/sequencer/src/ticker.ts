@@ -112,8 +112,8 @@ export class Ticker {
 
   /**
    * Defers the tick to the end of the event-loop turn. After a stall, received messages must be
-   * processed before the tick checks the election timeout. If one of them announces a rest, it sets
-   * `#restsUntilMs` again, which postpones the tick.
+   * processed before the tick checks the election timeout. If such a message announces a rest,
+   * `restWithLeader` sets `#restsUntilMs` again, which postpones the tick.
    */
   #onAlarm(): void {
     this.#isTicking = true;

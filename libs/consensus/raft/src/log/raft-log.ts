@@ -155,9 +155,10 @@ export class RaftLog {
   }
 
   /**
-   * True while entries that this replica acknowledged may be missing. They are back once the log
-   * has an entry of the repair term or a later one: such an entry comes from a leader that was
-   * elected without this replica and has every committed entry.
+   * True while entries that this replica acknowledged may be missing, because it lost the end of
+   * its log. The repair ends once the log has an entry whose term is at least `#repairTerm`. The
+   * leader that created this entry was elected without this replica, and has every committed entry.
+   * This log matches that leader's log up to the entry, so the lost committed entries are back.
    */
   get isUnderRepair(): boolean {
     return this.#last.term < this.#repairTerm;
@@ -165,8 +166,8 @@ export class RaftLog {
 
   /**
    * Whether a candidate's log, which ends at this index and term, is at least as up to date as this
-   * one (thesis 3.6.1). A log that ends before the repair term never is: it may lack entries that
-   * this replica has lost.
+   * one (thesis 3.6.1). Always false if the candidate's last term is below `#repairTerm`, because
+   * the candidate may then lack entries that this replica has lost.
    */
   isUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
     if (lastTerm < this.#repairTerm) return false;
@@ -263,6 +264,8 @@ export class RaftLog {
     this.#spans.reset(position);
     this.configurations.reset({ index: position.index, configuration });
     this.#writes.truncate(LOG_START.index);
+    // Nothing of the new log counts as durable until the driver has written the base
+    // (`takeInstall`, then `markPersisted`).
     this.#durableIndex = LOG_START.index;
     this.#appendTaken = position.index;
     this.#settledIndex = position.index;

@@ -58,6 +58,8 @@ export class TermSpans {
     const at = this.#findSpanPosition(base.index);
     const rest = this.#spans.slice(Math.max(at, 0));
     const first = rest[0];
+    // The span that holds the new base must now begin right above the base. If the next span
+    // already begins there, the base's span has no entries left and is dropped.
     if (first !== undefined && first.firstIndex <= base.index) {
       const firstIndex = logIndex(base.index + 1);
       if (rest[1]?.firstIndex === firstIndex) rest.shift();

@@ -43,7 +43,10 @@ export interface Configuration {
   readonly disks: readonly MemberDisk[];
 }
 
-/** A configuration and the index of its entry, or of the log's base. */
+/**
+ * A configuration and the index of the log entry that holds it. If that entry was compacted away,
+ * `index` is that of the `LogBase`.
+ */
 export interface ConfigurationAt {
   readonly index: LogIndex;
   readonly configuration: Configuration;

@@ -2,9 +2,10 @@
  * Tracks the group's members according to this replica's log, and the durable index of each
  * member's storage as reported through `recordStorageDurable`.
  *
- * The cut point is the highest index up to which logs may be compacted. Voters may change only once
- * a quorum of the new voters' storages has reached another index, the change point. "Thesis" is
- * Ongaro's dissertation on Raft.
+ * The cut point is the highest index up to which logs may be compacted. The change point is an
+ * upper bound for all cut points that any leader has published. Entries up to the change point may
+ * be gone from the logs, so voters may change only once a quorum of the new voters' storages holds
+ * those entries. "Thesis" is Ongaro's dissertation on Raft.
  *
  * Invariants
  *   1. The newest configuration of the log is in effect, committed or not (thesis 4.1).
@@ -102,8 +103,9 @@ export class Membership {
   }
 
   /**
-   * The highest index up to which any log may be compacted. Never below the base, which is the only
-   * record of earlier cut points after a restart.
+   * Returns the highest index up to which any log may be compacted. The result is never below the
+   * log's base (the index up to which this log is already compacted). After a restart, the base is
+   * the only record of earlier cut points.
    */
   cutPoint({ base, commitIndex }: LogBounds): LogIndex {
     const held = Math.min(commitIndex, this.#indexStoredBy(this.quorum));
@@ -116,7 +118,8 @@ export class Membership {
    * reset, because a follower's cut point is never published.
    *
    * Members may compact their logs to cut points of earlier leaders, which this replica may not
-   * know. Those cut points were committed, so `lastIndex` is an upper bound for all of them.
+   * know. A cut point covers only committed entries, and a new leader has every committed entry. So
+   * `lastIndex` is an upper bound for all of them.
    */
   beginLeading(lastIndex: LogIndex): void {
     this.#cutPoint = logIndex(0);

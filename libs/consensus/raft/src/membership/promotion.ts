@@ -8,17 +8,21 @@
  * round is short: under one election timeout.
  *
  * The storage has caught up when it durably holds everything up to the change point (see
- * `membership.ts`). Without this condition, a majority of storages could end up missing entries
- * that the logs no longer hold.
+ * `membership.ts`), the highest index up to which any member may have compacted its log. Without
+ * this condition, a majority of storages could end up missing entries that the logs no longer hold.
  */
 import type { LogIndex, NodeId } from '@kvstore/std';
 import type { ReplicaState } from '../replica-state.ts';
 import type { Tracker } from '../tracker/tracker.ts';
 
 interface Round {
+  /** The leader's last index when the round began. */
   readonly target: LogIndex;
   readonly beganAtTick: number;
-  /** Whether the previous round was short. Cleared once this round has taken too long. */
+  /**
+   * True if the previous round was short, so that the log counts as caught up. Cleared once this
+   * round has lasted an election timeout.
+   */
   readonly followsShort: boolean;
 }
 

@@ -78,6 +78,10 @@ export class Steering {
     return log.termAt(log.commitIndex) === this.#term;
   }
 
+  /**
+   * Appends the configuration `next` to the log, unless an invariant forbids that now. `next` is
+   * undefined if the requested changes are invalid.
+   */
   #propose(next: Configuration | undefined): ChangeProposed {
     const { membership, log } = this.#state;
     const { index, configuration } = membership.latest;

@@ -1,6 +1,7 @@
 /**
- * Appends to one follower that are not yet acknowledged, oldest first, bounded by bytes and by count
- * (thesis 10.2.1). One append is always allowed, however large.
+ * Tracks the append messages that were sent to one follower and are not yet acknowledged, oldest
+ * first. Their number and total size are limited (Raft thesis 10.2.1). One append is always
+ * allowed, however large.
  */
 import { assert, type LogIndex } from '@kvstore/std';
 
@@ -10,6 +11,7 @@ export interface InflightLimits {
   readonly inflightAppendsMax: number;
 }
 
+/** One unacknowledged append. `last` is the index of its last log entry. */
 interface Inflight {
   readonly last: LogIndex;
   readonly bytes: number;

@@ -30,6 +30,10 @@ export class Progress {
   #previous: LogPosition | undefined;
   /** An append is due even without entries: to find the match, or to find out whether appends were lost. */
   #isAppendDue = true;
+  /**
+   * The first index of the entries that are being loaded from disk for this follower. Undefined if
+   * no load is pending.
+   */
   #loadingFrom: LogIndex | undefined;
   #contactTick: number;
   #retriedAtTick = -1;
@@ -133,8 +137,8 @@ export class Progress {
 
   /**
    * Records a heartbeat response. The follower is reachable, so if it is still behind, an earlier
-   * append may have been lost, and another one becomes due. That happens at most once per tick,
-   * because linearizable reads cause many extra heartbeats.
+   * append may have been lost, and another one becomes due. Such retries are limited to one per
+   * tick, because linearizable reads cause many extra heartbeats.
    */
   recordHeartbeatResponse(round: number, last: LogIndex, tick: number): void {
     if (round > this.#confirmedRound) this.#confirmedRound = round;

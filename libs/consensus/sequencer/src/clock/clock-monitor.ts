@@ -1,9 +1,9 @@
 /**
  * Makes log time (the timestamps of entries) follow wall clocks that jumped ahead, because machines
  * slept, were paused or moved, or had their clocks set. Log time can jump ("step") only when a
- * leader is elected (`cluster-clock.ts`). So this leader campaigns for the next term before it
- * accepts more writes. TTLs written afterwards start from the new time, and the opening entry
- * extends all sessions.
+ * leader is elected (`cluster-clock.ts`). So when the clocks of a majority have jumped, this leader
+ * campaigns for the next term before it accepts more writes. TTLs written afterwards start from the
+ * new time, and the opening entry extends all sessions.
  *
  * Invariants
  *   1. After this leader's own clock has jumped ahead, no write is accepted until a majority has
@@ -21,7 +21,10 @@ import { JUMP_MS, ClockSkewMonitor, REPORT_EVERY_MS } from './clock-skew.ts';
 
 const ELECTIONS_MAX = 5;
 const ELECTION_EVERY_MS = 60_000;
-/** Reply timeout. The request is retried while this node leads. Without a majority, it soon steps down. */
+/**
+ * How long the leader waits for the other voters' time. If no majority answers, the request is
+ * retried until this node steps down, which a leader without a majority soon does.
+ */
 const REPLY_TIMEOUT_MS = 500;
 /**
  * The clocks are normally checked on each tick. A write triggers an extra check if the last one is
@@ -31,7 +34,11 @@ const UNCHECKED_MS_MAX = 2_000;
 
 export interface MonitoredClocks {
   readonly raft: Pick<RaftNode, 'campaignForNextTerm'>;
-  /** Provides log time. `clusterClock.aheadMs` is how far the majority's time is ahead of log time. */
+  /**
+   * Provides log time. `clusterClock.aheadMs` is how far the majority's time is ahead of log time.
+   * The majority's time is the latest time that the wall clocks of a majority of the voters have
+   * reached: with three voters, that of the middle clock.
+   */
   readonly clusterClock: ClusterClock;
   readonly clock: Clock;
   /** How far the wall clock of each member is ahead of the majority's time. */
@@ -47,19 +54,25 @@ export interface MonitoredClocks {
 
 export class ClockMonitor {
   readonly #options: MonitoredClocks;
-  /** Set while the other voters are being asked for their time. */
-  #timeRequest: { readonly askedAtMs: number; isConfirmed: boolean } | undefined;
   /**
-   * Monotonic time of the last check, and the wall clock's offset from it at that moment. -∞ means
-   * that a check is due.
+   * Set while the other voters are being asked for their time. `isConfirmed` becomes true when a
+   * majority has answered.
    */
+  #timeRequest: { readonly askedAtMs: number; isConfirmed: boolean } | undefined;
+  /** The monotonic time of the last check, or -∞ if a check is due. */
   #checkedAtMs = Number.NEGATIVE_INFINITY;
+  /**
+   * Wall clock minus monotonic clock at the last check. This difference changes when the wall clock
+   * jumps.
+   */
   #offsetMs = 0;
   /**
-   * How far the local wall clock is already known to be ahead of log time. Only a jump beyond this
-   * value makes the leader ask the other voters. If the local clock is set back, the value falls
-   * too, even below 0. A later forward jump is then still checked, because the other clocks may
-   * have made the same jump.
+   * How far the local wall clock is already known to be ahead of log time. The leader asks the
+   * other voters only if the clock gets more than `JUMP_MS` further ahead.
+   *
+   * If the local clock is set back by an hour, this value falls by an hour, even below 0. So if all
+   * machines then sleep for ten minutes, the jump is noticed, although the local clock is still
+   * behind log time.
    */
   #knownAheadMs = 0;
   /** A token bucket that enforces invariant 3. */
@@ -172,9 +185,11 @@ export class ClockMonitor {
    * known.
    *
    * If the first majority to answer confirms the jump, that is enough. Otherwise the remaining
-   * voters are awaited until the timeout, because the clock of a voter that answered may have been
-   * set back, as in a machine without a clock battery. With three voters, only the third clock can
-   * then break the tie. `clusterClock.now()` is called only to refresh `clusterClock.aheadMs`.
+   * voters are awaited until the timeout. For example, three voters have slept, and the first to
+   * answer has a clock that is behind, because its machine has no clock battery. That clock
+   * contradicts the leader's, and only the third one can break the tie.
+   *
+   * `clusterClock.now()` is called only to refresh `clusterClock.aheadMs`.
    */
   #awaitsAnswers(): boolean {
     if (this.#timeRequest === undefined) return false;
@@ -186,8 +201,8 @@ export class ClockMonitor {
     const isKnown = clusterClock.aheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
     if (!isKnown && !isLate) return true;
     this.#timeRequest = undefined;
-    // The next check lowers this value to the actual offset, so the same jump is not asked about
-    // twice.
+    // Accept the local clock as it is now, so that the same jump is not asked about twice. The
+    // `Math.min` in `#check` replaces this infinity with how far the clock is actually ahead.
     this.#knownAheadMs = Number.POSITIVE_INFINITY;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
     return false;

@@ -3,7 +3,8 @@
  * follows the majority, so one skewed clock has no effect. The skew is reported because a second
  * skewed clock might form a majority with the first.
  *
- * Invariant: a member is reported once while its clock is off, and at most every ten minutes.
+ * Invariant: a continuous skew is reported only once. If the clock recovers and becomes skewed
+ * again, the next report comes at least ten minutes after the previous one.
  */
 
 /**
@@ -13,8 +14,9 @@
 export const JUMP_MS = 60_000;
 export const REPORT_EVERY_MS = 600_000;
 /**
- * The delay before a skew is reported. Suspended machines wake up at different moments, and their
- * messages arrive later still.
+ * The delay before a skew is reported, which filters out false alarms. After a suspend, clocks
+ * briefly seem to differ, because the machines wake up at different moments and their messages
+ * arrive later still.
  */
 const GRACE_MS = 10_000;
 

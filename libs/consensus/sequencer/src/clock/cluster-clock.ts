@@ -13,7 +13,7 @@
  *   3. Between two reads of the clock, log time moves by at most 33 s (`GAP_MS_MAX` plus 10 %),
  *      however long the process stalled.
  *   4. Log time jumps only when a leader is elected, once and only forward. So `clock-monitor.ts`
- *      starts an election when the wall clocks have jumped ahead.
+ *      starts an election to let log time catch up after the wall clocks have jumped ahead.
  */
 import { type Clock, logTimeMs, type LogTimeMs } from '@kvstore/std';
 
@@ -21,8 +21,9 @@ const SLEW_MAX = 0.1;
 /**
  * The most elapsed time that one read adds to log time. A leader reads the clock at least once a
  * second, so a longer gap is a stall. Counting a long stall in full would expire all sessions at
- * once: they last 60 s and are extended every 20 s. Instead, log time lags behind afterwards, as
- * after a jump of the wall clocks.
+ * once. Sessions last 60 s and are extended every 20 s, so each has about 40 s or more left, and
+ * survives a step of this size. Instead, log time lags behind afterwards, as after a jump of the
+ * wall clocks.
  */
 const GAP_MS_MAX = 30_000;
 

@@ -34,6 +34,10 @@ export class BackupNeeds {
     this.#mayHaveService = true;
   }
 
+  /**
+   * Whether a backup service may exist, although none holds the log at the moment. The caller then
+   * keeps a larger reserve of log entries, in case the service comes back.
+   */
   isAbsent(nowMs: number): boolean {
     return this.#mayHaveService && this.lowestNeededIndex(nowMs) === undefined;
   }

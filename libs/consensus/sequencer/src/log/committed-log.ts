@@ -20,8 +20,9 @@ export class CommittedLog {
 
   /** As many entries from `from` on as fit one frame; at least one when there is one. */
   async read(from: LogIndex, maxBytes: number): Promise<Omit<PullReply, 'clusterTag'>> {
-    // Entries must be durable as well as committed: while a conflicting suffix waits to be replaced
-    // on disk, the log still holds the old entries, and the new ones may be committed already.
+    // Stop at the durable index, even if more entries are committed. When a new leader replaces a
+    // conflicting suffix, the new entries may be committed before they reach this disk. Reading
+    // their indexes from disk would then return the old entries.
     const status = this.#raft.status();
     const commitIndex = logIndex(Math.min(status.commitIndex, status.durableIndex));
     const firstIndex = logIndex(status.baseIndex + 1);

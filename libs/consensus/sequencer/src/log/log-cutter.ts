@@ -3,8 +3,11 @@
  *
  * A reader is anything that may still need old entries: a lagging follower, a storage, the receiver
  * of a snapshot, the archiver or a backup service. Every node decides for itself where to cut. The
- * leader knows the positions of its followers and of the archiver, and publishes the archiver's in
- * its marks. All nodes learn the storages' positions from beacons.
+ * leader knows the positions of its followers and of the archiver, and publishes the archiver's
+ * position in its marks. All nodes learn the storages' positions from beacons.
+ *
+ * A backup service is "absent" if it does not report its position: it may come back, or backups may
+ * have been turned off. An absent service is forgotten once it is certainly overtaken.
  *
  * Invariants
  *   1. No entry is dropped above the cut point that a leader has published, nor above this node's
@@ -14,9 +17,8 @@
  *   3. The Raft core is cut first, then the new base is made durable, then files are deleted.
  *   4. The newest `logReserveBytes` (the "reserve") are kept, except for entries up to the index
  *      passed to `cutWithoutReserve`.
- *   5. A backup service is "absent" if it may exist, but does not report. Until such a service is
- *      certainly overtaken, `cutWithoutReserve` has no effect. The reserve also grows to
- *      `logLagBytesMax`, unless the log nears `logBytesMax`.
+ *   5. While a backup service is absent, entries are kept for its return: `cutWithoutReserve` has
+ *      no effect, and the reserve grows to `logLagBytesMax` unless the log nears `logBytesMax`.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
@@ -103,8 +105,9 @@ export class LogCutter {
   }
 
   /**
-   * Cuts the entries up to `index` as soon as invariants 1, 2 and 5 allow. Returns a reader that
-   * still needs one of them.
+   * Lets later ticks cut the entries up to `index` even if they are in the reserve, as when old
+   * files must go because the log is being encrypted. Invariants 1, 2 and 5 still apply. Returns a
+   * reader that still needs one of these entries, if any.
    */
   cutWithoutReserve(index: LogIndex, nowMs: number): LogReader | undefined {
     this.#withoutReserveTo = index;
@@ -224,6 +227,7 @@ export class LogCutter {
   /** Reads the entry at `index`, which becomes the base, then cuts the core and the log. */
   async #cut(index: LogIndex): Promise<void> {
     const { log, raft, counters } = this.#options;
+    // A byte limit of 0 reads a single entry.
     const [entry] = await log.read(index, 0);
     // Another base may have been installed while the entry was read.
     const isStale = index <= raft.status().baseIndex || index > raft.durableIndex;
@@ -258,9 +262,10 @@ export class LogCutter {
 }
 
 /**
- * Returns the index at which to cut. Keeps the reserve and all entries that a reader needs, up to
- * `logLagBytesMax`. The result is the higher of two cuts: one that spares all readers, and one that
- * this size limit forces.
+ * Returns the index at which to cut, or undefined if nothing can be cut. The result is at most
+ * `limit`, and is the higher of two candidates:
+ *   `sparingCut`  keeps the reserve, and every entry that a reader needs
+ *   `hard`        ignores the readers, and keeps `logLagBytesMax`, or the reserve if that is larger
  */
 export function cutIndex(
   log: Pick<LogStore, 'findCutIndex'>,
@@ -270,9 +275,8 @@ export function cutIndex(
 ): LogIndex | undefined {
   const needed = Math.min(...readers.map(({ needs }) => needs));
   const lastUnneeded = logIndex(Math.max(0, Math.min(limit, needed - 1)));
-  // `findCutIndex` returns the highest possible cut, up to the given index, that leaves the given
-  // number of bytes in the log. The first cut spares all readers, and the second is forced by the
-  // size limit.
+  // `findCutIndex(index, bytes)` returns the highest possible cut, up to `index`, that leaves at
+  // least `bytes` in the log.
   const sparingCut = log.findCutIndex(lastUnneeded, logReserveBytes);
   const hard = log.findCutIndex(limit, Math.max(logReserveBytes, logLagBytesMax));
   return hard === undefined || (sparingCut !== undefined && sparingCut > hard) ? sparingCut : hard;

@@ -34,12 +34,14 @@ export interface LogStore {
   /** Called for each write that had to be durable, with the seconds that the disk took. For metrics; not every store calls it. */
   onSynced?: (seconds: number) => void;
   /**
-   * Appends contiguous entries. If the first index is not above the log's last, the log is
-   * truncated there first. Resolves when the entries are durable; until then their bytes belong to
-   * the store. Calls are executed in order, several per fsync. `acknowledged` is the highest index
-   * that this replica has acknowledged so far, or counted towards a majority as leader; it is
-   * stored with the records. Rejects with `LogError` FSYNC_FAILED, after which the process must
-   * stop.
+   * Appends contiguous entries. If the log already has an entry at the first index, that entry and
+   * all later ones are removed first. Calls are executed in order, and several may share one fsync.
+   *
+   * `acknowledged` is stored with the records. It is the highest index that this replica has
+   * acknowledged so far or, as leader, has counted towards a majority.
+   *
+   * Resolves when the entries are durable. Until then their bytes belong to the store. Rejects with
+   * `LogError` FSYNC_FAILED, after which the process must stop.
    */
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void>;
   /**
@@ -59,10 +61,11 @@ export interface LogStore {
    */
   findCutIndex(limit: LogIndex, keptBytes: number): LogIndex | undefined;
   /**
-   * Compacts the log by removing its oldest entries. Makes `base`, at an index from `findCutIndex`,
-   * durable, then deletes the files that hold nothing above it. Resolves when both are done. A
-   * crash leaves the old base or the new one. No effect when the base is not above the current
-   * base. Appends and reads may run concurrently. Rejects as `append` does.
+   * Compacts the log by removing its oldest entries. The index of `base` must come from
+   * `findCutIndex`. First makes `base` durable, then deletes the files that hold no entry above
+   * `base`. Resolves when both are done. A crash leaves the old base or the new one. No effect when
+   * the base is not above the current base. Appends and reads may run concurrently. Rejects as
+   * `append` does.
    */
   cut(base: LogBase): Promise<void>;
   /**

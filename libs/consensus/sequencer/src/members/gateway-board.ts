@@ -1,7 +1,10 @@
 /**
- * Lets gateways exchange their feature levels. Each gateway registers a claim (its session and
- * feature level) here when it requests the status of a consensus process, and reads the others'
- * from the reply. An entry never becomes stale, because a session belongs to one process.
+ * Lets gateways exchange their feature levels through a consensus process. When a gateway requests
+ * that process's status, it includes a claim: its session, and the feature level that it supports.
+ * The reply has the claims of all gateways.
+ *
+ * A claim never becomes wrong. A gateway's level changes only when it restarts with another build,
+ * and the new process has a new session.
  */
 import {
   type ConsensusStatus,
@@ -10,7 +13,7 @@ import {
   type StatusRequest,
 } from '@kvstore/contract';
 
-/** Above this limit, the oldest entries are dropped. */
+/** Above this limit, the claims that were sent least recently are dropped. */
 const CLAIMS_MAX = 1_024;
 
 export class GatewayBoard {

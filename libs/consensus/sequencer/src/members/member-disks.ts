@@ -42,8 +42,8 @@ export class MemberDisks {
     if (!active.some((node) => isDirectoryFault(this.faultOf(node)))) return false;
     const persists = (voter: NodeId): number =>
       Number(active.includes(voter) && !this.#faults.has(voter));
-    // Each voter scores 1 or 0, so a result of 0 means that the voters that persist entries are not
-    // a majority.
+    // `reachedByMajority` returns the highest score that a majority of the voters has reached. A
+    // voter scores 1 if it persists entries, so the result is 0 if such voters are not a majority.
     return this.#members.reachedByMajority(persists) === 0;
   }
 }

@@ -104,7 +104,7 @@ export class MemberRequests {
     this.#pendingCount += 1;
     const { clock, timers } = this.#of;
     const deadlineMs = clock.monotonicMs() + Math.min(Math.max(waitMs, 0), WAIT_MS_MAX);
-    // Why: without another event, the request would not notice its timeout.
+    // Wake the request at its deadline. If no other event came, it would not notice its timeout.
     const end = timers.after(deadlineMs - clock.monotonicMs(), () => this.wake());
     try {
       if (!(await this.#of.confirm(deadlineMs - clock.monotonicMs()))) return this.#notLeader;
@@ -165,7 +165,11 @@ export class MemberRequests {
     }
   }
 
-  /** Waits for the next event. Meanwhile the leader's marks (commit announcements) ask storages to flush. */
+  /**
+   * Waits for the next event, while a change is held up because too few storages of the new voters
+   * have the required entries on disk. During the wait, the leader's marks (commit announcements)
+   * ask storages to flush.
+   */
   async #waitForStorages(): Promise<void> {
     this.#awaitingStorages += 1;
     await this.#woken();
@@ -180,7 +184,8 @@ export class MemberRequests {
     const settled = this.#of.members.settled;
     if (settled === undefined) return { kind: 'wait' };
     const status = this.#of.raft.status();
-    // A member that answers but stores nothing does not count for the new majority.
+    // Leave out members that answer but cannot store entries, so that they do not count toward the
+    // majority of the new configuration.
     const progress = status.progress.filter(({ node }) => this.#of.canStore(node));
     return stepTo(request, settled.configuration, { ...status, progress }, disk);
   }
@@ -228,6 +233,7 @@ export class MemberRequests {
       if (this.#stopped || (!this.#isLeader && status.leader !== undefined)) {
         return hasStarted ? { kind: 'unsettled' } : this.#notLeader;
       }
+      // This node still leads, and the Raft core has given up the transfer.
       if (hasStarted && this.#isLeader && status.transferringTo !== to) {
         return failure(
           'UNAVAILABLE',

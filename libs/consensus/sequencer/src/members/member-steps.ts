@@ -92,7 +92,10 @@ function stepToPromote({ voters }: Configuration, node: NodeId, status: RaftStat
   return checkMajority([...voters, node], `With ${node}`, status) ?? promote;
 }
 
-/** Without an answering majority a configuration could never be changed again. */
+/**
+ * Returns a failure unless a majority of `voters`, the voters after the change, answers the leader.
+ * Without such a majority nothing could be committed, not even a change back.
+ */
 function checkMajority(
   voters: readonly NodeId[],
   messagePrefix: string,

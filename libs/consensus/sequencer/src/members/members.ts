@@ -25,7 +25,10 @@ export class Members {
     this.#quorum = quorumOf(inForce.configuration);
   }
 
-  /** Called when a new configuration takes effect or the commit index advances. */
+  /**
+   * Called when a new configuration takes effect or the commit index advances. `inForce` is
+   * undefined if the configuration has not changed.
+   */
   follow(inForce: ConfigurationAt | undefined, commitIndex: LogIndex): void {
     if (inForce !== undefined) {
       this.#inForce = inForce;

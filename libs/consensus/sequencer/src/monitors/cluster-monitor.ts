@@ -3,8 +3,8 @@
  * majority. Each change is reported once.
  *
  * The majority counts as lost when no leader was known for `GRACE_MS` and too few members
- * responded. A replica without a leader campaigns several times a second, and every live member
- * answers.
+ * responded. No extra probes are needed: without a leader, this member asks for votes several times
+ * a second, and every live member answers. So a silent member is down or unreachable.
  */
 import { type Configuration, priorityOf, replicasOf, type SoftState } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';
@@ -84,7 +84,8 @@ export class ClusterMonitor {
     for (const node of this.#lastSeenMs.keys()) {
       if (!this.#options.members.all.includes(node)) this.#lastSeenMs.delete(node);
     }
-    // A member that was just admitted knew no others before.
+    // If this member was just admitted, its previous configuration is empty. Do not report all
+    // existing members as new.
     if (before.voters.length === 0) return;
     const changes = [...changesOf(before, this.#lastSettledConfiguration)];
     const { voters } = this.#lastSettledConfiguration;

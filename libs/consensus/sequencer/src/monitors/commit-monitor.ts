@@ -3,10 +3,10 @@
  * although there are entries to commit. Votes and entries travel on two connections, and the one
  * for entries can be dead while the other lives (Cloudflare 2020-11-02, hashicorp/raft#612).
  *
- * Policy only: after `timeoutTicks` without progress it returns 'reconnect', after twice that
- * 'resign'. A leader whose connection for entries is known to be down resigns after the first
- * `timeoutTicks`. That leader resigns even if no entries are pending, because no gateway can reach
- * it to propose any.
+ * This class only decides, and its caller acts. `tick` returns 'reconnect' after `timeoutTicks`
+ * without progress, and 'resign' after twice that time. A leader whose connection for entries is
+ * known to be down resigns after the first `timeoutTicks`. That leader resigns even if no entries
+ * are pending, because no gateway can reach it to propose any.
  */
 import type { LogIndex } from '@kvstore/std';
 
@@ -19,7 +19,10 @@ export class CommitMonitor {
     this.#timeoutTicks = timeoutTicks;
   }
 
-  /** Called on each tick while this node leads. Entries are pending if `lastIndex` is above `commitIndex`. */
+  /**
+   * Called on each tick while this node leads. Entries are pending if `lastIndex` is above
+   * `commitIndex`. `isDisconnected` means that the connection for entries is known to be down.
+   */
   tick(
     commitIndex: LogIndex,
     lastIndex: LogIndex,

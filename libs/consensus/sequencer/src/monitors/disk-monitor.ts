@@ -1,9 +1,11 @@
 /**
- * Detects a leader whose own disk is stalled. The others can form a majority without it, so commits
- * continue at first. But entries that are not durable here fill its memory until every proposal is
- * refused, and if a second disk fails, nothing commits (hashicorp/raft#503, tarantool#9606).
+ * Detects a leader whose own disk is stalled. The followers can form a majority without it, so
+ * commits continue at first. But entries that are not durable here fill its memory until every
+ * proposal is refused, and if a second disk fails, nothing commits (hashicorp/raft#503,
+ * tarantool#9606).
  *
- * Policy only: after `timeoutTicks` without progress it returns 'resign'.
+ * The monitor only decides: after `timeoutTicks` without progress it returns 'resign', and the
+ * caller acts on that.
  */
 import type { LogIndex } from '@kvstore/std';
 

@@ -51,11 +51,11 @@ export class LeaderMonitor {
     const isBlocked = this.#isBlockedByFullDisks;
     if (isBlocked) this.#commits.reset();
     else this.#checkCommits();
-    // Excuse this disk's lack of progress only while it really has no space (`spaceError`).
-    // `isBlocked` stays true for a while after space is freed, and would hide a real stall during
-    // that time.
+    // Skip the check for a stalled disk only while this node's own disk is full right now
+    // (`spaceError`). `isBlocked` alone is not enough: it stays true for a while after space is
+    // freed, and would hide a real stall during that time.
     if (isBlocked && this.#options.log.spaceError !== undefined) this.#disk.reset();
-    // A single voter cannot hand leadership to another one.
+    // The check ends in stepping down, which is pointless if no other voter can take over.
     else if (this.#hasOtherVoters) this.#checkDisk();
   }
 

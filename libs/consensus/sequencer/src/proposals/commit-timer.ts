@@ -58,6 +58,8 @@ export class CommitTimer {
 
   #recordTimes(index: LogIndex, { waitMs, syncMs, commitMs }: Proposed): void {
     if (commitMs === undefined) return;
+    // The followers can form a majority before the leader's own sync has finished. The entry then
+    // stays pending, and is recorded again when `syncMs` is known.
     if (syncMs === undefined) return this.#recent.put({ index, waitMs, commitMs });
     this.#recent.put({ index, waitMs, commitMs, syncMs });
     this.#pending.delete(index);

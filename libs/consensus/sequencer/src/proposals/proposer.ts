@@ -95,6 +95,7 @@ export class Proposer {
       return;
     }
     const first = this.#proposals.enqueue({ route: propose.route, batch: propose.batch, answer });
+    // Only the first batch in the queue schedules `#propose`, which then takes all queued batches.
     if (!first) return;
     this.#queuedAtMs = clock.monotonicMs();
     timers.endOfTurn(() => this.#propose());
@@ -230,11 +231,13 @@ export class Proposer {
   }
 
   #refusal(bytes: number): RefusalReason | undefined {
-    // Refuse if the majority depends on a member whose data directory is gone, because that member
-    // persists nothing.
+    // Refuse if no majority can be formed without a member whose data directory is gone, because
+    // that member persists nothing.
     if (this.#of.disks.dependsOnLostDirectory) return RefusalReason.directoryLost;
     const refusal = this.#room.refusalReasonFor(bytes);
     if (refusal !== undefined) return refusal;
+    // Backpressure: refuse if the index that a majority of the storages has applied is too far
+    // behind the commit index.
     const applied = this.#of.storages.medianApplied();
     const behind = applied === undefined ? 0 : this.#of.commitIndex() - applied;
     return behind > this.#of.config.unappliedEntriesMax ? RefusalReason.overloaded : undefined;

@@ -23,6 +23,7 @@ export class LeaseKeeper {
    * that tick is no longer in this list, the lease has expired.
    */
   readonly #ticks: Tick[] = [];
+  /** The lease that is currently published on the board, if any. */
   #given: HeldLease | undefined;
 
   /** A lease lasts less than `electionTicks`, which therefore bounds how many ticks are remembered. */
@@ -36,8 +37,10 @@ export class LeaseKeeper {
 
   /**
    * Records the time of a tick. Called just before the core ticks and sends its heartbeats.
-   * `board.now()` includes the wall clock, because the monotonic clock may stop if the machine is
-   * suspended between the heartbeats and their responses.
+   *
+   * `board.now()` reads the wall clock as well as the monotonic clock. If the machine is suspended
+   * between the heartbeats and their responses, the monotonic clock may stop. Only the wall clock
+   * then shows that the lease has expired.
    */
   recordTick(tickedAtMs: number): void {
     this.#ticks.push({ tickedAtMs, ...this.#board.now() });

@@ -65,14 +65,16 @@ export async function answerStart(
 }
 
 /**
- * Whether the announcing disk has forgotten `known`, the start that this member remembers of it.
- * `mark` is that disk's current start, and `after` its previous one. A mark's `at` increases with
- * each start on the same disk.
+ * Whether the announcing disk has forgotten `known`, the last of its starts that this member has
+ * recorded. `mark` is that disk's current start, and `after` its previous one. A mark's `at`
+ * increases with each start on the same disk.
  */
 function isForgotten(known: StartMark, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;
-  // There is no previous mark if the disk last ran an earlier version, which did not use marks.
+  // There is no previous mark if the disk last ran an earlier release, which did not use marks.
   if (after === undefined) return known.at >= mark.at;
+  // If `known` is older than the disk's previous start, this member may simply have missed some
+  // announcements. Otherwise `known` must be that previous start, or the disk has forgotten it.
   return !isSame(known, after) && known.at >= after.at;
 }
 

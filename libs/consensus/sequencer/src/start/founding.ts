@@ -2,23 +2,26 @@
  * Decides whether a disk may found (bootstrap) a cluster or vote in one. A pure function of the
  * other nodes' answers.
  *
- * An empty disk may have replaced one that took part in the cluster. The votes and acknowledgements of that disk are then
- * forgotten, which can split the cluster (a bug of RethinkDB 2.2.3). So an empty disk votes only if no other disk ever
- * acknowledged anything under its id. Any one of these conditions proves that:
+ * A node's empty disk may have replaced a disk that took part in the cluster. The votes and
+ * acknowledgements of the old disk are then forgotten, which can split the cluster (a bug of
+ * RethinkDB 2.2.3). So an empty disk votes only if no other disk ever acknowledged anything under
+ * the same node name. Any one of these conditions proves that:
  *
- *   - Every other initial member says that its disk is empty too. They found the cluster together, and each keeps the
- *     list of the founders' disks for ever. Other known nodes are asked as well: a cluster can outlive all of its founders' disks.
+ *   - Every other initial member says that its disk is empty too. They found the cluster together,
+ *     and each keeps the list of the founders' disks for ever. Other known nodes are asked as well,
+ *     because a cluster can outlive all of its founders' disks.
  *   - A member of a founded cluster lists this disk among the founders: the disk answered while it
  *     was empty, and is joining late.
- *   - This very disk was admitted under its id by an entry that a member knows to be committed. An id is added once and
- *     never again after its removal, so no other disk ever used it.
+ *   - A member knows of a committed entry that admitted this disk under the node's name. A name is
+ *     added only once, and never again after its removal, so no other disk ever used it.
  *
- * Any other disk waits until the missing answers arrive, or until it is added as a member.
+ * Any other empty disk waits until the missing answers arrive, or until it is added as a member.
  *
- * A disk that has taken part rejoins without asking, because every decision that it accepts needs a
- * majority of its own cluster. There is one exception (`decideRejoin`). When the configured nodes
- * differ from the founders, a founder asks them first. That founder may once have been started alone
- * by mistake, and would then be the majority of its own one-node cluster.
+ * A disk that already belongs to a cluster normally rejoins without asking. That is safe, because
+ * it accepts only decisions of a majority of its own cluster. But a node that was once started
+ * alone by mistake has founded a one-node cluster, in which it is the majority by itself. To catch
+ * this case, a founder first asks the configured nodes if they differ from its cluster's founders
+ * (`decideRejoin`).
  */
 import type { MemberHello } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
@@ -63,6 +66,8 @@ export function decideFounding(
   const fromMembers = [...answers].flatMap(([node, hello]) =>
     decideByMember(self, disk, node, hello),
   );
+  // Prefer any other decision to 'not-a-member', which may come from a lagging member that has not
+  // learned of this node's admission yet.
   const decided = fromMembers.find(({ kind }) => kind !== 'not-a-member') ?? fromMembers[0];
   if (decided !== undefined) return decided;
   const missing = required.filter((node) => node !== self && !answers.has(node));

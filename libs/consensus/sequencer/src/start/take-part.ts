@@ -5,8 +5,8 @@
  * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). The member may
  * have voted and acknowledged entries after the copy was made, and has forgotten that. So the
  * repair must move to a term above every term in which it did so. The member acted as part of a
- * majority, so some other member has reached the highest such term. It is unknown which member, so
- * a repair needs an answer from all of them.
+ * majority, so some other member has also reached the highest of those terms. That could be any
+ * member, so a repair asks all of them for their terms, and waits for every answer.
  */
 import {
   type Bus,
@@ -159,6 +159,8 @@ class MemberStart {
       await this.#repair();
       return false;
     }
+    // Together with this member, that many answers make a majority: for example, 2 answers with 5
+    // voters. `outgoing` lists the old voters during a membership change.
     if (this.#answers.size >= Math.floor(Math.max(voters.length, outgoing.length) / 2)) return true;
     const isForeign = this.#reported.has('foreign-member');
     if (!isForeign) this.#reportIfLate({ kind: 'start-waits', missing: this.#missing });
@@ -177,7 +179,7 @@ class MemberStart {
       if (forgotten !== undefined) await starts.advanceMarkPast(forgotten);
     }
     this.#isRepaired = true;
-    // Ask all members again, because they have not recorded this start yet.
+    // Ask all members again, now as a repaired disk, because they have not recorded this start yet.
     this.#answers.clear();
   }
 

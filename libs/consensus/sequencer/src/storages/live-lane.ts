@@ -5,15 +5,16 @@
  * storage from its own log (`storage-feed.ts`). While some follower cannot do that, the entries
  * themselves are published on the `live` subject.
  *
- * Entries are buffered for a pause of a few milliseconds: every message wakes two threads at a
- * follower, which takes longer than applying one entry. The pause is short while a storage reports
- * that it is being read, and longer otherwise.
+ * Entries are buffered for a pause of a few milliseconds, because every message wakes two threads
+ * at a follower, which takes longer than applying one entry. The pause is short while a storage
+ * reports that it is being read, and longer otherwise.
  *
  * Invariants
- *   1. An entry is held back from a follower only while no gateway waits for it there. A gateway
- *      waits if the entry has its writes and the follower's storage is its home, or if it has
- *      requested a read index.
- *   2. A notice goes only to a follower that was sent the entries, and reports feeding its storage.
+ *   1. An entry is not held back from a storage at which a gateway waits for it. A gateway waits at
+ *      its home storage for the entries that contain its writes. After requesting a read index, a
+ *      gateway waits for all committed entries.
+ *   2. A follower gets a notice only if Raft has sent it the entries, and it has reported that it
+ *      feeds its storage.
  */
 import type { CommitNotice, LogEntry, OutcomeRoute } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
@@ -76,6 +77,8 @@ export class LiveLane {
       this.#sentAtMs + (nowMs < this.#hasReadersUntilMs ? PAUSE_MS : NO_READERS_PAUSE_MS);
     if (dueMs <= nowMs || this.#bufferedBytes > BUFFERED_BYTES_MAX) return this.flush();
     if (this.#buffered.length === 1) this.#flushAlarm.set(dueMs);
+    // Each route names the home storage of a gateway that has writes in this entry. These storages
+    // get the entry at once (invariant 1).
     for (const { home } of routes) {
       if (home === node) continue;
       if (!this.#canFeed(home, entry)) return this.flush();

@@ -75,7 +75,9 @@ export class StorageFeed {
   }
 
   #deliver({ lastIndex, routes }: CommitNotice, entry: LogEntry): void {
-    // The routes say where outcomes are sent. A notice carries only those of its last entry.
+    // The routes say to which gateways the storage sends the entry's outcomes. Only the last entry
+    // of a notice needs routes, because the leader ends a notice at each entry that has a route to
+    // this node.
     this.#options.deliver(entry, entry.index === lastIndex ? routes : []);
   }
 }

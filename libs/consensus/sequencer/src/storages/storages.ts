@@ -111,8 +111,9 @@ export class Storages {
   /**
    * Applied index of the median voting storage: a majority has applied at least this much. A
    * storage that does not serve counts as 0, because its data may belong to another cluster or is
-   * about to be replaced. So the result is 0 if a majority does not serve, which is intended:
-   * writes would then get no outcomes. Undefined until enough storages have sent a beacon.
+   * about to be replaced. So if a majority does not serve, the result is 0, and the storages appear
+   * to lag, which makes proposals wait. That is intended, because writes would get no outcomes.
+   * Undefined until enough storages have sent a beacon.
    */
   medianApplied(): LogIndex | undefined {
     const reached = this.#members.reachedByMajority((voter) => {

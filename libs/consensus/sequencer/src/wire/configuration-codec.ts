@@ -1,10 +1,14 @@
 /**
- * The binary encoding of a configuration: u8 format · five lists of ids (voters, outgoing,
- * learners, joining, removed), each
- * u16 × u8+id · u16 priorities × (u8+id · u32) · u16 disks × (u8+id · u8+name). Here `u8+id` is an
- * id prefixed by its length, and `u16 ×` is a count followed by that many items. Format 1 has no
- * disks. In a log entry, the common entry header comes first. Decoding throws `DecodeError`, also
- * for a configuration that is not valid.
+ * The binary encoding of a Raft configuration (the membership), in order:
+ *
+ *   u8 format
+ *   voters, outgoing, learners, joining, removed: each is u16 ids × (u8+id)
+ *   u16 priorities × (u8+id · u32 priority)
+ *   u16 disks × (u8+id · u8+name), absent in format 1
+ *
+ * Here `u8+id` is a node id prefixed by its length, and `u16 items ×` is a count followed by that
+ * many items. In a log entry, the common entry header comes first. Decoding throws `DecodeError` if
+ * the bytes are malformed or the configuration is not valid.
  */
 import { decodeConfigurationBody, encodeConfigurationBody } from '@kvstore/contract';
 import type { EntryHeader } from '@kvstore/contract';

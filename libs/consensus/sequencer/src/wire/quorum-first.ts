@@ -20,6 +20,7 @@ import { Alarm, type Clock, type LogIndex, type NodeId, type Timers } from '@kvs
 
 type Append = Extract<Message, { kind: 'append-request' }>;
 
+/** The quorum's answers count as late after this multiple of its average response time. */
 const HOLD_RESPONSES = 8;
 /** Timers are not accurate below this delay. */
 const HOLD_MS_MIN = 2;
@@ -43,8 +44,9 @@ export class QuorumFirst {
   /** When each follower was last sent an append. */
   readonly #sentAtMs = new Map<NodeId, number>();
   /**
-   * When the quorum was last seen to keep up: a new append found all earlier entries committed.
-   * Buffered entries can then wait longer (see `#dueMs`).
+   * When the quorum was last seen to keep up: a new append found all earlier entries committed. The
+   * spare followers are not needed to commit those entries, so their appends can stay buffered
+   * longer (see `#dueMs`).
    */
   #committedAtMs = Number.NEGATIVE_INFINITY;
   #configuration: Configuration | undefined;
@@ -90,6 +92,7 @@ export class QuorumFirst {
       this.#appendRanking.recordResponse(message.from, message.result.matchIndex, nowMs);
     } else if (message.kind === 'heartbeat-response') {
       this.#heartbeatRanking.recordResponse(message.from, message.round, nowMs);
+      // Drop the buffered heartbeats of the rounds that a quorum has already answered.
       for (const { to, round } of this.#bufferedHeartbeats.values()) {
         if (round <= this.#heartbeatRanking.reached) this.#bufferedHeartbeats.delete(to);
       }
@@ -97,8 +100,9 @@ export class QuorumFirst {
   }
 
   /**
-   * Lets the next append to `follower` go out without delay, because a write is waiting for its
-   * outcome from that node.
+   * Lets the next append to `follower` go out without delay, because a gateway waits for that
+   * node's storage to report the outcome of a write. Forgetting the time of the last send makes the
+   * next append due at once (see `#dueMs`).
    */
   expedite(follower: NodeId): void {
     this.#sentAtMs.delete(follower);

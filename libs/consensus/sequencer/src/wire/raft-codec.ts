@@ -4,8 +4,8 @@
  * receiver are each prefixed with a u8 length. Log entries use the common entry encoding.
  *
  * The tag distinguishes clusters that have the same name and secret but were founded separately.
- * The wall clocks in the votes tell a new leader the majority's time before it timestamps its first
- * entry.
+ * The wall clock is the sender's. A new leader has received votes from a majority, so it knows
+ * their clocks before it timestamps its first entry.
  *
  * A message of another format is refused, because missing fields cannot be guessed. Decoding throws
  * `DecodeError`. A well-formed message with wrong content is refused by the Raft core.

@@ -67,21 +67,24 @@ export interface WireListener {
 }
 
 export interface ReceivedEnvelope extends Omit<Envelope, 'clusterTag'> {
-  /** The state of the sender's disk. Undefined for messages that do not say. */
+  /** The state of the sender's disk. Undefined except in heartbeat responses. */
   readonly disk: DiskState | undefined;
   /**
-   * Whether the sender feeds its storage from its own log, and so needs only a commit notice
-   * instead of the committed entries. Undefined for messages that do not say.
+   * Whether the sender passes committed entries from its own log to the storage of its process. The
+   * leader then need not send those entries again, and sends only a commit notice, which names
+   * their indexes. Undefined except in append and heartbeat responses.
    */
   readonly feedsStorage: boolean | undefined;
 }
 
 const HELLO_TIMEOUT_MS = 500;
 /**
- * In a heartbeat, the field `restMs` says how long the leader will be silent. In a heartbeat
- * response, the field carries one of these codes while the follower's disk is full or faulty.
- * Reusing the field keeps the format compatible with older builds such as `66b2b92`, which ignore
- * it in responses. Code 2 is taken by `FEEDS_STORAGE`. Releases before 0.4.0 know only `disk-full`.
+ * The codes by which a follower reports a full or faulty disk, in the `restMs` field of a heartbeat
+ * response. Code 2 is taken by `FEEDS_STORAGE`. Releases before 0.4.0 know only `disk-full`.
+ *
+ * `restMs` is a duration only in a heartbeat request, where it says how long the leader will be
+ * silent. Older builds such as `66b2b92` ignore the field in responses, so reusing it there keeps
+ * the format compatible.
  */
 const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'disk-full': 1,
