@@ -10,8 +10,8 @@ export const sinkReports: StorageFeature = { observe: observeSinks };
 /** Storages report these metrics because they know every sink, even one that no gateway delivers. */
 function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
   const sinks = () => (replica.isReadable ? replica.table(SinkTable).all : []);
-  // Use the later of the two: log time stops without writes, and a wall clock that is behind would
-  // hide the lag.
+  // The current time is the later of the wall clock and log time. Either alone could hide a sink's
+  // lag: log time stops without writes, and the wall clock may be behind.
   const nowMs = () => Math.max(Date.now(), replica.logTime);
   const isPrimary = () => replica.table(MirrorTable).state.role === 'primary';
   const observe = (name: string, help: string, read: (sink: SinkLag) => number | boolean): void =>
@@ -24,8 +24,9 @@ function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels)
   observe(
     'lag_revisions',
     'Revisions after the stored cursor of a sink.',
-    // The cursor of a restored sink counts revisions of the original store, so no lag can be
-    // computed from it.
+    // The mode `restored` means that the sink was paused because the store has started over, as
+    // after a restore. The cursor still counts revisions of the original store, so no lag can be
+    // computed.
     ({ mode, revisions }) => (mode === 'restored' ? 0 : revisions),
   );
   observe(

@@ -51,7 +51,10 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   return { ...totals.reply(), revision: at.revision, next_cursor };
 };
 
-/** Cursor layout: read point · u16+key to resume at */
+/**
+ * Decodes the position in a cursor: u64 revision · u64 log time · u16+key to resume at. The
+ * revision and the log time identify the state that all pages read.
+ */
 function readPosition(bytes: Uint8Array) {
   const reader = new ByteReader(bytes);
   const position = { at: readPoint(reader), resumeAt: reader.bytes16() };

@@ -49,7 +49,10 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
   const groupCountOffset = writer.length;
   writer.u32(0);
   let key = new Uint8Array(64);
-  /** The name of the open group, if it is a folder. The name is written first, and the counts when the group ends. */
+  /**
+   * The name of the group being counted, or undefined if that group is a single key. A group's name
+   * is written when the group begins, and its counts when it ends.
+   */
   let folder: Uint8Array | undefined;
   let [groups, keys, bytes] = [0, 0, 0];
   while (writer.length - groupCountOffset < RESULT_BYTES_MAX - RESERVE_BYTES && walk.next()) {
@@ -58,6 +61,9 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
     if (folder === undefined || !isInFolder(key, length, folder)) {
       if (groups > 0) writer.u32(keys).u64(bytes);
       groups += 1;
+      // A key's folder ends with the first delimiter after the query's prefix: under the prefix
+      // `a/`, the key `a/b/c` is in the folder `a/b/`. The length is 0 if there is no such
+      // delimiter.
       const folderLength = commonPrefixLength(key, length, query.prefix.length, query.delimiter);
       folder = folderLength === 0 ? undefined : key.slice(0, folderLength);
       writer.bytes16(folder ?? key.subarray(0, length));

@@ -8,7 +8,10 @@ import type { AuthenticateRequest } from './messages.ts';
 import type { EtcdRegistry } from './registry.ts';
 import type { Proof } from './tokens.ts';
 
-/** From this feature level on, every gateway accepts tokens without a password. */
+/**
+ * From this feature level on, every gateway accepts tokens that contain a password id instead of
+ * the password itself. The id changes with the password, and does not reveal it.
+ */
 const PASSWORD_ID_LEVEL = 22;
 
 export function serveAuth(registry: EtcdRegistry): void {
@@ -32,8 +35,9 @@ export function serveAuth(registry: EtcdRegistry): void {
 }
 
 /**
- * Chooses the credential that the token carries. Falls back to the password only while older
- * gateways understand nothing else.
+ * Chooses the credential that the encrypted token carries: a password id if the store holds the
+ * user's password, or else an LDAP session. While older gateways may not understand these forms,
+ * returns `login` itself, which contains the password.
  */
 async function proofOf(
   login: AuthenticateRequest,
@@ -45,7 +49,8 @@ async function proofOf(
   if (passwordId !== undefined) {
     return client.featureLevel < PASSWORD_ID_LEVEL ? login : { name: principal, passwordId };
   }
-  // Tokens with an LDAP session need the same feature level as lease imports.
+  // Tokens with an LDAP session have nothing to do with lease imports. The two features only share
+  // a feature level, hence the constant's name.
   if (ldapSessions === undefined || client.featureLevel < LEASE_IMPORT_LEVEL) return login;
   const session = await ldapSessions.open({
     username: mapped?.sourceName ?? principal,

@@ -40,7 +40,8 @@ export function serveCluster(
       const denied = await checkDisarmPermission(keyspace, context);
       if (denied !== undefined) return denied;
       await alarm.disarm();
-      // The response to DEACTIVATE lists only the alarms that were turned off.
+      // The alarm stays on if the quota is still used up. The response then lists no alarm, because
+      // a response to DEACTIVATE lists only the alarms that were turned off.
       if (await alarm.isOn(context.timeoutMs)) return { header };
     }
     return { header, alarms: [{ memberID: keyspace.memberId, alarm: AlarmType.NOSPACE }] };

@@ -94,6 +94,7 @@ const ACCESS_STATUS_NAMES = new Map([
 export function etcdStatusOf(cause: Failure): EtcdStatus {
   const reason = cause.extra?.['reason'];
   const equivalent = REASONS.get(reason) ?? EQUIVALENTS[cause.code] ?? cause;
+  // A failure that already has one of etcd's error texts is not translated.
   const { code, detail } = statuses.has(cause.detail) ? cause : equivalent;
   const known = statuses.get(detail);
   if (known !== undefined) return { code: known, message: detail };

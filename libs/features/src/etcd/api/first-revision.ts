@@ -1,5 +1,6 @@
 /**
- * Ensures that the store's history has a change before the etcd port serves its first call.
+ * Ensures that the store's history has at least one change before the etcd port serves its first
+ * call.
  *
  * Two etcd clients need this. Kubernetes rejects revision 0. Patroni watches from the current
  * revision, and a new or restored store has no event for that revision. Such a store therefore gets
@@ -62,7 +63,8 @@ export class FirstRevision {
     // The result is not used. This kind of query needs the port's feature level, so it waits for
     // that level, or fails and names the processes that are below it.
     orThrow(await this.#client.query({ kind: 'compaction', namespace }, LINEARIZABLE, timeoutMs));
-    // The read must be linearizable, because a storage that replays its log looks like a new store.
+    // The read must be linearizable. A weaker read could reach a storage that has yet to replay its
+    // log, and an existing store would then look new.
     const { result } = orThrow(
       await this.#client.query({ kind: 'retention' }, LINEARIZABLE, timeoutMs),
     );
@@ -78,8 +80,8 @@ export class FirstRevision {
           failure('UNAVAILABLE', `The store has no first revision yet. ${done.detail}`),
         );
     }
-    // `header` also records the highest revision seen, so later serializable reads see at least
-    // this revision. The returned header is not needed.
+    // `header` builds an etcd response header, but is called here for its side effect: it records
+    // the highest revision seen. Later serializable reads then see at least this revision.
     this.#keyspace.header(revision);
     this.isReached = true;
   }

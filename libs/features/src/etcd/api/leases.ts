@@ -26,8 +26,8 @@ const CONCURRENT_RENEWALS_MAX = 256;
 /** The memory of a listed lease, with its encoding. */
 const LEASE_BYTES = 128;
 /**
- * A lease's keys reserve this multiple of their size, because they are all encoded at once and JSON
- * encoding makes several copies.
+ * The memory reserved for a lease's keys, as a multiple of their size. The keys are all encoded at
+ * once, and JSON encoding makes several copies.
  */
 const KEY_COPIES = 4;
 
@@ -92,6 +92,7 @@ async function timeToLive(
       (page) => KEY_COPIES * footprint(page),
     );
     const header = keyspace.header(run.revision ?? 0);
+    // As in etcd, a TTL of -1 means that the lease has expired or never existed.
     if (lease === undefined) return { header, ID, TTL: -1 };
     keys.push(...lease.keys);
     if (lease.next === undefined) {
@@ -117,6 +118,7 @@ function serveKeepAlive(registry: EtcdRegistry): void {
       if (!isFailure(done))
         return { header: keyspace.header(done.wide?.revision ?? 0), ID, TTL: seconds(done.ttlMs) };
       if (done.code !== 'LEASE_NOT_FOUND') return done;
+      // As in etcd, renewing a missing lease is not an error: the response has a TTL of 0.
       return { header: keyspace.header(Number(done.extra?.['revision'])), ID, TTL: 0 };
     },
   );

@@ -20,8 +20,9 @@ export class EtcdMetrics implements MetricSource {
   }
 
   /**
-   * Each thread would count leader changes differently, so the counter could decrease between
-   * scrapes. The main thread (number 0) therefore answers all of them.
+   * The main thread (number 0) answers every scrape. Leader changes are counted only during
+   * scrapes, so each thread would have a different count, and the counter could decrease when the
+   * next scrape reached another thread.
    */
   families(): Promise<readonly MetricFamily[]> {
     return this.#threads?.ask(0, undefined) ?? this.#measure();

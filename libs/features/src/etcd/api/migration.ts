@@ -81,8 +81,9 @@ export function serveMigration(registry: EtcdRegistry): void {
 }
 
 /**
- * Whether the store's revision must be raised. A lead of half of `REVISIONS_AHEAD` is enough, so
- * that a retry with a slightly higher etcd revision does not jump again.
+ * Whether the store's revision (`present`) must be raised. A jump puts the store `REVISIONS_AHEAD`
+ * ahead of etcd, but being more than half that far ahead counts as enough. Otherwise a retry with a
+ * slightly higher etcd revision would jump again.
  */
 function needsJump(etcdRevision: number, present: Revision): boolean {
   return etcdRevision > 0 && present <= etcdRevision + REVISIONS_AHEAD / 2;
@@ -110,7 +111,7 @@ function quotaRefusal(
 /**
  * Builds the command that raises the revision. Revisions are divided into blocks of
  * `REVISIONS_APART`, called generations. A standby's own revisions must stay above its primary's,
- * so they begin in the next generation.
+ * so they begin in the generation after the primary's.
  *
  * A jump within a generation uses 'advance', which keeps the lineage. Mirrors see a gap in the
  * history, and recopy the keys automatically.

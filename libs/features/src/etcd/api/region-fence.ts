@@ -4,8 +4,9 @@
  * report itself unhealthy and fail requests. Serializable reads (etcd's term for reads that may be
  * stale) are still served.
  *
- * This also applies to a standby with a complete copy: a standby lags and has no leased keys, so
- * every lock would look free. Watches on a standby stay open and receive the replicated changes.
+ * Even a standby with a complete copy counts as not current. A standby lags, and it has no leased
+ * keys. Locks are leased keys, so every lock would look free there. Watches on a standby stay open
+ * and receive the replicated changes.
  */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure, orThrow } from '@kvstore/contract';
@@ -20,8 +21,8 @@ const STANDBY = 'this store is a standby, which serves only serializable reads';
  */
 interface RegionFence {
   /**
-   * The client for the port's own writes. Set only if a failover witness (the arbiter between the
-   * regions) is configured.
+   * The client for the port's own writes, which refuses them while this gateway holds no failover
+   * lease. Undefined if no failover witness (the arbiter between the regions) is configured.
    */
   readonly client: KvClient | undefined;
   /** Returns the failure with which streams are refused, if any. */

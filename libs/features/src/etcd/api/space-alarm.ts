@@ -1,7 +1,8 @@
 /**
- * etcd's NOSPACE alarm, derived from the namespace's quota. A byte quota is rarely used up exactly,
- * so the alarm also turns on when the quota rejects a write through this gateway. The alarm then
- * stays on until there is more free space than at the time of the rejection.
+ * etcd's NOSPACE alarm, derived from the namespace's quota. The alarm is on while the quota is used
+ * up. But usage rarely reaches a byte quota exactly, because the write that would exceed it is
+ * refused. So the alarm also turns on when the quota refuses a write through this gateway. The
+ * alarm then stays on until there is more free space than at the time of that refusal.
  */
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure, orThrow } from '@kvstore/contract';
@@ -67,8 +68,8 @@ export class SpaceAlarm {
   }
 
   /**
-   * Whether a refusal is on record. The record is cleared if `readQuota` is undefined or has gained
-   * free space since the refusal.
+   * Whether this thread has a refusal on record. The record is cleared first if `quota` is
+   * undefined, or if `quota` has more free space than at the time of the refusal.
    */
   async #hasRefusal(quota: Quota | undefined): Promise<boolean> {
     await this.#recordingRefusal;

@@ -47,6 +47,8 @@ export function etcdSubjectOf(namespace: string, request: object, response: Leas
   const messages = messagesIn(request as Message);
   const keys = [...new Set(messages.flatMap(keysOf))];
   const ranges = rangesOf(messages);
+  // Pairs of name and value. The filter drops pairs with a falsy value, so `condition && value` is
+  // recorded only if the condition holds.
   const parameters = [
     ...Object.entries(PARAMETERS).map(([field, name]) => [
       name,

@@ -28,7 +28,10 @@ const LIFETIME_MS = 3_600_000;
 const CACHED_TOKENS_MAX = 50_000;
 /** A token in constant use is extended this often. */
 const EXTEND_MS = 1_000;
-/** The interval at which a token in use is broadcast to the other gateway threads. */
+/**
+ * The interval at which a token in use is broadcast to the other gateway threads, so that they
+ * extend its lifetime in their own caches too.
+ */
 const SHARE_MS = 60_000;
 const SALT_BYTES = 16;
 const HEAD_BYTES = 32;

@@ -2,9 +2,11 @@
  * A position in the change feed, and its text form for clients. The text names the cluster, because
  * the same revision means different changes in another cluster.
  *
- * A snapshot sends a `reset` event and then all keys as of one revision. In the forms below, `n`
- * counts from 0. `run` is a random id that keeps the event ids of a snapshot or replay distinct
- * from earlier ones. `sent` and `next` are the fields of `Snapshot`.
+ * A snapshot sends a `reset` event and then all keys as of one revision.
+ *
+ * The text forms are listed below. `n` numbers the changes of a revision, from 0. `run` is a random
+ * id that keeps the event ids of a snapshot or replay distinct from earlier ones. `sent` and `next`
+ * are the fields of `Snapshot`.
  *
  *   <revision>                                after a revision, in whichever cluster is asked
  *   <cluster>:<revision>                      after a revision
@@ -73,10 +75,15 @@ export function cursorText(cluster: string, { revision, taken, snapshot }: Curso
   if (snapshot !== undefined) {
     return `${cluster}:${revision}:${snapshot.run}.${snapshot.sent}.${snapshot.next}`;
   }
+  // Within a revision, the text names the last change read. For example, `{ revision: 7, taken: 2
+  // }` has read changes 0 and 1 of revision 8, and becomes `<cluster>:8:1`.
   return taken === 0 ? `${cluster}:${revision}` : `${cluster}:${revision + 1}:${taken - 1}`;
 }
 
-/** The id of a change is a valid cursor. The id of a snapshot's event is not. */
+/**
+ * Whether `text` has one of the forms of a cursor. The id of a change event has such a form, but
+ * the id of a snapshot's event does not.
+ */
 export function isCursor(text: string): boolean {
   return TEXT.test(text);
 }

@@ -11,9 +11,12 @@ export function currentRevisionQuery({ namespace, prefix }: FeedRange): ChangesQ
 }
 
 /**
- * Returns the caller's identity, without credentials, for later checks against the access rules.
- * `isOwner` means that the caller may do everything, and `isKnown` that it has authenticated as a
- * user. `mapped` is set if the caller gets its roles from its groups, or as a guest.
+ * Returns the caller's identity, without credentials. A sink stores it as its `owner`, for later
+ * checks against the access rules.
+ *
+ * `isOwner` is unrelated to owning the sink: it means that the caller may do everything in the
+ * store. `isKnown` means that the caller has authenticated as a user. `mapped` is set if the caller
+ * gets its roles from its groups, or as a guest.
  */
 export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
   const { principal, isOwner, isKnown, mapped } = caller;

@@ -2,8 +2,10 @@
  * Reads the changes of a range page by page, for sinks and for `GET /api/v1/changes`. The feed
  * keeps no state: a page ends with the cursor of the next one, which any gateway can continue.
  *
- * The changes of all keys are read, and filtered here. So the id of a change is the same for every
- * range, and the cursor of an idle range moves on with the store.
+ * The feed reads the changes of all keys, and filters them by range itself. The id of a change
+ * contains its position among all changes of its revision, so the id is the same for every range.
+ * Changes outside the range also advance the cursor, so the cursor of an idle range does not fall
+ * behind.
  *
  * Invariants
  *   1. Successive pages have every change of the range once, in order. If one is missing from
@@ -61,8 +63,9 @@ export interface FeedParts {
 }
 
 /**
- * The last revision whose expiries may be reported. Undefined if not known yet. May throw
- * `FailureException`.
+ * Returns the last revision whose expiries may be reported. For example, a demoted store gives
+ * sinks only the expiries that the other region has copied. Returns undefined if the limit is not
+ * known yet, and all expiries are then withheld. May throw `FailureException`.
  */
 export type ExpiryLimit = (state: MirrorState) => Promise<number | undefined>;
 
@@ -88,7 +91,10 @@ export class Feed {
   readonly #prefix: Uint8Array;
   readonly #idSuffix: string;
 
-  /** `run` is the suffix that a sink adds to the ids of events. */
+  /**
+   * A sink passes `run` after a reset or in a replay. This random id is appended to the ids of
+   * events, so that they differ from the ids sent earlier.
+   */
   constructor(parts: FeedParts, range: FeedRange, refusal: Refusal, run?: string) {
     this.#idSuffix = run === undefined ? '' : `-${run}`;
     this.checkAccess = refusal;
@@ -156,6 +162,8 @@ export class Feed {
     if (withheld === undefined) return page;
     const end = (revisionOf(withheld) - 1) as Revision;
     const events = page.events.filter((event) => revisionOf(event) <= end);
+    // Return at once if the cursor advances. Otherwise pause first, so that the caller does not
+    // poll in a busy loop.
     if (from.revision < end) return { events, next: cursorAfter(end), isLast: isDemoted };
     await new Promise<void>((resolve) => timers.after(WAIT_MS, resolve));
     return { events, next: from, isLast: isDemoted };

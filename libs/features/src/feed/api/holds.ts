@@ -1,7 +1,7 @@
 /**
- * Reads the holds. A hold is a sink by which a store (the "source") retains history for a standby
- * that copies it. The standby pulls the changes, and so moves the sink's cursor. All functions
- * throw `FailureException`.
+ * Reads the holds. A hold makes a store (the "source") retain the history that a standby has yet to
+ * copy. It is stored as a sink, whose cursor advances as the standby pulls the changes. All
+ * functions throw `FailureException`.
  */
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
@@ -24,7 +24,10 @@ export interface Hold extends Sink {
 
 /** The state of a standby, as of its last request to the source. */
 export interface Contact {
-  /** The lineage of the source. A contact of an earlier lineage no longer counts. */
+  /**
+   * The source's lineage at the time of the request. If the source has started over since, this
+   * contact is ignored.
+   */
   readonly lineage: number;
   /** The feature level of the standby. */
   readonly level: number;

@@ -17,8 +17,8 @@ import { decodeSink, encodeSink, type Sink, sinkId } from './sink.ts';
 import { currentRevisionQuery } from './feed-access.ts';
 
 /**
- * Limits compare-and-set retries. Conflicts are expected, because the gateway that delivers a sink
- * also updates it, up to twice a second.
+ * Limits compare-and-set retries. Conflicts are expected, because the gateway that delivers a
+ * sink's changes also updates the sink's definition, up to twice a second.
  */
 const CONFLICTS_MAX = 10;
 
@@ -91,6 +91,10 @@ export class SinkRequest {
   }
 }
 
+/**
+ * Returns the range that a request selects. Without a namespace and a prefix, the range's namespace
+ * is '', which means all namespaces. A prefix alone refers to the default namespace.
+ */
 export function rangeOf(request: { only_namespace: string; prefix: string }): FeedRange {
   const { only_namespace: namespace, prefix } = request;
   // Called only to validate the prefix.

@@ -25,6 +25,10 @@ export async function warningsOfDefinition(
   }
 }
 
+/**
+ * Returns a warning if one of `definitions` needs a higher feature level than a standby has. The
+ * `NamedContact` describes that standby.
+ */
 export function levelWarning(
   { name, level }: NamedContact,
   definitions: readonly FoundDefinition[],

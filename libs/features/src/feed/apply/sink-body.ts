@@ -15,7 +15,8 @@ export const SINKS_LEVEL = 11;
 export const SINK_CLAIM_MS = 5_000;
 /**
  * The history that a sink has yet to deliver is retained while its lag is within both limits. These
- * values must never change.
+ * values must never change: the state machine uses them, so storages of different releases would
+ * otherwise retain different history.
  */
 export const HOLD_MAX = { ageMs: 86_400_000, revisions: 10_000_000 } as const;
 
@@ -50,8 +51,8 @@ export function invalidSink({ namespace }: DefinitionId, body: Uint8Array): stri
 }
 
 /**
- * Returns the body with the sink paused. A restored store must not write to the original store's
- * receivers until an operator resumes the sink.
+ * Returns the body with the mode `restored`, which pauses the sink. A restored store must not write
+ * to the original store's receivers until an operator resumes the sink.
  */
 export function restoredSink(body: Uint8Array): Uint8Array {
   return encodeSinkBody({ ...decodeSinkBody(body), mode: 'restored' });

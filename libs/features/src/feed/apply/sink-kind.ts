@@ -31,6 +31,8 @@ export const sinkKind: DefinitionKind = {
     remedies: {},
   },
   mirror: {
+    // Mirrors copy all sinks except holds. A hold is a sink that only retains history until a
+    // standby has copied it.
     isCopied: ({ name }) => !isHoldName(name),
     // A demoted store (a former primary) refuses writes, but must still store cursors. Otherwise a
     // sink would send its last changes again and again.
@@ -59,7 +61,7 @@ function settingsOf(body: Uint8Array): Readonly<Record<string, unknown>> {
 }
 
 function pauseWarnings(sinks: readonly DefinitionId[]): readonly string[] {
-  // A sink that only retains history for a standby has no receiver.
+  // Leave out the holds, which only retain history for a standby and have no receiver.
   const names = sinks.map(({ name }) => name).filter((name) => !isHoldName(name));
   if (names.length === 0) return [];
   return [

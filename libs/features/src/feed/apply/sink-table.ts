@@ -1,9 +1,12 @@
 /**
- * The cursors of all sinks, read from their definitions.
+ * The cursors of all sinks, read from their definitions. A cursor is the revision up to which a
+ * sink has delivered all changes.
  *
- * Invariant: a cursor keeps history from being compacted while its lag is within `HOLD_MAX`. A
- * standby's sink has no age limit: a primary that was down for days must still have the writes that
- * were not copied.
+ * Invariant: the history after a cursor is not compacted while the sink's lag is within both limits
+ * of `HOLD_MAX`, an age and a number of revisions.
+ *
+ * A standby uses a sink to retain the history that it has yet to copy. The age limit does not apply
+ * to that sink: a primary that was down for days must still have the writes that were not copied.
  */
 import { type Keyspace, MIRRORS_LEVEL } from '@kvstore/state-machine';
 import type { LogTimeMs, Revision } from '@kvstore/std';

@@ -90,6 +90,8 @@ async function pageOf(
     // the limit is 0, so that search only moves the cursor.
     needsMore = !room.isFull || lastResult.resumesOutside;
   } while (needsMore && resumeAt !== undefined && !run.isNearDeadline);
+  // If the deadline ended the search, the cursor may still be outside the prefix. Only a caller who
+  // may read the whole index can be given that cursor.
   const wouldRevealKey =
     lastResult.resumesOutside &&
     (await checkIndexKeyAccess(context, namespace, lastResult.spec)) !== undefined;

@@ -18,8 +18,9 @@ export class IndexPage {
   readonly next_cursor: string | undefined;
   readonly revision: number;
   readonly #source: Source;
-  /** The entries before the prefix is applied, in the order of the parts. */
+  /** The entries of all `parts`, in order, before they are filtered by the request's prefix. */
   readonly #unfiltered: readonly Draft<Entry>[];
+  /** The stored form of each entry of `#unfiltered`, at the same position. Built on first use. */
   #stored: RangeResult['entries'] | undefined;
   #terms: TermReader | undefined;
 
@@ -46,6 +47,8 @@ export class IndexPage {
     const stored = this.#stored[this.#unfiltered.findIndex((entry) => entry.key === key)];
     const terms = stored?.record && this.#terms.termsOf(stored.record);
     const range = this.#terms.rangeOf(query);
+    // A key can have several terms, as in an index on array elements. Take the first term that the
+    // query reaches. If `terms` or `range` is a string, it is an error message.
     const term =
       Array.isArray(terms) &&
       typeof range !== 'string' &&

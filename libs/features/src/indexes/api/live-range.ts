@@ -19,7 +19,7 @@ import { askIndex, checkValues, indexName } from './index-lookup.ts';
 const CACHED_INDEXES_MAX = 64;
 
 export function liveQueryResolver(): LiveQueryResolver {
-  /** Lets the watches of an index share its definition and its scanner. */
+  /** Lets all watches of an index share one decoded definition and one `TermReader`. */
   const cache = new Map<string, ReadyIndex>();
   const indexOf = (build: IndexBuild): ReadyIndex => {
     const id = `${build.namespace} ${build.name} ${build.readyAt} ${Buffer.from(build.body).toString('base64')}`;
@@ -51,6 +51,9 @@ export function liveQueryResolver(): LiveQueryResolver {
     const index = indexOf({ namespace, name, body: encodeIndexSpec(spec), readyAt });
     const terms = index.reader.rangeOf(query);
     assert(typeof terms !== 'string', 'a storage has accepted a query that does not fit its index');
+    // If the index's prefix starts with the requested prefix, it is enough to watch the index's
+    // narrower prefix. For example, a request for `app/` on an index of `app/users/` watches
+    // `app/users/`.
     const coversIndex = sharesPrefix(index.prefix, prefix, prefix.length);
     return {
       kind: 'prefix',

@@ -1,7 +1,8 @@
 /**
  * Extracts the values of an `each:` field, which indexes every element of an array. The field's
  * path is a JSON pointer to the array, optionally followed by a `*` segment and a pointer into each
- * element.
+ * element. For example, the segments `items`, `*` and `id` select the `id` of every element of the
+ * array `items`.
  */
 import { JsonScanner } from '@kvstore/state-machine';
 
@@ -28,8 +29,9 @@ export class ArrayElements {
   }
 
   /**
-   * Views of the JSON of each value in a well-formed array. Returns the reason as a string if the
-   * array cannot be indexed.
+   * Returns the JSON of the selected value in each element, as views into `array`, which must be
+   * well-formed JSON. Elements that lack the value are skipped. If the array cannot be indexed,
+   * returns the reason as a string.
    */
   valuesOf(array: Uint8Array): Uint8Array[] | string {
     const scanner = this.#scanner;

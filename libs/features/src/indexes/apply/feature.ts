@@ -1,6 +1,7 @@
 /**
  * The indexes feature of the state machine: builds indexes, keeps their rows in sync with the keys,
- * and answers index queries.
+ * and answers index queries. In the names of the hooks, "derived" refers to the data that a feature
+ * derives from a key: here, its index rows.
  */
 import type { ApplyFeature } from '@kvstore/state-machine';
 import { indexKind } from './index-kind.ts';
@@ -30,8 +31,9 @@ export const indexes: ApplyFeature = {
       },
       flush: () => table.flush(),
       hasWork: () => table.hasWork,
-      // When a standby is promoted, its unfinished builds are marked as indexes that were already
-      // ready in the former primary.
+      // A standby may be promoted while it is still building indexes that were already ready in the
+      // former primary. These builds are marked as "inherited", so that a copied key that violates
+      // the index does not fail the build.
       promoted: () => table.inheritBuilds(),
       refuseValues: (changes, namesOperations) =>
         keyspace.work.runInterruptibly(() => refusedByIndex(keyspace, changes, namesOperations)),

@@ -27,7 +27,11 @@ export function indexId(namespace: string, name: string): DefinitionId {
   return { kind: INDEX_KIND, namespace, name };
 }
 
-/** Parses `/mail`, `number:/age`, `tag:team` or `each:nocase:/mails`. Returns undefined for an unknown type. */
+/**
+ * Parses a field such as `/mail`, `number:/age`, `tag:team` or `each:nocase:/mails`. The option
+ * `each:` indexes every element of an array, and `nocase:` ignores case. Returns undefined for an
+ * unknown type.
+ */
 export function parseField(text: string): IndexField | undefined {
   const options = OPTIONS.exec(text)?.[0] ?? '';
   const field = parsePlainField(text.slice(options.length));

@@ -27,16 +27,19 @@ export function refusedByIndex(
   writes: KeyChanges,
   namesOperations: boolean,
 ): Rejected | undefined {
+  // The terms that the writes checked so far have in unique indexes.
   const claims = new Set<string>();
   const written = new WrittenKeys(writes);
   for (const [position, write] of writes.entries()) {
     // Skip deletes, and operations that write nothing.
     if (write?.content === undefined) continue;
     const where = namesOperations ? `operation ${position}: ` : '';
-    // `write.at` is the key before the write. For each index that covers the key, `indexed.row` is
-    // its current index row, and `row` is the one after the write.
+    // `write.at` is the key's state before the write. The loop visits each index that covers the
+    // key. `indexed.row` is the key's current row in that index.
     for (const indexed of indexedOf(write.at)) {
       const { index } = indexed;
+      // The key's row after the write. Undefined if the new value has no term. A string is the
+      // reason why the value cannot be indexed.
       const row = indexed.nextRowOrProblem(write.content);
       if (typeof row === 'string') {
         const detail = `${where}the index ${index.name} covers this key, and ${row}`;
@@ -84,8 +87,11 @@ export function termText(term: Uint8Array): string {
 }
 
 /**
- * Finds a key that has the term and is not among the writes. If such a key has expired,
- * `loadForWrite` removes it, at a revision of its own, and it does not count.
+ * Finds a key that has the term and is not among the writes. An expired key does not count:
+ * `loadForWrite` removes that key, in a separate revision.
+ *
+ * Up to `written.count` of the keys with the term may be among the writes, so the lookup asks for
+ * one key more.
  */
 export function holderOf(
   keyspace: Keyspace,

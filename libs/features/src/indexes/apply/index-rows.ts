@@ -4,8 +4,9 @@
  * reads at a revision, compaction, snapshots and replica comparison work as for any other key. Rows
  * do not appear in the change feed, and are not counted as keys.
  *
- * A write needs the key's old terms to remove their rows. For a large value, a "reverse row" stores
- * those terms. A small value has none, because rescanning it is faster.
+ * A write needs the key's old terms to remove their rows. If the key's value is small, the terms
+ * are extracted from the old value again, which is faster than storing them. If the value is large,
+ * a "reverse row" maps the key to its terms.
  *
  * The table shows stored key → stored value, and `·` means "followed by".
  *
@@ -41,7 +42,7 @@ import {
 } from '@kvstore/std';
 import { reverseWork, rowsWork } from './row-prices.ts';
 
-/** Describes how one key is stored in one index: a row for each term, and possibly a reverse row. */
+/** All the rows that one key has in one index: a row for each term, and possibly a reverse row. */
 export interface Row {
   /** At least one, distinct and ascending. Each is stored as a row. */
   readonly terms: readonly Uint8Array[];
@@ -91,7 +92,10 @@ export class IndexRows {
     this.#work = work;
   }
 
-  /** Replaces a key's rows, writing only the differences. */
+  /**
+   * Replaces a key's rows, writing only the differences. `before` is undefined if the key was not
+   * in the index, and `after` is undefined if it is no longer in the index.
+   */
   replace(rowNamespace: string, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
     const removed = termsOnlyIn(before, after);
     const added = termsOnlyIn(after, before);

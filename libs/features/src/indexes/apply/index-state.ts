@@ -39,8 +39,8 @@ export interface IndexState {
   readonly id: number;
   phase: (typeof PHASES)[number];
   /**
-   * True if the index was ready in the former primary, but this store, its standby, was still
-   * building the index when it was promoted.
+   * True if this store was promoted from standby to primary while it was still building the index.
+   * The index was already ready in the former primary, so users rely on it.
    */
   isInherited?: boolean;
   /** Number of keys that have a row. */

@@ -3,8 +3,9 @@
  * without commands, and the leader adds such entries at its own pace while work is left. So no
  * process has to drive a build, and a build resumes after any crash.
  *
- * Invariant: a step that writes rows takes a revision of its own. Rows at an earlier revision would change
- * what replicas have already compared (`state-sum.ts`).
+ * Invariant: a step that writes rows takes a revision of its own. Replicas compare checksums of
+ * their data up to a revision (`state-sum.ts`), so rows must never be added to a revision that
+ * already exists.
  */
 import {
   decodeRecord,
@@ -26,7 +27,10 @@ import { rowFor } from './indexed-key.ts';
  * duplicates of each term. The limits must never change: all replicas have to take the same steps.
  */
 const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
-/** A record counts as one extra key per this many bytes, because it has to be scanned. */
+/**
+ * A large record takes longer to scan, so it counts against `StepMax` as one extra key per this
+ * many bytes.
+ */
 const BYTES_PER_KEY = 1_024;
 const NOTHING = new Uint8Array(0);
 
@@ -35,9 +39,12 @@ type BuildFailure = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 interface Page {
   readonly rows: { readonly key: Uint8Array; readonly row: Row }[];
   readonly expired: Uint8Array[];
-  /** The leased keys, each with the work that its index rows will add when its lease ends. */
+  /**
+   * The leased keys. `work` is the cost of removing the key when its lease ends, including the
+   * key's rows in this index.
+   */
   readonly leased: { readonly key: Uint8Array; readonly lease: number; readonly work: number }[];
-  /** Number of live keys without a term. */
+  /** The number of live keys that get no row, for example because their value lacks an indexed field. */
   leftOut: number;
   /** The first value that cannot be indexed. */
   unreadable: BuildFailure | undefined;
@@ -69,10 +76,11 @@ export function stepIndexes(keyspace: Keyspace): void {
 }
 
 /**
- * Whether the index was copied from a source region, where it was already ready. A standby's keys
- * may violate such an index temporarily, for example with duplicates in a unique index. That
- * happens during a resync, or while the copied keys are older than the copied definition. Such a
- * violation must not fail the build.
+ * Whether the index was copied from a source region, where its build had already succeeded.
+ * `isInherited` marks such an index that was still being built here when this standby was promoted.
+ * A standby's keys may violate such an index temporarily, for example with duplicates in a unique
+ * index. That happens during a resync, or while the copied keys are older than the copied
+ * definition. Such a violation must not fail the build.
  */
 function isMirroredIndex(keyspace: Keyspace, { state }: Index): boolean {
   return keyspace.features.isStandby() || state.isInherited === true;

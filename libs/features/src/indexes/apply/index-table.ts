@@ -3,15 +3,19 @@
  * every key that it writes or removes, so no writer can miss an index. The table rejects nothing,
  * because `index-refusals.ts` has checked the write.
  *
- * `index.rows` is the namespace that stores an index's rows. `state.rows` counts the keys that have
- * rows, and `state.leftOut` those that have none. `state.key` is the cursor of a build.
+ * Fields of an `Index`:
+ *   - `rows` is the name of the namespace that stores the index's rows.
+ *   - `state.rows` counts the keys that have rows, and `state.leftOut` the keys that have none.
+ *   - `state.key` is the cursor of a build, which indexes the existing keys in order.
  *
  * Invariants
- *   1. An index maintains the keys with its prefix: all of them when ready, those below its cursor while
- *      building, none when failed. Such a key has a row for each term of its newest version, and no other.
+ *   1. A ready index maintains all keys with its prefix. A building index maintains only those
+ *      below its cursor, and a failed index none. A maintained key has exactly one row for each
+ *      term (the encoded field values) of its newest version.
  *   2. Rows are written at the revision of their key's change, or of a build step
  *      (`index-steps.ts`).
- *   3. An id is never used again. So the rows of a dropped index can be removed while a new one is built.
+ *   3. An index id is never used again. So the rows of a dropped index can be removed while a new
+ *      index of the same name is built.
  *   4. Between log entries, the stored state equals the state in memory.
  */
 import {
@@ -91,7 +95,10 @@ export class IndexTable {
     return this.#building.size + this.#dropped.size > 0;
   }
 
-  /** The oldest build, which is the same on every replica. */
+  /**
+   * The unfinished build with the lowest id, which is the oldest. Choosing by id makes every
+   * replica pick the same build.
+   */
   get nextToBuild(): Index | undefined {
     return [...this.#building].toSorted((a, b) => a.state.id - b.state.id)[0];
   }
@@ -166,7 +173,10 @@ export class IndexTable {
     }
   }
 
-  /** Records that the rows before `next` are removed, or all rows if `next` is undefined. */
+  /**
+   * Records the progress of removing a dropped index's rows: the rows before `next` are gone.
+   * `next` is empty if the removal is just beginning, and undefined if it is complete.
+   */
   recordDropProgress(id: number, next: Uint8Array | undefined): void {
     if (next === undefined) {
       this.#dropped.delete(id);

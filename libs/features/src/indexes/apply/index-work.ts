@@ -43,15 +43,20 @@ export function removalWork(loadedKey: LoadedKey, content: Indexable | undefined
 }
 
 /**
- * The work of finding the terms of a stored value. Each index rescans a small value. A large one
- * has its terms stored in a "reverse row". `valueLength` is undefined if the key does not exist.
+ * The work of finding the terms of a stored value. A small value is scanned again by each index. A
+ * large value needs no scan, because its terms are stored in a "reverse row", which maps the key to
+ * its terms. `valueLength` is undefined if the key does not exist.
  */
 export function lookupWork(valueLength: number | undefined): number {
   if (valueLength === undefined) return 0;
   return LOOKUP_WORK + (needsReverse(valueLength) ? 0 : scanWork(valueLength));
 }
 
-/** The work of `IndexRows.replace`, including the work of finding the terms. */
+/**
+ * The work of `IndexRows.replace`, including the work of finding the terms. `rows` is the name of
+ * the namespace that stores the index's rows. `before` and `after` hold the terms of the key's old
+ * and new value.
+ */
 export function replacementWork(rows: string, key: Uint8Array, before?: Row, after?: Row): number {
   const hasReverse = before?.hasReverse === true || after?.hasReverse === true;
   return (

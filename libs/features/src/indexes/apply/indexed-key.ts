@@ -19,8 +19,9 @@ export interface LookedUpKey {
   readonly work: WorkMeter;
   readonly key: Uint8Array;
   /**
-   * A copy of the record, or undefined if the key does not exist. A 'large' record is not copied,
-   * because its terms are stored in a "reverse row" (key → terms).
+   * A copy of the key's record, from which its terms can be computed, or undefined if the key does
+   * not exist. For a large value, this is 'large' instead of a copy: the index stores the terms of
+   * such a key in a "reverse row" (key → terms).
    */
   readonly record: Uint8Array | 'large' | undefined;
 }
@@ -52,7 +53,10 @@ export class IndexedKey {
     return this.#row;
   }
 
-  /** The key is maintained and has a value, but no term. */
+  /**
+   * Whether the index leaves the key out because its value yields no term. False if the key does
+   * not exist, or `isMaintained` is false.
+   */
   get isLeftOut(): boolean {
     return this.isMaintained && this.#lookup.record !== undefined && this.row === undefined;
   }

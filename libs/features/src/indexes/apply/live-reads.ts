@@ -1,9 +1,13 @@
 /**
- * Runs the storage queries behind live queries, which watch the keys that match an index query. A
- * term is an encoded field value, and `slice` is the work budget of one page. An index can be
- * deleted and built again, so a query names one build. A result begins with the byte 1, or is just
- * the byte 0 if that build no longer exists. The result formats are in the state machine's
- * `formats/live-query.ts`.
+ * Runs the storage queries behind live queries. A live query watches the keys that match a query on
+ * an index.
+ *
+ * An index can be deleted and built again under the same name, so each query names the build that
+ * it expects. If that build no longer exists, the result is just the byte 0. Otherwise the result
+ * begins with the byte 1. The result formats are in the state machine's `formats/live-query.ts`.
+ *
+ * In this file, a term is the encoded value of the indexed fields, and `slice` is the work budget
+ * of one page.
  */
 import {
   decodeRecord,
@@ -29,12 +33,17 @@ import type { IndexTable } from './index-table.ts';
 import { readSteps } from './match-walk.ts';
 
 /**
- * The first changes are tested directly, by reading the key's old and new value. After this many,
- * it is cheaper to list the candidate keys from the index rows once, and skip all other keys.
+ * `changeFilter` tests this many changes directly, by reading the key's old and new value. For
+ * further changes, it is cheaper to list the keys that can match from the index rows once, and to
+ * skip all other keys.
  */
 const DIRECT_CHANGES = 8;
 const CANDIDATE_ROWS_MAX = 512;
 
+/**
+ * Writes a page of the changes whose key had a term in the range `query.terms` before or after the
+ * change.
+ */
 export function runIndexChanges(
   store: OrderedStore,
   table: IndexTable,
@@ -54,6 +63,7 @@ export function runIndexChanges(
   );
 }
 
+/** Writes the terms of each key version in `query.versions`, for as many versions as fit in one page. */
 export function runIndexTerms(
   store: OrderedStore,
   table: IndexTable,

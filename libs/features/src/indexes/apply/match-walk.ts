@@ -5,8 +5,8 @@
  * Invariants
  *   1. Only live keys with the prefix of the query are visited. The values of other keys are not read.
  *   2. A key with several rows within the bounds is visited at the first of them, in the direction
- *      of the query. That row depends only on the value, so the key appears once however the result
- *      is paged.
+ *      of the query. The key's value determines that row, so the key appears once however the
+ *      result is paged.
  */
 import {
   decodeRecord,
@@ -28,6 +28,7 @@ import type { Index } from './index-state.ts';
 export interface Selection {
   /** The bounds of the whole query, not just this page. */
   readonly bounds: RowBounds;
+  /** The position among the index rows at which this page continues. Undefined for the first page. */
   readonly resumeAt: Uint8Array | undefined;
   readonly prefix: Uint8Array;
   /** Whether a key can have several rows within the bounds. */
@@ -116,12 +117,15 @@ function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {
   if (resumeAt === undefined) return bounds;
   const { from, to, reverse } = bounds;
   if (!reverse) return compareBytes(resumeAt, from) > 0 ? { ...bounds, from: resumeAt } : bounds;
-  // Without an upper bound, ignore a `resumeAt` that starts with 0xff. That range holds no rows to
-  // visit, only the index's key-to-term mappings (called "reverse rows", unrelated to `reverse`).
+  // A descending query continues below `resumeAt`, which becomes the upper bound if that narrows
+  // the range. Without `to`, the range ends where row keys begin with 0xff, so a `resumeAt` from
+  // there on is ignored. The 0xff range holds the index's key-to-term mappings (called "reverse
+  // rows", unrelated to `reverse`), which must not be visited.
   const isBefore = to === undefined ? resumeAt[0] !== 0xff : compareBytes(resumeAt, to) < 0;
   return isBefore ? { ...bounds, to: resumeAt } : bounds;
 }
 
+/** Returns the stored record that `key` had at revision `at`. */
 function recordAt(store: OrderedStore, namespace: string, key: Uint8Array, at: Revision) {
   const probe = newestVersionKey(namespace, key);
   setRevision(probe, at);

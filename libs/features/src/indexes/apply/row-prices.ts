@@ -1,6 +1,9 @@
 /**
- * The cost of index terms and rows, in the work units of the state machine's `work/prices.ts`.
- * Changing a cost requires a new feature level.
+ * The cost of maintaining an index, in the work units (roughly bytes of memory) of the state
+ * machine's `work/prices.ts`. A term is the encoded form of a value's indexed fields. The index
+ * stores one row for each term of a key.
+ *
+ * These costs decide the outcomes of commands, so changing a cost requires a new feature level.
  */
 import { pairWork } from '@kvstore/state-machine';
 
@@ -13,7 +16,10 @@ export function termsWork(terms: readonly Uint8Array[] = []): number {
   return terms.length * TERM_WORK + lengthOf(terms);
 }
 
-/** The work of adding or removing the rows of a key for these terms. `rowNamespace` is their namespace. */
+/**
+ * The work of adding or removing the rows of a key for these terms. `rowNamespace` is the reserved
+ * namespace that stores the index's rows.
+ */
 export function rowsWork(
   rowNamespace: string,
   key: Uint8Array,

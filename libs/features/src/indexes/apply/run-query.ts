@@ -58,8 +58,10 @@ export function runIndexQuery(
     const nextMatch = writeMatches(walk, query, writer);
     const nextRow = nextMatch ?? walk.rows.nextRowKey;
     writer.bytes16(resumePosition(nextRow, query.reverse));
-    // If the work budget ran out before another match, the next row may belong to a key outside the
-    // prefix. The result reports that, because the caller may not be allowed to see that key.
+    // The next page resumes at a match, unless the work budget (`slice`) ran out before one was
+    // found. It then resumes at a row whose key may be outside the query's prefix. The result flags
+    // that case, because the resume position contains the key, which the caller may not be allowed
+    // to see.
     const resumesOutside = nextRow !== nextMatch;
     if (isPartial) writer.u8(resumesOutside ? 1 : 0);
   } finally {

@@ -13,7 +13,8 @@
  *   positive number  03, then the magnitude
  *
  * For its magnitude, a number is written as 0.d1d2… × 10^e, where neither the first nor the last
- * digit is 0. The magnitude is e + 0x808080 as a u24, then the digits in ASCII, then 01.
+ * digit is 0: 120 is 0.12 × 10^3, and 0.05 is 0.5 × 10^-1. The magnitude is e + 0x808080 as a u24,
+ * then the digits in ASCII, then 01.
  *
  * Numbers never become floating point: `1`, `1.0` and `10e-1` have one term, and 2^53 + 1 has its
  * own. A field with the option `nocase:` is case-folded first. A field with the option `each:` is
@@ -150,6 +151,10 @@ export class TermReader {
     return term.finishCopy();
   }
 
+  /**
+   * Locates the indexed fields in the value, and leaves their offsets in the scanner's `starts` and
+   * `ends`. Returns why the value cannot be read, or undefined on success.
+   */
   #scan({ value, contentEncoding, chunks }: Indexable): string | undefined {
     if (this.#scanner === undefined) return undefined;
     if (chunks !== undefined) return 'is larger than 320 KiB';

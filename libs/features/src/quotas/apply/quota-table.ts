@@ -119,7 +119,10 @@ export class QuotaTable {
     if (next === undefined) this.#counting.delete(namespace);
   }
 
-  /** Adds the growth of one key to the usage, unless counting has yet to reach that key. */
+  /**
+   * Adds the change of one key to the usage, unless counting has yet to reach that key. `keys` and
+   * `bytes` are differences, and may be negative.
+   */
   recordKeyChange(namespace: string, versionKey: Uint8Array, keys: number, bytes: number): void {
     const entry = this.#entries.get(namespace);
     if (entry === undefined) return;
@@ -130,8 +133,8 @@ export class QuotaTable {
   }
 
   /**
-   * `bytes` is the change in what unfinished uploads are charged. An upload is charged its size,
-   * less that of the value it replaces.
+   * Adds `bytes`, which may be negative, to the usage of unfinished uploads. Each upload counts
+   * with its size minus the size of the value that it replaces (`chargeOf`).
    */
   addUploadBytes(namespace: string, bytes: number): void {
     const entry = this.#entries.get(namespace);

@@ -3,7 +3,8 @@
  * own, which exists only while the namespace has a quota.
  *
  * In the formats, `·` separates consecutive fields, and `[…]` is present only if the flag before it
- * is 1. `u16+cursor` is the cursor preceded by its length.
+ * is 1. While the namespace's existing keys are being counted, the cursor is the next key to count.
+ * `u16+cursor` is that key preceded by its length.
  *
  *   limits  for keys, then for bytes: u8 is limited · [u64 limit]
  *   usage   u64 keys · u64 bytes · u64 bytes of uploads · u8 is counting · [u16+cursor]
@@ -99,7 +100,7 @@ export function usedPercent({ limits, keys, bytes, uploadBytes }: Quota): number
 export function decodeUsage(stored: Uint8Array): QuotaUsage {
   const reader = new ByteReader(stored);
   const counts = { keys: reader.u64(), bytes: reader.u64(), uploadBytes: reader.u64() };
-  // Copy the cursor, because the stored bytes are a view.
+  // Copy the cursor, because `bytes16` returns a view into the buffer of `stored`.
   const cursor = reader.flag() ? new Uint8Array(reader.bytes16()) : undefined;
   reader.end();
   return { ...counts, cursor };

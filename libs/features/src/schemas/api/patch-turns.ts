@@ -16,8 +16,9 @@ import { until } from './validator.ts';
 const WAITING_MAX = 1_000;
 /**
  * A turn is one patch, with its retries. After `TURNS_IN_A_ROW` consecutive turns on one key, a
- * gateway pauses for `PAUSE_TURNS` times the duration of the latest attempt. Otherwise the gateway
- * nearest to the leader would win every conflict.
+ * gateway pauses for `PAUSE_TURNS` times the duration of the latest attempt. The pause lets other
+ * gateways patch the key. Without it, the gateway nearest to the leader would win every conflict,
+ * because its attempts finish first.
  */
 const TURNS_IN_A_ROW = 16;
 const PAUSE_TURNS = 4;

@@ -22,7 +22,7 @@ import {
   type SchemaVersion,
 } from './stored-schema.ts';
 
-/** The number is limited because each write is compared with the prefix of every schema. */
+/** The number of schemas is limited because each write is compared with the prefix of every schema. */
 const SCHEMAS_PER_NAMESPACE_MAX = 100;
 const PREFIX_BYTES_MAX = 255;
 /** The longest text of a schema, including white space. */
@@ -76,6 +76,9 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
       return { schema: { ...documentOf(id, newest, versions), warnings } };
     }
     const body = encodeVersions([next, ...versions.filter((each) => each.version < next.version)]);
+    // One definition holds all kept versions of the schema, newest first. Write it only if it is
+    // unchanged since the read above, and otherwise retry. `found.version` is the version of that
+    // definition, not of the schema.
     const done = await definitionsOf(context).set(
       id,
       body,
@@ -98,6 +101,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
 export const get: Handler<'SchemaGet'> = async (request, context) => {
   const id = idOf(request);
   const versions = await storedVersions(id, context);
+  // Version 0 asks for the newest version, which comes first.
   const wanted = versions.find(
     ({ version }) => request.version === 0 || version === request.version,
   );
@@ -172,8 +176,9 @@ async function warningsOfChange(
   const warnings: string[] = [];
   const hadRule = before !== undefined && before.compatibility !== 'none';
   if (hadRule && next.compatibility === 'none') warnings.push(NONE_PERSISTS_WARNING);
-  // Release 0.2.0 enforces only dialect 1 of the schema language. A held cursor means that a
-  // standby follows this store, and it may run that release.
+  // Release 0.2.0 enforces only dialect 1 of the schema language. So warn about a newer dialect if
+  // a standby follows this store, because the standby may run that release. `heldCursor` returns
+  // undefined if there is no standby.
   const raisesDialect = next.dialect > 1 && (before?.dialect ?? 1) === 1;
   if (raisesDialect && (await heldCursor(gateway.client)) !== undefined) {
     warnings.push(OLD_STANDBY_WARNING);

@@ -26,8 +26,8 @@ import { COMPRESSED, TOO_LARGE, type Violation, violationOf } from './violation.
 
 const VIOLATIONS_MAX = 1_000;
 /**
- * No validation starts after this share of the timeout, so the last one still has its full time
- * limit of one second.
+ * The share of the request's remaining time in which validations may start. The rest is a reserve,
+ * so that the last validation still has its full time limit of one second.
  */
 const CHECKING_SHARE = 0.5;
 
@@ -77,8 +77,8 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const verdictOf = async ({ chunks, contentEncoding, value }: ValueRecord): Promise<Verdict> => {
     if (chunks !== undefined) return TOO_LARGE;
     if (contentEncoding !== undefined) return COMPRESSED;
-    // Validate on the slow thread, so that writes are not delayed. `flow` identifies a sender, and
-    // this job names none.
+    // Use the validator's thread for slow jobs, so that the validation of writes is not delayed.
+    // `flow` normally identifies the sender of a write, and is left empty here.
     return validator.validateOnSlowThread({ schema, value, endMs, flow: '' });
   };
   const violations: Violation[] = [];
@@ -104,6 +104,7 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
   return { checked, violations, revision, warnings };
 };
 
+/** Validates one value as a put would, and requires the same permissions, but writes nothing. */
 export const validate: Handler<'SchemaValidate'> = async (request, context) => {
   const { client, principal, timeoutMs } = context;
   const time = new TimeLeft(timeoutMs);

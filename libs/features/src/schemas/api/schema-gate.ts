@@ -24,8 +24,8 @@ export class SchemaGate implements WriteGate {
   }
 
   /**
-   * Validates and resends a write that was refused for outdated schemas. Returns undefined for any
-   * other result.
+   * Validates and resends a write that the cluster refused because it was not validated against the
+   * namespace's current schemas. Returns undefined for any other `result`.
    */
   retry(
     request: WriteRequest,

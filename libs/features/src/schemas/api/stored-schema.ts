@@ -1,14 +1,19 @@
 /**
- * The stored form of a schema. The definition's name is the key prefix. Its body is a JSON list of
- * up to ten versions, newest first. A dialect is a revision of the validation rules (`Dialect` in
- * `task.ts`).
+ * The stored form of a schema: a definition whose name is the key prefix. The body is a JSON list
+ * of up to ten versions of the schema, newest first.
  *
- * If the newest version uses dialect 2, `dialect` is its first member, where the state machine
- * looks for it (`levelOfSchema`). Older versions are only displayed, and are stored without that
- * member: a standby running release 0.2.0 could not display them otherwise.
+ * Each version has a dialect, which selects the validation rules (`Dialect` in `task.ts`). The
+ * newest version stores its dialect in these JSON properties:
+ *   - Dialect 1: none.
+ *   - Dialect 2: `"dialect":2`.
+ *   - Dialect 3: `"dialect":2` and `"exact":true`. Release 0.3.0 ignores `exact`, and compares
+ *     rounded numbers.
  *
- * Dialect 3 is stored as dialect 2 plus the member `exact`. Release 0.3.0 ignores `exact`, and
- * compares rounded numbers.
+ * `dialect` must be the first property, because the state machine looks only at the first bytes of
+ * the body (`levelOfSchema`).
+ *
+ * Older versions are only displayed, so their dialect is not stored. With a `dialect` property, a
+ * standby running release 0.2.0 could not display them.
  */
 import {
   DEFINITION_BYTES_MAX,
@@ -53,6 +58,7 @@ export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
       compatibility,
       schema: parseExactJson(schema),
     }));
+  // Drop the oldest versions until the body fits in a definition.
   for (; ; stored.pop()) {
     const body = Buffer.from(JSON.stringify(stored));
     if (body.length <= DEFINITION_BYTES_MAX || stored.length === 1) return body;

@@ -3,12 +3,16 @@
  * schemas that it was validated against. A gateway does not watch the schemas: it reads them when
  * the cluster refuses a write with an outdated digest, and then retries the write.
  *
- * A write that fails validation may be the retry of one that succeeded, or the cached schemas may
- * be outdated. To find out, the gateway sends it without a digest. The state machine then returns
- * the stored outcome for its idempotency key, or refuses it and reports the current digest in
- * `actualVersion`. The violation is reported only if that digest equals the cached one.
+ * A write that fails validation is not rejected at once, for two reasons: it may be the retry of a
+ * write that succeeded under earlier schemas, or the cached schemas may be outdated. To find out,
+ * the gateway sends the write without a digest. That is safe, because the state machine does not
+ * apply such a write in a namespace with schemas. For a retry, the state machine returns the
+ * outcome stored under the idempotency key. Otherwise it refuses the write, and reports the current
+ * digest in `actualVersion`. The client gets the violation only if that digest equals the cached
+ * one.
  *
- * Invariant: a write names a digest only if all its values match all the schemas with that digest.
+ * Invariant: a write carries a digest only if its values are valid under the set of schemas that
+ * the digest identifies.
  */
 import {
   Definitions,
@@ -125,6 +129,10 @@ export class ValidatedWrites {
     return this.#validateAndWrite(request, performance.now() + timeoutMs, allowedBy);
   }
 
+  /**
+   * Repeats a write that the cluster refused for an outdated or missing digest. Reloads the schemas
+   * first, unless the cache already has the current ones.
+   */
   async retry(
     request: WriteRequest,
     refusal: StaleSchemas,
@@ -208,8 +216,8 @@ export class ValidatedWrites {
       endMs,
       async () => {
         const result = await attempt();
-        // Retry after a violation: the first read may have overtaken a write that was sent before
-        // this patch.
+        // Try once more after a violation. The first attempt may have read the key before an
+        // earlier write was applied, and so have merged the patch into an outdated value.
         return isFailure(result) && result.code === 'SCHEMA_VIOLATION' ? attempt() : result;
       },
     );
@@ -290,6 +298,8 @@ export class ValidatedWrites {
       const requestWithDigest = digest === NO_SCHEMAS ? request : { ...request, schemas: digest };
       return this.#client.write(requestWithDigest, leftMs, allowedBy);
     }
+    // The value violates a cached schema. Send the write without a digest, as the top of this file
+    // explains.
     const result = await this.#client.write(request, leftMs, allowedBy);
     if (hasStaleSchemas(result)) {
       return result.outcome.actualVersion === digest ? violationFailure(finding) : result;
@@ -361,11 +371,16 @@ function valueWritesOf(request: WriteRequest): readonly ValueWrite[] {
     );
   }
   const { kind } = request;
-  // A small value is uploaded only for a transaction, and validated with that transaction.
+  // A small value is uploaded only as part of a transaction, and is validated with that
+  // transaction. A `bytes` of 0 means that the size is not known in advance.
   if (kind === 'upload-begin' && request.bytes > 0 && isSmall(request.bytes)) return [];
   return kind === 'put' || kind === 'put-upload' || kind === 'upload-begin' ? [request] : [];
 }
 
+/**
+ * Returns what to validate for a put in a transaction. A value that was uploaded beforehand can be
+ * validated only if it is small and the gateway still holds it (`whole`).
+ */
 function putOf(
   put: Extract<ValueWrite, { kind: 'put' }> & { readonly uploaded?: Uploaded },
 ): ValueWrite {

@@ -4,8 +4,10 @@
  * where it gets 1 s and delays only other slow work.
  *
  * Invariants
- *   1. A value blocks the quick thread only once, for at most 30 ms if a CPU core is available.
- *   2. While a flow (one sender) has three unfinished overruns, its values skip the quick thread.
+ *   1. A value blocks the quick thread only once. If a CPU core is available, that takes at most 30
+ *      ms: the limit, plus 5 ms by which the worker's timeout may exceed it.
+ *   2. While three values of a flow (one sender) have overrun and still await the slow thread's
+ *      verdict, the flow's further values go straight to the slow thread.
  *   3. Each queue is bounded, and work whose request has timed out is dropped.
  */
 import { once } from 'node:events';
@@ -16,7 +18,7 @@ import type { Mismatch, SchemaSource, Task, Validated, Vetted, VetTask } from '.
 import type { Stage } from './write-order.ts';
 
 export interface Job {
-  /** Jobs that share this object share one copy of it in a batch. */
+  /** If several jobs of a batch have the same schema object, the schema is sent to the thread only once. */
   readonly schema: SchemaSource;
   readonly value: Uint8Array;
   /** The request's deadline, on the `performance.now()` clock. */
@@ -49,7 +51,10 @@ const TOO_SLOW: Mismatch = {
 };
 
 export class Validator {
-  /** The number of unfinished values per flow that exceeded the quick thread's time limit. */
+  /**
+   * For each flow, the number of values that overran on the quick thread and still await the slow
+   * thread's verdict.
+   */
   readonly #overruns = new Map<string, number>();
   readonly #quick = new ValidationThread(
     QUICK_MS,
@@ -187,9 +192,12 @@ class ValidationThread {
       try {
         const reply = (await this.run(taskOf(batch, this.#limitMs))) as Validated | undefined;
         if (reply === undefined && batch.length > 1) singles = batch.length;
-        // No reply means that the thread ran out of memory, which counts as an overrun only for a
-        // single value. A reply ends at the first overrun. Jobs that get no verdict are queued
-        // again.
+        // No reply means that the thread ran out of memory. If the batch had one value, that value
+        // is the cause, and counts as an overrun. In a larger batch the cause is unknown, so no job
+        // gets a verdict.
+        //
+        // A reply may also lack verdicts, because the thread stops at the first overrun. Jobs
+        // without a verdict are queued again.
         const verdicts = reply ?? (batch.length > 1 ? [] : (['overrun'] as const));
         for (const [at, verdict] of verdicts.entries()) {
           const job = batch[at] as Queued;

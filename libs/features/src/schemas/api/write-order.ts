@@ -12,9 +12,9 @@ import type { WriteRequest } from '@kvstore/state-machine';
 import { crash } from '@kvstore/std';
 
 /**
- * The first stage of a validation, for which the following writes wait. A quick validation yields
- * its result as `now`. A slow one yields `later`, a promise of the result, and its write is set
- * aside.
+ * The result of the first stage of a write's validation. All following writes wait for this stage.
+ * If the validation is quick, it ends within the stage, and `now` is its result. If it is slow,
+ * `later` is a promise of the result, and the write is set aside.
  */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
 

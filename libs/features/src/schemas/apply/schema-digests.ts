@@ -4,9 +4,9 @@
  * state machine keeps only a digest of each namespace's schemas. A write names the digest of the
  * schemas that it was validated with, and is refused unless that digest is current.
  *
- * The check covers all writes of the namespace, not only those under a schema's prefix. Otherwise,
- * after a schema change, an unchecked write could be applied before an earlier write that was
- * refused and is being retried.
+ * The check covers all writes of the namespace, not only those under a schema's prefix. This keeps
+ * writes in order. Suppose that write A is refused after a schema change, and has to be retried. If
+ * a later write B outside the prefix were not checked, B would be applied before A.
  *
  * Invariant: the digests depend only on the stored definitions. A computed digest never equals the
  * reserved values `NO_SCHEMAS` (0) and `EXEMPT` (1).

@@ -31,7 +31,10 @@ export const schemaKind: DefinitionKind = {
   status: undefined,
 };
 
-/** A body is a JSON list of versions. Only the first one is enforced. */
+/**
+ * Returns the schema that is enforced, which is the newest version. A definition's body is a JSON
+ * list of versions, newest first.
+ */
 function enforcedSchema(body: Uint8Array): unknown {
   return (parseExactJson(decodeUtf8(body)) as readonly { readonly schema: unknown }[])[0]?.schema;
 }

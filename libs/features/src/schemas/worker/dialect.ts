@@ -1,5 +1,6 @@
 /**
- * Finds the lowest `Dialect` that can represent a new schema:
+ * A `Dialect` is the version of the rules by which KVStore interprets a stored JSON Schema. This
+ * file finds the lowest dialect that can represent a new schema:
  *   1. Release 0.2.0 can enforce the schema.
  *   2. Only later releases can enforce it.
  *   3. Like 2, and its integers of 2^53 and above must stay exact.

@@ -38,8 +38,8 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
 }
 
 /**
- * Parses a stored schema. Only dialect 3 keeps integers of 2^53 and above exact; earlier dialects
- * round them.
+ * Parses a stored schema. Its dialect is the version of the rules by which it is interpreted. Only
+ * dialect 3 keeps integers of 2^53 and above exact; earlier dialects round them.
  */
 export function parseStored({ schema, dialect }: SchemaSource): Json {
   const json = parseJsonText(schema) as Json;

@@ -3,8 +3,9 @@
  * which keep the JSON text. The validator, ajv, knows only doubles, so it gets a rounded copy
  * (twin) of such a document. Our own schema keywords then look up the original.
  *
- * Invariant: each integer has one representation. If a double prints as that integer, it is a plain
- * number. Otherwise it is an `ExactNumber`.
+ * Invariant: each integer has one representation. An integer that keeps its digits when parsed as a
+ * double and printed again, such as 9007199254740992, is a plain number. Any other integer, such as
+ * 9007199254740993, is an `ExactNumber`.
  */
 import { type ExactNumber, isExactNumber, parseExactJson } from '@kvstore/std';
 import { decimalOf } from './keywords/multiple-of.ts';
@@ -32,8 +33,9 @@ export function rounded<Value>(json: Value): Value {
 }
 
 /**
- * Returns the exact original of the rounded value `json`. A number has no identity to look up, so
- * it is found by its place: the member `name` of `parent`.
+ * Returns the exact original of the rounded value `json`. A number cannot be the key of a
+ * `WeakMap`, so its original is read from the member `name` of the exact twin of `parent`, the
+ * container that holds the number.
  */
 export function unrounded<Value>(
   json: Value,
@@ -69,6 +71,7 @@ function restored(parsed: unknown, written: unknown): unknown {
     const [, digits] = INTEGER.exec(written.rawJSON) ?? [];
     if (digits === undefined || BigInt(digits) === BigInt(comparable(parsed as number)))
       return parsed;
+    // Drop a trailing `.0`, so that the integer has only one representation.
     return digits === written.rawJSON ? written : parseExactJson(digits);
   }
   if (typeof parsed !== 'object' || parsed === null) return parsed;

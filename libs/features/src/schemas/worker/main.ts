@@ -15,7 +15,7 @@ import { vet } from './vet.ts';
 
 /**
  * Each `node:vm` call with a timeout starts a thread, which is costly. So one call validates
- * several values, and starts no further value after this time.
+ * several values: it keeps taking the next value until this much time has passed.
  */
 const SLICE_MS = 5;
 /** The time limit for checking a new schema (`vetWithTimeout`). */
@@ -38,7 +38,10 @@ parentPort?.on('message', (task: Task) => {
 function validate({ limitMs, schemas, values, items }: ValidateTask): Validated {
   const validators = schemas.map(compiledFor);
   const verdicts: Validated[number][] = [];
-  /** The value whose validation was most recently interrupted. */
+  /**
+   * The value whose validation was most recently interrupted: its index in `items` (-1 for none),
+   * the attempts made, and their total CPU time.
+   */
   let interrupted = { at: -1, attempts: 0, cpuMs: 0 };
   while (verdicts.length < items.length) {
     const before = process.threadCpuUsage();
@@ -57,7 +60,10 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
     interrupted.attempts += 1;
     const { user, system } = process.threadCpuUsage(before);
     interrupted.cpuMs += (user + system) / 1_000;
-    // The timeout measures wall time, so a value that got little CPU time is tried again.
+    // The timeout measures wall time, so it can also fire because the thread was waiting for a CPU
+    // core. The value is therefore tried again, until its attempts have used half the limit in CPU
+    // time or no attempt is left. The reply then ends with 'overrun', and the caller queues the
+    // remaining values again.
     if (interrupted.cpuMs >= limitMs / 2 || interrupted.attempts === ATTEMPTS_MAX)
       return [...verdicts, 'overrun'];
   }

@@ -36,12 +36,14 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
     if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
     const dialect = lowestDialect(read.json, next);
     compile(next, dialect);
-    // Only dialect 3 stores large integers exactly. If the previous schema has rounded bounds,
-    // round the new ones too, so that an unchanged bound does not count as stricter.
+    // Only dialect 3 stores integers of 2^53 and above exactly. In a previous schema of a lower
+    // dialect, a bound such as `minimum` may have been stored rounded. Round the new schema too for
+    // the comparison, so that an unchanged bound does not count as stricter.
     const compared =
       dialect === 3 && previous?.dialect !== 3 ? normalize(rounded(read.json), 2) : next;
-    // `loss` describes an incompatibility. `assumed` has warnings about optional properties that
-    // values are assumed not to have.
+    // `loss` says why the schemas are incompatible, if they are. The comparison may assume that
+    // values lack certain optional properties, and `assumed` has a warning for each such
+    // assumption.
     const { loss, assumed } = compareWith(previous, compared);
     if (loss !== undefined) return { kind: 'incompatible', why: loss };
     return { kind: 'accepted', schema, dialect, warnings: warningsOf(next, assumed) };

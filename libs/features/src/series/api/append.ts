@@ -28,13 +28,15 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   }
   const replacing = samples.filter((sample) => !sample.keep_others);
   const keeping = samples.filter((sample) => sample.keep_others);
-  // The retention is also the salt, so repeating an append overwrites the same blocks.
+  // A block's key contains a hash of its samples and of a number, the salt. Here the retention
+  // serves as the salt. So repeating an append with the same samples and retention gives the same
+  // keys, and overwrites the earlier blocks.
   const puts = byHour(replacing).map((hour) => putOf(prefix, hour, retention, retention));
   if (keeping.length > 0) {
     checkDistinct(keeping);
-    // A block's key has a hash of its samples and salt. Samples with `keep_others` add to earlier
-    // ones of the same time, so their block needs a unique salt. Deriving it from the idempotency
-    // key makes a retry produce the same command.
+    // Samples with `keep_others` are stored in addition to earlier ones of the same time. So their
+    // block must not overwrite an equal block, and needs a unique salt. Deriving the salt from the
+    // idempotency key makes a retry produce the same command.
     const salt = uniqueSalt(`${principal} ${request.idempotency_key || randomUUID()}`, true);
     puts.push(...byHour(keeping).map((hour) => putOf(prefix, hour, retention, salt)));
   }

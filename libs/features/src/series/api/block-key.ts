@@ -1,15 +1,17 @@
 /**
  * The keys of a time series: `NAME/@samples/PERIOD.DIGEST`. Each key holds one block of samples.
  *
- * PERIOD names the second, minute or hour that holds all samples of the block, whichever is
- * shortest. For example, `2026-12-27T12:34` is a minute. A dot sorts before a colon, so `…T12.`
- * precedes `…T12:00.`, and keys sort by the start of their period. A read from time T needs only
- * the hour blocks for T's hour, the minute blocks for T's minute, and all blocks from T's second
- * on. So the cost of a read does not depend on how many small appends came before T.
+ * PERIOD is the shortest period (a second, a minute or an hour) that holds all samples of the
+ * block. For example, `2026-12-27T12:34` is a minute. A dot sorts before a colon, so `…T12.`
+ * precedes `…T12:00.`, and keys sort by the start of their period.
+ *
+ * A read from 12:34:56 on needs only the blocks named `…T12.`, the blocks named `…T12:34.`, and all
+ * keys from `…T12:34:56.` on. Every other block ends before that time. So the cost of a read does
+ * not depend on how many small appends came earlier.
  *
  * DIGEST is a hash of the block, so different blocks get different keys. An append therefore need
- * not read which keys exist, and a retry is the same command. A read can also detect a value that
- * was changed.
+ * not look for an unused key, and a retried append writes the same key and value again. The hash
+ * also lets a read detect a value that was changed.
  */
 import { hash } from 'node:crypto';
 import { isoTime } from '@kvstore/api';

@@ -1,6 +1,8 @@
 /**
- * Reads the blocks (encoded batches of samples) of a time series from the store. Each query returns
- * one slice of the blocks. All queries of a scan read at the same revision.
+ * Reads the blocks (encoded batches of samples) of a time series from the store. A block's key
+ * names its period: the second, minute or hour that holds all its samples.
+ *
+ * Each query returns one slice of the blocks. All queries of a scan read at the same revision.
  */
 import { bytesOf, type Scan, decodeKey } from '@kvstore/service';
 import {
@@ -106,7 +108,10 @@ function footprintOf({ items, count }: RangeResult): number {
   return 2 * items.length + count * BLOCK_BYTES;
 }
 
-/** Decodes a block. Throws `FailureException` if the key does not match the value. */
+/**
+ * Decodes a block. A block's key is derived from its value (the period and a hash), so a changed
+ * value can be detected. Throws `FailureException` if the key does not match the value.
+ */
 function blockOf(prefix: string, item: RangeItems): StoredBlock {
   const key = decodeKey(item.key);
   const record = item.record as NonNullable<RangeItems['record']>;

@@ -7,7 +7,8 @@
  *
  *   u8 format (1), salt, sample count, first time, last time − first time, u8 digits
  *
- * Each sample then has a time and a value:
+ * `digits` is the number of decimal places of the values, and the salt is explained below. Each
+ * sample then has a time and a value:
  *
  *   time   the gap since the previous sample, minus the gap before that (signed).
  *          The first sample omits it.
@@ -38,7 +39,10 @@ const UNIQUE_SALT_MIN = 2 ** 48;
 const KEEP_OTHERS_SALT_MIN = 2 ** 49;
 const SCALES = [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 const FLOAT_ENCODING = 255;
-/** The largest scaled value. The zigzag encoding of a difference of two such values is still exact. */
+/**
+ * The largest magnitude of a scaled value (value × 10^digits). The difference of two such values is
+ * at most 2^51, and zigzag encoding doubles it, so the result is still a safe integer.
+ */
 const SCALED_MAX = 2 ** 50;
 const VARINT_BYTES_MAX = 8;
 const FLOAT_VIEW = new DataView(new ArrayBuffer(8));

@@ -1,4 +1,8 @@
-/** Collects ascending samples in buckets, up to a limit. With a step of 0, each sample is a bucket. */
+/**
+ * Groups the samples of a time series into buckets, which are time intervals of `stepMs`, and
+ * computes one value for each bucket. Samples must be added in ascending order of time. The number
+ * of buckets has a limit. With a step of 0, each sample is a bucket.
+ */
 import type { SeriesAggregate } from '@kvstore/api';
 import { Statistics } from '@kvstore/service';
 import type { Sample } from './block.ts';

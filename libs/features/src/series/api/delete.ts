@@ -1,7 +1,7 @@
 /**
- * `SeriesDelete`: deletes the blocks within a range of time, and replaces each block that reaches
- * beyond it with a block of its remaining samples. A block is a key that holds samples of one
- * append. A block's stamp (the log time and revision of its append) orders the appends: of two
+ * `SeriesDelete`: deletes the blocks within a range of time, and replaces each block that lies only
+ * partly in the range with a block of its remaining samples. A block is a key that holds samples of
+ * one append. A block's stamp (the log time and revision of its append) orders the appends: of two
  * samples with the same time, the one with the later stamp hides the other.
  *
  * Invariants
@@ -54,6 +54,7 @@ interface Change {
   readonly stamp: Stamp;
   readonly compare: Compare;
   readonly operations: readonly Operation[];
+  /** The number of samples that this change deletes. */
   readonly deleted: number;
   /** An upper bound of the change's size in a transaction. */
   readonly bytes: number;
@@ -117,9 +118,10 @@ class Deletion {
   /** Throws `FailureException`. */
   async run(): Promise<void> {
     const [namespace, prefix] = [this.#namespace, this.#prefix];
-    // This transaction changes no key, because its delete is in the branch that never runs. It
-    // serves to refuse a caller who may not write. It also advances the log time of an idle store,
-    // from which the remaining retentions are computed.
+    // This transaction changes no key: it has no comparisons, so its failure branch, which holds
+    // the delete, never runs. But both branches are authorized, so a caller who may not write is
+    // refused here. The transaction also brings the log time of an idle store up to date.
+    // `#changeOf` needs that time to compute a block's remaining TTL.
     await this.#transact([], [], [{ kind: 'delete', key: bytesOf(prefix) }]);
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const scan = new Scan(LINEARIZABLE, this.#context, 'raise it, or delete a shorter range');
@@ -186,10 +188,10 @@ class Deletion {
     const operations: Operation[] = [{ kind: 'delete', key }];
     let bytes = BLOCK_BYTES + 3 * key.length;
     if (rest.length > 0) {
-      // A block's key depends on its bytes, and another block may have exactly these samples, with
-      // a different stamp. So the block gets a salt, which keeps its key unique. The salt also
-      // carries `keepsOthers`, which is true if the block's samples do not hide others with the
-      // same time.
+      // A block's key contains a hash of its bytes. So the remainder would overwrite any other
+      // block with exactly the same samples, and that block's stamp would be lost. A unique salt in
+      // the bytes prevents this. The salt also encodes `keepsOthers`, which is true if the block's
+      // samples do not hide others with the same time.
       const seed = `${block.key} ${stamp.logTime} ${stamp.revision}`;
       const value = encodeBlock(rest, uniqueSalt(seed, samples.keepsOthers));
       operations.push({

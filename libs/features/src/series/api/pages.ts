@@ -1,13 +1,15 @@
 /**
  * Reads a page of a time series as buckets, in ascending or descending order. A bucket combines the
- * samples of one interval of `stepMs`. A stored block holds samples of one period (a second, minute
- * or hour), and blocks arrive sorted by the start of that period. No later block can have a sample
- * before that start, so the earlier samples can move into buckets. Memory holds only blocks that
- * overlap.
+ * samples of one interval of `stepMs`.
  *
- * Blocks can only be decoded forwards. So a descending page reads windows of time, each one
- * forwards, starting at the end of the range. Each window has twice as many blocks as the one
- * before.
+ * A stored block holds samples of one period (a second, minute or hour), and blocks arrive sorted
+ * by the start of their period. For example, once a block of the minute 10:05 arrives, no further
+ * block can have a sample before 10:05. All samples before 10:05 can then move into buckets. So
+ * only blocks that overlap in time are in memory together.
+ *
+ * Blocks can only be decoded forwards. So a descending page steps backwards from the end of the
+ * range in windows of time. Each window is read forwards, and its buckets are then reversed. Each
+ * window has twice as many blocks as the one before.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { periodStart } from './block-key.ts';
@@ -26,7 +28,10 @@ const WINDOW_BLOCKS_MAX = 1_000;
 
 interface Page {
   readonly samples: readonly Sample[];
-  /** The first millisecond that the next page reads. Undefined on the last page. */
+  /**
+   * The time in milliseconds at which the next page begins, inclusive. In descending order, this is
+   * the latest time that the next page reads. Undefined on the last page.
+   */
   readonly next: number | undefined;
 }
 
@@ -37,9 +42,10 @@ export async function ascendingPage(
   limit: number,
 ): Promise<Page> {
   const buckets = new Buckets(bucketing, limit);
-  // `buckets.closed` holds the completed buckets, and `openAt` is the start time of the one being
-  // filled. The page may end early only if it has a bucket, and the next page would begin later
-  // than this one.
+  // `buckets.closed` holds the completed buckets. `openAt` is the start time of the bucket being
+  // filled, where the next page would begin. Near the deadline, the page may end early, but only if
+  // it has a completed bucket and `openAt` is past the page's own start. Otherwise the client would
+  // request the same page again.
   const isWhole = await fillBuckets(
     buckets,
     scan,
@@ -100,6 +106,7 @@ async function fillBuckets(
       if (buckets.isFull) return false;
       if (block.samples.last >= from && block.samples.first < to) merge.add(block, from);
     }
+    // Report the bytes that are still held, for memory accounting.
     scan.retain(merge.heldBytes + buckets.closed.length * SAMPLE_BYTES);
     if (isLate && hasMadeProgress()) return false;
   }

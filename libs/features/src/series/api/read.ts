@@ -1,5 +1,6 @@
 /**
- * `SeriesGet`: a page of samples or buckets.
+ * `SeriesGet`: returns a page of a time series, as samples or as buckets. A bucket aggregates the
+ * samples in one time interval of length `step`.
  *
  * Invariants
  *   1. All pages of a read use the same revision.
@@ -37,8 +38,11 @@ interface Position {
   readonly at: ReadPoint;
   readonly time: number;
   /**
-   * The number of samples at `time` that earlier pages have returned. Fits in a u16, because each
-   * comes from a different block and a merge holds fewer than 2^16 blocks.
+   * The number of samples at `time` that earlier pages have returned. Several samples can have the
+   * same time, and a page may end among them.
+   *
+   * The number fits in a u16: samples with the same time come from different stored blocks, and a
+   * read merges fewer than 2^16 blocks at once.
    */
   readonly skip: number;
 }

@@ -1,6 +1,7 @@
 /**
- * Rephrases the rejection of a block write in terms of samples, since callers do not know about
- * blocks. Other failures pass through unchanged.
+ * A time series stores its samples in binary blocks, which are the values of ordinary keys. Callers
+ * do not know about blocks, so these functions rephrase the rejection of a block write in terms of
+ * samples. Other failures pass through unchanged.
  */
 import type { Failure } from '@kvstore/contract';
 import { NOT_INDEXABLE } from '@kvstore/service';

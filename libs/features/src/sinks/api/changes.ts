@@ -2,8 +2,8 @@
  * `Changes`: one page of the change feed. A request may name a pull sink, which stores a reader's
  * cursor in the cluster. The request's cursor (`after`) then acknowledges all earlier changes.
  *
- * A sink may first send a snapshot of the current keys. `run` is a suffix of event ids that is
- * renewed with each snapshot or replay.
+ * A sink may first send a snapshot of the current keys. Each snapshot, and each replay of earlier
+ * changes, gets a new identifier, `run`, which is appended to the ids of its events.
  *
  * Invariant: for a request without `wait`, an empty page with `more: false` means that the reader
  * has caught up. Its cursor is then past every write that completed before the request.
@@ -94,6 +94,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
 
   const more = hasMore(page, present);
   const [first] = page.events;
+  // If the other region has replaced this store as the primary, the reader first gets the remaining
+  // changes here, and is then sent to that region.
   const isSinkDrained = sink !== undefined && first === undefined && !more;
   if (isSinkDrained && (await region.mirror?.follower.isReplaced()))
     throw new FailureException(failure('NOT_PRIMARY', SINK_MOVED_DETAIL));
@@ -128,7 +130,11 @@ interface PageRequest {
   readonly wait: TimeLeft;
 }
 
-/** Reads until a page has events. Skipping changes outside the range may use half of the request's timeout. */
+/**
+ * Reads until a page has events, or until the reader has caught up and `wait` is over. Pages are
+ * empty while the feed skips changes outside the range. Without `wait`, this skipping stops after
+ * half of the request's timeout.
+ */
 async function readPage(
   feed: Feed,
   { from, present, limit, wait }: PageRequest,
@@ -150,6 +156,10 @@ async function readPage(
   return page;
 }
 
+/**
+ * Whether the reader has yet to catch up with `present`. `isLast` marks the final page of a demoted
+ * store.
+ */
 function hasMore({ next, isLast = false }: Page, present: Revision): boolean {
   if (isInSnapshot(next)) return true;
   return next.revision < present && !isLast;
@@ -221,6 +231,8 @@ async function acknowledge(name: string, after: Cursor | undefined, sinkRequest:
   });
   await recordRead(found, sinkRequest);
   const { cursor, run } = decodeSink(found);
+  // If the sink is in a snapshot to which the reader's cursor does not belong, as after a resync,
+  // the reader's cursor is ignored.
   const isNewSnapshot = isInSnapshot(cursor) && cursor.snapshot?.run !== after?.snapshot?.run;
   return { from: isNewSnapshot ? cursor : (after ?? cursor), run };
 }

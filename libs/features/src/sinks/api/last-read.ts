@@ -1,7 +1,8 @@
 /**
- * Tracks whether a pull sink has a reader. The cursor does not show this, because it also stops
- * moving when nothing is written. So the time of a read is stored with the sink, at most once a
- * minute.
+ * Tracks whether a pull sink has a reader. A pull sink sends nothing by itself: a client, the
+ * reader, asks it for changes. A cursor that stands still does not prove that the reader is gone,
+ * because it also stands still when nothing is written. So the time of the last read is stored with
+ * the sink, at most once a minute.
  */
 import type { FoundDefinition } from '@kvstore/state-machine';
 import { decodeSink, encodeSink, PULL, type Sink, type SinkRequest } from '../../feed/api/index.ts';

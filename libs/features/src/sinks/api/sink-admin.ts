@@ -1,7 +1,9 @@
 /**
- * Adds, shows, pauses, resumes and removes sinks. A gateway that delivers a sink sees the change in
- * the store. `sinkRequest.guardedDefinitions` accesses sinks with the caller's permissions, and
- * `sinkRequest.stored` without a check.
+ * The handlers that add, show, pause, resume and remove sinks. They change only the stored
+ * definition of a sink. The gateway that delivers the sink reads the new definition from the store.
+ *
+ * `sinkRequest.guardedDefinitions` accesses sinks with the caller's permissions.
+ * `sinkRequest.stored` accesses them without a permission check.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
@@ -54,6 +56,9 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
       after === '' ? cursorAfter(currentRevision) : await readableCursor(sinkRequest, after);
     const sink: Sink = { mode: 'active', cursor, settings, owner: ownerOf(context.client) };
     const body = encodeSink(snapshot ? fromSnapshot(sink, currentRevision) : sink);
+    // The expected version 0 means that the sink must not exist yet. If a concurrent request has
+    // created it (CONDITION_FAILED), this request still succeeds, provided that the settings are
+    // equal.
     const done = await sinkRequest.guardedDefinitions.set(id, body, 0, sinkRequest.leftMs);
     if (isFailure(done) && done.code !== 'CONDITION_FAILED') return done;
     found = (await sinkRequest.find(id.name)) ?? throwSinkNotFound(id.name);
@@ -96,6 +101,11 @@ export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
   );
 };
 
+/**
+ * Resumes a sink at its cursor, at the position `after`, or with `resync` from a new snapshot of
+ * its range. The cursor cannot be used after a rollback (the store has lost writes), or if there is
+ * a gap (changes after the cursor are no longer in the history).
+ */
 export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, context) => {
   const sinkRequest = await authorizeChange(context);
   if (resync && after !== '') refuseField('after cannot be given together with resync');

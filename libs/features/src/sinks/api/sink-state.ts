@@ -62,6 +62,11 @@ export function rollbackText(name: string): string {
   return `A standby has writes that this store has lost, for example after a start from an older copy of its disk. Event ids were reused, so the receiver may have ignored changes. Clear its copy and the ids that it remembers, then run \`kvstore sink resume ${name} --resync\`.`;
 }
 
+/**
+ * Returns the state of a sink that is paused or has lost changes, or undefined for any other sink.
+ * The mode `restored` means that the store itself has paused the sink, for example after a restore.
+ * `isHoldName` recognises a sink that retains history until a standby has copied it.
+ */
 function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | undefined {
   const { mode, settings } = sink;
   if (mode === 'restored' && isHoldName(name)) {

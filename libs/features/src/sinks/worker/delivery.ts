@@ -1,11 +1,13 @@
 /**
- * One gateway's turn at delivering a sink, for as long as it holds the claim. Three loops run: one
- * reads ahead, one sends, and one stores the cursor and renews the claim. The only recovery is a
- * new turn, which begins at the stored cursor.
+ * Delivers a sink's events to its receiver. One instance lasts for one turn: the time for which
+ * this gateway holds the claim on the sink. Three loops run: one reads pages of events ahead, one
+ * sends them, and one stores the cursor and renews the claim. The only recovery is a new turn,
+ * which begins at the stored cursor.
  *
  * Invariants
  *   1. The stored cursor has passed only acknowledged events. Every turn sends in order from there,
- *      so events first arrive in order, even while a former claim holder still sends.
+ *      so apart from duplicates, events arrive in order, even while a former claim holder still
+ *      sends.
  *   2. Every write is conditional on the previous write's version. After any other change of the
  *      sink (a pause, a restore, a takeover) the write fails, and the turn ends.
  *   3. A snapshot is a `reset` event, which clears the receiver's copy, followed by all keys. The
@@ -50,7 +52,11 @@ const CHECKPOINT_MS = 1_000;
  * accumulate. The pause is a millisecond per revision of the last read, within these bounds.
  */
 const BATCH_DELAY_MS = { min: 10, max: 50 } as const;
-/** The minimum pause after pages were dropped. Needed because a new turn resets the backoff. */
+/**
+ * The minimum pause before a turn ends because its pages were dropped (invariant 5). Each turn
+ * starts with a fresh backoff, so without this pause a failing receiver would be retried in quick
+ * succession.
+ */
 const DROPPED_PAUSE_MS_MIN = 5_000;
 const AHEAD_MAX = { events: 4_000, pages: 8 } as const;
 
@@ -92,7 +98,8 @@ export class Delivery {
     // This loop is not awaited, because a read may wait for half a second, and has no effect after
     // the stop.
     const reading = this.#readLoop().finally(() => this.stop());
-    // The race only lets a rejection of the read loop through.
+    // Wait for the send and checkpoint loops. The second branch of the race exists only so that a
+    // rejection of the read loop rejects `run` too.
     await Promise.race([Promise.all(loops), reading.then(() => Promise.all(loops))]);
     await this.#storeProgress();
     // Shorten the claim to 1 ms, so that another gateway need not wait for it to expire.
@@ -132,7 +139,11 @@ export class Delivery {
     return waiting < AHEAD_MAX.events && this.#queuedPages.length < AHEAD_MAX.pages;
   }
 
-  /** Returns undefined if the page is no longer in history. */
+  /**
+   * Reads and queues the page at `cursor`. Returns where to read next, and how long to pause first.
+   * `next` is still `cursor` if no page was queued. Returns undefined if the page is no longer in
+   * history.
+   */
   async #readPage(
     cursor: Cursor,
   ): Promise<{ readonly next: Cursor; readonly pauseMs: number } | undefined> {
@@ -180,6 +191,8 @@ export class Delivery {
   }
 
   async #sendPages(sender: Sender): Promise<void> {
+    // The page with a `reset` is sent alone, so that the cursor can be stored before any key is
+    // sent (invariant 3).
     const isReset = this.#queuedPages[0]?.events[0]?.type === 'reset';
     const pages = this.#queuedPages.splice(0, isReset ? 1 : Infinity);
     const last = pages.at(-1);

@@ -31,7 +31,7 @@ export interface DispatcherParts extends FeedParts {
   readonly gateway: string;
   readonly cluster: string;
   readonly destinations: ReadonlyMap<string, Destination>;
-  /** Checks the permissions of a sink's owner. */
+  /** Returns a function that checks whether the sink's owner may read the sink's keys. */
   readonly refusalOf: (sink: Sink) => Refusal;
   readonly answers: AnswerBudget;
   readonly metrics: MetricRegistry;
@@ -52,8 +52,10 @@ interface TrackedSink {
 
 const POLL_MS = 1_000;
 /**
- * A claim's holder updates the sink's definition every two seconds, which changes its `version`. A
- * claim that has not expired is contested only after this long without a change.
+ * A gateway that holds a claim updates the sink's definition every two seconds, which changes the
+ * `version`. After this long without a change, the holder may be down. This gateway then tries to
+ * claim the sink, even if the claim has not expired by the local clock. The store decides by log
+ * time whether the claim has expired.
  */
 const CLAIM_IDLE_MS = 3_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
@@ -126,8 +128,8 @@ export class Dispatcher {
     const destination = destinations.get(sink.settings.destination);
     if (destination === undefined) return;
     const tracked = this.#track(found);
-    // The cursor of a restored sink counts revisions of the original store, so it cannot be
-    // compared with this store's history.
+    // A sink is lost if changes that it has not delivered were compacted away. That cannot be
+    // checked for a restored sink, whose cursor counts revisions of the original store.
     const isLost = sink.mode !== 'restored' && hasGap(sink, history.oldest);
     if (isLost && tracked.isLost !== true) {
       const remedy =
@@ -141,6 +143,7 @@ export class Dispatcher {
     if (isLost || sink.mode !== 'active') {
       tracked.turn?.delivery.stop();
       if (sink.mode !== 'active' || sink.settings.onGap === 'stop') return;
+      // The sink is lost, and is configured to resync from the current keys.
       const body = encodeSink(resynced(sink, history.revision, clock.wallMs()));
       await this.#definitions.set(id, body, version, WRITE_TIMEOUT_MS);
       return;

@@ -115,7 +115,8 @@ export class Sender {
     let bytes = 0;
     for (const event of events) {
       let sent = cloudEventOf(event, cluster);
-      // A UTF-16 code unit takes at most three bytes in UTF-8.
+      // An event that is too large is sent without its value. The first test avoids measuring short
+      // events: a UTF-16 code unit takes at most three bytes in UTF-8.
       if (sent.json.length * 3 > eventBytesMax && Buffer.byteLength(sent.json) > eventBytesMax) {
         sent = cloudEventOf(withoutValue(event) ?? event, cluster);
       }

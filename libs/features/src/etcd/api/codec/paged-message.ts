@@ -10,14 +10,16 @@ export type Piece = Buffer | RowsPiece;
 
 interface RowsPiece {
   readonly rows: PagedRows;
+  /** `isFirst` is true for the piece's first page. In JSON, every later page must begin with a comma. */
   encode(page: readonly KeyValue[], isFirst: boolean): Buffer;
+  /** Encodes a single row whose value is read and sent in chunks. */
   encodeLarge(large: LargeRow, isFirst: boolean): AsyncIterable<Uint8Array>;
 }
 
 /**
- * Returns the message's paged rows if there are any and `slot` is the `KeyValue` field in which
- * they are sent. A slot describes one field of a message, and `slot.of` is the layout of its nested
- * message.
+ * Returns the paged rows to send in one field of a message. `slot` describes the field, and
+ * `slot.of` is the layout of the field's message type. Returns undefined if that type is not
+ * `KeyValue`, or if the message has no paged rows.
  */
 export function pagedRowsOf({ paged }: MaybePaged, slot: Slot): PagedRows | undefined {
   return slot.of?.schema === KeyValue && paged?.protobufBytes !== 0 ? paged : undefined;

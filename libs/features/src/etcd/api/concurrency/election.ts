@@ -1,4 +1,7 @@
-/** etcd's Election service. */
+/**
+ * etcd's Election service. Each candidate writes a key below the election's name. These keys form a
+ * `Queue`, and the candidate with the oldest key (the queue's "holder") is the leader.
+ */
 import { GrpcStatus } from '@kvstore/contract';
 import type { OperationContext, WatchMemory } from '@kvstore/service';
 import { etcdError, EtcdErrors } from '../errors.ts';
@@ -16,6 +19,7 @@ const NO_LEADER_KEY = etcdError('INVALID_ARGUMENT', '"leader" field must be prov
 /** The last leader sent to an observer. The value is not kept, because it may be as large as 16 MiB. */
 interface Announced {
   readonly revision: number;
+  /** The leader's key, or undefined if there was no leader at `revision`. */
   readonly key: Uint8Array | undefined;
   /** Set if the stream's buffer is full. Resolves when it has drained. */
   readonly drained: Promise<void> | undefined;

@@ -80,6 +80,7 @@ export class Queue {
         const kv = kvs?.find((each) => hasKey(each, key));
         const predecessor =
           kv && kvs?.findLast((each) => each.create_revision < kv.create_revision);
+        // Either the caller's key is the oldest, or that key was removed and `kv` is undefined.
         if (predecessor === undefined) return { header, kv };
         const isRelevant = (change: Change): boolean =>
           isRemoval(change) && (hasKey(change, predecessor.key) || hasKey(change, key));

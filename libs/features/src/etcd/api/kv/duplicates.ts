@@ -1,8 +1,9 @@
 /**
- * etcd rejects a Txn that could both put a key and write the same key again, even in a branch that
- * is not taken. Deletes may overlap each other.
+ * Checks a Txn for duplicate writes, as etcd does. A Txn is rejected if it could put a key twice,
+ * or both put and delete a key, even in a branch that is not taken. Deletes may overlap each other.
  *
- * Sets of keys are represented as bit masks over the sorted keys of all puts.
+ * Sets of keys are represented as bit masks. The keys of all puts are sorted, and bit n stands for
+ * the key at index n.
  */
 import { FailureException } from '@kvstore/contract';
 import type { Branch, Leaf, NestedOperation } from '@kvstore/state-machine';

@@ -1,7 +1,8 @@
 /**
- * The fast path for flat transactions. Most etcd transactions name single keys and do not nest, so
- * they can run as a native KVStore transaction. A native outcome includes the small values that
- * were read, which saves a request to a storage.
+ * The fast path for etcd transactions (Txns). In general, a Txn runs as a nested transaction of the
+ * state machine. But most Txns name single keys and do not nest, so they can run as a native, flat
+ * KVStore transaction. A native outcome includes the small values that were read, which saves a
+ * request to a storage.
  */
 import { Limits } from '@kvstore/contract';
 import { checkKey, DEFAULT_CONTENT_TYPE } from '@kvstore/service';
@@ -19,7 +20,10 @@ import type { Decision } from './txn-answer.ts';
 
 const NO_TAGS = [] as const;
 
-/** Returns undefined if the Txn needs a nested transaction. */
+/**
+ * Returns undefined if the Txn must take the general path, for example because it nests, deletes,
+ * reads a range or attaches a lease.
+ */
 export function toFlatTransaction(
   root: Branch,
 ): Pick<TransactionCommand, keyof Branch> | undefined {

@@ -1,10 +1,9 @@
 /**
- * etcd's KV service. Its methods throw `FailureException`.
+ * Implements etcd's KV service: Range, Put, DeleteRange, Txn and Compact. The methods throw
+ * `FailureException`.
  *
- * A Txn that writes is committed first. The keys of its response are then read from history, so a
- * read can fail after the commit. `reads.follow(revision)` makes further reads skip the leader and
- * use a storage that has reached that revision. `ifRegionIsCurrent` fails a read in a region whose
- * data may be stale, such as a standby.
+ * A Txn that writes runs in two steps: it is committed, and then the keys for its response are read
+ * from history. So the request can fail although its write was committed.
  */
 import { LINEARIZABLE, type QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, Limits, orThrow } from '@kvstore/contract';
@@ -43,6 +42,8 @@ export class KvService {
 
   range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
     const read = this.#range(request, context);
+    // In etcd, a serializable read accepts stale data. For any other read, `ifRegionIsCurrent`
+    // fails in a region whose data may be stale, such as a standby.
     return request.serializable ? read : ifRegionIsCurrent(context, read);
   }
 
@@ -108,8 +109,8 @@ export class KvService {
     // changed nothing.
     const { before, revision } = decision;
     const reads = this.#openReads(context, LINEARIZABLE);
-    // A large response is still being read while it is sent. Such a late failure must also say that
-    // the write was committed.
+    // The rows of a large response are read while it is sent, after this method has returned.
+    // `lateFailureOf` makes a failure at that stage also say that the write was committed.
     if (revision !== before.revision)
       reads.lateFailureOf = (why) => readFailedAfterCommit(revision, why);
     try {
@@ -160,6 +161,10 @@ export class KvService {
     }
   }
 
+  /**
+   * Creates the object through which one request reads its keys. After `reads.follow(revision)`,
+   * further reads skip the leader and use a storage that has reached that revision.
+   */
   #openReads(context: OperationContext, options: QueryOptions): Reads {
     return new Reads(this.#keyspace.namespace, context, options, this.#delivery);
   }

@@ -88,14 +88,18 @@ async function pagedByKey(
       count += page.count;
       passed += passing.length;
       yield request.keys_only ? rows.map(withoutValue) : rows;
-      // Drop the rows now, because the next page may have to wait for memory.
+      // Empty the arrays, so that the rows can be garbage collected while the read of the next page
+      // waits for memory.
       passing.length = rows.length = 0;
     }
   });
   return { header, paged, more: (hasFilter(request) ? passed : count) > limit, count };
 }
 
-/** Sorts the keys in memory, without their values. */
+/**
+ * Serves a large range that is sorted by version or revision. Sorts the keys in memory without
+ * their values, and then reads the values in that order.
+ */
 async function pagedByAttribute(
   request: RangeRequest,
   at: ReadPoint,
@@ -180,9 +184,9 @@ export function selectRows(
 }
 
 /**
- * Drops the rows of a response once it is encoded. The objects of a request that has waited long
- * are in V8's old generation. Even as garbage, they would keep the rows alive until a full garbage
- * collection (see `RangeResult.release`).
+ * Drops the rows of a response once it is encoded. If a request has waited long, V8 has moved its
+ * objects to the old generation, which only a full garbage collection frees. Until then, those
+ * objects would keep the rows alive, even after the request has ended (see `RangeResult.release`).
  */
 export function releaseRows({ kvs }: RangeResponse): void {
   if (kvs !== undefined) (kvs as Row[]).length = 0;

@@ -7,7 +7,10 @@ import type { Reads, Row } from './reads.ts';
 import { NO_BYTES } from './span.ts';
 import type { Decision } from './txn-answer.ts';
 
-/** Whether the Txn consists of one or more serializable ranges. */
+/**
+ * Whether the Txn has operations, and all of them are range reads with etcd's `serializable` flag,
+ * which permits stale results.
+ */
 export function isSerializable({ success, failure }: TxnRequest): boolean {
   const all = [...success, ...failure];
   return all.length > 0 && all.every((each) => each.request_range?.serializable);
@@ -35,6 +38,8 @@ export async function decide(root: Branch, history: History, reads: Reads): Prom
  * key.
  */
 async function holds(compare: SpanCompare, at: Decision['before'], reads: Reads): Promise<boolean> {
+  // `give` selects what is read for each key: 'entries' includes the value, and 'attributes' does
+  // not.
   const give = compare.target === 'value' ? 'entries' : 'attributes';
   let isEmpty = true;
   for await (const { rows } of reads.pages(compare, at, {

@@ -96,8 +96,8 @@ export class Reads {
   #options: QueryOptions;
   #pagedBytes = 0;
   /**
-   * Chunked values accepted by `tryAdmitUnpaged`. Counted separately, because their memory may not be
-   * reserved yet.
+   * The total size of the chunked values that `tryAdmitUnpaged` has accepted. Counted separately
+   * from `#memory`, because their memory is reserved only when they are read.
    */
   #admittedChunkedBytes = 0;
   /** In a large request the timeout applies to each read, and only the client limits the total time. */
@@ -117,8 +117,9 @@ export class Reads {
     this.#context = context;
     this.#time = new TimeLeft(context.timeoutMs);
     this.#options = options;
-    // Locks and elections use 'whole' delivery. They read many times in one long call, so each read
-    // gets its own memory account, which `close` frees.
+    // Locks and elections use 'whole' delivery. They read many times in one long call, and the
+    // reservations would pile up in the call's `AnswerMemory`. So each `Reads` gets its own
+    // `AnswerMemory`, which `close` frees.
     const { memory, call } = context;
     this.#memory = delivery === 'paged' ? memory : new AnswerMemory(memory.budget, call);
   }
@@ -296,7 +297,11 @@ export class Reads {
     this.#memory.release(bytes);
   }
 
-  /** `isRepeat` is true if `AnswerMemory.read` repeats a read that has already passed the rate limits. */
+  /**
+   * `AnswerMemory.read` drops a result that does not fit in memory, and reads it again later with
+   * `isRepeat` set. The first attempt has already passed the rate limits, so `isFollowUp` exempts
+   * the repeat from them.
+   */
   #optionsOf(isRepeat: boolean): QueryOptions {
     return isRepeat ? { ...this.#options, isFollowUp: true } : this.#options;
   }
@@ -380,8 +385,10 @@ export class Reads {
       count += page.count;
       taken += page.rows.length;
       yield page;
-      // With `countsRest`, the page that reaches the limit also counts all later keys, if the
-      // storage has time. Otherwise count-only pages follow.
+      // The response needs the number of all keys in the span, even beyond the limit. With
+      // `countsRest`, the page that reaches the limit also counts all later keys, if the storage
+      // has time. More keys have then been counted than returned (`taken`), and the scan is done.
+      // Otherwise count-only pages follow.
       const hasCountedRest = give !== 'count' && count > taken;
       if (page.resumeAt === undefined || hasCountedRest) return;
       if (query.reverse) to = page.resumeAt;
@@ -434,13 +441,15 @@ export class Reads {
           assert(leftBytes >= 0, 'a range has grown within one revision');
           const row = rows[0] as Row;
           const { chunked } = row;
-          // A chunked value has yet to be read, so it waits for a reservation. Other rows are in
-          // memory already. Their encoded copy is counted without waiting, because sending frees
-          // both the rows and the copy.
+          // Reserve the memory for sending this batch. A chunked value has yet to be read, so wait
+          // until there is room for its chunks. Other rows are in memory already, and need room
+          // only for their encoded copy. Reserve that at once, even beyond the limit: waiting would
+          // keep the rows in memory, whereas sending frees both the rows and the copy.
           const heldBytes = chunked ? 2 * Limits.inlineBytesMax : bytes;
           if (chunked) await this.reserve(heldBytes);
           else this.#memory.forceReserve(heldBytes);
-          // This response has stopped growing, so another one may get priority for memory.
+          // When memory is short, only one response at a time may reserve more. This response has
+          // what it needs, so let another one take its turn.
           this.#memory.finishGrowing();
           yield chunked
             ? { row, valueBytes: sizeOf(chunked), parts: this.#chunksOf(chunked) }

@@ -37,6 +37,7 @@ import { byKey, contains, overlap, spanOf } from './span.ts';
  * of each nested Txn that ran. `deleted` has the number of keys that each delete removed.
  */
 export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 'deleted'> {
+  /** The revision and log time at which to read the state before the Txn. */
   readonly before: ReadPoint;
   /**
    * The result of each operation, if the Txn ran as an ordinary transaction of the store, without
@@ -148,6 +149,10 @@ export class TxnAnswer {
     return response;
   }
 
+  /**
+   * The header for the operation that is being answered. Operations before the Txn's first write
+   * report the old revision. That write and all later operations report the new revision.
+   */
   get #header(): ResponseHeader {
     const { before, revision } = this.#decision;
     return { revision: this.#written.length === 0 ? before.revision : revision };
@@ -215,6 +220,7 @@ function filterBySpans(
   spans: readonly Span[],
   inside: boolean,
 ): Scanned['rows'] {
+  // A stack with the lowest span on top. A span is popped once the rows have passed it.
   const remainingSpans = spans.toSorted((a, b) => byKey(b, a));
   return rows.filter((row) => {
     for (

@@ -113,7 +113,9 @@ function operationOf(operation: RequestOp): NestedOperation {
   if (range !== undefined) {
     checkRange(range);
     const { key, end } = spanOf(range);
-    // `give` is the part of each key that the scan returns. Only 'entries' includes the value.
+    // `withValues` affects only the permissions that the request needs. A read of a single key (no
+    // `end`) always counts as reading the value. A scan reads values only if its `give`, which
+    // selects what is returned for each key, is 'entries'.
     const withValues = end === undefined || scanOf(range).give === 'entries';
     return {
       kind: 'range',

@@ -80,7 +80,8 @@ function rankOf<Item>(item: Item, value: Uint8Array, pivot: Uint8Array): Rank<It
 
 /**
  * Orders two ranks as their values are ordered. Of two values on the same side of the pivot, the
- * one that shares the longer prefix with the pivot sorts closer to it.
+ * one that shares the longer prefix with the pivot sorts closer to the pivot. For example, with the
+ * pivot `mm`, the value `mz` (one shared byte) sorts before `z` (none), and `ma` sorts after `a`.
  */
 function compareRanks<Item>(a: Rank<Item>, b: Rank<Item>): number {
   const byExcerpt = Number(a.excerpt > b.excerpt) - Number(a.excerpt < b.excerpt);

@@ -52,7 +52,15 @@ export interface OutboxLimits {
   readonly batchEvents: number;
   /** The size limit of the queue, counting `EVENT_BYTES` for each event besides its key and value. */
   readonly waitingBytes: number;
+  /**
+   * The size above which a response is split into fragments, if its watch allows that. Also the
+   * size limit for gathering past revisions (invariant 4).
+   */
   readonly fragmentBytes: number;
+  /**
+   * The size limit of a response with several events. A watch fails if a revision exceeds this
+   * limit and cannot be split.
+   */
   readonly responseBytes: number;
 }
 
@@ -61,6 +69,7 @@ interface Events<Watch> {
   readonly to: Watch;
   readonly revision: number;
   readonly changes: readonly Change[];
+  /** False if further slices of the same revision follow. */
   readonly isLast: boolean;
   /** The bytes freed when this item is dequeued. The last slice counts for the whole revision. */
   readonly bytes: number;
@@ -116,8 +125,9 @@ export class Outbox<Watch extends Recipient> {
   }
 
   /**
-   * While the memory that all streams share for revisions is exhausted, any queued byte makes this
-   * queue full.
+   * The queue is normally full at `waitingBytes`. Queued bytes also count against a memory pool
+   * that all streams share (`memory.revisions`). While that pool is exhausted, the queue is full
+   * unless it is empty.
    */
   get isFull(): boolean {
     return (
@@ -148,9 +158,10 @@ export class Outbox<Watch extends Recipient> {
       this.#send({ id: to.id, revision, events });
       return true;
     }
-    // Charge at most `waitingBytes` to the queue. That is enough to fill the queue, which pauses
-    // the watch. The rest of a larger revision is already accounted for: a paused watch keeps a
-    // reservation for the whole revision, shared by all streams.
+    // A revision counts for at most `waitingBytes` in the queue, even if it is larger. The excess
+    // is still accounted for: such a revision fills the queue, a full queue pauses the watch, and a
+    // paused watch keeps its own memory reservation for the whole revision. All streams share that
+    // reservation.
     this.#enqueue({
       to,
       revision,
@@ -206,8 +217,9 @@ export class Outbox<Watch extends Recipient> {
   async #sendBatch(): Promise<void> {
     const { batchEvents, fragmentBytes } = this.#limits;
     const batch = this.#takeBatch();
-    // A response can span several batches, and keeps the memory reserved for its first one. So if
-    // more items are queued, reserve enough for the largest possible batch.
+    // A response can span several batches, but only its first batch reserves memory: `reserve` has
+    // no effect while a reservation is held. So if more items are queued, reserve enough for the
+    // largest possible batch.
     const isFinal = this.#items.length === 0;
     const bytes = isFinal
       ? worstCaseBytes(batch, fragmentBytes)

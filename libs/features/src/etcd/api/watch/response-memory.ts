@@ -1,7 +1,7 @@
 /**
- * The memory of the responses that one watch stream is building. Each response carries its watch's
- * id, so every stream builds its own. A reservation (`Hold`) comes from one of two shared pools,
- * for ordinary and for large responses.
+ * Reserves memory for the responses that one etcd watch stream is building. Streams cannot share
+ * encoded responses, because each response contains the id of its watch. A reservation (`Hold`)
+ * comes from one of two shared pools, for ordinary and for large responses.
  *
  * Invariant: a stream that has memory for a large response never waits for another reservation.
  */
@@ -24,7 +24,10 @@ export class ResponseMemory {
     return (this.#large === undefined ? messages : largeMessages).hasWaiters;
   }
 
-  /** Has no effect while an earlier reservation is held. */
+  /**
+   * Waits for `bytes` from the pool for ordinary responses. Reserves nothing more if the stream
+   * already has a reservation.
+   */
   async reserve(bytes: number): Promise<void> {
     if (this.#large === undefined)
       await (this.#ordinary ??= this.#memory.messages.hold(bytes)).granted;
@@ -39,8 +42,9 @@ export class ResponseMemory {
   }
 
   /**
-   * Gives up the reservations. A granted one shrinks to the bytes that are still unsent, and passes
-   * to `backlogs`, which frees it once the client has read them.
+   * Gives up the reservations. A reservation that is still waiting is cancelled. A granted
+   * reservation shrinks to the connection's unsent bytes, and is handed to `backlogs`, which frees
+   * it once the client has read those bytes.
    */
   release(): void {
     for (const hold of [this.#ordinary, this.#large]) {

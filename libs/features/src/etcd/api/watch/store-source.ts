@@ -17,8 +17,9 @@ import type { WatchSource } from './watch-source.ts';
 const PROGRESS_MS = 5_000;
 
 /**
- * In-flight reads of previous entries, shared between watches. Sharing bypasses no access check: a
- * watch receives a change only if its caller may read that key.
+ * For each change, the in-flight read of the key's entry before that change. Watches of different
+ * callers share the read. Sharing bypasses no access check: a watch receives a change only if its
+ * caller may read that key.
  */
 const previousReads = new WeakMap<Change, Promise<GetResult>>();
 

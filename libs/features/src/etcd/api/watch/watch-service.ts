@@ -17,8 +17,8 @@ export function serveWatch(registry: EtcdRegistry): void {
     const output: StreamOutput = {
       connection: stream.connection,
       send: (response) => stream.send(responseOf(registry.keyspace, response)),
-      // etcd clients resume a stream only after UNAVAILABLE, and even then not if it has etcd's
-      // text "no leader". So every retryable failure is sent as UNAVAILABLE with our own text.
+      // etcd clients resume a stream only if it ends with UNAVAILABLE and the message is not etcd's
+      // "no leader". So every retryable failure is sent as UNAVAILABLE, with our own message.
       end: (why) =>
         stream.end(errorRow(why.code).retryable ? failure('UNAVAILABLE', why.detail) : why),
     };

@@ -29,10 +29,10 @@ import type { History, WatchSource } from './watch-source.ts';
 interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'> {
   /** Whether the server chose the id. */
   readonly isAssigned: boolean;
-  /** The client would resume the watch after this revision. */
+  /** If the stream broke, the client would resume this watch after this revision. */
   resumeAfter: number;
   hasFailed: boolean;
-  /** Undefined once the watch has ended. */
+  /** The underlying watch on the store. Undefined once the watch has ended. */
   open: Watch | undefined;
 }
 
@@ -146,6 +146,7 @@ export class WatchStream {
     if (request.id !== 0n && this.#isTaken(request.id)) {
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
     }
+    // A start revision of 0 means "from now on", and an id of 0 lets the server choose the id.
     const startRevision = request.startRevision || present + 1;
     const id = request.id || this.#nextFreeId();
     const watch: StreamWatch = {
@@ -213,7 +214,8 @@ export class WatchStream {
   }
 
   #refuse(why: string | Failure): void {
-    // A watch that exceeds its user's limit must not end the stream's other watches.
+    // RATE_LIMITED is retryable, but does not count as transient here: a watch that exceeds its
+    // user's limit must not end the stream's other watches.
     const isTransient =
       typeof why !== 'string' && errorRow(why.code).retryable && why.code !== 'RATE_LIMITED';
     if (isTransient) return this.end(why);
@@ -270,6 +272,10 @@ export class WatchStream {
     this.#progress = 'idle';
   }
 
+  /**
+   * Waits until every watch has caught up with `present`, then reports the revision that all
+   * watches have reached. Gives up after `PROGRESS_WAIT_MS`.
+   */
   async #sendProgress(present: number): Promise<void> {
     const endMs = performance.now() + PROGRESS_WAIT_MS;
     const backoff = new Backoff(POLL);
@@ -280,8 +286,8 @@ export class WatchStream {
       let needed = Math.max(1, present);
       for (const { open, resumeAfter } of this.#watches.values()) {
         revision = Math.min(revision, open?.delivered ?? 0);
-        // Clients resume every watch from the progress revision, so it must not be below any
-        // watch's position.
+        // After a reconnect, a client resumes every watch from the reported revision. If that
+        // revision were below a watch's `resumeAfter`, the watch could get events twice.
         needed = Math.max(needed, resumeAfter);
       }
       if (revision >= needed && !this.#outbox.isFull) {
@@ -390,8 +396,8 @@ export function rangeOf(
   const from = truncate(key);
   if (end.length === 0) return { namespace, kind: 'key', key: from };
   if (end.length === 1 && end[0] === 0) {
-    // A range from one zero byte to no upper bound is the whole namespace, because no key is empty.
-    // It is passed on as such, so that the permissions for the whole namespace apply.
+    // If `key` is also one zero byte, the range is the whole namespace, because no key is empty.
+    // Such a range gets an empty `from`, so that the permissions for the whole namespace apply.
     const isAll = compareBytes(key, end) === 0;
     return { namespace, kind: 'range', from: isAll ? new Uint8Array(0) : from, to: undefined };
   }

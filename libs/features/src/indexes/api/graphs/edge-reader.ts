@@ -43,12 +43,17 @@ export class EdgeReader {
     return `${this.#field.path} is missing`;
   }
 
-  /** `termsOf` has accepted the edge, so all its elements are valid. */
+  /**
+   * Returns the targets of an edge whose field is an array. `termsOf` has already accepted the
+   * edge, so all elements are valid and the casts below are safe.
+   */
   #targetsIn(elements: ArrayElements, edge: ValueRecord): readonly NodeName[] | string {
     const array = this.#memberOf(edge);
     const text = decodeKey(array);
     if (!text.startsWith('[')) return this.#missingFieldReason;
     const values = elements.valuesOf(array) as Uint8Array[];
+    // The path may name a member within each element. If the array has elements but none has that
+    // member, the field counts as missing.
     if (values.length === 0 && !EMPTY_ARRAY.test(text)) return this.#missingFieldReason;
     return values
       .map((value) => decodeKey(value))

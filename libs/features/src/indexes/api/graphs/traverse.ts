@@ -1,8 +1,11 @@
 /**
  * `Traverse`: finds the reachable nodes of a graph in which each indexed key is an edge. The
  * index's first field is the edge's source node, and the request's `follow` names the field with
- * its target. The handler runs index queries on behalf of the caller, so it needs the same
- * permissions. All queries read at the revision of the first query.
+ * its target. For example, with an index on `/from` and `follow` set to `/to`, the value `{"from":
+ * "a", "to": "b"}` is an edge from a to b.
+ *
+ * The handler runs index queries on behalf of the caller, who needs the permissions for those
+ * queries. All queries read at the revision of the first query.
  */
 import type { RequestOf } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';

@@ -4,9 +4,10 @@
  * the writer, for each branch of the writer's unions. A constraint that cannot be proved counts as
  * a loss: the reader may refuse a value.
  *
- * Invariant: a change that passes loses no value, with one exception, which is reported. An
- * optional property may be added to an object that allowed arbitrary properties: existing values
- * are assumed not to use that name.
+ * Invariant: if a change passes, the reader accepts every value of the writer. There is one
+ * exception: the reader may add an optional property to an object that allowed arbitrary
+ * properties. Existing values are assumed not to use that name, and a warning reports the
+ * assumption.
  */
 import { below, shortPointer } from '../json.ts';
 import type { Definitions, Keywords, NormalForm, Subschema } from '../normalize/normal-form.ts';
@@ -30,8 +31,9 @@ type Loss = string | undefined;
 /** Bounds the work, because nested unions multiply the comparisons. */
 const STEPS_MAX = 100_000;
 /**
- * Objects are disjoint if a required property, such as `kind`, cannot match both schemas. Such a
- * property is searched for down to this nesting depth.
+ * Two object schemas are disjoint (no value matches both) if they contradict each other on a
+ * required property, as with `kind: "a"` and `kind: "b"`. Such a property is searched for down to
+ * this nesting depth.
  */
 const DISCRIMINATOR_DEPTH_MAX = 2;
 
@@ -186,9 +188,10 @@ class Comparison {
   }
 
   /**
-   * A group is the `properties`, `patternProperties` and `additionalProperties` of one subschema.
-   * Patterns are compared only as text, so the writer needs a group with exactly the reader's
-   * patterns.
+   * Compares the schemas of an object's properties. A group is the `properties`,
+   * `patternProperties` and `additionalProperties` of one subschema. The regular expressions of
+   * `patternProperties` are compared only as text. So the result is undecidable unless one of the
+   * writer's groups has exactly the reader's patterns.
    */
   #compareProperties(writer: Constraints, reader: Keywords, pointer: string): Loss {
     const groups = ofKind(writer, 'properties');
@@ -209,6 +212,8 @@ class Comparison {
         !required.includes(name) && groups.every((each) => allowsAnyValueFor(each, name));
       const loss = this.#attempt(() => this.findLoss(written, read, place));
       if (loss === undefined || !isUnconstrainedByWriter) return loss;
+      // The exception to the invariant: the writer says nothing about this property, so assume that
+      // no value has it.
       this.assumed.push(place);
       return undefined;
     };
@@ -235,7 +240,8 @@ class Comparison {
     const tupleLength = Math.max(
       ...[reader, ...groups].map((each) => each.prefixItems?.length ?? 0),
     );
-    // The position after the longest tuple stands for all later ones.
+    // All array items beyond the longest `prefixItems` have the same schema, so checking the first
+    // of them is enough.
     const positions = Math.min(tupleLength + 1, ...numbersOf(writer, 'maxItems').map(Number));
     return firstLoss(Array.from({ length: positions }).keys(), (index) => {
       const itemOf = (each: Keywords): Subschema => each.prefixItems?.[index] ?? each.items ?? true;

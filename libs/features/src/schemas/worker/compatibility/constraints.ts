@@ -72,7 +72,11 @@ export function typesOf(constraints: Constraints): readonly string[] {
   return choices === undefined ? declaredTypes(constraints) : [...new Set(choices.map(typeOf))];
 }
 
-/** The only values that may match. Undefined if they cannot be listed. */
+/**
+ * Returns the "choices": a finite list that contains every value that can satisfy the constraints.
+ * There is such a list if the constraints have an `enum`, or allow only null and booleans.
+ * Otherwise returns undefined.
+ */
 export function choicesOf(constraints: Constraints): readonly Json[] | undefined {
   const types = declaredTypes(constraints);
   const lists = ofKind(constraints, 'enum').map((each) => each.enum ?? []);

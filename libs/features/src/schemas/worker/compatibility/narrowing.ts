@@ -68,7 +68,8 @@ export function constraintApplies(kind: string, writer: Constraints): boolean {
 
 /**
  * Describes how `reader` is stricter than `writer`, in a phrase such as 'requires unique items'.
- * Returns undefined if it is not stricter.
+ * Returns undefined if it is not stricter. The caller has already skipped the constraints that are
+ * the same in both schemas.
  */
 export function narrowing(writer: Constraints, reader: Constraint): string | undefined {
   const { kind, keywords } = reader;
@@ -108,6 +109,10 @@ export function numbersOf(constraints: Constraints, kind: string): readonly Json
   return ofKind(constraints, kind).map((each) => each[kind] as JsonNumber);
 }
 
+/**
+ * Whether every number that `writer` allows is known to be a multiple of `divisor`. With the
+ * divisor 1, this tests whether `writer` allows only integers.
+ */
 function impliesMultiple(writer: Constraints, divisor: JsonNumber): boolean {
   if (!typesOf(writer).includes('number') && isMultiple(1, divisor)) return true;
   return numbersOf(writer, 'multipleOf').some((each) => isMultiple(each, divisor));
@@ -120,12 +125,15 @@ function impliesBound(writer: Constraints, kind: string, bound: Size): boolean {
   const meetsExclusive = (size: Size): boolean => (isLower ? size > bound : size < bound);
   const passes = kind.startsWith('exclusive') ? meetsExclusive : meetsInclusive;
   const boundsOf = (keyword: string) => numbersOf(writer, keyword).map(comparable);
+  // If the writer's values can be listed, as with `enum`, test each of them.
   if (choicesOf(writer)?.every((each) => passes(sizeOf(each)))) return true;
+  // The other kinds bound a length or a count, which always satisfies a lower bound of 0.
   if (!NUMBER_KINDS.includes(kind)) return (isLower && bound === 0) || boundsOf(kind).some(passes);
   const inclusive = boundsOf(isLower ? 'minimum' : 'maximum');
   const exclusive = boundsOf(isLower ? 'exclusiveMinimum' : 'exclusiveMaximum');
   if (!impliesMultiple(writer, 1)) return inclusive.some(passes) || exclusive.some(meetsInclusive);
-  // Among integers, `> 0`, `>= 0.5` and `>= 1` are the same bound.
+  // The writer allows only integers, so test the first integer within each of its bounds. For
+  // example, that integer is 1 for `> 0`, `>= 0.5` and `>= 1` alike.
   return (
     inclusive.some((each) => passes(isLower ? ceil(each) : floor(each))) ||
     exclusive.some((each) => passes(isLower ? floor(each) + 1n : ceil(each) - 1n))

@@ -19,6 +19,7 @@ export function isSame(
   [leftDefinitions, rightDefinitions]: readonly [Definitions, Definitions],
 ): boolean {
   const pending = [first];
+  // The pairs that were already visited. Skipping them ends the comparison of recursive schemas.
   const seen = new Map<Subschema, Set<Subschema>>();
   for (const pair of pending) {
     const [left, right] = [resolved(pair[0], leftDefinitions), resolved(pair[1], rightDefinitions)];
@@ -26,6 +27,8 @@ export function isSame(
     if (typeof left === 'boolean' || typeof right === 'boolean' || !haveSameNames(left, right))
       return false;
     seen.set(left, (seen.get(left) ?? new Set<Subschema>()).add(right));
+    // `resolved` does not follow a `$ref` that has other keywords beside it, so compare its targets
+    // here. Without a `$ref`, `referredBy` returns `true` for both sides.
     pending.push([referredBy(left, leftDefinitions), referredBy(right, rightDefinitions)]);
     for (const keyword of Object.keys(left).filter((each) => each !== '$ref')) {
       const inner = pairsOf(keyword, left[keyword] as Json, right[keyword] as Json);

@@ -1,10 +1,14 @@
 /**
- * `unevaluatedProperties` and `unevaluatedItems` (JSON Schema Core 2020-12, section 11). ajv loses
- * track of what `if`, `contains` and nested `items` have evaluated. So this module finds the
- * evaluated properties and items itself, by visiting the subschemas that the value matches.
+ * Implements `unevaluatedProperties` and `unevaluatedItems` (JSON Schema Core 2020-12, section 11),
+ * which apply to the properties and items that no other keyword has covered ("evaluated"). The
+ * validator ajv loses track of what `if`, `contains` and nested `items` have evaluated. So this
+ * module finds the evaluated properties and items itself, by visiting the subschemas that the value
+ * matches.
  *
- * Invariant: a definition is evaluated at most once for each object or array, so nested values do
- * not double the work.
+ * A definition here is a named subschema, to which a `$ref` points.
+ *
+ * Invariant: each object or array is checked against a definition at most once. Otherwise the work
+ * would double with each level of nesting.
  */
 import { below, isObject, type Json, type JsonObject } from '../json.ts';
 import {
@@ -86,7 +90,10 @@ export class Unevaluated {
     return [schema, ...inner.flatMap((each) => this.#matchingSchemas(each, value))];
   }
 
-  /** `normalize` has turned each subschema that is checked here into a reference. */
+  /**
+   * Checks `value` against a subschema, and returns undefined if it matches. `normalize` has
+   * replaced each subschema that is passed here with a `$ref` to a definition.
+   */
   #check(reference: Subschema, value: Json): Fault | undefined {
     const name = (reference as Keywords).$ref as string;
     if (typeof value !== 'object' || value === null) return this.#checkDefinition(name, value);

@@ -46,7 +46,11 @@ export function checkSyntax(schema: Json): void {
   throw new UnusableSchema(`${shortPointer(instancePath)} ${message}${remedy}`);
 }
 
-/** TypeBox mixes draft 7 tuples (a list in `items`) with 2020-12 keywords, and sets no `$schema`. */
+/**
+ * Patches ajv's 2020-12 meta-schema so that it also accepts draft 7 tuples (a list in `items`). The
+ * schema builder TypeBox needs this: it mixes such tuples with 2020-12 keywords, and sets no
+ * `$schema`.
+ */
 function allowTuples(ajv: Ajv): void {
   const applicator = ajv.schemas[APPLICATOR_URI]?.schema as { readonly properties: JsonObject };
   const subschema = { $dynamicRef: '#meta' };

@@ -57,7 +57,7 @@ export const UPPER_BOUNDS = [
   'maxProperties',
 ];
 
-/** Keywords whose subschemas apply to the value itself. */
+/** Keywords whose subschemas apply to the value itself, not to its properties or items. */
 export const IN_PLACE = [
   'allOf',
   'anyOf',

@@ -1,7 +1,7 @@
 /**
- * Translates a JSON Schema into the normal form, which accepts the same values. All references are
- * resolved here, so the validator (ajv) sees only plain references to "definitions": named
- * subschemas, as in `$defs`. Definitions that nothing refers to are left out.
+ * Translates a JSON Schema into an equivalent, simpler schema: the normal form (`normal-form.ts`).
+ * All references are resolved here, so the validator (ajv) sees only plain references to
+ * "definitions": named subschemas, as in `$defs`. Definitions that nothing refers to are left out.
  *
  * The target of a `$dynamicRef` depends on the dynamic scope, that is, on the dynamic anchors
  * passed on the way to it. So a subschema that is reached in several scopes becomes one definition
@@ -27,8 +27,8 @@ export interface Normalized extends NormalForm {
   /** Maps each construct that is not enforced to the JSON pointers at which it occurs. */
   readonly ignored: ReadonlyMap<string, ReadonlySet<string>>;
   /**
-   * The reason to refuse this schema if it is new. A stored schema is enforced without the
-   * offending keyword.
+   * Set if the schema has an unacceptable part, and says why. A newly submitted schema is then
+   * refused. A schema that is already stored is still enforced, without that part.
    */
   readonly refusal: string | undefined;
   /**
@@ -93,7 +93,7 @@ class Normalizer implements Normalized {
     this.#hasUnevaluated = hasMember(schema, (name) => name.startsWith('unevaluated'));
     this.root = this.#referenceTo(this.#references.root, new Map());
     const pointers = new Map<string, string>();
-    // The loop also visits the targets that it adds.
+    // Translating a target may add further targets to the map. The loop visits them too.
     for (const { name, at, scope } of this.#targets.values()) {
       this.definitions.set(name, this.#translate(at, scope));
       pointers.set(name, at.pointer);
@@ -125,11 +125,13 @@ class Normalizer implements Normalized {
       this.refusal ??= `${shortPointer(at.pointer)} must be an object, true or false`;
       return true;
     }
+    // Of two dynamic anchors with the same name, the outermost counts, so `outer` overrides.
     const scope = new Map([...resource.dynamicAnchors, ...outer]);
     const entries = this.#enforcedKeywords(at, schema).map(
       (keyword) => [keyword, this.#translateKeyword(keyword, at, scope)] as const,
     );
-    // The subschemas are normalized now. `respell` rewrites the keywords of this object itself.
+    // `entries` has the subschemas in normal form. `respell` now converts this object's own
+    // keywords, such as `nullable` and `dependencies`, to those of the normal form.
     return respell(Object.fromEntries(entries), (part) => this.#addDefinition(part));
   }
 

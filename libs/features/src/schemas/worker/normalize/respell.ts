@@ -1,6 +1,6 @@
 /**
- * Rewrites each constraint in one canonical form: its draft 2020-12 form, or an equivalent where
- * ajv implements that form incorrectly.
+ * Rewrites each JSON Schema constraint in one canonical form, normally that of draft 2020-12. Where
+ * the validator, ajv, implements that form incorrectly, an equivalent form is used.
  */
 import { isObject, type Json, type JsonObject } from '../json.ts';
 import type { Keywords, Subschema } from './normal-form.ts';
@@ -29,6 +29,8 @@ export function respell(given: JsonObject, define: (schema: Subschema) => Keywor
   const addToAllOf = (part: Json): void => {
     schema['allOf'] = [schema['allOf'] ?? [], part].flat();
   };
+  // Merges `part` into the schema. If that would overwrite a keyword, `part` goes into `allOf`
+  // instead.
   const add = (part: JsonObject): void => {
     if (Object.keys(part).some((keyword) => keyword in schema)) addToAllOf(part);
     else Object.assign(schema, part);
@@ -42,6 +44,8 @@ export function respell(given: JsonObject, define: (schema: Subschema) => Keywor
     if (dependentSchemas !== undefined) add({ dependentSchemas });
   }
   const { items, properties, patternProperties } = schema;
+  // Older drafts describe a tuple with an array in `items`, plus `additionalItems`. Draft 2020-12
+  // calls these keywords `prefixItems` and `items`.
   if (Array.isArray(items)) {
     delete schema['items'];
     add(withoutUndefined({ prefixItems: items, items: additionalItems }));

@@ -2,9 +2,9 @@
  * Publishes events to a NATS JetStream stream, creating the stream if needed. Each namespace has a
  * subject, and `Nats-Msg-Id` lets the server deduplicate retries.
  *
- * The server compares only that header, across the whole stream. So it may drop a message that is
- * no retry: another destination uses the same event ids, and so does a store started from a copy of
- * this store's disk.
+ * The server compares only that header, across the whole stream. So the server may mistake a new
+ * message for a retry and drop it, if another publisher has used the same event id. That publisher
+ * can be another destination, or a store that was started from a copy of this store's disk.
  *
  * Invariant: a message that the server drops as a duplicate counts as delivered only if the stored
  * message has the same subject and body. To ensure that, either the stored message is read back and
@@ -159,7 +159,11 @@ export class StreamPublisher implements Connection {
     await this.#flush();
   }
 
-  /** A `reset` of all namespaces goes to every subject that has events: a consumer may read only one of them. */
+  /**
+   * Publishes a `reset` event, which tells consumers to clear their copy. An empty `namespace`
+   * means all namespaces. Such a reset goes to every subject that has events, because a consumer
+   * may be subscribed to just one subject.
+   */
   async #reset({ id, namespace, json }: SinkEvent): Promise<void> {
     const { name, subject } = this.#parts.stream;
     const subjects = new Set([this.#subjectOf(namespace || ALL_NAMESPACES)]);
@@ -178,7 +182,11 @@ export class StreamPublisher implements Connection {
     return `${this.#parts.stream.subject}.${namespace.replaceAll('.', '%2E')}`;
   }
 
-  /** Resolves when the stream has accepted every unsent message, now or earlier. */
+  /**
+   * Publishes the unsent messages, and resolves when all are in the stream. With `messageId:
+   * 'event'`, they are first published under their plain ids. Any that may have been wrongly
+   * dropped as duplicates are then published again, with a digest in the id.
+   */
   async #flush(): Promise<void> {
     let messages: readonly Message[] = this.#unsent.splice(0);
     if (this.#parts.stream.messageId === 'event') {
@@ -191,7 +199,8 @@ export class StreamPublisher implements Connection {
   async #missingOf(duplicates: Duplicate[]): Promise<readonly Message[]> {
     const missing: Message[] = [];
     while (duplicates.length > 0) {
-      // Probe with a single read first, because the server logs each request that it denies.
+      // Until it is known whether the NATS user may read the stream, send only one read, because
+      // the server logs each request that it denies.
       const batch = duplicates.splice(0, this.#mayRead === undefined ? 1 : READS_AT_ONCE);
       const isStored = await Promise.all(batch.map((each) => this.#isStored(each)));
       missing.push(...batch.filter((_, at) => !isStored[at]).map(({ message }) => message));

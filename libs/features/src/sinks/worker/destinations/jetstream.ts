@@ -33,8 +33,10 @@ export const jetstream: DestinationType = {
     // `place` is the servers' addresses as shown in messages. `isPlain` is true if traffic leaves
     // this machine unencrypted.
     const { hasTls, place, isPlain } = serversOf(fields, 'nats', DEFAULT_PORT);
-    // A stream deduplicates by message id across all its subjects. Destinations that share a stream
-    // would drop each other's events, so their ids include a digest by default.
+    // `siblings` are the other `jetstream` destinations. A stream deduplicates by message id across
+    // all its subjects, and an event has the same id at every destination. So if two destinations
+    // share a stream, the second copy of an event would be dropped. To prevent that, their message
+    // ids by default include a digest of the subject and body.
     const isShared = siblings.some((sibling) => sharesStream(fields, sibling));
     const messageId = fields.choice(
       'message_id',
@@ -71,7 +73,7 @@ export const jetstream: DestinationType = {
   },
 };
 
-/** Whether two entries publish to different subjects of one stream. */
+/** Whether two configured destinations publish to different subjects of one stream. */
 function sharesStream(fields: Fields, sibling: Fields): boolean {
   const own = streamOf(fields);
   const other = streamOf(sibling);

@@ -174,8 +174,9 @@ function messagesOf({ type, namespace, key, json }: SinkEvent, topic: string, pa
   const name = Buffer.from(`${namespace}/${key}`);
   const value = Buffer.from(json);
   if (type !== 'reset') return [{ topic, key: name, value, headers: HEADERS }];
-  // The `key` of a reset is the sink's prefix, which may also be the name of a real key. `reset:`
-  // keeps a compacted topic from replacing that key's record.
+  // The `key` of a reset is the sink's prefix, which may also be the name of a real key. A
+  // compacted topic keeps only the last record of each key, so without `reset:` in front, the reset
+  // would replace the real key's record.
   const message = { topic, key: Buffer.from(`reset:${namespace}/${key}`), value, headers: HEADERS };
   return Array.from({ length: partitions }, (_, partition) => ({ ...message, partition }));
 }
