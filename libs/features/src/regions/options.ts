@@ -144,8 +144,9 @@ function mirrorConflict(config: RegionConfig): OptionConflict | undefined {
 }
 
 /**
- * The minimum ratio of `failover.wait` to `failover.promise`. The standby's wait must outlast the
- * primary's lease, which holds as long as their clock rates differ by less than this factor.
+ * The minimum ratio of `failover.wait` to `failover.promise`. The standby must wait until the
+ * primary's lease has expired, but each region measures time by its own clock. With this margin,
+ * the wait is long enough even if the standby's clock runs almost 25% faster.
  */
 const WAIT_PER_PROMISE_MIN = 1.25;
 

@@ -43,8 +43,8 @@ export const read: Handler<'ActiveRead'> = async (request, context) => {
   const range = { namespace: validatedNamespace(request), prefix: '' };
   // Called for its access check: throws unless the caller may read the whole namespace.
   await new SinkRequest(context).authorizeAndReadRevision(range);
-  // A hold is a sink that retains history for another region. Its name embeds a cluster id, so this
-  // check validates the id's format.
+  // Validate the format of the cluster id by reusing the check for hold names, which embed such an
+  // id. (A hold is a sink that retains history for another region.)
   if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
   const room = new PageRoom(context.memory, context.timeoutMs);
   const page = await readActivePage(context.gateway.client, { ...request, ...range }, room);

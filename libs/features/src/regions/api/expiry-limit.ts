@@ -16,8 +16,8 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
     if (state.role === 'demoted') return mirror.follower.copiedRevision(state);
     if (state.role !== 'primary') return Infinity;
     // A primary may have been replaced without knowing it, so it needs a recent confirmation of its
-    // role. With automatic failover, the role is confirmed as long as this gateway may serve (there
-    // is no `refusal`).
+    // role. With automatic failover, the role counts as confirmed while this gateway may serve
+    // (there is no `refusal`). Otherwise the store must have asked the other region recently.
     const isCurrent = failover
       ? failover.refusal === undefined
       : mirror.follower.monitor.isConfirmed(state);
@@ -26,9 +26,13 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
 }
 
 /**
- * Returns a function that gives the limit for watches, from the role as read within the last
- * second. Returns no function if watches need no limit: without another region, at an edge, or with
- * automatic failover, which closes the watches of a replaced primary.
+ * Returns a function that gives the limit for watches. That function uses the store's role as it
+ * was read within the last second.
+ *
+ * Returns undefined in the three cases in which watches need no limit:
+ *   - There is no other region.
+ *   - This store is an edge, which mirrors one prefix.
+ *   - Failover is automatic, and so closes the watches of a replaced primary.
  */
 export function expiryLimitOfWatches({
   mirror,

@@ -21,8 +21,10 @@ export const activeHandlers = {
 } satisfies Pick<Handlers, Extract<keyof Handlers, `Active${string}`>>;
 
 /**
- * Wraps a handler to reject retries that the other region may already have applied. Administrative
- * operations are exempt, because they are idempotent.
+ * Wraps a handler to reject the retry of a write that the former primary may have applied before a
+ * failover. Idempotency keys are not mirrored, so this store would apply the write a second time. A
+ * client marks a retry with `retryAge`, the time since its first try. Administrative operations are
+ * exempt, because they are idempotent.
  */
 export function withRetryCheck<Name extends HandlerName>(
   name: Name,

@@ -51,7 +51,8 @@ export const followPeer: Handler<'MirrorFollow'> = async (
 ) => {
   const { client, gateway, restoreAccess, timeoutMs } = context;
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
-  // Following a source replaces all users, so the caller needs permission for the access rules.
+  // Following a source replaces this store's users with those of the source, so the caller needs
+  // permission for the access rules.
   orThrow(await client.refusalOfQuery({ kind: 'access' }));
   if (isDryRun) return dryRunFollow(context);
   const options = { discards, isProtected: restoreAccess.isProtected, timeoutMs };
@@ -105,6 +106,10 @@ export const demoteStore: Handler<'MirrorDemote'> = async (
   return mirrorReply(await demote(gateway.client, timeoutMs), context);
 };
 
+/**
+ * Serves one page of keys or changes to a mirror. The caller's permissions are checked both before
+ * and after the page is read, because they may be revoked in between.
+ */
 export const read: Handler<'MirrorRead'> = async (request, context) => {
   const { client, gateway, restoreAccess, timeoutMs } = context;
   const range = rangeOf(request);
@@ -124,14 +129,17 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   // A hold is the sink that retains history for a standby. Its name embeds the standby's cluster
   // id, so checking the name validates the id's format.
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
-  // A primary without a failover lease may have been replaced. It refuses edges, because they would
-  // treat its possibly stale keys as current.
+  // With automatic failover, a primary serves only while it holds a lease. Without the lease, the
+  // other region may have taken over, and this store's keys may be stale. So edges are refused,
+  // because they would treat those keys as current.
   const leaseRefusal = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
   if (leaseRefusal && orThrow(await mirrorState(gateway.client, timeoutMs)).role === 'primary')
     return leaseRefusal;
   const room = new PageRoom(context.memory, timeoutMs);
   const page = await readPage(gateway.client, request, range, ownerOf(client), room);
   orThrow(await refusal());
+  // `needs_protection` says that this store requires credentials although it has no users. Copying
+  // the users would then not protect a standby.
   return { ...page, needs_protection: restoreAccess.isProtected && !restoreAccess.hasUsers };
 };
 
@@ -186,7 +194,8 @@ async function promotionReply(promoted: MirrorState | Failure, context: Operatio
   const warnings = await catchFailure(() =>
     undeliverableSinks(context.gateway.client, destinationsOf(context)),
   );
-  // The store is promoted, so a failure of this check must not fail the request.
+  // The promotion has already succeeded, so a failure to collect the warnings must not fail the
+  // request.
   return { mirror: isFailure(warnings) ? mirror : withWarnings(mirror, warnings) };
 }
 

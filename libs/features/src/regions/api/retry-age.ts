@@ -2,9 +2,9 @@
  * Refuses the retry of a write that may have been applied in the former primary. Idempotency keys are not
  * mirrored, so this store would apply it a second time.
  *
- * A client says how long ago it first sent such a write. A write first sent after the promotion
- * cannot be among the writes copied from the former primary, so its retry is safe. This check needs
- * no shared clock, and works behind a load balancer.
+ * With a retry, the client sends the write's age: the milliseconds since its first attempt. A write
+ * first sent after the promotion cannot be among the writes copied from the former primary, so its
+ * retry is safe. This check needs no shared clock, and works behind a load balancer.
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
@@ -30,6 +30,8 @@ export async function refusalOfRetry(
   if (state.role !== 'primary')
     return failure('NOT_PRIMARY', 'Nothing was changed: this store is a mirror.');
   const primaryMs = regionOf(context).mirror?.follower.msInRole(state) ?? 0;
+  // This store has been the primary for longer than the write has existed, so the first attempt
+  // came after the promotion.
   if (primaryMs > Number(age) + MARGIN_MS) return undefined;
   const detail =
     'This region became the primary at about the time of the first attempt, which may have been applied in the other region. The write was not applied again: read the key to find out.';

@@ -20,8 +20,9 @@ export const regions: ApplyFeature = {
     const mirror = new MirrorTable(store, state);
     const active = new ActiveTable(store, state, mirror);
     const { access, uploads, work } = keyspace;
-    // The backlog is the rest of an earlier mirror command that exceeded its work limit. If there
-    // is one, it is continued and the new command is deferred.
+    // The backlog is the unapplied part of an earlier mirror command that exceeded its work limit.
+    // If there is a backlog, this function applies more of it and defers the new command. Otherwise
+    // it returns undefined, and the new command runs.
     const waitForBacklog = () => (continueBacklog(keyspace) ? work.defer() : undefined);
     return {
       tables: [mirror, active],
@@ -46,13 +47,16 @@ export const regions: ApplyFeature = {
       isStandby: () => mirror.state.role === 'standby',
       pairsPerWrite: (namespace) => (active.isRunning(namespace) ? PAIRS_PER_WRITE : undefined),
       keyWritten: (namespace, key) => active.recordLocalWrite(namespace, key),
+      // Called when a restore or recovery has replaced the store's keys.
       startedOver(cause) {
-        // A store that is restored from files becomes a primary. `turn` is 0 if its role has never
-        // changed.
+        // A new lineage tells mirrors that this store's history no longer continues from their
+        // copy. A store that is restored from files is made a primary instead. If `turn` is 0, its
+        // role has never changed, so it is a primary already.
         if (cause !== 'restore-from-files') mirror.startNewLineage();
         else if (mirror.state.turn > 0) changeRole(keyspace, { role: 'primary' });
-        // Active-active replication must stop whenever the store starts over. For 'restore', which
-        // runs as a command, `endEntry` does that when it sees the new lineage.
+        // Active-active replication must stop for every cause. The cause 'restore' needs no call
+        // here: it comes from a command in a log entry, so `active.endEntry` runs afterwards, sees
+        // the new lineage, and stops the replication.
         if (cause !== 'restore') active.stopAll();
       },
     };

@@ -75,9 +75,9 @@ export function addMirrorCheck(health: HealthRegistry, mirror: OpenMirror): void
     health.addNote('source', () => mirror.follower.notCopyingReason);
     return;
   }
-  // For the two regions, a problem is only a note for the operator, and does not affect readiness.
-  // A load balancer would drop an unready gateway, and the regions could then no longer reach each
-  // other.
+  // In a primary or a standby, unlike in an edge, a mirroring problem is only a note for the
+  // operator, and does not affect readiness. A load balancer would drop an unready gateway, and the
+  // regions could then no longer reach each other.
   health.addNote(
     'mirror',
     () =>

@@ -7,8 +7,8 @@
  * once, and in the peer's order.
  *
  * If a part exceeds the work budget, only its first writes are applied, and the step number rises
- * by 2. The gateway's next part is then refused, so the gateway fetches again from the stored
- * cursor.
+ * by 2 instead of 1. The gateway's next part carries the number that was skipped, and is refused.
+ * The gateway then fetches again from the stored cursor, and so gets the writes that were left out.
  */
 import {
   type ActiveAction,
@@ -56,15 +56,16 @@ function executeAction(
 ): string | undefined {
   const active = keyspace.table(ActiveTable);
   const { namespace, step } = state;
-  // Before writes are sent to the peer, an offer records `clock`, the highest write timestamp so
-  // far. If the peer later asks to continue after a higher timestamp, this store must have lost
-  // writes.
+  // The action `offer` is applied before local writes are sent to the peer. It records `clock`, the
+  // highest write timestamp so far, so the peer cannot have received a higher one. If the peer
+  // later asks to continue after a higher timestamp, this store must have lost writes.
   if (action.kind === 'offer') {
     active.update(namespace, { offered: state.clock });
     return undefined;
   }
-  // A large value arrives in chunks, within one page of parts. Drop leftover chunks unless this
-  // action continues that page.
+  // One fetch from the peer returns a page of parts, and `isFirst` marks the first of them. The
+  // chunks of a large value all arrive within one page. So drop the chunks of an unfinished value,
+  // unless this action continues the same page.
   if (action.kind !== 'merge' || action.isFirst)
     discardUpload(keyspace, uploadSlotOf(keyspace, state));
   if (action.kind === 'remove') {
@@ -82,7 +83,8 @@ function executeAction(
     return undefined;
   }
   if (refusal !== undefined) return refusal;
-  // `action.syncedAt` is 0 while the peer has more writes to send.
+  // `action.syncedAt` is the time at which the peer had nothing newer to send, or 0 while it has
+  // more writes.
   const progress =
     action.kind === 'merge'
       ? {

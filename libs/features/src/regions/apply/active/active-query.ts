@@ -1,9 +1,13 @@
 /**
- * Answers the `active` query, which reads the writes to send to the peer region: first the keys
- * that the namespace had when it became active-active, then its backlog of unacknowledged writes.
- * The first part is called the initial copy. An `ActivePosition` says where to continue: at its
- * `key` in the initial copy, or, if it has no key, after its `stamp` (a write's timestamp) in the
- * backlog.
+ * Answers the `active` query. In an active-active namespace, two regions accept writes and send
+ * them to each other. The query reads a page of the writes to send to the peer region. They come in
+ * two phases:
+ *
+ *   1. The initial copy: the keys that the namespace had when it became active-active.
+ *   2. The backlog: the later writes that the peer has not acknowledged, by timestamp (`stamp`).
+ *
+ * An `ActivePosition` says where to continue. With a `key`, the initial copy continues at that key.
+ * Without a key, the backlog continues after the position's `stamp`.
  */
 import {
   type ActivePosition,

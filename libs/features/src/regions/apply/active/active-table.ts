@@ -44,7 +44,7 @@ const TIME_MS_MAX = 2 ** 42;
  * capped time, and stays below 2^53.
  */
 export const STAMP_MAX = 1.5 * TIME_MS_MAX * STAMPS_PER_MS;
-/** How many backlog entries one log entry frees. */
+/** The most backlog entries that are freed per log entry, for a log entry with commands and one without. */
 const FREED_MAX = { withCommands: 200, without: 1_000 } as const;
 /** The extra key-value pairs that each write stores: key → stamp, and stamp → key. */
 export const PAIRS_PER_WRITE = 2;
@@ -75,7 +75,10 @@ export class ActiveTable {
     }
   }
 
-  /** Sorted by namespace. It includes removed namespaces. */
+  /**
+   * The states, sorted by namespace. A namespace in the phase `removed` is included until its
+   * backlog is freed.
+   */
   get all(): readonly ActiveState[] {
     return [...this.#states.values()].toSorted((a, b) => (a.namespace < b.namespace ? -1 : 1));
   }
@@ -107,8 +110,8 @@ export class ActiveTable {
 
   /**
    * Stops the namespace's replication, and discards its backlog by acknowledging everything up to
-   * `clock`, the highest stamp. `step` counts the commands for the namespace, and stopping counts
-   * as one.
+   * `clock`, the highest stamp. `step` is a counter that rises with each replication command for
+   * the namespace, and stopping raises it too.
    */
   stop({ namespace, clock, step }: ActiveState, phase: ActiveState['phase']): void {
     this.update(namespace, { phase, acknowledged: clock, step: step + 1 });
@@ -200,6 +203,8 @@ export class ActiveTable {
   #free({ namespace, freed, acknowledged }: ActiveState, limit: number): number {
     const entries = this.backlogEntries(namespace, freed, acknowledged, limit);
     for (const entry of entries) this.removeBacklogEntry(namespace, entry);
+    // `freed` is the stamp up to which backlog entries are deleted. If fewer than `limit` were
+    // found, none is left up to `acknowledged`.
     this.update(namespace, { freed: entries[limit - 1]?.stamp ?? acknowledged });
     return entries.length;
   }

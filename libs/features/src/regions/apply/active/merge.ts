@@ -28,7 +28,10 @@ const ROLLED_BACK = 'the other region has writes that this one has lost';
 /** The part exceeded one step's work budget, so only its first writes were applied. */
 export const PARTIALLY_APPLIED = Symbol('cut short');
 
-/** Returns the reason if the part is refused. No key has changed in that case. */
+/**
+ * Returns undefined if the whole part was merged, and `PARTIALLY_APPLIED` if only its first writes
+ * were. If the part is refused, returns the reason, and no key has changed.
+ */
 export function merge(
   keyspace: Keyspace,
   state: ActiveState,
@@ -76,8 +79,10 @@ export function merge(
 }
 
 /**
- * The position at which the peer would have ended the part after `writes` writes. All writes of the
- * initial copy have stamp 0, so a position within that copy also needs the next key.
+ * Returns the position from which to continue when only the first `writes` writes of a part were
+ * applied. The peer would have sent the same position if it had ended the part there. The last
+ * applied stamp is normally enough. But all writes of the namespace's initial copy have stamp 0, so
+ * a position within that copy also needs the next key.
  */
 function positionAfter({ stamps }: Part, writes: number, next: MirroredChange): ActivePosition {
   const stamp = stamps[writes - 1] as number;
@@ -100,8 +105,8 @@ export function uploadSlotOf(keyspace: Keyspace, { namespace }: ActiveState): Up
  * Returns the reason to refuse the part, if there is one.
  *
  * Here an epoch is a random id that a region picks when it adds the namespace (0: not known yet).
- * The fields of `part` are from the sender's view, so `part.peerEpoch` should be this region's
- * epoch. `state.offered` is the highest stamp that this region may have sent.
+ * `isSeed` means that the region already had keys in the namespace at that time. The fields of
+ * `part` are from the sender's view, so `part.peerEpoch` should be this region's epoch.
  */
 function refusalOf(state: ActiveState, part: Part): string | undefined {
   const { namespace, cursor } = state;
@@ -113,6 +118,9 @@ function refusalOf(state: ActiveState, part: Part): string | undefined {
     return 'the namespace was removed and added again here, but not in the other region';
   }
   if (part.isSeed && state.isSeed) return 'both regions had keys when the namespace was added';
+  // The peer has received this region's writes up to the stamp `part.acknowledged`. `state.offered`
+  // is the highest stamp that this region may have sent. If the peer has received more, this region
+  // must have lost writes after sending them.
   if (part.acknowledged > (state.offered ?? state.clock)) return ROLLED_BACK;
   if (part.acknowledged < state.acknowledged) return 'the other region has lost writes';
   const isChunk = items.length === 1 && items[0]?.kind === 'chunk';

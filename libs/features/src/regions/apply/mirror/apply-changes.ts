@@ -194,6 +194,8 @@ function invalidChanges(
     const upload = chunksOf(keyspace, change, slot);
     const isWhole = upload?.namespace === change.namespace && upload.bytes === change.bytes;
     if (change.kind === 'put-chunks') valuesInSlot += 1;
+    // A large value must have all its bytes in its upload, and none inline. The slot holds only one
+    // upload, so at most one change may use it.
     if (!isWhole || change.content.value.length > 0 || valuesInSlot > 1) {
       return 'a large value without its chunks';
     }

@@ -2,6 +2,10 @@
  * Applies the `mirror-apply` command: the next items that a mirror has read from its source. A turn
  * is one gateway's claim on the mirror, and its commands are numbered steps.
  *
+ * Changes of keys are first "pending" in memory, until a 'commit' or 'copied' item writes them.
+ * Changes that are still pending at the end of a step are "staged": stored as one "part", but not
+ * visible yet. The cursor is the last revision of the source that has been copied.
+ *
  * Invariants
  *   1. Exactly once: a command is refused unless it is the next step of the current turn, and the
  *      cursor moves in the same entry as the keys. A refused item ends the turn, because later
@@ -55,7 +59,10 @@ const ORIGIN = {
 
 /** The item has to be applied again, in a later entry. */
 const UNFINISHED = Symbol('unfinished');
-/** The reason why a step stops. A string describes an invalid item. */
+/**
+ * The reason why a step stops. A string describes an invalid item. Undefined means that the step
+ * continues.
+ */
 type StopReason = string | typeof UNFINISHED | undefined;
 
 export function applyMirrorStep(
@@ -144,7 +151,9 @@ class Step {
       case 'put':
       case 'delete':
         return void this.#pending.push(item);
-      // From `TRANSACTION_UPLOADS_LEVEL` on, a revision may have several large values.
+      // 'put-chunks' writes a large value, whose bytes came in the preceding 'chunk' items. From
+      // `TRANSACTION_UPLOADS_LEVEL` on, a revision may have several large values. So `attachChunks`
+      // binds the chunks to this change now, and the next chunk begins another value.
       case 'put-chunks':
         return void this.#pending.push(
           keyspace.featureLevel < TRANSACTION_UPLOADS_LEVEL ? item : attachChunks(keyspace, item),
@@ -162,6 +171,7 @@ class Step {
       }
       // A full copy has four kinds of items. 'copy' begins it, 'copied' writes a batch of keys,
       // 'sweep' deletes the keys that the copy has not written, and 'copy-end' finishes it.
+      // `copy.place` is an opaque position from which the source continues the copy.
       case 'copy':
         this.#pending = [];
         discardIncomplete(keyspace);
@@ -250,8 +260,9 @@ class Step {
     if (this.#pending.length === 0) return undefined;
     if (featureLevel < TRANSACTION_UPLOADS_LEVEL && stagedParts === StagedPartsMax.upToLevel16)
       return 'a revision that is too large';
-    // Write an oversized revision in parts, because refusing it would block the mirror forever. If
-    // the turn ends midway, the revision is sent again, and repeating its deletes is harmless.
+    // No more parts can be staged, so write the changes received so far. That splits the source's
+    // revision into several, but refusing it would block the mirror forever. If the turn ends
+    // midway, the whole revision is sent again, and repeating its deletes is harmless.
     if (stagedParts === StagedPartsMax.later) return this.#flush();
     mirror.stage(this.#pending);
     return undefined;

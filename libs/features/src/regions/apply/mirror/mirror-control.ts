@@ -81,15 +81,16 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
     return `revision ${base} is not above the present one, ${currentRevision}`;
   retention.beginAt(base);
   leases.skipIdsTo(base);
-  // From this feature level on, ids are derived from log time. Lease ids are then already above
-  // `base`, both here and at the source, so `leases.skipIdsTo` has no effect. `keyspace.skipIdsTo`
-  // instead moves the id base, on which ids of all kinds build (`ids.ts`).
+  // From this feature level on, an id is the store's id base plus an offset that grows with log
+  // time (`ids.ts`). Lease ids are then already above `base`, both here and at the source, so
+  // `leases.skipIdsTo` above does not keep the two stores' ids apart. Raising the id base does, for
+  // ids of all kinds.
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startNewLineage();
   const range = { namespace, prefix: action.prefix.slice() };
   // Begin a full copy. The copy rewrites every key of the source at a revision above `notAfter`. So
-  // a key that is still older when the copy ends does not exist at the source. `place` is the
-  // position at which the source continues the copy; '' is the beginning.
+  // a key whose revision is still at most `notAfter` when the copy ends does not exist at the
+  // source. `place` is the position at which the source continues the copy; '' is the beginning.
   const copy = { notAfter: base, place: '' };
   changeRole(keyspace, { role, source, sourceLineage, ...range, copy });
   return undefined;
@@ -114,9 +115,10 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
   if (role === 'primary') return undefined;
   if (role === 'edge') return 'an edge has only a part of the keys';
   if (copy !== undefined && how.kind !== 'incomplete') return 'its copy of the keys is incomplete';
-  // A planned promotion, of kind 'drained', needs all writes up to the source's demotion.
-  // `how.turn` is the source's turn at that demotion. The state's field `drained` is set to that
-  // turn once the writes are copied, and is 0 until then.
+  // A planned promotion (kind 'drained') requires that this store has copied every write that the
+  // source made before it was demoted. A demotion is identified by the source's turn number.
+  // `how.turn` names the demotion that the caller expects. `drained` names the demotion up to which
+  // all writes are copied, and is 0 until they are.
   if (how.kind === 'drained' && (drained === 0 || drained !== how.turn)) {
     return 'it has not copied all writes of its source';
   }
@@ -149,8 +151,9 @@ export function changeRole(keyspace: Keyspace, state: Partial<MirrorState>): voi
 
 function endTurn(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
-  // Discard the backlog (the unapplied rest of a mirror command). Later commands wait until a
-  // backlog is applied, so there can be one here only during a restore from files.
+  // Discard the backlog (the unapplied rest of a mirror command). Normally there is none, because
+  // commands, including this one, wait until the backlog is applied. The only exception is a
+  // restore from files.
   mirror.takeBacklog();
   discardIncomplete(keyspace);
   mirror.update({ turn: mirror.state.turn + 1, step: 0 });

@@ -1,10 +1,13 @@
 /**
- * The role of the store, and how far it has copied its source. A store without this record is a
- * primary. One gateway claims the job of copying, and sends the source's changes as items in
- * numbered commands ("steps"). The table stages the items of a revision until its `commit` item
- * arrives. In the `MirrorState`, `cursor` is the last copied revision of the source, and `copy` is
- * set during a full copy of the keys. A backlog is the rest of a step that was too much work for
- * one log entry.
+ * Stores the `MirrorState`: the role of this store, and how far it has copied its source. A store
+ * without this record is a primary. In the record, `cursor` is the last copied revision of the
+ * source, and `copy` is set during a full copy of the keys.
+ *
+ * One gateway claims the job of copying. That gateway sends the source's changes in numbered
+ * commands, called steps, each with a list of items. The changes of one revision are staged (stored
+ * without taking effect) until the revision's `commit` item arrives.
+ *
+ * If a step is too much work for one log entry, its remaining items are stored as the backlog.
  *
  * Invariants
  *   1. Unless there is a `copy` or a backlog, the keys of a standby are those of its source at
@@ -59,7 +62,10 @@ export const NO_MIRROR: MirrorState = {
 
 /** The rest of an accepted step, which exceeded the work limit of its entry. Stored as two lists of items. */
 export interface Backlog {
-  /** Changes that follow the staged ones, and precede `items`. */
+  /**
+   * Changes that were read from the step, but are not staged yet. They come after the staged
+   * changes, and before the unprocessed `items`.
+   */
   readonly pending: readonly MirroredChange[];
   readonly items: readonly MirrorItem[];
 }

@@ -20,7 +20,10 @@ export function refusedByRole(
   return notPrimary(keyspace, role);
 }
 
-/** An edge has its own users and definitions, while a standby copies them from its source. */
+/**
+ * Whether a store in this non-primary role accepts the write. An edge may change users and
+ * definitions, because it has its own. A standby copies them from its source instead.
+ */
 function isAllowed(keyspace: Keyspace, role: MirrorState['role'], command: WriteCommand): boolean {
   const isEdge = role === 'edge';
   switch (command.kind) {
@@ -50,7 +53,10 @@ function isAllowed(keyspace: Keyspace, role: MirrorState['role'], command: Write
       return isEdge || keyspace.access.revision === 0;
     case 'change-definition': {
       const policy = keyspace.table(DefinitionKinds).of(command.id.kind).mirror;
+      // A demoted store is a former primary.
       if (role === 'demoted' && policy.isWritableWhenDemoted) return true;
+      // Any role may claim a definition, which only takes a time-limited lock on it, and may change
+      // a definition that is not copied from the source.
       return isEdge || command.change.kind === 'claim' || !policy.isCopied(command.id);
     }
     case 'upload-discard':

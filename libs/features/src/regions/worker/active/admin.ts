@@ -1,6 +1,6 @@
 /**
- * Adds and removes active-active namespaces. Each function is safe to retry, and throws
- * `FailureException`.
+ * Adds and removes active-active namespaces, which accept writes both in this region and in the
+ * other one (the peer). Each function is safe to retry, and throws `FailureException`.
  */
 import { randomInt } from 'node:crypto';
 import type { ActiveReadResponse } from '@kvstore/api';
@@ -33,6 +33,7 @@ export async function addActive(
     await peer.call<Partial<ActiveReadResponse>>('GET', '/active/page', fields, timeoutMs),
   );
   if (!/^[\da-f]{13}$/.test(cluster)) refuse('The peer does not appear to be a KVStore.');
+  // A revision at which the namespace was empty in this region, or undefined if it has keys here.
   const emptyAtRevision = await emptyAt(client, namespace);
   if (emptyAtRevision === undefined && peerHasKeys === true) {
     refuse(

@@ -31,7 +31,8 @@ export class ClockSkew {
   }
 
   /**
-   * The peer read its clock between `askedAt` and now. Only a time outside that interval counts, so
+   * The peer read `peerTime` from its clock between our `askedAt` and now. With equal clocks,
+   * `peerTime` lies in that interval. Only its distance from the interval counts as skew, so
    * latency is never mistaken for skew.
    */
   measure(askedAt: number, peerTime: number): void {

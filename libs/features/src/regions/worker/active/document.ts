@@ -27,6 +27,7 @@ export function activeDocument(
   warning?: string,
 ): Draft<ActiveNamespace> {
   const { namespace, peer, conflicts, backlog, holder, syncedAt } = state;
+  // `syncedAt` is when this region last had all of the peer's writes, or 0 if it never had.
   const ageMs = syncedAt === 0 ? undefined : Math.max(logTimeMs - syncedAt, 0);
   return {
     namespace,
@@ -40,7 +41,7 @@ export function activeDocument(
   };
 }
 
-/** Returns why the exchange is stopped, or undefined if it is not stopped. */
+/** Returns why replication between the regions is stopped, or undefined if it is not stopped. */
 export function whyStopped({ phase, backlogMax }: ActiveState): string | undefined {
   if (phase === 'restored') return 'this store was restored, or has followed another store';
   if (phase === 'rolled-back') return ROLLED_BACK;
@@ -55,6 +56,8 @@ function conditionOf(state: ActiveState, ageMs: number | undefined) {
   if (why !== undefined)
     return { state: 'stopped', detail: `It has stopped: ${why}. ${REJOIN_REMEDY}` };
   if (problem !== '') return { state: 'failing', detail: problem };
+  // `holder` is the gateway that last replicated the namespace. `isBehind` means that the peer had
+  // more writes to send at that time.
   if (holder !== '' && isBehind) return { state: 'catching-up' };
   return (ageMs ?? Infinity) > STALLED_AFTER_MS
     ? { state: 'waiting', detail: WAITING }

@@ -1,14 +1,16 @@
 /**
  * Active-active replication in a gateway: pulls the peer region's writes for each active-active
- * namespace, and applies them in numbered steps. The gateway that made the last step keeps pulling,
- * and another gateway takes over if the steps stop. If two try at once, the state machine refuses
- * one of them.
+ * namespace. The writes arrive in pages. A page consists of parts, and each part is applied as one
+ * numbered step. The gateway that made the last step keeps pulling, and another gateway takes over
+ * if the steps stop. If two try at once, the state machine refuses one of them.
  *
  * Invariant: a page is fetched only after the previous step is applied, and the first step that
- * fails ends the pull. So pages are applied in the order in which the peer has read them. The order
- * matters because pages also carry the peer's acknowledgements of local writes, and only
- * unacknowledged writes are checked for conflicts. An older write of the peer, applied after such
- * an acknowledgement, would overwrite the newer local write.
+ * fails ends the pull. So pages are applied in the order in which the peer has read them.
+ *
+ * The order matters because pages also carry the peer's acknowledgements of local writes, and only
+ * unacknowledged writes are checked for conflicts. Suppose that page 1 has the peer's write of a
+ * key, and page 2 acknowledges a newer local write of that key. If page 2 were applied first, the
+ * older write in page 1 would cause no conflict, and would overwrite the newer one.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveNamespace, ActiveReadResponse, Draft } from '@kvstore/api';
@@ -124,7 +126,8 @@ export class Exchange {
       if (phase !== 'running' || !isFree || this.#pulls.has(namespace)) continue;
       const pull = this.#pull(namespace)
         .catch((error: unknown) => {
-          // The next pull begins at the stored cursor.
+          // An expected failure needs no handling, because the next pull resumes at the stored
+          // cursor.
           if (error instanceof FailureException) return;
           log.event('error', `the exchange of ${namespace} has failed`, { err: error });
         })
@@ -194,7 +197,6 @@ export class Exchange {
       const page = await this.#fetch(state, position).catch(failureOf);
       if (isFailure(page)) return report(page.detail);
       if (page.time !== undefined) this.skew.measure(askedWallMs, page.time);
-      // A page consists of parts, and each part is applied as one step.
       for (const [n, text] of page.parts.entries()) {
         // After the last part of the peer's last page, this region is in sync as of `askedAt`.
         // Earlier parts pass 0.

@@ -1,6 +1,7 @@
 /**
- * Serves `ActiveRead`, by which the peer pulls this region's writes, and records how far they were
- * sent. The caller checks permissions.
+ * The sending side of active-active replication. Serves `ActiveRead`, by which the other region
+ * (the peer) pulls this region's writes, and records how far they were sent. The caller checks
+ * permissions.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
@@ -33,6 +34,10 @@ const PAGE = { bytes: 4 * 1024 * 1024, ms: 1_000 } as const;
  * must be sent to the peer too, but produces no change event.
  */
 const POLL_MS = 100;
+/**
+ * A position as text: the stamp (write timestamp) up to which writes were sent. During the initial
+ * copy of the keys, a dot and the next key in base64url follow.
+ */
 const POSITION = /^(\d{1,16})(?:[.]([\w-]{0,1400}))?$/;
 
 /**
@@ -91,9 +96,10 @@ export async function readActivePage(
     after = next;
     if (more && !isLate && bytes < PAGE.bytes && room.fits(bytes + Limits.entryBytesMax)) continue;
     room.finish(bytes);
-    // `offered` is the highest stamp (write timestamp) that may have left this store, and must be
-    // raised before a higher one is sent. The `offer` command raises it. `expectRunning` uses it to
-    // detect that this store has lost writes.
+    // Before writes leave this store, an `offer` command records the highest stamp (write
+    // timestamp) so far as `offered`. So the peer never receives a stamp above `offered`, and
+    // `expectRunning` relies on that to detect lost writes. `offered` is undefined until the first
+    // such command, which needs `REGION_CHECKS_LEVEL`.
     const { offered } = state;
     const needsOffer =
       offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
@@ -176,8 +182,8 @@ function expectRunning(
       `The namespace is shared with the cluster ${state.peer}, not with ${requester}. ${REJOIN_REMEDY}`,
     );
   }
-  // If the peer's position is above every stamp that this store remembers offering, this store has
-  // lost writes. Without `offered`, the bound is `clock`, the highest stamp so far.
+  // If the peer has received a higher stamp than this store remembers sending, this store has lost
+  // writes. While `offered` is undefined, compare with `clock`, the highest stamp so far.
   if (after.stamp > (state.offered ?? state.clock)) {
     refuse(`The namespace is not sent: ${ROLLED_BACK}. ${REJOIN_REMEDY}`);
   }

@@ -15,12 +15,15 @@ export function peerProblem(
   peer: NonNullable<Answers['peer']>,
 ): string | undefined {
   const { pair } = region.state;
+  // A region's `source` is the id of the cluster that it follows or has followed.
   if (peer.source !== region.cluster && region.source !== peer.cluster) {
     return 'neither region follows the other: make one the standby, and check mirror.peer';
   }
   if (pair === undefined || peer.state.pair === undefined) return 'the regions are not paired yet';
   if (pair !== peer.state.pair)
     return 'it belongs to another pair of regions: set the same failover.lock in both';
+  // The peer "grants a lease" if its report guarantees that it will not serve for a while, as the
+  // report of a following standby does.
   const isPrimaryWithoutStandby = region.role === 'primary' && !grantsLease(region, peer);
   return isPrimaryWithoutStandby ? 'it does not follow this region' : undefined;
 }

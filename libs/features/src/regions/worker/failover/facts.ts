@@ -12,7 +12,8 @@
 export type Role = 'primary' | 'standby' | 'copying' | 'demoted';
 
 /**
- * The failover phase of a generation. A generation only moves down this list.
+ * The failover phase of a generation. A generation never returns to a phase that is earlier in this
+ * list.
  *   new          a standby, which grants leases; or a primary whose peer has not agreed yet
  *   taking-over  grants no more leases, and waits for those of the old primary to expire
  *   established  no older primary can serve any more
@@ -23,7 +24,10 @@ export type Phase = 'new' | 'taking-over' | 'established' | 'yielded';
 /** The regions' agreement on which lock at the witness they use. `lock` is that lock's `Lock.id`. */
 export interface Binding {
   readonly lock: string;
-  /** Counts the bindings, because the same lock may be bound again later. */
+  /**
+   * The sequence number of this binding. The regions may agree on the same lock again later, and
+   * this number tells the two bindings apart.
+   */
   readonly serial: number;
 }
 
@@ -32,7 +36,10 @@ export interface FailoverState {
   readonly phase: Phase;
   /** A random id for this pair of regions. The first primary chooses it, and each standby copies it once. */
   readonly pair?: string | undefined;
-  /** The first primary's timings. They bound each gateway's own timing options, which may differ. */
+  /**
+   * The timings of the pair's first primary. Each gateway may be configured with other timings, but
+   * the values that it uses are bounded by these.
+   */
   readonly times?: FailoverTimes | undefined;
   readonly binding?: Binding | undefined;
   /**
@@ -54,8 +61,8 @@ export const BLANK: FailoverState = { phase: 'new' };
 /** The role and failover state of a region, from a linearizable read. */
 export interface Region {
   /**
-   * The ids of the region's cluster and of the source that it follows or has followed (empty if
-   * there is none).
+   * `cluster` is this region's cluster id. `source` is the id of the cluster that the region
+   * mirrors or has mirrored, or empty if there is none.
    */
   readonly cluster: string;
   readonly source: string;

@@ -97,8 +97,9 @@ export class Failover {
   }
 
   /**
-   * Resolves when the other region no longer reports the phase `established`, as after it has
-   * stored that it was replaced as the primary, or after `timeoutMs`.
+   * Waits up to `timeoutMs` for the other region to give up the primary role. The wait ends when
+   * that region no longer reports `established`, the phase in which a region may serve as the
+   * primary. A region leaves that phase when it records that it was replaced.
    */
   async untilPeerYields(timeoutMs: number): Promise<void> {
     const { clock, timers } = this.#parts;

@@ -73,6 +73,8 @@ export class FencedClient implements KvClient {
     if (refusal !== undefined) return refusal;
     const result = await this.#client.write(request, timeoutMs, allowedBy);
     if (isFailure(result) || this.#refusal() === undefined) return result;
+    // The lease was lost during the write. A rejected write changed nothing, so it can simply be
+    // refused. An applied write may or may not have reached a new primary.
     return result.outcome.kind === 'rejected'
       ? (this.#refusal() ?? result)
       : LEASE_LOST_DURING_WRITE;

@@ -1,11 +1,12 @@
 /**
- * `Home` is the local region in a failover pair, not a gateway's home storage. The class reads and
- * updates the region's role, which is part of the mirror state, and its failover state, which is a
- * definition with a JSON body.
+ * Reads and updates the local region of a failover pair. (The name `Home` is unrelated to a
+ * gateway's home storage.) The region's role is part of the mirror state. The region's failover
+ * state is a definition with a JSON body.
  *
- * A generation is a large block of revisions, and a newer primary has a higher one. The failover
- * state is stored under the cluster id, the generation, and the key of the lock at the witness. So
- * a store that starts over finds no failover state.
+ * The name of that definition consists of the cluster id, the generation, and the key of the lock
+ * at the witness (the third store, which decides a failover). A generation is a block of 2^44
+ * revisions, and a newer primary has a higher generation. A store that starts over looks under a
+ * different name, and so finds no failover state.
  */
 import { Definitions, type DefinitionsClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -35,9 +36,11 @@ export class Home {
   }
 
   /**
-   * Reads the failover state first and the role second. The order matters: the phase 'yielded' in
-   * the state means that this region has given way to the other one. The other region trusts that
-   * writes here have stopped only if the role 'demoted' was read after that phase.
+   * Reads the failover state first and the role second. A region gives way to its peer in the same
+   * order: it stores the phase 'yielded', and is then demoted. The peer takes 'yielded' together
+   * with the role 'demoted' as proof that writes here have stopped. If the role were read first,
+   * 'demoted' could be left from an earlier demotion, and the region might be accepting writes
+   * again.
    */
   async read(): Promise<Region | Failure> {
     const all = await this.#definitions.list(FAILOVER_KIND, this.#timeoutMs);
@@ -90,9 +93,9 @@ export class Home {
   }
 
   /**
-   * Moves the region to `generation`. That generation's state is stored first, because it holds the
-   * id that pairs the two regions. The write expects version 0, so CONDITION_FAILED means that the
-   * state is stored already.
+   * Moves the region to `generation`. That generation's state is stored before the move, so that
+   * the region is never without the id that pairs it with its peer. The write expects version 0, so
+   * CONDITION_FAILED means that the state is stored already.
    */
   async advance(
     region: Region,

@@ -26,9 +26,9 @@ export function openFailover(
   const { client } = parts;
   const { failoverWitness: urls = [], failoverLock: key } = config;
   const times = { promiseMs: config.failoverPromise, waitMs: config.failoverWait };
-  // The request timeout is a tenth of the failover lease (`promiseMs`). For a short lease it is
-  // raised towards one second, which is enough for a connection to another continent. It never
-  // exceeds a third of the lease.
+  // The request timeout is a tenth of the primary's lease (`promiseMs`), but at least one second,
+  // which is enough for a connection to another continent. However, the timeout never exceeds a
+  // third of the lease. Leases of 30 s, 6 s and 1.5 s give timeouts of 3 s, 1 s and 0.5 s.
   const timeoutMs = Math.floor(
     Math.max(times.promiseMs / 10, Math.min(times.promiseMs / 3, 1_000)),
   );

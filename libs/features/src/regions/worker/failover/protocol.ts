@@ -1,22 +1,27 @@
 /**
- * The failover protocol, as one gateway runs it. It does no IO and sets no timer: `round` is a
- * generator of requests, which its caller carries out. Every gateway of both regions runs rounds;
- * there is no coordinator.
+ * The failover protocol, which lets a standby region take over from a failed primary without both
+ * serving at once. Every gateway of both regions runs it in rounds; there is no coordinator. This
+ * file does no IO and sets no timer: `round` is a generator of requests, which its caller carries
+ * out.
  *
  * Terms
  *   peer         The other region.
  *   witness      A third store, which holds a lock.
- *   generation   Orders primaries. A standby's is higher than that of its source, which it copies.
+ *   source       The region that a standby copies.
+ *   generation   A number that orders primaries. A standby has a higher generation than its
+ *                source, and keeps it when it is promoted.
  *   established  The phase in which a region may serve as the primary.
  *   yielded      The phase of a region that has given way to a newer generation, its successor.
- *   turn         Counts a region's role changes.
+ *   turn         A counter that rises with each change of a region's role.
  *   pair         A random id that the two regions and their lock share.
  *   binding      Names the lock that both regions have agreed to use.
  *
- * A lease (the glossary's "promise", hence `promiseMs`) comes from a linearizable read, at the peer
- * or at the witness, which shows that no takeover has begun. The lease is timed from before that
- * read. A standby records its takeover in both places that the primary reads: the lock and its own
- * state. Then it waits for longer than a lease lasts.
+ * A gateway of the primary serves clients only while it has a lease (the glossary's "promise",
+ * hence `promiseMs`). The gateway gets a lease when a linearizable read, at the peer or at the
+ * witness, shows that no takeover has begun. The lease is timed from before that read. A standby
+ * records its takeover in both places that the primary reads: the lock and the standby's own state.
+ * From then on the primary gets no new lease. The standby then waits for `waitMs`, which is longer
+ * than a lease lasts.
  *
  * Invariants
  *   1. `isServing` is true only within a lease, by both clocks. Why both: the monotonic clock may
@@ -26,15 +31,16 @@
  *   3. A primary accepts leases from a lock only while its standby can take no other lock.
  *   4. The state changes only by compare-and-set on what was read before the peer was asked. So a
  *      late answer cannot overwrite newer state.
- *   5. A region that is promoted after it has yielded moves to a generation above its successor,
- *      and takes over like a promoted standby. So it never yields to a promotion that it knew of.
+ *   5. If an operator promotes a region that has yielded, the region moves to a generation above
+ *      its successor, and takes over like a promoted standby. So it does not yield again to a
+ *      successor that it already knew of.
  */
 import type { Clock } from '@kvstore/std';
 import type { Answers, FailoverState, FailoverTimes, Lock, Region, Report } from './facts.ts';
 
 /**
  * The IO that a round can request. Any request may fail, and a failed change may still be applied
- * later, at most once.
+ * later, at most once. A request that fails returns undefined or false.
  */
 export interface Requests {
   /** A linearizable read of the local region. */
@@ -141,8 +147,8 @@ export class Protocol {
       typeof before === 'object' &&
       lock.id === before.id &&
       lock.beat === before.beat;
-    // A missing reply from the witness also resets the timers, because this region may be the one
-    // that is cut off.
+    // A change of the lock is a sign of life from the primary, and resets the timers. A missing
+    // reply from the witness resets them too, because this region may be the one that is cut off.
     if (!isLockUnchanged) this.#silentSinceMs = this.#beatSeenMs = nowMs;
     if (peer?.isServing === true && peer.state.pair === state.pair) this.#silentSinceMs = nowMs;
     this.answers = answers;
@@ -181,12 +187,16 @@ export class Protocol {
     if (role === 'primary' && grantsLease(region, peer)) {
       return void (yield* request('store', region, { ...state, phase: 'established' }));
     }
+    // Neither role can take over. 'copying' is a standby whose first copy is not complete.
     if (role === 'copying' || role === 'demoted') return;
+    // Unless the old primary has yielded, a takeover needs the lock. A region takes the lock by
+    // writing its own generation into it. If the lock has that generation already, an earlier round
+    // or another gateway of this region has taken it.
     if (!hasYielded(region, peer)) {
       if (typeof lock !== 'object' || !isBound(state, lock)) return;
       const isSilent = this.#clock.monotonicMs() - this.#silentSinceMs >= this.#times.promiseMs;
-      // A primary in this phase was promoted by an operator, so it does not wait for the lock
-      // holder to fall silent.
+      // A standby takes the lock only once the old primary has fallen silent. If this region's role
+      // is already 'primary', an operator has promoted it, so it takes the lock at once.
       if (lock.generation < generation && (isSilent || role === 'primary')) {
         if (!(yield* request('swap', lock, { ...lock, generation }))) return;
       } else if (lock.generation !== generation) return;
@@ -310,6 +320,11 @@ function newestGeneration(region: Region, { peer, lock }: Answers): number {
   return Math.max(state.successor ?? generation + 1, lockGeneration, peerGeneration);
 }
 
+/**
+ * Whether this region has yielded or must yield: a newer generation holds the lock, or the peer is
+ * newer and has been promoted or has begun a takeover. The peer's higher generation alone is not
+ * enough, because every standby has one.
+ */
 function isSuperseded(region: Region, { peer, lock }: Answers): boolean {
   const { generation, state } = region;
   if (state.phase === 'yielded') return true;

@@ -18,8 +18,9 @@ export function encodeReport({
   state,
   isServing,
 }: Report): FailoverReply {
-  // `pair` is the random id of this pair of regions. `binding` names the lock that they have agreed
-  // to use, and its `serial` counts such agreements.
+  // `pair` is the random id of this pair of regions. `binding` names the failover lock that both
+  // regions have agreed to use at the witness (a third store). `binding.serial` counts such
+  // agreements.
   const { phase, pair, times, binding } = state;
   return {
     enabled: true,
@@ -37,7 +38,10 @@ export function encodeReport({
   };
 }
 
-/** Throws an error whose message is for the operator. */
+/**
+ * Decodes the other region's reply. If the reply is unusable, throws an error whose message is for
+ * the operator.
+ */
 export function decodeReport(answer: unknown): Report {
   const reply = answer as FailoverReply;
   if (reply.enabled !== true) throw new Error('a gateway there has no failover options');

@@ -25,8 +25,9 @@ export class Witness {
   /** Reads the lock linearizably. Rejects if the witness does not answer, or the key holds something else. */
   async read(): Promise<Lock | 'missing'> {
     const key = this.#key;
-    // Read in a transaction, because standbys and edges refuse transactions. If the address points
-    // at such a mirror, its possibly stale copy is then not mistaken for the lock.
+    // Read in a transaction, in case the witness's address points at a mirror (a standby or an
+    // edge) by mistake. A mirror might answer a plain read with a stale copy of the lock, but it
+    // refuses transactions.
     const answer = await ask(this.#store, '/transaction', this.#timeoutMs, {
       operations: [{ type: 'get', key }],
     });
@@ -35,8 +36,9 @@ export class Witness {
     const lock = parseLock(result.entry.value ?? '');
     if (lock === undefined)
       throw new Error(`the key ${key} is not a lock: delete it, or change failover.lock`);
-    // Append `@revision` to the id, in memory only. The revision is needed because an old value
-    // that a restore brings back must count as a different lock.
+    // Append `@` and the key's create revision to the id, in memory only. A restore may bring back
+    // an old value with the same stored id. The revision makes that value count as a different
+    // lock.
     return { ...lock, id: `${lock.id}@${result.entry.create_revision}` };
   }
 

@@ -1,7 +1,9 @@
 /**
- * Records where the history of a standby diverges from that of a source that has lost writes. The
- * source reuses the later revisions, so the standby's cursor no longer says which of the source's
- * writes were copied.
+ * Records the last revision that a standby has in common with a source that has lost writes.
+ *
+ * Normally the standby's cursor says how far it has copied the source. But suppose that the cursor
+ * is 100, and the source falls back to revision 90. The source then reuses 91 to 100 for new
+ * writes, which the standby does not have. This module records 90.
  *
  * The record is a local definition in JSON, and survives a promotion. Both functions throw
  * `FailureException`.
@@ -16,8 +18,8 @@ import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
 
 interface Stored {
   /**
-   * The generation (block of revisions) in which the record was written. The store enters a new one
-   * each time it starts to follow a source, which invalidates the record.
+   * The generation (block of revisions) that this store was in when it wrote the record. The store
+   * enters a new generation each time it starts to follow a source, and the record is then ignored.
    */
   readonly generation: number;
   readonly commonRevision: number;
@@ -29,6 +31,7 @@ const ID = { kind: REGION_PEER, namespace: '', name: 'divergence' } as const;
 export async function commonRevisionOf(client: MirrorClient, state: MirrorState): Promise<number> {
   const found = orThrow(await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS));
   const stored = found && (JSON.parse(decodeUtf8(found.body)) as Stored);
+  // `changedRevision` is this store's own revision at the time when it took its current role.
   if (stored?.generation !== generationOf(state.changedRevision)) return state.cursor;
   return Math.min(stored.commonRevision, state.cursor);
 }

@@ -8,14 +8,18 @@ import { REVISIONS_APART } from '../../apply/generations.ts';
 import { isIncomplete } from './roles.ts';
 import type { Status } from './status.ts';
 
-/** `commonRevision`: the last revision that both regions are known to have, for a store that was demoted or promoted by force. */
+/**
+ * Builds the status that the API returns. `commonRevision` is the last revision that both regions
+ * are known to have. Only a store that was demoted, or promoted by force, uses it.
+ */
 export function mirrorDocument(
   state: MirrorState,
   cluster: string,
   logTimeMs: number,
   commonRevision?: number,
 ): Status {
-  // `turn` counts the store's role changes.
+  // `turn` is a counter that rises when the store's role changes, and when a gateway takes over the
+  // copying.
   const { role, lineage, turn, changedAt, source, sourceLineage, cursor } = state;
   return {
     role,
@@ -78,9 +82,11 @@ function primaryFields(
 }
 
 function demotedFields({ cursor, changedRevision }: MirrorState, commonRevision = 0): Status {
-  // The last revision that the other region has copied. If neither `cursor` nor `commonRevision` knows it,
-  // assume that nothing was copied. This store's revisions start at a multiple of
-  // `REVISIONS_APART`, which is above 0 for a former standby.
+  // The last revision that the other region has copied. `cursor` and `commonRevision` are 0 if
+  // unknown. If both are unknown, assume that nothing was copied, and use the revision at which
+  // this store began. Rounding down to a multiple of `REVISIONS_APART` (2^44) gives that revision:
+  // an original primary begins at 0, and a standby at the next multiple above its source's
+  // revisions.
   const copied = cursor || commonRevision || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
     return { detail: 'This store does not accept writes. All its writes were copied.' };

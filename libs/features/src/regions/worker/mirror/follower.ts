@@ -1,5 +1,8 @@
 /**
- * Polls the store's role twice a second, and does the gateway's work for that role. In a mirror (a
+ * Runs a gateway's part of the replication between regions (a `Follower` is not a Raft follower).
+ * It polls the store's role twice a second, and does the work for that role.
+ *
+ *  In a mirror (a
  * standby or an edge), the gateway claims the job of copying the source, and the store decides
  * between concurrent claims. In a primary, or a former primary that was demoted, the gateway
  * watches the other region with the `PeerMonitor`. Only a node's main thread copies.
@@ -68,7 +71,10 @@ export class Follower {
   #turn: Turn | undefined;
   #work: Promise<void> | undefined;
   #polling: Promise<void> | undefined;
-  /** The reason why this gateway cannot copy, if that reason cannot be stored in the cluster. */
+  /**
+   * The reason why this gateway cannot copy, if that reason cannot be stored in the cluster. Empty
+   * if there is no such reason.
+   */
   #problem = '';
   #hasPolled = false;
   /**
@@ -175,11 +181,18 @@ export class Follower {
     return [...new Set([this.#state.source, ...this.active.peers])].filter((id) => id !== '');
   }
 
+  /**
+   * Time since the mirror was last known to be caught up. Undefined if it never was, or if this
+   * store is not a mirror.
+   */
   get ageMs(): number | undefined {
     return this.#state && ageMsOf(this.#state, this.#parts.client.logTimeMs);
   }
 
-  /** An edge is not ready before its first copy, because it would report existing keys as missing. */
+  /**
+   * The reason why the gateway is not ready, or undefined if it is ready. An edge is not ready
+   * before its first copy, because it would report existing keys as missing.
+   */
   get notReady(): string | undefined {
     if (this.#parts.link.edge === undefined || this.ageMs !== undefined) return undefined;
     return `the edge has no copy yet. ${this.#problem || (this.#state?.problem ?? '')}`.trim();
@@ -226,8 +239,9 @@ export class Follower {
   }
 
   /**
-   * The last revision of a demoted store that the other region is known to have. While `cursor` is
-   * 0, the last revision that every standby has acknowledged is used. Throws `FailureException`.
+   * The last revision of a demoted store that the other region is known to have. That revision is
+   * `cursor`, once the successor is known to have copied this store. Until then `cursor` is 0, and
+   * the result is the last revision that every standby has acknowledged. Throws `FailureException`.
    */
   async copiedRevision({ cursor }: MirrorState): Promise<number> {
     return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
@@ -244,7 +258,10 @@ export class Follower {
       : performance.now() - this.#roleChangedMs;
   }
 
-  /** Adds the alarm or problem that only this gateway knows to the state. */
+  /**
+   * Returns `state` with its `problem` replaced by the alarm or problem that only this gateway
+   * knows, if there is one.
+   */
   withProblem(state: MirrorState): MirrorState {
     const problem = this.monitor.currentAlarm(state) ?? this.#problem;
     return problem === '' ? state : { ...state, problem };
@@ -317,6 +334,8 @@ export class Follower {
       if (refusal !== undefined) return this.#setProblem(isFailure(refusal) ? '' : refusal.cause);
       // `source` is empty until the edge has first reached the store that it copies.
       if (state.source !== '') return this.#copy(state);
+      // `discards: false` forbids replacing keys whose writes the source lacks. `isProtected` is
+      // checked only for standbys, so its value does not matter here.
       const done = await follow(client, link, {
         discards: false,
         isProtected: true,
@@ -362,6 +381,8 @@ export class Follower {
       return this.#setProblem('');
     const state = await control(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
     if (isFailure(state) || state.holder !== gateway || this.#stop.signal.aborted) return;
+    // When an edge's source fails, this looks for the region that has replaced the source. Resolves
+    // with true if the edge now follows that region.
     const moveOn = async () =>
       link.edge !== undefined && moveEdge(client, link, state, this.#stop.signal);
     this.#turn = new Turn(

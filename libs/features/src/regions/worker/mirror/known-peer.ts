@@ -1,7 +1,8 @@
 /**
  * A store that is not a primary records here what it last learned about its peer, the store of the
- * other region. The record is a local definition in JSON, valid until the store follows another
- * source or is set up again. The asynchronous functions throw `FailureException`.
+ * other region. The record is JSON, in a definition that mirrors do not copy. The record is valid
+ * until the store follows another source or is set up again. The asynchronous functions throw
+ * `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
@@ -32,10 +33,10 @@ export async function knownPeer(
   const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
   if (found === undefined) return undefined;
   const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as Stored;
-  // A record that this store wrote before it started over, in an earlier lineage, is normally
-  // invalid. The exception is the record of the former source, if this store was a standby and is
-  // now promoted. A restore raises this store's lineage, but does not change how far the store had
-  // copied that source.
+  // Normally, the record is valid only if this store wrote it in its current lineage, which the
+  // last line checks. The exception is a promoted standby's record of its former source. That
+  // record stays valid after a restore, which raises this store's lineage, but does not change how
+  // far the store had copied the source.
   const describesSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
   if (state.role === 'primary' && describesSource) return peer;
   return writer === historyId(clusterOf(client), state.lineage) ? peer : undefined;

@@ -1,4 +1,7 @@
-/** Builds the link to the other store from the configuration. */
+/**
+ * Builds, from the configuration, the client with which this store reaches the other store of a
+ * mirror pair. This "link" is unrelated to the links between consensus processes.
+ */
 import { createSecureContext } from 'node:tls';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { type ReadFile, refusedAddress, reloading, type ReloadLog } from '@kvstore/outbound';
@@ -10,8 +13,8 @@ import type { Range } from '../source/page-reader.ts';
 export interface MirrorLink {
   readonly peer: Peer;
   /**
-   * The range that an edge copies. Undefined if the two stores are regions, either of which may be
-   * the standby.
+   * The key range to copy, if this store is an edge (option `follow`). Undefined if the two stores
+   * are a primary and its standby (option `mirror.peer`), which copies everything.
    */
   readonly edge: Range | undefined;
   readonly hasCredentials: boolean;
@@ -57,6 +60,7 @@ export function openPeer(
   log: ReloadLog,
 ): Peer {
   for (const url of urls) {
+    // The argument `true` allows unencrypted connections to other machines.
     const refusal = refusedAddress(url, ['https', 'http'], true);
     if (refusal !== undefined)
       refuse(`${option}: ${url} ${refusal}`, 'Specify gateways of the other store.');

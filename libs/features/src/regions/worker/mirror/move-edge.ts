@@ -20,8 +20,9 @@ export async function moveEdge(
   signal: AbortSignal,
 ): Promise<boolean> {
   const ifReplaces = historyId(source, sourceLineage);
-  // `ifReplaces` accepts a peer only if it has replaced the old source. `discards` allows the
-  // edge's keys to be replaced. `isProtected` is checked only for standbys.
+  // With `ifReplaces`, a peer is followed only if it has taken over from the old source. `discards`
+  // allows the edge's keys to be overwritten by the new copy. The value of `isProtected` does not
+  // matter here, because `follow` checks it only for standbys.
   const options = { discards: true, isProtected: true, timeoutMs: TIMEOUT_MS, ifReplaces, signal };
   for (const peer of link.peer.split()) {
     const done = await follow(client, { ...link, peer }, options).finally(() => peer.close());

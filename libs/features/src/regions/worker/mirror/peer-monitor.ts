@@ -31,9 +31,10 @@ interface Parts {
 }
 
 /**
- * Which region was recreated, so that it is not the store that the other region was paired with.
- * Undefined if neither was. The check needs the sinks of both regions, because a primary keeps a
- * sink for its standby. `unknown` means that the sinks could not be read.
+ * Says which region's store was recreated, and is therefore no longer the store that the other
+ * region was paired with. Undefined if neither was recreated. Finding this out requires the sinks
+ * of both regions, because a primary keeps a sink for its standby. `unknown` means that the sinks
+ * could not be read.
  */
 type Replaced = 'own' | 'peer' | 'unknown' | undefined;
 
@@ -81,8 +82,9 @@ export class PeerMonitor {
   }
 
   /**
-   * Resolves when a new store has asked its peer, and has demoted itself if it has to. An
-   * unreachable peer counts as asked.
+   * Delays a write to a new store until the store has asked its peer, and has demoted itself if it
+   * has to. An unreachable peer counts as asked. Resolves with a failure if the check could not be
+   * completed in time, and otherwise with undefined.
    */
   checkBeforeFirstWrite(timeoutMs: number): Promise<Failure | undefined> {
     this.#newStoreCheck ??= catchFailure(() => this.#checkNewStore()).finally(
@@ -107,11 +109,14 @@ export class PeerMonitor {
   }
 
   /**
-   * Called before this store reports its status, in case it is a promoted standby whose former
-   * primary runs an earlier release. Such a peer steps down as soon as this store reports the
-   * primary role. If this store then stepped down too, no primary would be left. So this store
-   * first checks whether it must step down itself. Returns whether the peer was asked. Throws
-   * `FailureException`.
+   * Keeps both regions from stepping down at once. Called before this store reports its status.
+   *
+   * The risk arises if this store is a promoted standby, and its former primary runs an earlier
+   * release. That release steps down as soon as this store reports the primary role. If this store
+   * then found that it must step down too, no primary would be left. So this store asks the peer,
+   * and steps down if necessary, before it reports its role.
+   *
+   * Returns whether the peer was asked. Throws `FailureException`.
    */
   async checkBeforeStatus(state: MirrorState): Promise<boolean> {
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
@@ -127,8 +132,9 @@ export class PeerMonitor {
     for (let asked = 0; asked <= link.peer.addressCount; asked++) {
       const state = await ask(client, { kind: 'mirror' });
       if (this.isConfirmed(state) || !(await isNewStore(client, state))) return undefined;
-      // Return `ROLES_UNKNOWN` instead of the check's own failure. That one may come from the
-      // demotion, and the caller would mistake it for the outcome of its write.
+      // Return `ROLES_UNKNOWN` instead of the check's own failure. The check may have failed while
+      // writing the demotion, and the caller would mistake that failure for the outcome of its own
+      // write.
       if ((await this.#checkOnce(state)) !== undefined) break;
     }
     return ROLES_UNKNOWN;
@@ -147,6 +153,7 @@ export class PeerMonitor {
     const other = await peerStatus(link.peer, ASK_PEER_MS, this.#signal);
     if (isFailure(other)) {
       this.#failures += 1;
+      // The peer counts as unreachable only after all of its addresses have failed.
       if (this.#failures < link.peer.addressCount) return;
     } else {
       this.#failures = 0;
@@ -155,9 +162,10 @@ export class PeerMonitor {
       const replaced = await this.#replacedRegion(other, state);
       if (replaced === 'own' && (await this.#demoteIfNew(state))) return;
       const isPeerAlsoPrimary = isSecondPrimary(other, state, clusterOf(client));
-      // Yielding (stepping down) also records the peer as known. A demoted store must not record an
-      // unrelated peer: if this store were later promoted by force, the record would make that peer
-      // step down.
+      // `#yieldTo` steps down, and records that this store knows of the peer's promotion. A store
+      // that is already demoted calls it too, but only if neither region was recreated. Otherwise
+      // it could record an unrelated peer. If this store were later promoted by force, that record
+      // would make its promotion count as the later one, and the unrelated peer would step down.
       const mayYield = isPeerAlsoPrimary && (replaced === undefined || state.role === 'primary');
       if (mayYield && (await this.#isReplacedBy(other, state))) return this.#yieldTo(other, state);
       if (replaced !== 'unknown' || isPeerAlsoPrimary)
@@ -222,9 +230,10 @@ export class PeerMonitor {
     };
     if (!mustYield(own, other)) return false;
     if (!hasWitness) return true;
-    // With a witness, the failover protocol ranks paired regions by "generation", and handles the
-    // older one itself. So step down here only if the peer is unpaired or newer. If the newer
-    // region stepped down too, neither would serve.
+    // With a witness, the failover protocol itself deals with two primaries that it has paired: the
+    // one with the higher generation wins. (A generation is a block of revision numbers, and a
+    // standby's is higher than its source's.) If the winner stepped down here, neither region would
+    // serve. So step down only if the peer is not paired, or has the higher generation.
     const { pair, generation } = orThrow(
       await link.peer.call<ReplyOf<'FailoverStatus'>>(
         'GET',

@@ -77,6 +77,7 @@ export class Peer {
         : message || code;
       why = failure('UNAVAILABLE', `${origin} cannot be reached: ${cause}.`);
     }
+    // Switch to the next address, unless a concurrent call has failed and switched already.
     if (at === this.#addressIndex) {
       this.#addressIndex = (at + 1) % this.#urls.length;
       this.#retire();
@@ -160,7 +161,8 @@ function failureOf(
   // common.
   if (typeof common_revision === 'number')
     return failure(code, peerMessage, { extra: { common_revision } });
-  // Use a different code, because the rejected credentials are this gateway's, not the caller's.
+  // Do not pass the peer's authentication and permission codes on. The caller would think that its
+  // own credentials were rejected, whereas the peer has rejected this gateway's.
   return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED'
     ? failure(
         'CONDITION_FAILED',

@@ -25,7 +25,10 @@ type StateResult = Promise<MirrorState | Failure>;
 export interface FollowOptions {
   /** Allows this store's keys to be replaced, even if the source does not have their writes. */
   readonly discards: boolean;
-  /** Whether this gateway requires credentials even if the store has no users. */
+  /**
+   * Whether this gateway requires credentials by its own configuration, even when the store has no
+   * users. A standby must do so if its source does, or it would serve the source's keys to anyone.
+   */
   readonly isProtected: boolean;
   readonly timeoutMs: number;
   /**
@@ -42,8 +45,9 @@ export const INCOMPLETE = failure(
 );
 
 /**
- * A standby is incomplete until it first catches up: definitions such as unique indexes arrive only
- * then, after the keys.
+ * Whether a mirror still lacks data, as it does while a full copy of the keys (`copy`) is in
+ * progress. A standby is also incomplete if it has never caught up (`syncedAt` is 0), because
+ * definitions such as unique indexes arrive only when it does.
  */
 export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
   return copy !== undefined || (role === 'standby' && syncedAt === 0);
@@ -66,7 +70,10 @@ export async function mirrorState(
   return isFailure(answer) ? answer : answer.result;
 }
 
-/** Makes the store refuse writes. `copied` is the last revision that its successor has. */
+/**
+ * Makes the store refuse writes. `copied` is the last revision of this store that the new primary
+ * has copied.
+ */
 export function demote(client: Client, timeoutMs: number, copied = 0): StateResult {
   return control(client, { kind: 'demote', copied: revision(copied) }, timeoutMs);
 }
@@ -84,9 +91,10 @@ export async function promote(client: Client, how: Promotion, timeoutMs: number)
 
 /** Moves a primary to a later generation. */
 export function advance(client: Client, generation: number, timeoutMs: number): StateResult {
-  // `base` becomes the oldest readable revision. The + 1 makes the generation's first revision
-  // unreadable, so that an export of the changes since then fails. Otherwise that export would
-  // silently miss the keys of earlier generations.
+  // `base` becomes the oldest readable revision. When two regions have diverged and their last
+  // common revision is unknown, the generation's first revision is used instead. An export of the
+  // changes since that revision would silently miss the keys written in earlier generations. The +
+  // 1 makes that revision unreadable, so such an export fails.
   const base = revision(generation * REVISIONS_APART + 1);
   return control(client, { kind: 'advance', base }, timeoutMs);
 }
@@ -134,8 +142,9 @@ export function follow(
     const nextGenerationStart =
       (Math.floor(Math.max(sourceInfo.revision ?? 0, ownRevision) / REVISIONS_APART) + 1) *
       REVISIONS_APART;
-    // An edge must not share revisions with a standby or with another edge. So it starts at a
-    // random one of 512 offsets in the upper half of the generation.
+    // `base` is where this store's revisions continue. A standby starts at the beginning of the
+    // next generation. An edge must not share revisions with a standby or with another edge, so it
+    // starts at a random one of 512 offsets in the upper half of that generation.
     const base = revision(
       nextGenerationStart + (edge === undefined ? 0 : randomInt(2 ** 9, 2 ** 10) * 2 ** 34),
     );

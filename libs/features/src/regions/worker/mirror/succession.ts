@@ -7,7 +7,7 @@
  * Invariants
  *   1. Region A yields to region B only if B's promotion is known to be the later one: B knew of
  *      A's promotion, and A did not know of B's. So at most one region yields.
- *   2. If A runs an earlier release, it lacks that rule, and yields whenever its former standby B
+ *   2. If A runs an earlier release, it lacks rule 1, and yields whenever its former standby B
  *      reports the primary role. To keep both from yielding, B normally stays the primary. B yields
  *      only if it has seen A demoted, which proves that A's promotion is the later one. B then
  *      yields before it reports its own role (`PeerMonitor.checkBeforeStatus`).
@@ -28,25 +28,39 @@ export function isSuccessor(region: Status, other: Status): boolean {
   return region.role === 'primary' && refersToOther;
 }
 
-/** Whether `region` was promoted in the knowledge that `other` had become the primary. */
+/**
+ * Whether `region` was promoted in the knowledge that `other` had become the primary. There are
+ * three kinds of evidence, tested in this order:
+ *   1. `region` has seen the current turn of `other`.
+ *   2. `region` was a standby of `other`, and `other` has not been reinstated.
+ *   3. `region` had handed the primary role over to `other`.
+ */
 function knewOf(region: Status, other: Status): boolean {
   if ((knownTurn(region, other) ?? -1) >= (other.turn ?? 0)) return true;
   if (isSuccessor(region, other)) {
     if (!isReinstated(other)) return true;
-    // For an earlier release, use its replication position (`cursor`) as evidence. `region` knew of
-    // the new promotion if it has copied past `changed_revision`, at which `other` took its role.
+    // `other` was reinstated, possibly after `region` stopped following it. If `region` runs an
+    // earlier release, its replication position (`cursor`) serves as evidence. `region` knew of the
+    // new promotion if it has copied past `changed_revision`, at which `other` took its role.
     return runsEarlierRelease(region) && (region.cursor ?? 0) > (other.changed_revision ?? 0);
   }
-  // If `region` handed over to `other` in a planned switch, `region` counts as knowing of that
+  // Case 3: a region that handed over in a planned switch counts as knowing of the other's
   // promotion, even if it never saw the result. `other.lost_from` is unset after such a switch, and
-  // set after a forced promotion. If `region` runs an earlier release, its turn is recorded only
-  // when it is demoted. So `isLater` alone proves that demotion.
+  // set after a forced promotion. `isLater` means that `region` has changed its role since `other`
+  // recorded its turn.
+  //
+  // If `region` runs an earlier release, `lost_from` need not be checked. `other` records the turn
+  // of such a region only on seeing it demoted, and `isLater` is false without that record.
   const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
   const hasHandedOver = isSuccessor(other, region) && wasDemoted;
   const isLater = (region.turn ?? 0) > (knownTurn(other, region) ?? Infinity);
   return hasHandedOver && isLater;
 }
 
+/**
+ * Returns the last turn of `other` that the first region has recorded, or undefined if it has no
+ * record of `other`.
+ */
 function knownTurn({ known_peer: known }: Status, other: Status): number | undefined {
   const refersToOther =
     known?.cluster === other.cluster && (known?.lineage ?? 0) === (other.lineage ?? 0);
@@ -54,9 +68,9 @@ function knownTurn({ known_peer: known }: Status, other: Status): number | undef
 }
 
 /**
- * Whether a primary was demoted and then promoted again: it has followed no source, yet its role
- * has changed. Its standby may have stopped following it earlier, and so may not know of that
- * promotion.
+ * Whether a primary was demoted and then promoted again. Such a primary was never a standby (no
+ * `source`), yet its role has changed (`turn` > 0). Its standby may have stopped following it
+ * earlier, and so may not know of that promotion.
  */
 function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;

@@ -1,7 +1,10 @@
 /**
- * One gateway's turn at copying the source. A turn lasts from the gateway's claim until a step (one
- * `mirror-apply` command) fails. The next page is fetched while the previous one is applied. The
- * only recovery is a new turn, which begins at the stored cursor.
+ * Copies another store (the source) into this store (the mirror). A gateway claims this job,
+ * fetches pages of changes from the source, and applies them in steps. A step is one `mirror-apply`
+ * command. The next page is fetched while the previous page is applied.
+ *
+ * A "turn" lasts from the gateway's claim until a step fails. The only recovery is a new turn,
+ * which begins at the stored cursor.
  *
  * Each store has a counter `turn`, which rises with every claim and every role change. `state.turn`
  * is this store's counter, and identifies this turn. `page.turn` is the source's counter.
@@ -60,8 +63,9 @@ export interface TurnParts {
 
 type Page = Partial<MirrorReadResponse> & { readonly askedAt: number };
 /**
- * `drained` is 0 until the source is demoted and all its writes are copied. Then `drained` is the
- * source's `turn` at that demotion.
+ * The status that the mirror stores after each page. The field `drained` is 0 until the source is
+ * demoted and all its writes are copied. From then on, `drained` is the source's `turn` counter at
+ * that demotion.
  */
 type Progress = Extract<MirrorItem, { kind: 'progress' }>;
 
@@ -196,9 +200,11 @@ export class Turn {
     const { source, sourceLineage: lineage, namespace, prefix } = this.#state;
     const { signal } = this.#stop;
     if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
-    // An acknowledgement tells the source which revision this mirror has applied. The source sends
-    // its settings only in reply to one, and a standby must not count as complete without them. So
-    // every request acknowledges until the settings have arrived.
+    // An acknowledgement tells the source which revision this mirror has applied, and is normally
+    // sent every `ACKNOWLEDGE_MS`. Until the source's settings have arrived (the digest is still
+    // empty), every request carries an acknowledgement. The reason is that the source sends its
+    // settings only in reply to such a request, and a standby must not count as complete without
+    // the settings.
     const isAcknowledgementDue =
       this.#settingsDigest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;
@@ -247,7 +253,10 @@ export class Turn {
     this.#parts.onApplied();
   }
 
-  /** Deletions are applied first, to make room for new definitions. */
+  /**
+   * Makes this store's settings equal to `items`, the source's settings. Definitions that the
+   * source does not have are deleted first, to make room for new ones.
+   */
   async #applySettings(items: readonly MirrorItem[]): Promise<void> {
     const textOf = ({ kind, namespace, name }: DefinitionId) => `${kind}/${namespace}/${name}`;
     const own = new Map(

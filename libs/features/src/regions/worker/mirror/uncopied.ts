@@ -23,9 +23,10 @@ export async function copiedBy(client: MirrorClient, other: Status): Promise<num
   const { result, revision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
-  // `cursor` is the revision up to which the other region has copied its source. It counts only if
-  // that region was a standby of this store's current lineage when it was promoted (`isSuccessor`).
-  // `known_peer` is what that region last learned about this store.
+  // `cursor` is the revision up to which the other region has copied its source. The cursor refers
+  // to this store's revisions only if that region followed this store until its promotion, and this
+  // store has not started over since (`isSuccessor`). `known_peer` is what that region last learned
+  // about this store.
   const { cursor = 0, known_peer: known } = other;
   if (!isSuccessor(other, { cluster: clusterOf(client), lineage: result.lineage }))
     return undefined;

@@ -53,6 +53,8 @@ export async function isForeign(
     revision > currentRevision
   )
     return true;
+  // The fingerprint is this store's own if revision C has a change with the same log time, and no
+  // change follows up to revision R. Undefined if that part of the history is compacted away.
   const isOwn = await unlessCompacted(async () => {
     const record = await firstChange(client, changeRevision, revision);
     if (record?.modRevision !== changeRevision || writtenAt(record) !== time) return false;

@@ -74,8 +74,8 @@ export class PageReader {
   }
 
   /**
-   * Reads until the page is full, the copy ends, or `present` is reached. Returns where the next
-   * page begins.
+   * Reads until the page is full, the copy ends, or the changes reach `present`, the store's
+   * current revision. Returns where the next page begins.
    */
   async read(from: Position, present: Revision): Promise<Position> {
     let at = from;
@@ -83,7 +83,8 @@ export class PageReader {
     const isCopy = from.place !== '';
     const isDone = (): boolean => (isCopy ? at.place === END : at.revision >= present);
     if (at.place === END) return at;
-    // A mirror that has caught up waits for a change without reserving memory.
+    // Reserve memory for the page only if there is something to read. A mirror that has caught up
+    // merely waits for a change, and should hold no memory meanwhile.
     if (!isDone()) await this.#room.reserve(2 * STEP_BYTES);
     do at = await (isCopy ? this.#readKeys(at) : this.#readChanges(at));
     while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
@@ -107,10 +108,10 @@ export class PageReader {
       const { modRevision } = change.record;
       if (modRevision !== revision) [revision, taken] = [modRevision, 0];
       const before = (revision - 1) as Revision;
-      // A new revision begins, so tell the mirror that the earlier ones are complete. If the mirror
-      // was sent changes since the last 'commit' item, do so even when this change is outside the
-      // range. The page may end within the new revision, and would then have no later 'commit'
-      // item.
+      // The first change of a revision shows that all earlier revisions are complete. Send a
+      // 'commit' item for them in two cases: this change is about to be sent, or earlier changes
+      // still await their 'commit' item. The second case cannot be put off, because the page may
+      // end in the middle of this revision, where no 'commit' item is added.
       if (taken === 0 && (this.#hasUncommittedChanges || this.#isInRange(change)))
         this.#commit(before);
       const next = this.#isInRange(change) ? await this.#add(change, chunk) : undefined;
@@ -157,6 +158,8 @@ export class PageReader {
     let { namespace, key } = readPlace(from.place);
     if (this.#namespace !== '') namespace = this.#namespace;
     else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
+      // A copy of all namespaces has just begun, or has finished a namespace. Find the next
+      // namespace.
       const resumeAt = namespace === '' ? undefined : { namespace, key };
       const found = await ask(this.#client, { kind: 'namespaces', at, resumeAt });
       const first = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
@@ -190,7 +193,10 @@ export class PageReader {
     return recordProgress(isLast ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
   }
 
-  /** Adds a change. If the page fills up within a large value, returns the index of the next chunk. */
+  /**
+   * Adds a change to the page, and returns undefined if it was added completely. If the page fills
+   * up within a large value, returns the index of the next chunk.
+   */
   async #add({ namespace, key, record }: Change, firstChunk: number): Promise<number | undefined> {
     this.#hasUncommittedChanges = true;
     if (record.kind === 'tombstone' || record.lease !== undefined) {

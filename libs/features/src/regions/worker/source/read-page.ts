@@ -1,15 +1,20 @@
 /**
- * Serves `MirrorRead`, by which a mirror pulls pages from its source. The caller checks
- * permissions. A position has the revision that the mirror has reached and, during a full copy, a
- * `place` in that copy; otherwise `place` is empty. `turn` counts the store's role changes. A
- * demoted store is a former primary, and its `changedRevision` is the revision of the demotion.
+ * Serves `MirrorRead`, by which a mirror pulls pages from its source, which is this store. The
+ * caller checks permissions.
+ *
+ * Each request has a position: the revision that the mirror has reached, and a `place`. During a
+ * full copy, `place` says where the copy continues. Otherwise it is empty.
+ *
+ * `turn` counts this store's role changes. A demoted store is a former primary, and its
+ * `changedRevision` is the revision of the demotion.
  *
  * Invariants
- *   1. A page is returned only if the store was the expected source both before and after it was read.
- *      So no mirror copies the deletions of a restore.
+ *   1. The store must be the source that the mirror expects, both before and after a page is read.
+ *      A restore changes the lineage and fails that check, so no mirror copies its deletions.
  *   2. Access rules come before the keys that were written under them. Definitions come only with a
  *      page that reaches the current revision, so they never apply to much older keys.
- *   3. A demoted store never tells an edge that it is current, nor a standby that it has everything while an index is being built.
+ *   3. A demoted store never reports to an edge that the edge is up to date. To a standby, it does
+ *      not report a complete copy (`drained`) while an index is being built.
  */
 import { createHash } from 'node:crypto';
 import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
@@ -66,7 +71,7 @@ export async function readPage(
   expectSource(source.source, state, request);
   // A standby copies all namespaces, and so names none. An edge names one.
   const isStandby = range.namespace === '';
-  // A mirror that names no expected source does not follow one yet.
+  // A mirror that does not follow any store yet leaves `source` empty.
   if (request.source === '')
     return { ...source, ...(await handshakeReply(client, request, state, isStandby)) };
   const contact = { lineage: state.lineage, level: request.level };
@@ -78,8 +83,8 @@ export async function readPage(
     : parsePosition(request.position);
   const proof = await proofOfRollback(client, request, from.revision, currentRevision);
   if (proof !== undefined) {
-    // Recording a rollback pauses this store's sinks. Only a standby may cause that, because an
-    // edge needs no more than read permission.
+    // Recording a rollback pauses this store's sinks, so it is done only for a standby. An edge
+    // needs only read permission, and that must not be enough to pause sinks.
     const extra = isStandby
       ? { common_revision: await recordRollback(client, standby, currentRevision) }
       : {};
@@ -88,24 +93,31 @@ export async function readPage(
     );
   }
   const isDemoted = state.role === 'demoted';
+  // An edge cannot get up to date from a demoted store, because newer writes are in the other
+  // region. The edge may read up to the demotion, and is then refused.
   const isStale = isDemoted && !isStandby;
   if (isStale && from.place === '' && from.revision >= state.changedRevision) refuse(DEMOTED);
+  // History after this revision is retained for a standby. A standby acknowledges its progress only
+  // periodically, so the revision is undefined for the requests in between.
   const revisionToHold = isNew ? from.revision : (request.acknowledged ?? undefined);
   if (isStandby && revisionToHold !== undefined) {
     await hold(client, standby, Math.min(revisionToHold, currentRevision) as Revision);
   }
   const next = await reader.read(from, currentRevision);
   const more = isStale || next.place !== '' || next.revision < currentRevision;
+  // The settings are the retention rule and the definitions. They are checked for changes only when
+  // the standby has caught up, and normally only along with an update of the hold.
   const hasSettings = isStandby && !more && (isDemoted || revisionToHold !== undefined);
   const definitions = hasSettings ? await sharedDefinitions(client) : [];
-  // A standby builds an index without checks, so it gets only the indexes that the keys are known
-  // to satisfy.
+  // A standby builds an index without checking the keys against it. So send an index only once its
+  // build has succeeded here.
   const readyDefinitions = definitions.filter((each) => phaseOf(each) === 'ready');
   const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
   const settings = hasSettings && (await settingsOf(client, request, readyDefinitions));
   // A fingerprint identifies this store's history up to a revision, and begins with that revision.
-  // The mirror sends it back, which reveals a rollback. Gateways of earlier releases would refuse
-  // such a request, so fingerprints wait for a feature level.
+  // The mirror sends the fingerprint back in later requests, and a mismatch then reveals that this
+  // store was rolled back. Gateways of earlier releases would refuse a request with a fingerprint,
+  // so none is issued below `REGION_CHECKS_LEVEL`.
   const needsFingerprint =
     client.featureLevel >= REGION_CHECKS_LEVEL &&
     !request.fingerprint.startsWith(`${next.revision}.`);
@@ -128,8 +140,9 @@ export async function readPage(
 }
 
 /**
- * Answers a store that does not follow yet. A dry run also needs this store's settings and access
- * rules, to compare them with its own. It asks for them by setting `acknowledged`.
+ * Answers a requester that does not follow this store yet. The reply has no keys. If the requester
+ * is making a dry run, it also gets this store's settings and access rules, to compare them with
+ * its own. A dry run is marked by setting `acknowledged` to any number.
  */
 async function handshakeReply(
   client: MirrorClient,
@@ -163,8 +176,9 @@ async function proofOfRollback(
 
 /**
  * Returns the revision at which a new copy is taken. A demoted store is copied as of its demotion,
- * if history reaches back that far. Later key expiries then arrive as changes, which the next
- * primary's sinks can deliver.
+ * if history reaches back that far. Keys that have expired since the demotion are then part of the
+ * copy, and their expiries follow as changes. So the sinks of the next primary can still deliver
+ * those expiries.
  */
 async function startOfCopy(
   client: MirrorClient,

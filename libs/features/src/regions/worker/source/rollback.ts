@@ -1,13 +1,17 @@
 /**
- * Handles a standby's proof that this store, its source, has lost writes, for example by starting
- * from an older copy of its disk. The source has then reused revisions and event ids, so the
- * receivers of its sinks may ignore its changes.
+ * Handles a standby's proof that this store, its source, was rolled back: the store has lost
+ * writes, for example by starting from an older copy of its disk. The store then reuses revisions
+ * and event ids, so the receivers of its sinks may discard new changes as duplicates. The sinks are
+ * therefore paused.
+ *
+ * The proof is recorded in the standby's hold, which is the sink that retains history for that
+ * standby.
  *
  * Invariants
- *   1. The proof is recorded only after every sink is paused, so after a failed attempt the
- *      standby's next request pauses the rest.
- *   2. Once the proof is recorded, sinks are not paused again, so a sink that was resynced keeps
- *      running while the standby still fails.
+ *   1. The proof is recorded only after every sink is paused. So if pausing fails halfway, the
+ *      standby's next request pauses the remaining sinks.
+ *   2. Once the proof is recorded, sinks are not paused again. So a sink that an operator has
+ *      resynced keeps running, although the standby's requests keep bringing the same proof.
  */
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
@@ -25,8 +29,9 @@ import { type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
 import { findHold, type Standby, storeHold } from './hold.ts';
 
 /**
- * Pauses the sinks and records the proof, unless it is already recorded. Returns a revision up to
- * which the standby has the same history. Throws `FailureException`.
+ * Pauses the sinks and records the proof, unless it is already recorded. `present` is this store's
+ * current revision. Returns a revision up to which the standby has the same history. Throws
+ * `FailureException`.
  */
 export async function recordRollback(
   client: MirrorClient,
@@ -39,9 +44,9 @@ export async function recordRollback(
   if (!isRecorded) {
     await pauseSinks(client);
     const contact = { ...standby.contact, provedRollback: true } as const;
-    // A hold is the sink that retains history for a standby. If the source was rolled back to a
-    // disk that predates the standby, there is no hold. One is then created in mode `restored`, so
-    // that its cursor does not count as acknowledged.
+    // If this store was rolled back to a disk that predates the standby, there is no hold, so one
+    // is created. The mode `restored` pauses a sink, and here also shows that the standby never
+    // acknowledged the hold's cursor.
     const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(present) } as const);
     await storeHold(client, { ...standby, contact }, position);
   }

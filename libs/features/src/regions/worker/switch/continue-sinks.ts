@@ -25,6 +25,9 @@ export async function continueSinks(
 ): Promise<void> {
   if (sinks.length === 0) return;
   const definitions = new Definitions(client, ORIGIN.principal);
+  // The old primary delivered all changes up to its demotion, but not the key expiries after it. So
+  // the sinks resume just before the first such expiry, or at the promotion if no key expired in
+  // between.
   const cursor = cursorAfter(
     await beforeFirstExpiry(
       client,
@@ -62,11 +65,7 @@ async function revisionAt(client: MirrorClient, time: number, last: Revision): P
   return low;
 }
 
-/**
- * Returns the revision just before the first key expiry that follows `after`, but at most `last`.
- * The sinks resume there: a demoted store delivers no expiries, so the new primary must deliver
- * those that happened during the switch.
- */
+/** Returns the revision just before the first key expiry that follows `after`, but at most `last`. */
 async function beforeFirstExpiry(
   client: MirrorClient,
   after: Revision,

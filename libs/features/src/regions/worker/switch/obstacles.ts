@@ -1,7 +1,10 @@
 /**
- * Lists what a planned switch waits for besides keys: index builds and the backlogs of sinks. The
- * primary is queried through its public API, so it may run an earlier release. The asynchronous
- * functions throw `FailureException`.
+ * Lists the obstacles to a planned switchover, in which this standby takes over from the primary
+ * (`peer`). Copying all keys is not enough: indexes must also be built, and sinks must have
+ * delivered their backlogs.
+ *
+ * The primary is queried only through its public API, so this also works if it runs an earlier
+ * release. The asynchronous functions throw `FailureException`.
  */
 import type { IndexListResponse, Sink, SinkListResponse } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';

@@ -1,5 +1,6 @@
 /**
- * Dry runs of a promotion. They change nothing. If the real promotion would be rejected
+ * Dry runs of a promotion, which makes this region the primary. They change nothing, and report
+ * what the promotion would wait for and what it would lose. If the real promotion would be rejected
  * immediately, they throw the same `FailureException`.
  */
 import type { MirrorPlan } from '@kvstore/api';
@@ -23,7 +24,11 @@ interface ForceOptions {
 const NO_CHANGE: MirrorPlan = { waits_for: [], would_lose: [] };
 const LEASES_WARNING = 'Leases, their keys and locks are not copied.';
 
-/** The dry run of a planned switch. `destinations` are the sink destinations configured on this gateway. */
+/**
+ * The dry run of a planned switch, in which the current primary (`peer`) is demoted first. The
+ * switch waits for the sinks to deliver their backlogs, unless `skipsSinks` is set. `destinations`
+ * are the sink destinations configured on this gateway.
+ */
 export async function planSwitch(
   client: MirrorClient,
   peer: Peer,

@@ -27,7 +27,10 @@ export interface SwitchOptions {
 }
 
 const POLL_MS = 100;
-/** A standby that is further behind would keep both regions from writing for too long. */
+/**
+ * The switch is refused if the standby was last in sync longer ago than this. Neither region
+ * accepts writes while the standby catches up with the demoted primary, so that wait must be short.
+ */
 const SWITCH_AGE_MS_MAX = 10_000;
 const SINK_REMEDY = 'Let it catch up, or discard its backlog with --skip-sinks.';
 export const EDGE_NOT_PROMOTABLE = 'An edge has only a part of the keys, and cannot be promoted.';
@@ -43,6 +46,7 @@ export function switchOver(
     if (state.role === 'primary') return state;
     const source = await switchableSource(client, state, peer, timeoutMs);
     if (source.role === 'primary') {
+      // The preparation may use only the first half of the timeout.
       const refusal = await prepare(client, peer, skipsSinks, endMs - timeoutMs / 2);
       if (refusal !== undefined) return refusal;
     }
@@ -94,6 +98,8 @@ async function prepare(
     return failure('CONDITION_FAILED', detail, { extra: { reason: 'index-building' } });
   }
   if (skipsSinks) return undefined;
+  // The revision that the sinks must reach. The first poll fixes it, because the primary keeps
+  // accepting writes.
   let target: number | undefined;
   const behind = await waitFor(async () => {
     const sinks = await sinksAt(peer);
@@ -104,6 +110,10 @@ async function prepare(
   return failure('CONDITION_FAILED', `Nothing was changed. ${behind} ${SINK_REMEDY}`);
 }
 
+/**
+ * Demotes the primary, waits until invariant 2 holds, and promotes this store. In the result,
+ * `delivered` lists the sinks that have delivered all writes of the old primary.
+ */
 async function takeOver(
   client: MirrorClient,
   peer: Peer,
@@ -114,8 +124,9 @@ async function takeOver(
   const demoted = orThrow(
     await peer.call<Status>('POST', '/admin/mirror/demote', { if_cluster: source }, TIMEOUT_MS),
   );
-  // `turn` counts the source's role changes, and so identifies this demotion. This store's
-  // `drained` is set to that number once it has copied all of the source's writes.
+  // The source's `turn` increases with every change of its role, and so identifies this demotion.
+  // Once this store has copied all of the source's writes, the field `drained` of its mirror state
+  // is set to that number.
   const { turn = 0 } = demoted;
   // A primary that runs an earlier release does not report the revision at which it was demoted.
   const lastRevision = demoted.changed_revision ?? revisionOf(await sinksAt(peer));
