@@ -27,7 +27,7 @@ import {
 } from './protobuf/proto-numbers.ts';
 import type { ProtoWriter } from './protobuf/proto-writer.ts';
 
-/** Text, or the UTF-8 in `bytes[from, to)`. */
+/** A key, either as a string or as the UTF-8 in `bytes[from, to)`. */
 export type EntryKey =
   string | { readonly bytes: Uint8Array; readonly from: number; readonly to: number };
 
@@ -76,11 +76,12 @@ const QUOTE = 0x22;
 
 /** Enough for any JSON property name with its punctuation, or for the checksum. */
 const NAME_BYTES_MAX = 32;
+/** Room for the output of `putJsonNumbers`: three integers and three timestamps, each with its name. */
 const JSON_NUMBERS_BYTES_MAX = 6 * NAME_BYTES_MAX + 3 * (INT_BYTES_MAX + TIME_BYTES_MAX);
 const JSON_END_BYTES_MAX = 3 * NAME_BYTES_MAX + INT_BYTES_MAX;
 /**
- * Three integers of two varints each (protobuf tag and value), and three timestamps with room for
- * three varints each.
+ * Room for the output of `putNumberFields`: three integers of two varints each (protobuf tag and
+ * value), and three timestamps that each fit into the space of three varints.
  */
 const PROTO_NUMBERS_BYTES_MAX = 15 * VARINT_BYTES_MAX;
 

@@ -1,8 +1,10 @@
 /**
- * Text that the writers of JSON and protobuf copy eight bytes at a time, instead of encoding it again.
+ * A literal is text that is encoded as UTF-8 once, so that the writers of JSON and protobuf only
+ * have to copy it. The bytes are held as 64-bit floats, to be copied eight at a time.
  *
- * Copying as floats is safe: only a NaN may change its bits, and no eight bytes of UTF-8 form a
- * NaN.
+ * Copying a float preserves its bits unless it is a NaN, and no eight bytes of UTF-8 form a NaN. A
+ * little-endian NaN ends in a byte of 0xF0 or more followed by 0x7F or 0xFF, which is invalid
+ * UTF-8.
  */
 export interface Literal {
   readonly words: Float64Array;
@@ -10,7 +12,7 @@ export interface Literal {
   readonly length: number;
 }
 
-/** `putLiteral` may overwrite this many bytes after the text. */
+/** `putLiteral` writes whole words of eight bytes, so it may overwrite this many bytes after the text. */
 export const LITERAL_SLACK_BYTES = 7;
 
 const NAMES_MAX = 256;

@@ -1,7 +1,8 @@
 /**
- * A chain here is a sequence of audit records that are linked by HMACs. An anchor is a chain's head
- * (its last sequence number and HMAC), saved in the store. Someone who can only edit the audit file
- * cannot change the anchor, so truncation is detected.
+ * Saves the anchors that protect the audit log against truncation. A chain here is a sequence of
+ * audit records that are linked by HMACs. An anchor is a chain's head (its last sequence number and
+ * HMAC), saved in the store. Someone who can only edit the audit file cannot change the anchor, so
+ * truncation is detected.
  *
  * The store has one document for each gateway, with its latest chains. A gateway merges what it knows into
  * what is stored, so its anchors survive even if the store goes back to an older state.

@@ -1,7 +1,9 @@
 /**
- * Computes the HMAC chain for one destination, a batch at a time. Large batches go to a worker
- * thread: under load the HMACs are most of the cost of a record, and the main thread limits the
- * rate of requests.
+ * Turns audit entries into chained records for one destination, a batch at a time. Each record gets
+ * an HMAC that links it to the record before.
+ *
+ * Large batches go to a worker thread. Under load the HMACs are most of the cost of a record, and
+ * computing them on the main thread would take time from requests.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -31,7 +33,10 @@ export class Chainer {
     this.#name = name;
   }
 
-  /** Rejects if the thread fails. The next call starts another one. */
+  /**
+   * Continues the chain whose last record is `after`. Rejects if the worker thread fails, and the
+   * next large batch then starts a new thread.
+   */
   async chain(after: Head, entries: readonly string[]): Promise<Chained> {
     if (entries.length < THREAD_ENTRIES_MIN) {
       return chainRecords(this.#key, this.#name, after, entries);

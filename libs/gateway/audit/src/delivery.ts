@@ -41,10 +41,14 @@ export class Delivery {
   #queueBytes = 0;
   /** The number of entries that have left the queue. */
   #sent = 0;
-  /** Maps each callback to the count of sent entries at which it is called. */
+  /**
+   * The pending `flush` calls: maps the function that resolves each call to the value of `#sent`
+   * that the call waits for.
+   */
   readonly #waiters = new Map<() => void, number>();
   /** The sequence number and HMAC of the last record that the destination has accepted. */
   #head = NO_RECORD;
+  /** How many of the dropped entries are already counted in a `dropped` record (invariant 2). */
   #droppedReported = 0;
   #timer: NodeJS.Timeout | undefined;
   readonly #batches = new BatchSender(BATCH_MAX.entries, systemTimers);
@@ -76,7 +80,10 @@ export class Delivery {
     return this.#head.seq;
   }
 
-  /** Queues the entry. Returns false if it was dropped because the queue is full. */
+  /**
+   * Queues the entry. Returns false if it was dropped because the queue is full. With
+   * `usesReserve`, the queue may exceed its limit by `RESERVE_BYTES`.
+   */
   add(entry: string, usesReserve: boolean): boolean {
     const bytesMax = this.#queueBytesMax + (usesReserve ? RESERVE_BYTES : 0);
     if (this.#queueBytes + entry.length > bytesMax) {
@@ -178,15 +185,16 @@ export class Delivery {
       if (count === countMax || bytes >= BATCH_MAX.bytes) break;
     }
     const entries = this.#queue.slice(0, count);
-    // A newly opened file first gets an `open` record with the file's size. A verifier can then
-    // detect bytes removed before it.
+    // `opened` is set if the destination has just opened a file. That file first gets an `open`
+    // record with its current size, so that a verifier can detect if bytes before the record are
+    // removed later.
     if (opened !== undefined)
       entries.unshift(encodeEntry({ event: 'audit', operation: 'open', ...opened }));
     const { lines, head } = await this.#chainer.chain(this.#head, entries);
     const send = async (): Promise<void> => {
       await this.#destination.write(lines, signal);
-      // `previous` is set if another program deleted or truncated the previous file, and says
-      // which.
+      // `previous` is set if another program has deleted or truncated the file that was in use
+      // before. Its value says which of the two happened.
       if (opened?.previous !== undefined) this.#logLoss(opened.previous);
       this.#head = head;
       this.#dequeue(count, bytes);

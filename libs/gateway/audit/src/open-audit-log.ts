@@ -14,6 +14,7 @@ export type AuditConfig = Pick<
 >;
 
 interface Parts extends Pick<AuditLogOptions, 'gateway' | 'store' | 'metrics' | 'log'> {
+  /** False if other gateways may share this configuration and disk. */
   readonly isAlone: boolean;
   /** The audit key is derived from this secret unless `audit.key_file` is set. */
   readonly clusterSecret: Uint8Array;

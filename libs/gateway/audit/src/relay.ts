@@ -86,10 +86,12 @@ export class AuditRelay implements AuditRecorder {
       return;
     }
     this.#unconfirmedBytes += encoded.length;
+    // An important entry is sent at once. The pending entries are flushed first, to keep the order.
     if (isImportant) Promise.all([this.#flush(), this.#send([encoded], true)]).catch(crash);
     else this.#pending.push(encoded);
   }
 
+  /** Resolves with whether any destination has accepted the entry in time. */
   recordAndWait(entry: AuditEntry): Promise<boolean> {
     this.#flush().catch(crash);
     return this.#awaited.ask(0, encodeEntry(entry));

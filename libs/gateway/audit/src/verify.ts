@@ -160,6 +160,8 @@ class Verifier {
     }
     const isSigned = key.mac(text.slice(0, -end.length)) === mac;
     const record = isSigned ? (JSON.parse(text) as SignedRecord) : undefined;
+    // Text in front of the record is allowed only in a server's log, not in a file that the gateway
+    // wrote.
     if (record !== undefined && (text === line || !isFileDestination(record))) return record;
     return this.#addFault(`${place}: the record was changed`);
   }
@@ -225,8 +227,8 @@ class Verifier {
 
   /**
    * Checks a run at whose start the sequence numbers go back. In a file that a gateway wrote, this
-   * is always a fault. In a server's log, it may be a resent batch, which must then reach at least
-   * the number that it went back from.
+   * is always a fault. In the log of a receiving server, the run may be a resent batch. The run
+   * must then catch up: if the numbers go back from 9 to 5, the run must reach at least 9.
    */
   #checkOrder({ place, first, last, stepsBackFrom }: Run): void {
     if (stepsBackFrom === undefined || (!isFileDestination(first) && last.seq >= stepsBackFrom))
@@ -276,7 +278,8 @@ class Verifier {
       destination,
       chain,
       from,
-      // An `open` record has a later timestamp than the queued records that follow it.
+      // Keep `to` from preceding `from`. That could happen because an `open` record has a later
+      // timestamp than the queued records that follow it.
       to: end.time < from ? from : end.time,
       first,
       last: end.seq,
@@ -285,7 +288,11 @@ class Verifier {
     };
   }
 
-  /** The chains of one gateway and destination, by time. Only the oldest may have lost its beginning to rotation. */
+  /**
+   * Checks the chains of one gateway and destination, which are sorted by time. Only the oldest may
+   * have lost its beginning to rotation. An anchored chain that is absent altogether is a fault,
+   * unless it began before the oldest.
+   */
   #checkSeries(series: readonly ChainSummary[]): void {
     const [oldest, ...later] = series as [ChainSummary, ...ChainSummary[]];
     for (const { chain, gateway, first } of later.filter((each) => each.first > 1)) {
@@ -338,6 +345,10 @@ class Verifier {
   }
 }
 
+/**
+ * Whether the gateway wrote the chain to a file itself, instead of sending it to a server such as
+ * syslog.
+ */
 function isFileDestination({ destination }: ChainName): boolean {
   return destination.startsWith('file');
 }

@@ -51,7 +51,10 @@ type State = 'open' | 'leaving' | 'ending' | 'gone';
 
 /** Bodies up to this size are joined with their heads, and with other answers. */
 const JOINED_BYTES_MAX = 8 * 1024;
-/** Gives the peer time to read the refusal. Closing immediately would reset the connection first. */
+/**
+ * How long a connection stays open after `refuse` has sent an error response. Closing immediately
+ * could reset the connection before the peer has read the error.
+ */
 const LINGER_MS = 1_000;
 /**
  * Added to the announced keep-alive timeout, as Node does, so that the peer's next request does not
@@ -194,6 +197,10 @@ export class Http1Connection implements AnswerSink {
     }
   }
 
+  /**
+   * Keeps an incomplete request head until more bytes arrive. `#headReads` counts the socket reads
+   * that this head has taken. After too many, the connection is handed over.
+   */
   #keepPartialHead(part: Buffer): void {
     this.#headReads++;
     if (this.#headReads === this.#owner.limits.headReadsMax) this.#startHandover(part);
@@ -218,7 +225,8 @@ export class Http1Connection implements AnswerSink {
 
   /**
    * Whether a pipelined request must wait. A read waits for earlier writes, whose effects it must
-   * see, and a write waits for earlier reads (RFC 9112, 9.3.2).
+   * see, and a write waits for earlier reads (RFC 9112, 9.3.2). So the unanswered requests are
+   * either all reads or all writes, and it is enough to check the last.
    */
   #mustWait(method: string): boolean {
     return this.#last !== undefined && isRead(this.#last.method) !== isRead(method);
@@ -324,7 +332,8 @@ export class Http1Connection implements AnswerSink {
     this.#unanswered--;
     if (this.#first === undefined) this.#last = undefined;
     this.#writeAnswers();
-    // Schedule a flush even without output, because requests may be waiting to be read.
+    // Schedule a flush even without output, because `flush` also resumes a paused socket, in which
+    // further requests may be waiting.
     this.#scheduleFlush();
   }
 

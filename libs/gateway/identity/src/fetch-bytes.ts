@@ -4,7 +4,10 @@ import { errorCode } from '@kvstore/lifecycle';
 import { HttpClient, LimitError, readBody, type ReadTls } from '@kvstore/outbound';
 
 export interface FetchOptions {
-  /** Must have passed `refusedAddress`. Plain `http` is allowed only within this machine. */
+  /**
+   * The caller must have validated the URL with `refusedAddress`, which allows plain `http` only
+   * within this machine.
+   */
   readonly url: string;
   readonly tls: ReadTls | undefined;
   readonly bytesMax: number;

@@ -6,9 +6,11 @@ import { DecodeError } from '@kvstore/std';
 import { type KeySet, parseKeySet } from './key-set.ts';
 
 /**
- * Reloads a key file when it changes, checking every `lookMs`. `first` is its initial content, and
- * `unusable` is the message logged if a reload fails. This is the type of `reloadOnChange` from
- * `@kvstore/process`, which is in a higher layer and cannot be imported here.
+ * The type of `reloadOnChange` from `@kvstore/process`, repeated here because that library is in a
+ * higher layer and cannot be imported.
+ *
+ * The function checks a key file every `lookMs`, and reloads the file when it has changed. `first`
+ * is the initial content, and `unusable` is the message that is logged if a reload fails.
  */
 export type FollowKeyFile = (options: {
   readonly paths: readonly string[];

@@ -25,8 +25,8 @@ export class BindNames {
   /** Throws `StartError`. */
   constructor(template: string) {
     this.#template = template;
-    // Only DNs and logon names are allowed, because ldapts mistakes some bare words for the names
-    // of login methods.
+    // Allow only DNs and logon names. With a bare username as the bind name, the `ldapts` library
+    // would mistake some usernames for the names of login methods.
     this.isDn = template.includes(PLACEHOLDER) && template.includes('=');
     if (!this.isDn && !PRINCIPAL_NAME.test(template) && !DOWN_LEVEL_NAME.test(template)) {
       throw new StartError(

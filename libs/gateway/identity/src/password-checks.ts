@@ -16,7 +16,8 @@ export interface PasswordChecksOptions {
 /**
  * At most 2 hashes run at once and 64 wait; further checks are `OVERLOADED`. After five wrong
  * passwords of a username within a minute, its checks are `RATE_LIMITED` without hashing. The
- * caller caches correct passwords for a while, so that logged-in clients keep working.
+ * caller caches correct passwords for a while, so these limits do not lock out clients that are
+ * already logged in.
  */
 export class PasswordChecks {
   readonly #checks: GuardedChecks;

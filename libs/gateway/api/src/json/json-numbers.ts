@@ -20,6 +20,7 @@ const PAIRS = Uint16Array.from(
 /** Writes a safe integer (within 2^53-1 of 0). */
 export function putInt(view: DataView, at: number, value: number): number {
   if (value < 0 || value > INT32_MAX) return putAscii(view, at, String(value));
+  // Count the digits first, and then write them from the right, two at a time.
   let end = at + 1;
   for (let bound = 10; bound <= value; bound *= 10) end++;
   let rest = value | 0;
@@ -32,6 +33,7 @@ export function putInt(view: DataView, at: number, value: number): number {
 /** Writes milliseconds since 1970 as an ISO 8601 string. */
 export function putTime(view: DataView, at: number, timeMs: number): number {
   if (timeMs < 0 || timeMs >= YEAR_10000_MS) return putAscii(view, at, `"${isoTime(timeMs)}"`);
+  // Write the template, and then overwrite its zeros.
   const end = putLiteral(view, at, TIME);
   const day = (timeMs / DAY_MS) | 0;
   const ms = (timeMs - day * DAY_MS) | 0;

@@ -1,12 +1,13 @@
 /**
- * JSON text in pieces of bounded size. Escaping can make a value six times as long, so long values
- * are converted in slices.
+ * Produces JSON text in pieces of bounded size. Escaping can make a value six times as long, so a
+ * long value is cut into slices first. Each slice is converted to a short text (a part), and
+ * `piecesOf` joins parts into pieces.
  */
 import { type Encoding, textOfBytes } from './encoding.ts';
 
 /** Text is collected until a piece has this size. Only the last piece of a document may be shorter. */
 export const PIECE_BYTES_MIN = 96 * 1024;
-/** Room for the minimum plus one more escaped entry. */
+/** The maximum size of a piece: room for `PIECE_BYTES_MIN` plus one more escaped entry. */
 export const PIECE_BYTES_MAX = 320 * 1024;
 /** Longer values are converted in slices of this size. A multiple of 3, so that base64 needs no padding. */
 export const SLICE_BYTES = 30 * 1024;
@@ -20,7 +21,7 @@ export function* stringParts(bytes: Uint8Array, encoding: Encoding): Generator<s
   yield '"';
 }
 
-/** No slice ends within a character. */
+/** Converts the bytes to text, one slice at a time. No slice ends within a UTF-8 character. */
 export function* textSlices(bytes: Uint8Array, encoding: Encoding): Generator<string> {
   for (let start = 0; start < bytes.length;) {
     let end = start + SLICE_BYTES;

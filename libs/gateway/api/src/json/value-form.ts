@@ -2,8 +2,9 @@
  * Inlines a stored JSON value into a response, as the member `json`, in place of `value` and
  * `encoding`.
  *
- * Invariant: only a value that is one valid JSON text is inlined, so no value can change the document around it.
- * The value is copied and not parsed, so numbers keep their digits, and it is never longer than the escaped string.
+ * Invariant: only a value that is one valid JSON text is inlined, so no value can change the
+ * document around it. The value is copied and not parsed, so numbers keep their digits. An inlined
+ * value is never longer than the same value written as an escaped JSON string.
  */
 import { isUtf8 } from 'node:buffer';
 import { textOfBytes } from './encoding.ts';

@@ -1,7 +1,7 @@
 /**
- * Writes varints and times into reserved bytes. Each `put…` function returns the end offset.
- * Varints are stored four bytes at a time, so up to three bytes after that offset may be
- * overwritten. The `…_BYTES_MAX` sizes allow for this.
+ * Writes varints and times in protobuf's encoding, into space that the caller has reserved. Each
+ * `put…` function returns the end offset. Varints are stored four bytes at a time, so up to three
+ * bytes after that offset may be overwritten. The `…_BYTES_MAX` sizes allow for this.
  */
 export const VARINT = 0;
 export const BYTES = 2;
@@ -53,6 +53,7 @@ export function putTimestamp(view: DataView, start: number, time: number): numbe
 function putShort(view: DataView, at: number, value: number): number {
   // The number of significant bits, divided by 7 and rounded up.
   const length = ((38 - Math.clz32(value | 1)) / 7) | 0;
+  // The shifted mask sets the continuation bit in every byte of the varint except the last.
   view.setInt32(at, spread(value) | (0x80_8080 >> (32 - 8 * length)), true);
   return at + length;
 }

@@ -18,6 +18,10 @@ import {
 const SCRATCH_BYTES = 16 * 1024;
 /** Size limit for reusing the scratch buffer. A page of a hundred entries fits. */
 const KEPT_BYTES_MAX = 256 * 1024;
+/**
+ * `entryText` copies ASCII strings up to this length in a loop. The limit must stay below 128, so
+ * that the length fits in one byte.
+ */
 const ASCII_LOOP_MAX = 64;
 const FIXED64 = 1;
 
@@ -210,7 +214,10 @@ export class ProtoWriter {
     return this.entryInt(field, value ? 1 : 0);
   }
 
-  /** Writes a nested message by calling `write`. */
+  /**
+   * Like `message`, but passes `message` to `write`, and leaves the estimated `#prefixBytes` for
+   * the length prefix instead of one byte.
+   */
   entryMessage<M>(field: number, write: (writer: this, message: M) => void, message: M): this {
     const prefixBytes = this.#prefixBytes;
     this.#reserve(VARINT_BYTES_MAX * 2);

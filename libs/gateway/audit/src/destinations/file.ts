@@ -36,6 +36,10 @@ export class FileDestination implements Destination {
     this.#options = options;
   }
 
+  /**
+   * Opens, reopens or rotates the file as needed, before each `write`. Returns details for the
+   * audit record `open` if nothing was written since the file was opened, and otherwise undefined.
+   */
   async prepare(): Promise<OpenedFile | undefined> {
     const { path, bytesMax } = this.#options;
     this.#lock ??= acquireDirectoryLock(join(dirname(path), `.${basename(path)}.lock`));
@@ -111,8 +115,9 @@ export class FileDestination implements Destination {
   }
 
   /**
-   * Shifts only the files before the first unused number, so repeating an interrupted rotation
-   * deletes no extra file.
+   * Renames `audit.log` to `audit.log.1`, after moving older files up by one number. Only the files
+   * below the first unused number move. If no number is unused, the oldest file is overwritten. An
+   * interrupted rotation leaves an unused number, so repeating it overwrites no second file.
    */
   async #rotate(): Promise<void> {
     const { path, filesMax } = this.#options;

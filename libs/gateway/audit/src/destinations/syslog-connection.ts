@@ -62,8 +62,9 @@ export class SyslogConnection {
   get mayBeRefused(): boolean {
     if (this.hasTlsAlert) return true;
     if (this.#error !== undefined) return this.ageMs < REFUSAL_AGE_MS_MAX.reset;
-    // With TLS, even an orderly close may be a refusal: the server's TLS library may have read
-    // frames that the application never saw.
+    // The close was orderly. Without TLS, that means that the server has read the frames, because
+    // unread data causes a reset. With TLS, the close may still be a refusal: the server's TLS
+    // library may have read frames that the application never saw.
     return this.#hasTls && this.ageMs < REFUSAL_AGE_MS_MAX.close;
   }
 

@@ -3,7 +3,8 @@
  *
  * A server refuses a client by closing a connection that looked established: in TLS 1.3 it checks
  * the client certificate after the client has finished its handshake, and rsyslog checks names
- * later still. A server never confirms that it has accepted a client.
+ * later still. A server never confirms that it has accepted a client. So the frames (syslog
+ * messages) of a successful write may still be lost, and may have to be sent again.
  *
  * Invariants
  *   1. The frames of successful writes are kept until their connection has proven itself: it has
@@ -31,11 +32,19 @@ const PROBATION_MS = { usual: 400, afterRefusal: 3_000 } as const;
 const PROOF_BYTES = 16 * 1024 * 1024;
 
 export class SyslogStream {
-  /** Called after a refusal, when the kept frames need another write to be resent. */
+  /**
+   * Called after a refusal. The listener should schedule another `write`, because only a write
+   * reconnects and resends the kept frames.
+   */
   onRefused: (() => void) | undefined;
   readonly #dial: () => Socket;
   readonly #time: Time;
   #connection: SyslogConnection | undefined;
+  /**
+   * A connection is in `probation` until its first write has succeeded. It is then `unproven`, and
+   * its frames are kept. After more than `PROOF_BYTES` it is `proven`, and frames are no longer
+   * kept.
+   */
   #stage: 'probation' | 'unproven' | 'proven' = 'probation';
   #keptFrames = '';
   #resending = Promise.resolve();
@@ -51,7 +60,10 @@ export class SyslogStream {
     this.#time = time;
   }
 
-  /** Why the frames of successful writes may not have arrived. */
+  /**
+   * Describes a suspected refusal that came after writes had succeeded, so that their frames may
+   * not have arrived. Undefined if there is no such suspicion.
+   */
   get refusal(): string | undefined {
     if (this.#lateRefusal === undefined) return undefined;
     const { reason, untilAgeMs } = this.#lateRefusal;

@@ -10,8 +10,8 @@ import { StreamCall } from './stream-call.ts';
 import { decompressSync } from './decompress.ts';
 
 /**
- * Smaller than for other calls, because a caller could send part of a message and leave it buffered
- * forever.
+ * The message limit is lower than for other calls, because a bidirectional call can stay open
+ * indefinitely. A caller could send part of a message, and leave it buffered forever.
  */
 const MESSAGE_BYTES_MAX = 64 * 1024;
 
@@ -55,6 +55,7 @@ export class BidiCall extends StreamCall implements MessageSink {
       : received;
     if (!Buffer.isBuffer(bytes)) return this.refused(bytes);
     this.runGuarded(() => this.#receiver?.message(bytes));
+    // Give the bytes of the delivered message back to the memory budget.
     if (!this.isEnded) this.#reader.release();
   }
 

@@ -2,9 +2,9 @@
  * Decompresses messages (gRPC, compression.md): gzip and deflate, with a limit on the
  * decompressed size.
  *
- * Messages of up to 64 KiB are decompressed synchronously. Larger ones go to the thread pool, one
- * after another for the whole server. This limits the working memory to twice the message size
- * limit, without blocking the event loop.
+ * Messages that expand to at most 64 KiB are decompressed synchronously. Larger ones go to the
+ * thread pool, one after another for the whole server. This limits the working memory to twice the
+ * message size limit, without blocking the event loop.
  *
  * Invariant: small and large messages have separate budgets of `heldBytesMax` each. The
  * decompressed messages that gRPC calls hold exceed a budget by at most one message. Further
@@ -18,7 +18,7 @@ import { StatusCode, type Status } from './status.ts';
 export interface CompressedCall {
   /** The value of `grpc-encoding`. */
   readonly coding: string | undefined;
-  /** Undefined once the call has ended. */
+  /** The compressed message. Undefined once the call has ended. */
   readonly compressed: Buffer | undefined;
   /**
    * Called once, possibly synchronously, unless the call has ended. A call that receives a buffer
@@ -40,7 +40,10 @@ const EMPTY = Buffer.alloc(0);
 export class Decompressor {
   readonly #bytesMax: number;
   readonly #heldBytesMax: number;
-  /** Counted separately, so that small messages do not wait for large ones. */
+  /**
+   * The decompressed bytes that calls still hold. Small and large messages are counted separately,
+   * so that small messages do not wait for large ones.
+   */
   readonly #heldBytes = { small: 0, large: 0 };
   readonly #waiting = new Set<CompressedCall>();
   #isRunning = false;

@@ -153,8 +153,9 @@ export class MessageReader {
   #ensureCapacity(needed: number): boolean {
     const old = this.#collected as Buffer;
     if (needed <= old.length) return true;
-    // Grow to a power of two. A stream's initial flow-control window is also a power of two, so
-    // rounding up never makes the buffer larger than that window while the data fits in it.
+    // Grow to the next power of two. While a request waits for memory, the peer can send only the
+    // stream's initial flow-control window, normally 64 KiB. That size is a power of two itself, so
+    // the buffer of a waiting request never grows beyond it.
     const size = Math.min(
       this.#length,
       Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),

@@ -68,9 +68,10 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     };
     this.#refusalOf = options.refusalOf;
     const budget = new BufferBudget(bufferedBytesMax);
-    // A call with a large message must be admitted before the rest of it is received. Admitted
-    // calls may use `ADMITTED_SHARE` of the budget. Waiting calls each buffer one initial
-    // flow-control window, and may use `WAITING_SHARE`. The remainder is for small messages.
+    // A large message must reserve its size in this semaphore before the client may send all of it.
+    // The reservations may total `ADMITTED_SHARE` of the budget. A call that waits for its
+    // reservation still buffers one initial flow-control window, so only as many calls may wait as
+    // fit in `WAITING_SHARE`. The rest of the budget is for small messages.
     const largeMessages = new ByteSemaphore(
       bufferedBytesMax * ADMITTED_SHARE,
       (bufferedBytesMax * WAITING_SHARE) / FIRST_WINDOW_BYTES,

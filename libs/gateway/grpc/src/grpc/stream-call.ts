@@ -27,7 +27,10 @@ import {
 } from './response.ts';
 import { StatusCode, type Status } from './status.ts';
 
-/** A connection may queue 64 MiB (`queuedBytesMax`). This is the share of one of its 1,024 streams. */
+/**
+ * Above this many queued bytes, `write` tells the writer to wait. The value is the 64 MiB that a
+ * connection may queue (`queuedBytesMax`), divided by its 1,024 streams.
+ */
 const HIGH_WATER_BYTES = 64 * 1024;
 const LOW_WATER_BYTES = 16 * 1024;
 const WAITING_BYTES_MAX = 1024 * 1024;
@@ -59,8 +62,9 @@ export class StreamCall implements StreamReceiver {
    */
   onDrain: (() => void) | undefined;
   /**
-   * Called when the call is over, but not by `end`: the peer has cancelled it or does not read, the
-   * time limit has passed, the connection is lost, or the server closes.
+   * Called when the call ends for any reason other than the handler calling `end`: the peer has
+   * cancelled the call or does not read, the time limit has passed, the connection is lost, or the
+   * server closes.
    */
   onEnd: (() => void) | undefined;
   readonly #stream: Http2Stream;

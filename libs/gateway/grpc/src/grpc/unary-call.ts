@@ -30,7 +30,10 @@ import { type ResponseMetadata, type Status, StatusCode } from './status.ts';
 import { StreamCall } from './stream-call.ts';
 import type { CompressedCall } from './decompress.ts';
 
-/** The handler owns `message`. As a view, `message` keeps at most 64 KiB of other received data in memory. */
+/**
+ * The handler owns `message`. The buffer may be a view into a received chunk, so holding on to it
+ * can keep up to 64 KiB of other data in memory.
+ */
 export type UnaryHandler = (message: Buffer, call: UnaryCall) => void;
 
 export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
@@ -133,7 +136,10 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     return streamCall;
   }
 
-  /** Tells the `MessageReader` to buffer a message, because the request has not ended yet. */
+  /**
+   * True until the request has ended. A message that arrives before then must wait for the end, so
+   * the `MessageReader` copies it instead of passing a view of the received chunk.
+   */
   get mustBufferMessage(): boolean {
     return this.#stream.remoteOpen;
   }
@@ -153,8 +159,8 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
 
   /**
    * Called with a message's length, before its body is collected. A message larger than the initial
-   * flow-control window needs a memory permit. A second message is refused with `WRONG_MESSAGE_COUNT`, the
-   * status for a wrong number of messages.
+   * flow-control window needs a memory permit. A second message is refused, because a unary request
+   * has only one.
    */
   onLengthAnnounced(length: number): void {
     if (this.#message !== undefined) return this.refused(WRONG_MESSAGE_COUNT);
@@ -203,7 +209,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     this.#cancelled = true;
     this.#message = undefined;
     const isHandlerRunning = this.#called && !this.#answered;
-    // Keep the reservation while the handler runs, because the handler still has the message in
+    // Keep the memory permit while the handler runs, because the handler still has the message in
     // memory.
     if (!isHandlerRunning) this.#free();
     return isHandlerRunning;
@@ -226,6 +232,10 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     if (!this.#answered) this.fail(status);
   }
 
+  /**
+   * The response headers. If the request was compressed, they also list the accepted compression
+   * formats.
+   */
   get #headers(): Buffer {
     return this.#reader?.isCompressed === true ? HEADERS_WITH_CODINGS : RESPONSE_HEADERS;
   }

@@ -14,7 +14,9 @@ const ENTRY_OVERHEAD = 32;
 
 export class DynamicTable {
   version = 0;
+  /** The highest `#sizeMax` that the peer may choose. */
   readonly #sizeLimit: number;
+  /** The table's current capacity, which the peer sets by a table size update. */
   #sizeMax: number;
   #size = 0;
   #count = 0;
@@ -38,7 +40,7 @@ export class DynamicTable {
     return this.#size;
   }
 
-  /** The field with this index in either table. */
+  /** Returns the field with this HPACK index, from the static or the dynamic table. */
   field(index: number): HeaderField {
     if (index === 0) throw new HpackError('a header field has index 0');
     if (index <= STATIC_INDEX_MAX) return STATIC_TABLE[index] as HeaderField;

@@ -43,8 +43,8 @@ export class HeaderDecoder {
   }
 
   /**
-   * The version of the dynamic table. A block that leaves it unchanged decodes to the same fields
-   * for as long as the version stays the same.
+   * The version of the dynamic table, which lets a caller cache decoded blocks. If decoding a block
+   * has not changed the version, the same bytes give the same fields until the version changes.
    */
   get tableVersion(): number {
     return this.#table.version;
@@ -61,7 +61,10 @@ export class HeaderDecoder {
     this.#listBytes = 0;
   }
 
-  /** Decodes the complete fields. Returns where the next one begins. */
+  /**
+   * Decodes the complete fields in one part of a block. Returns the offset of the first byte that
+   * was not decoded, where an incomplete field may begin.
+   */
   add(bytes: Buffer): number {
     try {
       this.#decode(bytes, 0, bytes.length);

@@ -24,6 +24,8 @@ export function encodeHeaders(fields: readonly HeaderField[]): Buffer {
       writeInteger(block, fieldIndex, 7, 0x80);
       continue;
     }
+    // A literal field starts with the index of its name in the static table. Index 0 means that the
+    // name follows as text.
     const index = indexByName.get(name) ?? 0;
     writeInteger(block, index, 4, 0x00);
     if (index === 0) writeText(block, name);

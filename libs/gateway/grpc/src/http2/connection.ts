@@ -5,7 +5,8 @@
  *
  * Invariants
  *   1. `#streams` holds the open streams. Ids only increase, and a closed stream is never reopened.
- *   2. At most `streamsMax` streams are open, and at most `streamsMax` have work in progress.
+ *   2. At most `streamsMax` streams are open, and at most `streamsMax` have a running handler. The
+ *      counts differ because a handler may keep running after its stream was reset.
  *
  * A connection error is thrown (`ConnectionError`, `HpackError`) and leads to GOAWAY. A stream
  * error leads to RST_STREAM at once. To stop floods, token buckets limit the resets that the peer
@@ -61,6 +62,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   readonly #onPingAck: (payload: Buffer) => void;
   /** Caches the stream of the last frame, because DATA usually follows its HEADERS. */
   #recent: Http2Stream | undefined;
+  /** The highest stream id on which the peer has sent a request. */
   #lastId = 0;
   #workingStreamCount = 0;
   /** Streams that were answered since the last reset. Each refunds one token to the budget of resets. */
@@ -159,6 +161,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     }
   };
 
+  /**
+   * Called when the last frame of a response was written. If the peer is still sending its request
+   * (`remoteOpen`), a reset without an error asks it to stop.
+   */
   onLocalEnd(stream: Http2Stream): void {
     this.#answered++;
     if (stream.remoteOpen) {
@@ -168,6 +174,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#close(stream);
   }
 
+  /** Called when the stream's handler has finished. May be called more than once. */
   onWorkEnd(stream: Http2Stream): void {
     if (!stream.working) return;
     stream.working = false;
@@ -225,8 +232,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if (stream.receiveWindow < 0) return this.#streamError(stream, ErrorCode.flowControlError);
     stream.receivedBytes += to - from;
     const endsStream = (flags & Flag.endStream) !== 0;
-    // Set before the data is delivered, so that no reset is needed if the receiver refuses the
-    // data.
+    // Clear `remoteOpen` before delivering the data. The receiver may answer at once, for example
+    // to refuse the data, and `onLocalEnd` would otherwise send a needless reset.
     if (endsStream) stream.remoteOpen = false;
     if (from < to) stream.receiver?.data(bytes, from, to);
     else if (!endsStream) this.#chargeIdleFrame();
@@ -425,7 +432,9 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   /**
-   * The window is opened again as bytes arrive. `BufferBudget` limits how many of them are kept.
+   * Charges received bytes to the connection's window, and refills the window once half of it is
+   * used. The refill does not wait for the bytes to be processed, because `BufferBudget` limits how
+   * many are buffered.
    */
   #consumeConnectionWindow(count: number): void {
     this.#receiveWindow -= count;

@@ -17,7 +17,7 @@ export interface Http2Limits {
   /** The receive window that a stream gets when its request outgrows `FIRST_WINDOW_BYTES`. */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
-  /** Reading pauses while more bytes than this wait for the peer. */
+  /** Reading from the connection pauses while more output bytes than this are waiting to be sent. */
   readonly outputBytesMax: number;
   /**
    * New streams are refused while more bytes of responses than this wait for room in the peer's

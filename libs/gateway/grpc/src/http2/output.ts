@@ -2,9 +2,9 @@
  * Collects what a connection sends. Frames are appended to one buffer, which is written at the end
  * of the event-loop turn, so that many responses share one write.
  *
- * Buffers come from a pool. A buffer may be reused only when the socket no longer refers to it. For
- * a `net.Socket` (or TLS over one), that is so if nothing is queued after `write`. Other streams
- * may retain their chunks, so they always get a copy.
+ * Buffers come from a pool. A buffer may be reused only when the socket no longer refers to it. A
+ * `net.Socket` (or TLS over one) is done with the buffer if its write queue is empty when `write`
+ * returns. Other streams may retain their chunks, so they always get a copy.
  */
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -67,8 +67,8 @@ export class Output {
     this.bytes = NONE;
     const socket = this.socket;
     if (!socket.writable) return recycle(bytes);
-    // Copy the chunk if the socket will queue it, because even a short chunk would keep its whole
-    // buffer out of the pool.
+    // A socket that already has queued data will queue this chunk too. Give it a copy, because even
+    // a short view would keep the whole buffer out of the pool.
     const copied = !this.#canReuseBuffers || socket.writableLength > 0;
     const chunk = bytes.subarray(0, length);
     if (!socket.write(copied ? Buffer.from(chunk) : chunk)) this.#blocked = true;

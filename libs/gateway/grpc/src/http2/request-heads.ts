@@ -3,9 +3,10 @@
  * over and over, and decoding, checking and interpreting it costs more than the rest of a small
  * call.
  *
- * A block is cached only if decoding it did not change the dynamic table. Its meaning stays the
- * same until the table changes. All requests with the same block share the result of `interpret`.
- * So that result must be immutable and depend only on the fields.
+ * A block is cached only if decoding it did not change HPACK's dynamic table. A block may refer to
+ * entries of that table, so the cached result is valid only until the table changes. All requests
+ * with the same block share the result of `interpret`. So that result must be immutable and depend
+ * only on the fields.
  */
 import { HeaderDecoder, type HeaderList } from '../hpack/header-decoder.ts';
 import { SplitBlock } from '../hpack/split-block.ts';

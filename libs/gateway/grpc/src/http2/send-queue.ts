@@ -1,7 +1,7 @@
 /**
- * The bytes of one response that wait for a window or the socket. Small pieces are copied into
- * shared blocks, so that they need little memory besides their own bytes. Large pieces are not
- * copied, so many queues can share one buffer.
+ * The bytes of one response that wait for room in an HTTP/2 flow-control window or in the socket.
+ * Small pieces are packed together into blocks, so that they need little memory besides their own
+ * bytes. Large pieces are not copied, so many queues can refer to the same buffer.
  */
 const COPIED_BYTES_MAX = 1_024;
 const BLOCK_BYTES_MIN = 128;

@@ -46,7 +46,8 @@ const COPY_BY_LOOP_MAX = 48;
 const BACKLOG_BYTES = 256 * 1024;
 /**
  * While the connection has a backlog, a response above this size goes to its stream's queue instead
- * of the shared output buffer. The call can then see that it is unsent, and account for its memory.
+ * of the shared output buffer. The gRPC call can then see that the response is unsent, and account
+ * for the response's memory.
  */
 const UNQUEUED_BYTES_MAX = 2 * 1024;
 
@@ -241,8 +242,8 @@ export class Sender implements StreamSender {
     this.#queuedBytes -= length;
     stream.sendWindow -= length;
     stream.movedMs = this.#host.nowMs;
-    // The receiver is notified once when the queue shrinks to `roomBelow` bytes. -1 disables the
-    // notification.
+    // When the queue shrinks to `roomBelow` bytes, the receiver gets a single notification. -1
+    // disables the notification.
     if (queue.length <= stream.roomBelow) {
       stream.roomBelow = -1;
       this.#drainedStreams.push(stream);

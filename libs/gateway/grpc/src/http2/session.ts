@@ -5,10 +5,12 @@
  *   open ── drain() ──► draining ── nothing left ──► ended ── socket closed ──► closed
  *     └─── an error of the peer, or a time limit ────┘
  *
- * Draining follows RFC 9113, section 6.8. First comes a GOAWAY that refuses nothing, with a PING.
- * When the peer has answered the PING, a GOAWAY with the last stream follows. In the state `ended`,
- * data from the peer is read and dropped for a moment. Closing at once would reset the connection
- * before the peer has read GOAWAY.
+ * Draining follows RFC 9113, section 6.8. A first GOAWAY asks the peer to open no more streams, but
+ * refuses none, because some may be in transit. A PING follows. By the time the peer answers the
+ * PING, those streams have arrived, and a final GOAWAY names the last accepted stream.
+ *
+ * In the state `ended`, data from the peer is read and dropped for a moment. Closing at once would
+ * reset the connection before the peer has read GOAWAY.
  */
 import type { Duplex } from 'node:stream';
 import { HpackError } from '../hpack/hpack-error.ts';
@@ -51,6 +53,10 @@ export class Http2Session {
   readonly #openedMs: number;
   #state: State = 'open';
   #lastActivityMs: number;
+  /**
+   * When the unanswered keepalive PING was sent, if there is one. Any data from the peer counts as
+   * an answer.
+   */
   #pingedMs: number | undefined;
   #drainStartedMs = 0;
   #hasSentFinalGoaway = false;

@@ -19,7 +19,10 @@ import type { Self } from './self.ts';
 
 const REPLY_TIMEOUT_MS = 300;
 
-/** Throws `StartError` NAME_IN_USE. This process must already be serving `hello`. */
+/**
+ * Throws `StartError` NAME_IN_USE. This process must already be serving `hello`, so that a process
+ * that starts concurrently can find it. A process does not answer its own request.
+ */
 export async function claimName(
   bus: Bus,
   frames: FrameCodec,

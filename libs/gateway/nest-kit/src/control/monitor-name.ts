@@ -40,6 +40,8 @@ export function monitorGatewayName(options: NameMonitorOptions): () => void {
     });
   };
   const checkName = async (): Promise<void> => {
+    // Send a request to this gateway's own name. A process ignores its own request, so any answer
+    // comes from another gateway. `running` is false while that gateway is still claiming the name.
     const other = await requestHello(bus, frames, subject, self.process, REPLY_TIMEOUT_MS);
     if (other?.running !== true) return;
     log.event('error', `another gateway runs as ${self.name} in this cluster`, {

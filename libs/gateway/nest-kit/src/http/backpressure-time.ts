@@ -1,7 +1,7 @@
 /**
- * Excludes backpressure from a request's time limit. Node counts the time in which the handler is
- * not reading the body against the client. Without this, concurrent uploads to a slow store would
- * all time out together, and none would be stored.
+ * Excludes backpressure from a request's time limit. Node limits the time in which a request must
+ * arrive, and its clock keeps running while the handler has paused reading the body. Without this
+ * module, concurrent uploads to a slow store would all time out together, and none would be stored.
  *
  * Invariant: the time that the server spends waiting for the client remains bounded.
  */

@@ -26,6 +26,8 @@ const refused = new WeakSet<Duplex>();
 /** Handles Node's `clientError` event. */
 export function answerClientError(error: Error, socket: Duplex): void {
   const request = activeResponse(socket)?.req;
+  // The body may be late because the handler paused reading it. Give the client the paused time
+  // back, and refuse the request only if the body is still incomplete then.
   if (errorCode(error) === 'ERR_HTTP_REQUEST_TIMEOUT' && request?.complete === false) {
     extendTimeLimit(request, () => refuseOnce(error, socket));
   } else refuseOnce(error, socket);
@@ -43,6 +45,8 @@ function refuseOnce(error: Error, socket: Duplex): void {
 
 function refuse(error: Error, socket: Duplex): void {
   const active = activeResponse(socket);
+  // The active response belongs to an earlier, complete request on this connection, so let it
+  // finish first.
   if (active?.req.complete === true) {
     active.once('finish', () => refuse(error, socket));
     return;

@@ -1,8 +1,11 @@
 /**
  * The cross-origin policy: which CORS headers are sent, and which browser requests are refused.
  *
- * CORS credentials are never allowed, so a browser attaches none automatically. A page may still
- * send an Authorization header. `*` stands for every origin, and `https://*.example.com` for
+ * `Access-Control-Allow-Credentials` is never sent, so a page cannot use credentials that the
+ * browser attaches automatically, such as cookies. A page may still set an Authorization header
+ * itself.
+ *
+ * In the list of allowed origins, `*` stands for every origin, and `https://*.example.com` for
  * subdomains. Wildcards do not apply to administrative routes, because any matching page that an
  * operator opens could then change the cluster.
  */
@@ -86,8 +89,9 @@ export class CrossOrigin {
   }
 
   /**
-   * Refuses POSTs from disallowed origins. Browsers send some POSTs without a preflight, and only
-   * hide the response.
+   * Refuses POSTs from disallowed origins. Omitting the CORS headers is not enough: browsers send
+   * some POSTs without a preflight and only hide the response, so the request would still take
+   * effect.
    */
   refusalOf({ method, headers, url = '' }: IncomingMessage): Failure | undefined {
     if (method !== 'POST' || !isCrossOrigin(headers['sec-fetch-site'])) return undefined;

@@ -1,8 +1,8 @@
 /**
  * Puts an `Http1Edge`, our fast HTTP/1 server for the busiest ("hot") routes, in front of a
  * `node:http` server. Every connection starts at the edge, and is handed to the server at its first
- * request outside the hot routes. There is still one listening socket, and one server that counts
- * connections and waits for them to close.
+ * request outside the hot routes. The `node:http` server still owns the only listening socket. It
+ * also counts all connections, including those at the edge, and waits for them to close.
  */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
@@ -77,6 +77,10 @@ function withPostChecks(routes: HotRoutes): HotRoutes {
   };
 }
 
+/**
+ * Adds CORS headers to the responses of the hot routes. `fieldsFor` returns header names and values
+ * in alternation.
+ */
 function withOrigins(routes: HotRoutes, crossOrigin: CrossOrigin): HotRoutes {
   return {
     ...routes,

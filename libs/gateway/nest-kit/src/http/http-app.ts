@@ -35,7 +35,10 @@ export interface HttpAppOptions {
   readonly log: KvLogger;
   readonly limits?: Partial<HttpLimits>;
   readonly rawBodyMethods?: readonly string[];
-  /** How long a request may wait for the memory of its body. By default it does not wait. */
+  /**
+   * Request bodies share a memory budget. Returns how long a request may wait for room in that
+   * budget before it is refused. By default a request does not wait.
+   */
   readonly bodyWaitMsMax?: (request: IncomingMessage) => number;
   /** Origins whose pages may use the routes, or `*`; by default none. */
   readonly corsOrigins?: readonly string[];
@@ -228,8 +231,8 @@ function fastifyAdapter(
     http: {
       maxHeaderSize: limits.headerBytesMax,
       headersTimeout: limits.headersTimeoutMs,
-      // Node checks its timeouts at a multiple of `timeoutCheckMs`, because its timer runs even
-      // without connections, and would otherwise wake an idle process every second.
+      // Node's timer for checking timeouts runs even without connections. At `timeoutCheckMs` it
+      // would wake an idle process every second, so it gets a longer interval.
       connectionsCheckingInterval: 5 * limits.timeoutCheckMs,
       // Node would refuse a missing Host header without a problem document, so `configure` makes
       // this check instead.

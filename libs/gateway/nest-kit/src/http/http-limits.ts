@@ -11,8 +11,9 @@ export interface HttpLimits {
   /** The timeout from the first byte of a request to the end of its headers. */
   readonly headersTimeoutMs: number;
   /**
-   * The timeout from the first byte of a request to the end of its body. `excludingBackpressure`
-   * extends it.
+   * The timeout from the first byte of a request to the end of its body. If a handler reads the
+   * body through `excludingBackpressure`, the time that it spends processing the parts does not
+   * count.
    */
   readonly requestTimeoutMs: number;
   /** How long a connection may idle between requests. */
