@@ -99,8 +99,9 @@ export interface ApiHooks {
   /** Names the stores that exchange keys with this one. At most one feature may provide this hook. */
   readonly relatives?: RelatedStoresSource;
   /**
-   * Returns the last revision whose key expiries a watch may report. At most one feature may
-   * provide this hook.
+   * Returns the last revision whose key expiries a watch may report. A former primary region needs
+   * this limit, because a key that expires there may still exist in the new primary. At most one
+   * feature may provide this hook.
    */
   readonly watchExpiryLimit?: WatchExpiryLimit | undefined;
   /**

@@ -5,8 +5,8 @@
  *
  * Invariants
  *   1. A handler reaches the cluster only through the `Store` of its caller, which checks every
- *      command and query against the access rules. Sink handlers have that `Store` authorize the
- *      query, and then read the feed directly.
+ *      command and query against the access rules. The exception is the handlers of sinks, which
+ *      read the change feed directly once that `Store` has authorized the query.
  *   2. Every call is answered once and recorded once, whatever is thrown.
  *   3. Only the handler is always awaited. Other steps return a promise only if they have to wait.
  *   4. The memory of an answer is released when it is sent, however the call ends.
@@ -176,7 +176,11 @@ export class Calls {
     });
   }
 
-  /** Protocols also use this before any call, for a connection or for the header of a request. */
+  /**
+   * Identifies the caller. `verify` does the slow checks, and returns undefined if none are needed.
+   * `admit` then returns the result. Protocols also use this method before any call, for a
+   * connection or for the header of a request.
+   */
   authenticate(credentials: Credentials): Caller | Failure | Promise<Caller | Failure> {
     const { authenticator } = this.#parts;
     return (
@@ -268,6 +272,8 @@ export class Calls {
       why = this.failureOf(error, call.requestId, name);
       return codec.fail(call, why);
     } finally {
+      // `call.memory` belongs to a larger answer of which this call is a part, and is released by
+      // the owner of that answer.
       if (memory !== call.memory) releaseWhenSent(memory, call);
       monitor.record(why?.code ?? 'OK', call.arrivedMs, call, trace);
       audited?.end(why);

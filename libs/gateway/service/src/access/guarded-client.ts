@@ -1,6 +1,7 @@
 /**
  * A cluster client that enforces one caller's permissions. Every protocol and operation reaches the
- * store through it.
+ * store through it. The members named `refusalOf…` return the failure to answer with, or undefined
+ * if the caller may proceed.
  *
  * The rules may change between an authorization and its effect. So a command carries the revision
  * of the rules that allowed it. If that revision is outdated, the store rejects the command, which
@@ -84,6 +85,7 @@ export interface Standing {
   readonly warnings: readonly string[];
 }
 
+/** Returns the permissions that a request (the subject) requires. */
 type NeedsOf<Subject> = (subject: Subject, kinds: DefinitionKinds) => readonly Need[];
 
 /** The timeout for confirming the rules with a leader. After it, the cached rules decide. */
@@ -99,6 +101,10 @@ export class GuardedClient implements KvClient {
   readonly #client: KvClient;
   readonly #access: Access;
   readonly #limits: Limits;
+  /**
+   * Sends authorized writes to the cluster. A gate may check them further, for example against
+   * schemas.
+   */
   readonly #gate: WriteGate;
   readonly #keyMonitor: KeyMonitor;
   #caller: Caller;
@@ -164,7 +170,10 @@ export class GuardedClient implements KvClient {
     return user && this.#limits.request(user);
   }
 
-  /** Checks the idempotency key of a request, before the keys of its writes are derived from it. */
+  /**
+   * Checks the idempotency key of a guest's request. Called before the idempotency keys of the
+   * request's writes are derived from that key.
+   */
   refusalOfIdempotencyKey(key = ''): Failure | undefined {
     return this.#authorizedUser?.isGuest === true ? refusalOfGuestKey(key) : undefined;
   }
@@ -269,6 +278,8 @@ export class GuardedClient implements KvClient {
     const answer = await this.#client.query(query, options, timeoutMs);
     const lateRefusal = await this.#authorize(needsOfQuery, query);
     if (lateRefusal !== undefined || isFailure(answer)) return lateRefusal ?? answer;
+    // The required permissions depend on the prefix that the index covers, which is known only from
+    // the answer.
     if (query.kind === 'index') {
       const needs = () => needsOfIndex(query, answer.result as IndexResult);
       return this.#refusal(needs, undefined) ?? answer;
@@ -477,8 +488,9 @@ export class GuardedClient implements KvClient {
   }
 
   /**
-   * Authorizes and runs a report about the cluster. It needs no majority, because it takes the
-   * rules from one storage (`Access.refreshFromReplica`).
+   * Authorizes and runs a report about the cluster. While the report runs, the rules are refreshed
+   * from a single storage (`Access.refreshFromReplica`), and the caller is then authorized again.
+   * No leader is asked for the rules, so this works even if the cluster has no majority.
    */
   async #runAuthorizedReport<Subject, Report>(
     needsOf: NeedsOf<Subject>,

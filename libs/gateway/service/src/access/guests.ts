@@ -72,14 +72,15 @@ export function refusalOfGuestKey(key: string): Failure | undefined {
 }
 
 /**
- * Binds the idempotency key to its command, so that a guest who knows the key cannot claim it for a
- * different command.
+ * Replaces a guest's idempotency key with a hash of that key and the command. So another guest who
+ * sends the same key with a different command causes no conflict.
  */
 export function withGuestKey(request: WriteRequest): WriteRequest {
   if (request.idempotencyKey === undefined) return request;
   const { idempotencyKey: key } = request;
-  // Decoding a command computes its digest, so encode and decode it here. A retry has the same
-  // digest, because the digest leaves out parts that vary, such as the id of an upload.
+  // The digest is a hash of the command's content. It is computed during decoding, so encode and
+  // decode the command here. A retry has the same digest, because the digest leaves out parts that
+  // vary, such as the id of an upload.
   const writer = new ByteWriter(commandBytesMax(request));
   encodeCommand(writer, request);
   const command = decodeCommand(writer.finish());

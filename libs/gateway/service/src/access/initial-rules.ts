@@ -10,7 +10,7 @@ import { storedRole } from './written-role.ts';
 
 type Settings = Pick<Config, 'roles' | 'users' | 'authTokenFile'> & LoginConfig;
 
-/** These fields are kept even when empty. All others are dropped if they have their default. */
+/** The fields of a user that `withoutDefaults` keeps even when they are empty. */
 const REQUIRED: ReadonlySet<string> = new Set(['username', 'roles', 'auth_method']);
 
 /** Returns undefined if the configuration has neither roles nor users. Throws `StartError`. */
@@ -38,7 +38,10 @@ export function initialRules(config: Settings): AccessDocument | undefined {
   return document;
 }
 
-/** The API has no field for the hash of a password, so its codec decodes only the other fields. */
+/**
+ * Decodes the configured users. The API's codec does not know `password_hash`, so that field is
+ * removed before decoding, and then validated and put back.
+ */
 function usersOf(given: Config['users'] = []): readonly User[] {
   const fields = given.map(({ password_hash: _, ...others }) => others);
   return listOf<User>('UserList', 'users', fields)
@@ -63,6 +66,8 @@ function isPassword(method: string): boolean {
 /** Refuses rules that would leave the store without an administrator who can log in. */
 function refuseLockout(document: AccessDocument, config: Settings): void {
   const logins = loginsOf(config);
+  // A lockout is impossible if the store is open (without access control), or if an administrator
+  // can use the token in `auth_token_file`.
   const isOpen = document.users.length === 0 && !assignsRoles(logins);
   if (isOpen || config.authTokenFile !== undefined) return;
   const lockout = lockoutOf(document, logins);

@@ -30,7 +30,10 @@ export interface KnownUser extends UserLimits {
   /** The namespaces in which some role applies. Undefined means all namespaces. */
   readonly namespaces: readonly string[] | undefined;
   readonly isGuest: boolean;
-  /** The usable values of the claims that the user's roles refer to. Undefined if they refer to none. */
+  /**
+   * The user's values for the claims that its roles refer to, without unusable values, such as
+   * those that contain a separator (see `RoleTable`). Undefined if the roles refer to no claim.
+   */
   readonly claimValues: Readonly<Record<string, readonly string[]>> | undefined;
   /**
    * The permissions of all the user's roles, as text. `grants` has them parsed, and narrowed to the
@@ -74,8 +77,9 @@ export class RoleTable {
   }
 
   /**
-   * A mapped user is not stored in the rules: it gets its roles from its groups, or as a guest. A
-   * binding is a set of roles with the namespaces in which they apply.
+   * Returns the user with the permissions that its roles grant. A `User` is stored in the access
+   * rules. A `MappedUser` is not: it gets its roles from its groups, or as a guest. A binding is a
+   * set of roles with the namespaces in which they apply.
    */
   resolve(user: User | MappedUser, claims: Claims): KnownUser {
     const isMapped = 'sourceName' in user;
@@ -90,6 +94,8 @@ export class RoleTable {
         .filter(({ service }) => service === 'kvstore' || !isGuest)
         .map((permission) => ({ ...permission, namespaces })),
     );
+    // If none of a binding's roles exist, the binding gives a mapped user no namespaces. A stored
+    // user keeps its namespaces in any case.
     const effectiveBindings = bindings.filter(
       ({ roles }) => !isMapped || roles.some((it) => this.has(it)),
     );

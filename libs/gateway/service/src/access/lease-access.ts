@@ -1,6 +1,7 @@
 /**
- * Decides who may revoke a lease or keep it alive. Both operations control when its keys are
- * deleted and its locks are released, including those that other users have attached.
+ * Decides who may revoke a lease or keep it alive. Both operations control when the lease's keys
+ * are deleted and its locks are released. That can affect other users, who may have attached keys
+ * or locks to the lease.
  *
  *   - The lease's owner and administrators may do both.
  *   - Another user must be allowed to write all of its keys, and the lease must have at least one
@@ -36,7 +37,8 @@ export async function refusalOfLeaseChange(
   const mayWrite = (keys: KeyRange | 'some'): boolean => allows(user, { ...write, keys });
   const isAdministrator = allows(user, { service: 'cluster', verb: 'access' });
   const isKeepAlive = kind === 'lease-keep-alive';
-  // Skip reading the lease, because it cannot change the answer.
+  // A user who may write the whole namespace may keep any of its leases alive, and may also revoke
+  // them if the user is an administrator. The lease then need not be read.
   if (mayWrite(ALL_KEYS) && (isKeepAlive || isAdministrator)) return undefined;
   for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
     const query: LeaseQuery = { kind: 'lease', namespace, lease, from };

@@ -2,9 +2,9 @@
  * The rate limits of users and namespaces at this gateway. After an idle period, a burst of one
  * second's allowance is admitted.
  *
- * A request may make several cluster calls, such as for the chunks of an upload. Only the first can
- * be refused. If a later one (`isFollowUp`) could be refused, a large request would use up its
- * allowance partway through on every retry, and never finish.
+ * A request may make several cluster calls, such as for the chunks of an upload. Only the first
+ * call can be refused. If a later call (`isFollowUp`) could be refused, a large request would use
+ * up its allowance partway through on every retry, and never finish.
  *
  * A meter tracks the usage of one user or namespace. The meters of idle users are dropped, so their
  * number tracks the number of active users.
@@ -141,8 +141,9 @@ function valueBytesOf(request: WriteRequest): number {
       return request.value.length;
     case 'patch':
       return request.patch.length;
-    // The first chunk is charged here instead of on arrival, which limits how many uploads can
-    // begin at once. An upload that states no size (`bytes` is 0) pays for a full chunk.
+    // The first chunk is charged in advance, when the upload begins, and not again when the chunk
+    // arrives. So the byte rate also limits how many uploads can begin at once. An upload that
+    // states no size (`bytes` is 0) pays for a full chunk.
     case 'upload-begin':
       return Math.min(request.bytes || Infinity, CHUNK_BYTES_MAX);
     case 'upload-chunk':

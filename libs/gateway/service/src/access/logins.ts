@@ -72,6 +72,8 @@ export function lockoutOf(document: AccessDocument, logins: Logins): Lockout | u
     roles.some((role) => adminRoles.has(role));
   const { jwt, ldap } = logins.groupRoles;
   if (hasAdminRole(rolesOf([...jwt.values(), ...ldap.values()]))) return undefined;
+  // One element for each administrator: the option that would enable their login method, or
+  // undefined if the method is already enabled.
   const missing = document.users
     .filter(({ roles }) => hasAdminRole(roles))
     .map((user) => logins.missing[user.auth_method]);

@@ -1,4 +1,9 @@
-/** Tracks how much of its limits one user or namespace has used. */
+/**
+ * Tracks how much of its limits one user or namespace has used.
+ *
+ * Each rate is a leaky bucket: usage adds to a "debt", which drains at the allowed rate. A meter
+ * keeps its state in a few elements ("cells") of a `Float64Array`.
+ */
 export type Rate = 'requests_per_second' | 'bytes_per_second';
 
 export interface Meter {
@@ -20,12 +25,12 @@ export type OpenMeter = (kind: 'user' | 'namespace', name: string) => Meter;
 
 export const METER_CELLS = 6;
 const WATCHES_CELL = 0;
-/** The cell that holds the time at which both debts (see `DEBT_CELLS`) will have drained to 0. */
+/** The cell that holds the time at which the debts of both rates will have drained to 0. */
 const PAID_OFF_AT_CELL = 1;
 /**
- * The cell offset of each rate's debt. Usage adds to the debt, which drains at the allowed rate, as
- * in a leaky bucket. The cell after each debt holds the time at which that debt last changed. A
- * debt is stored in requests or bytes, not as a duration, because the limit may change.
+ * The cell offset of each rate's debt. The cell after each debt holds the time at which that debt
+ * last changed. A debt is stored in requests or bytes, not as a duration, because the limit may
+ * change.
  */
 const DEBT_CELLS = { requests_per_second: 2, bytes_per_second: 4 } as const;
 const SECOND_MS = 1_000;

@@ -26,11 +26,17 @@ export type Need =
       readonly verb: KeyVerb;
       /** Undefined means all namespaces. */
       readonly namespace: string | undefined;
-      /** The range that the permission must cover, or `some` if any one key of the namespace suffices. */
+      /**
+       * The range that the permission must cover. With `some`, a permission for any part of the
+       * namespace suffices.
+       */
       readonly keys: KeyRange | 'some';
       /** The name of the index that covers these keys, for the error message. */
       readonly index?: string;
-      /** All keys of `index`. The caller needs the verb for at least one of them. */
+      /**
+       * The whole key range of `index`, of which a query may ask for only a part (`keys`). Besides
+       * covering `keys`, the caller's permission must overlap this range.
+       */
       readonly indexKeys?: KeyRange;
     }
   | { readonly service: Exclude<Service, 'kvstore'>; readonly verb: Verb };
@@ -89,7 +95,7 @@ export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): rea
     case 'upload-chunk':
     case 'upload-discard':
       return [keyNeed('write', namespace, 'some')];
-    // An import can end any user's lease.
+    // Importing a lease can end the lease of any other user, so it needs wide permissions.
     case 'lease-import':
       return [CLUSTER_WRITE, keyNeed('write', namespace, ALL_KEYS)];
     case 'mark-compacted':
@@ -148,8 +154,8 @@ function needsOfSpan(namespace: string, { key, end }: Span, verbs: readonly KeyV
     const needed = verbs.includes('read') ? verbs.filter((verb) => verb !== 'list') : verbs;
     return needed.map((verb) => keyNeed(verb, namespace, onlyKey(key)));
   }
-  // An empty `end` means no upper bound. `common` returns undefined for a range without keys, which
-  // reveals and changes nothing, so permission on any one key suffices.
+  // An empty `end` means no upper bound. `common` intersects two ranges, and returns undefined if
+  // the result is empty. An empty range reveals and changes nothing, so `some` suffices.
   const keys = common(ALL_KEYS, { from: key, to: end.length === 0 ? undefined : end }) ?? 'some';
   return verbs.map((verb) => keyNeed(verb, namespace, keys));
 }
@@ -158,7 +164,8 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
   switch (query.kind) {
     case 'range':
       return needsOfRange(query);
-    // The prefix of the index is known only from the answer: see `needsOfIndex`.
+    // Only the answer says which keys the index covers. So this is a preliminary check, and
+    // `needsOfIndex` checks the exact range afterwards.
     case 'index':
       return needsOfIndexedKeys(query, 'some');
     // Only the gateway itself sends these queries, to feed watches on an index. Each such watch is
@@ -185,11 +192,12 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
         : [keyNeed('write', query.namespace, 'some')];
     case 'leases':
       return [keyNeed('write', query.namespace, 'some')];
-    // Chunks can be found only through an entry, whose read was authorized.
+    // The chunks of a large value can be found only by first reading its key, and that read was
+    // authorized.
     case 'chunk':
       return NO_PERMISSIONS;
-    // No permission is needed, because any read of a compacted revision reveals the same
-    // information.
+    // The answer is the oldest readable revision. No permission is needed, because the error for
+    // any read of a compacted revision reveals it too.
     case 'compaction':
       return NO_PERMISSIONS;
     case 'retention':
@@ -227,7 +235,8 @@ function needsOfRange({ namespace, prefix, from, to: end, give }: RangeQuery): r
 
 /**
  * The permissions to see the answer of an index query, even if that answer is a refusal. The caller
- * needs access to every key that has both the index's prefix and the query's prefix.
+ * needs access to every key that has both the index's prefix and the query's prefix. `spec` is
+ * undefined if the index does not exist.
  */
 export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly Need[] {
   if (spec === undefined) return NO_PERMISSIONS;

@@ -1,8 +1,8 @@
 /**
- * Isolates the leases of users from each other: users whose permissions depend on the claims of
- * their identity (such as a JWT's) share a namespace without trusting each other, and the id of a
- * lease can be guessed. Such a user gets "not found" for another owner's lease. Guests have no
- * leases. `lease-access.ts` has the rules for all other users.
+ * Keeps "isolated" users from using each other's leases. These users have permissions that depend
+ * on the claims of their identity, such as those in a JWT. They share a namespace without trusting
+ * each other, and could guess the id of a lease. So an isolated user gets "not found" for another
+ * owner's lease. Guests have no leases. `lease-access.ts` has the rules for all other users.
  *
  * Invariant: the checks of one caller complete in the order in which they began, which pipelined
  * writes require.
@@ -38,7 +38,7 @@ export class OwnLeases {
   /**
    * Checks the owners of the leases that a write names. The promise resolves with the refusal, or
    * with undefined if the write is allowed. Returns no promise if the write names no lease and no
-   * earlier check is pending, so that it can be sent at once.
+   * earlier check is pending, so that the write can be sent at once.
    */
   check(
     user: KnownUser,

@@ -72,6 +72,7 @@ function allowedText(user: KnownUser, need: KeyNeed): string {
 function rangeText({ from, to }: KeyRange): string {
   if (from.length === 0 && to === undefined) return 'all keys';
   if (to === undefined) return `keys from ${keyText(from)} on`;
+  // `to` is exclusive, and the next possible key after `from` is `from` followed by a zero byte.
   const isOneKey = to.at(-1) === 0 && Buffer.compare(to.subarray(0, -1), from) === 0;
   if (isOneKey) return keyText(from);
   const end = prefixEnd(from, from.length);

@@ -36,9 +36,9 @@ export class RestoreAccess {
   }
 
   /**
-   * Returns the state of the restore that a ticket was issued for. A caller without credentials
-   * gets a ticket when it starts a restore, because the restored users may lock it out. A ticket
-   * gives access to nothing else.
+   * Returns the state of the restore that a ticket was issued for. A caller without credentials may
+   * be locked out as soon as its restore brings back users. So it gets a ticket when it starts the
+   * restore, with which it can still follow the progress. A ticket gives access to nothing else.
    */
   async stateOf(ticket: string, timeoutMs: number): Promise<RestoreState | Failure> {
     const state = await restoreOfTicket(this.#parts.client, ticket, timeoutMs);

@@ -1,7 +1,11 @@
 /**
- * A restore that is started without credentials may bring users back, and so lock out its caller.
- * That caller gets a ticket, which shows the state of this one restore and nothing else. The backup
- * service stores the ticket's hash, so the ticket is valid at every gateway and after a restart.
+ * Tickets for following the progress of a restore. A store without users may accept a restore from
+ * a caller without credentials. If the restore brings users back, the store requires credentials
+ * from then on, which locks that caller out. So the caller gets a ticket, which allows reading the
+ * state of this one restore and nothing else.
+ *
+ * The backup service stores the ticket's hash, so the ticket is valid at every gateway and after a
+ * restart.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';

@@ -166,11 +166,11 @@ export function isForeignIndex(user: KnownUser, need: KeyNeed): boolean {
 }
 
 /**
- * Whether the user shares its namespaces with untrusted users: it is a guest, or has claim-based
- * permissions and is not an administrator. `claimValues` is undefined if none of the user's roles
- * refers to a claim.
+ * Whether the user shares its namespaces with untrusted users. That is true for a guest, and for a
+ * user who has claim-based permissions and is not an administrator.
  */
 export function isIsolated(user: KnownUser): boolean {
+  // `claimValues` is undefined if none of the user's roles refers to a claim.
   if (user.claimValues === undefined) return user.isGuest;
   return !allows(user, { service: 'cluster', verb: 'access' });
 }

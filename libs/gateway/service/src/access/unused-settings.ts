@@ -5,8 +5,9 @@ import { rolesOf } from './group-roles.ts';
 import type { Logins } from './logins.ts';
 
 /**
- * Returns a warning for each option that has no effect. Roles and users that exist only in the
- * store do not count as a difference.
+ * Returns a warning for each option that has no effect: configured roles and users that differ from
+ * the stored ones, and references to roles that do not exist. Roles and users that exist only in
+ * the store cause no warning.
  */
 export function unusedSettings(
   stored: AccessDocument,
@@ -50,8 +51,8 @@ function differs(configured: Role | User, stored: Role | User | undefined): bool
 }
 
 /**
- * Normalizes a role or user for comparison: list order is ignored. So is the password hash, because
- * it is salted and users are expected to change their initial password.
+ * Normalizes a role or user for comparison: list order is ignored. The password hash is ignored
+ * too, because it is salted and users are expected to change their initial password.
  */
 function normalize(item: Role | User): ReadonlyMap<string, unknown> {
   return new Map(

@@ -1,6 +1,8 @@
 /**
  * Converts between a role as administrators write it, with one list of permissions, and the stored
- * form, which lists claim-based permissions separately (ADR 38).
+ * form, which lists claim-based permissions separately (ADR 38). Such a permission has a
+ * placeholder like `${sub}`, which is filled in with a claim of the caller's token. In the written
+ * form, `$${` stands for a literal `${`.
  */
 import type { Role } from './access-document.ts';
 import {
@@ -30,9 +32,11 @@ export function writtenRole({ name, permissions, claim_permissions = [] }: Role)
 export function warningsOfRole({ permissions }: WrittenRole): string[] {
   return permissions.flatMap((text) => {
     const parsed = parseClaimPermission(text);
+    // A string is the reason why the permission is invalid.
     if (typeof parsed === 'string') return [];
     const literal = parsed.literals.join(' ');
     const braces = /(?<!\$)\{[^{}\s]+\}/.exec(literal)?.[0];
+    // A separator is the character right after a placeholder, such as the `/` in `${sub}/`.
     const separator = separatorsOf(parsed).find((each) => each !== '/');
     return [
       literal.includes('*') && `In "${text}", a * before the end is literal text, not a wildcard.`,

@@ -37,7 +37,8 @@ const MISSES_MIN = 6_000;
 const HIT_PERCENT_GOOD = 90;
 /**
  * Below this fraction of its size limit, a cache is still filling. The fraction is less than 1
- * because a compaction evicts the blocks of its inputs.
+ * because even a cache that is too small is not always full: a compaction evicts the blocks of the
+ * segments that it replaces.
  */
 const CACHE_FULL = 0.75;
 /** The largest `block_cache_size`. */
@@ -112,9 +113,10 @@ function otherStore({ consensus }: NodeStatus): Advice | undefined {
 }
 
 /**
- * Finds nodes that could bootstrap a second store. A node's founders (`foundsWith`) create a new
- * store whenever they all start without data. If the cluster also has other members, the original
- * store survives on those members, so two stores then exist.
+ * Finds nodes that could bootstrap a second store. `foundsWith` lists the founders in a node's
+ * options: the nodes that create a new store whenever they all start without data. If the cluster
+ * has members besides the founders, the original store survives on those members, so two stores
+ * then exist.
  */
 function secondStore({ nodes }: Observed): readonly Advice[] {
   return nodes.flatMap(({ node, consensus }) => {
@@ -219,6 +221,8 @@ function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   if (cacheSizedBy === 'limit') return moreMemory(2 * limitBytes);
   const doubled = Math.max(2 * Math.max(cacheLimitBytes, poolBytes), 8 * MIB);
   const wanted = Math.min(doubled, CACHE_BYTES_MAX);
+  // `neededBytes` already includes a cache size that an option has set, so only the increase is
+  // added in that case.
   const added = cacheSizedBy === 'option' ? wanted - cacheLimitBytes : wanted;
   const needed = HEADROOM * (neededBytes + added);
   const steps = ['Set it'];

@@ -4,8 +4,9 @@
  *
  * The size of an answer is not known in advance, so an answer may wait for more memory while
  * already holding some. If such answers held the whole budget, they would wait for each other
- * forever. So growing answers share only a third of the budget. One answer at a time has priority,
- * and may use the rest to finish. The answer that has waited longest gets priority next.
+ * forever. To prevent that, two thirds of the budget are reserved for one answer at a time, which
+ * can therefore finish. That answer is said to have "priority". All other answers share the
+ * remaining third. The answer that has waited longest gets priority next.
  *
  * Each gateway thread of a node has an equal part of that shared third. The threads publish their
  * usage and pass the priority on through an `AnswerLedger` in shared memory.
@@ -31,6 +32,7 @@ export interface Recipient {
 
 /** The budget's record of one answer. Only the budget changes it. */
 export interface Account {
+  /** An answer without a recipient never counts as small, so all its bytes are counted. */
   readonly recipient: Recipient | undefined;
   bytes: number;
   /** False while the answer is small. Its bytes are then not part of `heldBytes`. */
@@ -129,13 +131,17 @@ export class AnswerBudget {
     const heldBytes = this.#heldBytes + (account.isCounted ? bytes : total);
     if (!this.#fitsNode(heldBytes)) return false;
     if (!this.#fitsShared(account, heldBytes) && !this.#claimPriority(account)) return false;
-    // Check again: the thread that had priority may have taken more memory just before giving up
-    // priority.
+    // Check again, because another thread may have had priority during the first check. That thread
+    // may have taken more memory after the check, and then released the priority.
     if (this.#priority === account && !this.#fitsNode(heldBytes)) return false;
     this.#setCountedBytes(account, total);
     return true;
   }
 
+  /**
+   * Waits until the answer may hold `bytes` more. Returns undefined once they are granted, or the
+   * failure if they are refused.
+   */
   async grant(account: Account, bytes: number, timeoutMs: number): Promise<Failure | undefined> {
     if (this.tryGrant(account, bytes)) return undefined;
     const isTooLarge = account.bytes + bytes > this.answerBytesMax;
@@ -177,8 +183,8 @@ export class AnswerBudget {
   }
 
   #fitsNode(heldBytes: number): boolean {
-    // Each other thread counts with at least its part of the shared third, which it may reserve at
-    // any time.
+    // Assume that every other thread holds at least its full part of the shared third, because it
+    // may take that much at any time.
     const othersBytes = this.#ledger?.bytesHeldByOthers(this.#sharedBytesMax) ?? 0;
     return heldBytes + othersBytes <= this.#nodeBytesMax;
   }
@@ -243,9 +249,9 @@ export class AnswerBudget {
     }
     this.#wake();
     this.#ledger?.setWaiting(this.#waiters.size);
-    // Threads queue for priority in the ledger. Leave that queue if no answer of this thread still
-    // needs priority from another thread. Such an answer would just have failed in
-    // `#claimPriority`, during `#wake`, and that failure sets `#isSweepScheduled`.
+    // Threads queue for priority in the ledger. If an answer here still waits for another thread to
+    // release the priority, `#wake` above has scheduled a sweep (see `#claimPriority`). So if no
+    // sweep is scheduled, this thread can leave the queue.
     if (!this.#isSweepScheduled) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }

@@ -14,11 +14,18 @@
 import type { GatewayThread } from '@kvstore/lifecycle';
 
 export class AnswerLedger {
-  /** The number of threads, including the main thread, whose sinks need memory too. */
+  /**
+   * The number of gateway threads, plus one for the main thread. The main thread delivers changes
+   * to sinks, and needs memory for that too.
+   */
   readonly threads: number;
   readonly #index: number;
-  /** This array and the next two have one cell per thread, which only that thread writes. */
+  /**
+   * The memory that each thread holds. This array and the next two have one cell per thread, which
+   * only that thread writes.
+   */
   readonly #heldBytes: BigInt64Array;
+  /** The number of requests that wait for memory in each thread. */
   readonly #waiting: BigInt64Array;
   /** Each thread's position in the queue for priority, or 0 if it is not queued. */
   readonly #tickets: BigInt64Array;

@@ -100,8 +100,8 @@ export class AnswerMemory {
 
   /**
    * Declares that the answer has stopped growing. Once the shared part of the budget is used up,
-   * only one answer at a time may keep growing. If this answer has that priority, this call passes
-   * it on.
+   * only one answer at a time may keep growing. If this answer is the one that may grow, the call
+   * passes that priority to another answer.
    */
   finishGrowing(): void {
     this.budget.yieldPriority(this.#account);

@@ -1,4 +1,8 @@
-/** Reads whose results are counted against the memory of their answer. */
+/**
+ * Reads that reserve memory for their results, from the gateway's budget for answers. If the budget
+ * has no room, keeping the result while waiting would use that memory anyway. So the result is
+ * dropped, and is read again once there is room.
+ */
 import type { GetRequest } from '@kvstore/cluster-client';
 import { type Failure, isFailure, Limits } from '@kvstore/contract';
 import type { Found } from '../kv/kv-api.ts';

@@ -34,6 +34,7 @@ interface Operation {
   /** Undefined if the operation is recorded only when access is refused. */
   readonly event: AuditEvent | undefined;
   readonly isAdministrative: boolean;
+  /** True only for an administrative change that is audited. A write of ordinary data does not count. */
   readonly isChange: boolean;
   /**
    * Selects the request fields to record, such as namespace and keys. Default: `subjectOf` of
@@ -168,7 +169,11 @@ class AuditedRequest {
     else this.#isAuthenticationRefused = true;
   }
 
-  /** Keeps `client` instead of its principal, which changes if the credentials are verified later. */
+  /**
+   * Keeps `client`, so that its principal is read only when the entry is built. The principal may
+   * change during the request: a caller is anonymous while the cached access rules have no users,
+   * and is authenticated if newer rules turn out to have users.
+   */
   setInput(input: object, client: { readonly principal: string }): void {
     this.#input = input;
     this.#caller = client;

@@ -1,6 +1,7 @@
 /**
- * Builds the audit fields for the input of an operation. Fields are selected by name, so text in a
- * field that is added to the API later is not recorded until it is listed here.
+ * Builds the subject of an audit record: the namespace, keys and parameters in an operation's
+ * input. Fields are selected by name, so text in a field that is added to the API later is not
+ * recorded until it is listed here.
  */
 import type { DefinitionKinds } from '@kvstore/state-machine';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';

@@ -59,7 +59,10 @@ export interface Authenticator {
   readonly isOpen: boolean;
   /** Whether the configuration requires credentials, even in a store without users. */
   readonly isProtected: boolean;
-  /** Whether the token in `auth_token_file` is accepted, which makes a lockout recoverable. */
+  /**
+   * Whether the token in `auth_token_file` is accepted. With that token, access can be regained
+   * when no administrator can log in.
+   */
   readonly hasToken?: boolean;
   /** The configured login methods. If undefined, all are assumed to work. */
   readonly logins?: Logins | undefined;

@@ -61,8 +61,11 @@ export function ldapLoginOf(session: LdapSession): string {
 
 /**
  * Appends the client's address to Basic credentials, so that a cached login is valid for that
- * address only. Cache hits bypass the limit on wrong passwords. Without the address, an attacker
- * could guess without limit, and a correct guess would hit the real user's cache entry.
+ * address only.
+ *
+ * A cached login is accepted even from a client that has exceeded the limit on wrong passwords.
+ * Without the address, such a client could keep guessing, because a correct guess would match the
+ * real user's cached login and succeed.
  */
 export function withSenderAddress(address: string | undefined, authorization: string): string {
   return BASIC.test(authorization)

@@ -79,12 +79,12 @@ export class GatewayAuthenticator implements Authenticator {
     if (tokenResult?.kind === 'caller') return tokenResult;
     if (hasUsers || this.#assignsRoles) return this.#identities.admit(credentials);
     if (credentials === undefined) return tokenResult ?? ANONYMOUS;
-    // The credentials are not a valid token, and this gateway knows of no users. But a user may
-    // exist that the gateway has not loaded yet. If an outage prevented that check, report the
-    // outage instead of the token's refusal.
+    // The credentials are not a valid token, and this gateway knows of no users. They may still
+    // belong to a user that the gateway has not loaded yet. If an outage has kept the gateway from
+    // looking for such a user, report the outage. Otherwise report the invalid token.
     if (tokenResult !== undefined) return this.#verificationFailure(credentials) ?? tokenResult;
-    // The store appears to be open, so the caller is anonymous. If users turn out to exist,
-    // `verify` checks the credentials then.
+    // The store appears to be open, so the caller is anonymous. The caller carries this callback,
+    // which checks its credentials later if users turn out to exist.
     const verify = async (): Promise<Caller | Failure> => {
       await this.#identities.verify(credentials);
       return this.#identities.admit(credentials);

@@ -1,16 +1,17 @@
 /**
- * Resolves the credentials of a request to a user. That is either a `StoredUser` of the access
- * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups. Only a `MappedUser` has a
- * `sourceName`. A check may be slow, so its result is cached: for a password until it changes, for
- * a JWT until it expires.
+ * Resolves the credentials of a request to a user. The user is either a `StoredUser` of the access
+ * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups. The code tells them apart
+ * by `sourceName`, the name in the directory or JWT, which only a `MappedUser` has. A check may be
+ * slow, so its result is cached: for a password until it changes, for a JWT until it expires.
  *
  * Invariants
- *   1. The rules are read again before a refusal, and the check is repeated if they have changed.
- *      A refusal is reused for `REFUSAL_MS`, or until this gateway sees new rules.
+ *   1. Before credentials are refused, the access rules are read again, because this gateway's copy
+ *      may be outdated. If the rules have changed, the check is repeated. A refusal is cached for
+ *      `REFUSAL_MS`, or until this gateway sees new rules.
  *   2. A caller is revoked as soon as its password or method of authentication changes, its JWT
  *      expires, or its groups map to different roles.
- *   3. At most `ENTRIES_MAX` callers are cached, plus those that open watches have pinned. Evicting
- *      one revokes it.
+ *   3. At most `ENTRIES_MAX` callers are cached, plus those that open watches have pinned. An
+ *      evicted caller is revoked.
  *   4. Wrong credentials never evict a caller, however many are sent.
  */
 import { hash } from 'node:crypto';
@@ -369,8 +370,9 @@ export class Identities {
   }
 
   /**
-   * Only the gateway that opened an LDAP session has its password, and can ask the directory. Other
-   * gateways rely on that gateway's recent confirmation.
+   * An LDAP session lets a token refer to an earlier LDAP login. Only the gateway that accepted
+   * that login has the password, and can ask the directory again. Other gateways accept the session
+   * if that gateway has recently confirmed it through the store.
    */
   async #checkLdapSession(session: LdapSession): Promise<Authenticated | Failure> {
     const { username, groups } = session;
@@ -380,6 +382,7 @@ export class Identities {
     if (password !== undefined) return this.#check({ kind: 'password', username, password }, true);
     const isConfirmed = await ldapSessions.isConfirmed(session);
     if (isConfirmed === false) return EXPIRED;
+    // A result that is not a boolean is a `Failure`: the confirmation could not be checked.
     if (isConfirmed !== true) return isConfirmed;
     if (groups !== undefined) return this.#mapGroups('ldap', username, groups);
     const user = this.#access.rules.userOf(username);

@@ -1,8 +1,9 @@
 /**
  * LDAP sessions, which let a token refer to a login without containing the password.
  *
- * Querying the directory requires the password. So the gateway that accepted the login (the issuer)
- * keeps the password in memory and rechecks it every minute.
+ * A session lasts only while the LDAP directory still accepts the user, and asking the directory
+ * requires the user's password. So the gateway that accepted the login (the issuer) keeps the
+ * password in memory and rechecks it every minute.
  *
  * Gateways cannot call each other, so they signal through leases in the store, with ids that both
  * sides can compute. These leases have no keys, and do not advance the revision.

@@ -1,8 +1,8 @@
 /**
  * Finds "open" gateways, which accept unauthenticated requests while other gateways in the cluster
  * require credentials, for example after a restart without `auth_token_file`. They are reported in
- * the log, the status, `/readyz?verbose` and a metric. Nothing is blocked, because a token is added
- * or removed one gateway at a time.
+ * the log, the status, `/readyz?verbose` and a metric. An open gateway keeps serving, because
+ * gateways also differ legitimately while a token is being added or removed one gateway at a time.
  *
  * Users are kept in the store and apply at every gateway, so a store with users has no open
  * gateway.

@@ -81,9 +81,10 @@ async function openLdapSessions(
   shutdown: Shutdown,
 ): Promise<Verifiers['ldapSessions']> {
   const { LdapSessions } = await import('./ldap-sessions.ts');
-  // The callback checks a session's password again, and returns the user's groups. `isMapped` means
-  // that the user's roles come from group mappings. `true` tells the directory client that the
-  // password was accepted before.
+  // The callback checks a session's password again. It returns the user's groups, or false if the
+  // password is now wrong. Groups are looked up only if the user's roles come from group mappings
+  // (`isMapped`). The last argument, `true`, marks a password that was correct before, which
+  // bypasses the limit on failed attempts.
   const sessions = new LdapSessions(client, async ({ username, password, isMapped }) => {
     if (isMapped) return directory.groupsOf(username, password, true);
     const answer = await directory.check(username, password, true);

@@ -9,9 +9,16 @@ export interface LdapSessionStore extends Pick<LdapSessions, 'open' | 'isConfirm
   passwordOf(session: LdapSession): string | undefined | Promise<string | undefined>;
 }
 
-/** `sender` is the address that a password came from: see `withSenderAddress`. */
+/**
+ * The password checks resolve to false for a wrong password, and to a `Failure` if the password
+ * could not be checked. `sender` is the address of the client that sent the password: see
+ * `withSenderAddress`.
+ */
 export interface Verifiers {
-  /** `hash` is undefined for an unknown user. That check must take as long as any other. */
+  /**
+   * Checks a password against its stored hash. `hash` is undefined for an unknown user. The check
+   * must take just as long then, so that its duration does not reveal which users exist.
+   */
   password(
     username: string,
     password: string,
@@ -19,8 +26,8 @@ export interface Verifiers {
     sender?: string,
   ): Promise<boolean | Failure>;
   /**
-   * Undefined if no directory is configured. `wasAccepted` is set when a password that was accepted
-   * earlier is checked again.
+   * Checks a password against the LDAP directory. This member is undefined if no directory is
+   * configured. `wasAccepted` is true when a password that was accepted earlier is checked again.
    */
   readonly ldap:
     | ((
@@ -30,7 +37,10 @@ export interface Verifiers {
         sender?: string,
       ) => Promise<boolean | Failure>)
     | undefined;
-  /** Like `ldap`, but returns the user's mapped groups. Undefined if no group is mapped. */
+  /**
+   * Like `ldap`, but on success returns those of the user's groups that the configuration maps to
+   * roles. This member is absent if the configuration maps no LDAP group.
+   */
   readonly ldapGroups?: (
     username: string,
     password: string,

@@ -106,8 +106,8 @@ export class KvApi {
   #isStopping = false;
 
   /**
-   * `values` handles values that are large enough to be stored in chunks. Pass that of another
-   * `KvApi` to share its concurrency limits.
+   * `values` handles values that are large enough to be stored in chunks. Two instances of `KvApi`
+   * that use the same `values` share its concurrency limits.
    */
   constructor(client: KvClient, values = new Values(client)) {
     this.#client = client;

@@ -2,9 +2,10 @@
 const WAIT_MS_MIN = 5_000;
 
 /**
- * How long a status report waits for the members to answer. Only part of a long timeout is used, so
- * that the report arrives before the caller gives up. The margin is needed because a frozen member
- * uses up the whole wait, and the caller's first login adds about a second if there is no quorum.
+ * Returns how long a status report waits for the members to answer. If a member is frozen, the wait
+ * runs to its end, and the report must still arrive before the caller gives up. So only half of a
+ * long timeout is used. The rest covers other delays: for example, a caller's first login takes
+ * about a second longer while the cluster has no quorum.
  */
 export function memberWaitMs(timeoutMs: number): number {
   if (timeoutMs <= WAIT_MS_MIN) return timeoutMs;

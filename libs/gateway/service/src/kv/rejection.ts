@@ -59,6 +59,7 @@ export function rejection(outcome: Rejected): Failure {
       return withReason('INVALID_ARGUMENT', 'too-many-keys', outcome);
     case RejectCode.revisionCompacted:
       return failure('REVISION_COMPACTED', `Nothing was changed: ${outcome.detail}.`, {
+        // For this code, `actualModRevision` holds the oldest readable revision.
         extra: { oldest: outcome.actualModRevision },
       });
     case RejectCode.uploadNotFound:

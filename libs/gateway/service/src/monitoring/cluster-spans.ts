@@ -3,7 +3,7 @@
  *
  * The leader and the storage report durations, not times, so no two clocks are compared. Their
  * spans are placed within the span of the write, and the remaining time is divided evenly among the
- * three hops between the processes.
+ * three hops: gateway to leader, leader to storage, and storage to gateway.
  */
 import type { CallTracer, WriteTiming } from '@kvstore/cluster-client';
 import type { Trace, Tracer } from '@kvstore/tracing';
@@ -59,8 +59,9 @@ export function addWrite(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): vo
       { name, startMs, endMs: startMs + ms, attributes: { 'kvstore.node': node } },
       parent,
     );
-  // Assume that the last attempt was committed. If the reported durations do not fit after it, an
-  // earlier attempt was committed, so start from the first.
+  // The write may have been sent several times. Assume that the last attempt was committed. If the
+  // reported durations exceed the time from that attempt to the answer, an earlier attempt was
+  // committed, so start from the first attempt.
   const knownMs = (commit?.commitMs ?? 0) + (apply?.applyMs ?? 0);
   const sentMs = sent.lastMs + knownMs <= answeredMs ? sent.lastMs : firstMs;
   const unexplainedMs = Math.max(0, answeredMs - sentMs - knownMs);

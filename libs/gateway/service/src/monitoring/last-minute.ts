@@ -7,6 +7,7 @@ import { ADMINISTRATIVE } from './operation-kinds.ts';
  * separate histograms, which are created on first use.
  */
 export interface RecentRequests {
+  /** Whether the operation is expected to wait, such as acquiring a lock or a GET with `?wait=`. */
   readonly isLongRunning: boolean;
   ofConsoles?: MinuteHistogram;
   ofOthers?: MinuteHistogram;
@@ -37,6 +38,8 @@ export function lastMinuteOf(
   for (const [op, { isLongRunning, ofOthers, ofConsoles }] of recent) {
     for (const histogram of includesConsoles ? [ofOthers, ofConsoles] : [ofOthers]) {
       if (histogram === undefined) continue;
+      // `lastMinute` adds the durations to its second argument, if there is one, and returns the
+      // sum.
       operations.set(op, histogram.lastMinute(nowMs, operations.get(op)));
       if (isLongRunning || ADMINISTRATIVE.has(op)) continue;
       histogram.lastMinute(nowMs, total);

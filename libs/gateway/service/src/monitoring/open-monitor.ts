@@ -26,8 +26,8 @@ export function openRequestMonitor(
       : new SpanExport({ endpoint, protocol, version, cluster, gateway }, sdkVariables, log);
   if (spans !== undefined) shutdown.add('traces', () => spans.stop());
   const isParentBased = config.tracingParentBased === 'true';
-  // The main thread exports the spans of all threads. The trace rate limit bounds the traffic on
-  // this channel.
+  // Only the main thread (index 0) exports spans, so the other threads send theirs to it through
+  // `toMain`. That traffic is bounded, because the tracer limits the rate of traces.
   const toMain = thread?.channel<Span>('spans', spans?.add);
   const emit = spans?.add ?? ((span: Span) => toMain?.post(0, span));
   const tracer =

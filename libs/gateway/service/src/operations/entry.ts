@@ -7,7 +7,8 @@ const DIGITS = Buffer.from('0123456789abcdef');
 const NO_TAGS: Readonly<Record<string, string>> = Object.freeze({});
 
 /**
- * Omits a large value, because an answer with several entries could not hold it.
+ * Omits a large value (one that is stored in `chunks`), because an answer with several entries
+ * could not hold it.
  *
  * Entries have the same properties in the same order, set or not, because codecs read objects of a
  * single shape faster.
@@ -42,7 +43,10 @@ export function checksumOf(value: Uint8Array): string {
   return formatChecksum(crc32c(value));
 }
 
-/** `crc32c:` and eight hex digits, as a flat string: codecs read a concatenated one more slowly. */
+/**
+ * Returns `crc32c:` (the first seven character codes) and eight hex digits. One `fromCharCode` call
+ * produces a flat string, which codecs read faster than a string built by concatenation.
+ */
 function formatChecksum(sum: number): string {
   const high = sum >>> 16;
   // prettier-ignore

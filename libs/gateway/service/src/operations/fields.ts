@@ -107,7 +107,10 @@ export function revisionOf(value: number, field: string): Revision | undefined {
   return value === 0 ? undefined : revision(count(value, field));
 }
 
-/** Refuses 0: no key has this revision, and a missing key would match it. */
+/**
+ * Refuses revision 0, which no stored key has. To test for a missing key, a request uses `exists`
+ * or version 0.
+ */
 function checkedRevisions(values: readonly number[], field: string): readonly Revision[] {
   return values.map((value) =>
     value === 0 ? refuseField(`${field} holds 0`) : revision(count(value, field)),

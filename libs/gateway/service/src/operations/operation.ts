@@ -106,6 +106,7 @@ export interface OperationContext extends Store {
   readonly principal: string;
   /** The login methods that this gateway is configured for. See `Authenticator`. */
   readonly logins?: Logins | undefined;
+  /** Determines who can log in after a restore. */
   readonly restoreAccess: RestoreAccess;
   readonly features: readonly StatusSource[];
   /** The per-gateway state objects of the features. */
@@ -124,12 +125,13 @@ export type Handler<Name extends HandlerName> = (
   context: OperationContext,
 ) => Promise<OutputOf<Name> | Failure>;
 
+/** A feature that contributes fields to the `Status` reply. */
 export interface StatusSource {
-  /** Returns this source's fields of the `Status` reply that are derived from the nodes' answers. */
+  /** Returns the fields that the feature derives from the nodes' answers. */
   status?(nodes: readonly NodeStatus[]): ReplyOf<'Status'>;
   /**
-   * Reads this source's other fields while the nodes are being queried. Must answer within the
-   * timeout, even without a quorum.
+   * Returns the fields that the feature has to read itself. Runs while the nodes are being queried.
+   * Must answer within the timeout, even without a quorum.
    */
   readStatus?(context: OperationContext): Promise<ReplyOf<'Status'>>;
 }

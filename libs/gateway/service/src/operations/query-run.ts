@@ -1,7 +1,7 @@
 /**
- * Runs several queries within the time limit of one request. The first one reads with the requested
- * consistency. The others read the same state and need no consensus round. A failure is thrown,
- * because a partial answer is useless.
+ * Runs several queries within the time limit of one request. The first query reads with the
+ * requested consistency. Each later query only waits for the revision that the previous query saw,
+ * so it needs no consensus round. A failure is thrown, because a partial answer is useless.
  */
 import { followUp, type KvClient, type QueryOptions } from '@kvstore/cluster-client';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
@@ -9,7 +9,10 @@ import type { Query, RangeQuery, RangeResult, ResultOf } from '@kvstore/state-ma
 import type { Revision } from '@kvstore/std';
 import type { AnswerMemory } from '../answers/answer-memory.ts';
 
-/** An answer should end after this fraction of the timeout. The rest is for sending it. */
+/**
+ * A request should stop reading once this fraction of its timeout has passed. The remaining time is
+ * for sending the response.
+ */
 const LATE_AFTER = 0.75;
 
 export class QueryRun {
@@ -27,7 +30,6 @@ export class QueryRun {
     this.restartTimeout();
   }
 
-  /** Restarts the timeout. */
   restartTimeout(): void {
     this.#endMs = performance.now() + this.#timeoutMs;
   }
@@ -52,8 +54,8 @@ export class QueryRun {
   }
 
   /**
-   * Like `ask`, but reserves memory for the result. The caller releases that memory, or lets it be
-   * released with the answer.
+   * Like `ask`, but reserves memory for the result. The caller releases that memory, or leaves it
+   * to be released together with the response to the client.
    */
   async askReservingMemory<Q extends Query>(
     query: Q,

@@ -117,9 +117,9 @@ function groupStatus(
   const leader = nodesInTerm.find((node) => node.consensus?.leader !== undefined)?.consensus
     ?.leader;
   const leaderConsensus = nodes.find((node) => node.node === leader)?.consensus;
-  // A member that is cut off from the majority cannot start a new term, so it still reports its
-  // last leader. A leader that did not answer is therefore shown only if at least half of the nodes
-  // report the current term.
+  // A member that is cut off from the majority stays in its old term, and keeps reporting that
+  // term's leader, although the majority may have elected another. So a leader that did not answer
+  // itself is shown only if at least half of the nodes report `term`.
   const isLeaderStale = leaderConsensus === undefined && 2 * nodesInTerm.length < nodes.length;
   return {
     group,

@@ -1,6 +1,6 @@
 /**
- * Logs a warning when the members have different master keys. A mismatch blocks nothing, because
- * keys are rotated one member at a time.
+ * Logs a warning when the members have different master keys. A mismatch blocks nothing, because it
+ * is expected during a key rotation, which changes one member at a time.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';

@@ -6,8 +6,9 @@
  * check this before authentication, because another store has different users.
  *
  * Related stores are those in other regions that exchange keys with this one. The gateway reports
- * their ids, but does not accept them in place of its own. The client decides whether to accept
- * them, and so learns the id of each region that it uses.
+ * their ids, but does not accept them in place of its own. A client that is willing to use a
+ * related store must list that store's id itself. So the client knows the id of each region that it
+ * uses.
  */
 import type { FeedSource } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
@@ -92,8 +93,9 @@ export class StoreIdentity {
   #mismatch(expected: string): Failure | undefined {
     const { ids } = this;
     if (ids === undefined) {
-      // Serve the request, because the status of a cluster that has never had a leader must be
-      // readable.
+      // The client asks for the ids, but the gateway does not know them yet, as in a cluster that
+      // has never had a leader. Serve the request anyway, because the status of such a cluster must
+      // be readable.
       if (expected === NONE) return undefined;
       return failure('UNAVAILABLE', 'This gateway does not know yet which store it serves.');
     }

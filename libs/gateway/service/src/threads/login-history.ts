@@ -1,10 +1,13 @@
 /**
- * The recent results of password checks, for all threads. Each thread caches only its own logins.
- * Without this history, a client whose next connection reaches another thread would use up another
- * login attempt. A lockout would then refuse clients that are logged in, and one typing error could
- * use up all attempts.
+ * Remembers the recent results of password checks for all gateway threads.
  *
- * Invariant: wrong passwords never evict a correct one.
+ * Each thread caches only its own logins. Without this history, a password would be checked again
+ * whenever the client's next connection reaches another thread, and each check would count as a
+ * login attempt. So one mistyped password could use up all attempts. And during the lockout that
+ * follows too many attempts, a client that is already logged in would be refused by the other
+ * threads.
+ *
+ * Invariant: wrong passwords never evict a correct one, because they are kept in a separate map.
  */
 import { hash } from 'node:crypto';
 import { isFailure } from '@kvstore/contract';
@@ -19,8 +22,11 @@ export class LoginHistory {
   readonly #rejected = new Map<string, number>();
 
   /**
-   * `login` contains everything that the result depends on, plus the sender's address. Returns
-   * `false` for a wrong password.
+   * Calls `verify` and records its answer, which is `false` for a wrong password. A login that was
+   * rejected within the last `REFUSAL_MS` gets `false` without that call. `wasAccepted` tells
+   * `verify` whether this login passed its last check.
+   *
+   * `login` contains everything that the result depends on, plus the sender's address.
    */
   async check<Answer extends boolean | object>(
     login: readonly (string | undefined)[],

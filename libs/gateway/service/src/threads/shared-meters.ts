@@ -1,7 +1,8 @@
 /**
  * Keeps the rate-limit meters of users and namespaces in shared memory, so that a limit holds for
- * all threads together without messages between them. `performance.now()` has the same origin in
- * all threads.
+ * all threads together without messages between them. A meter tracks the rates and the open watches
+ * of one user or namespace. Its timestamps can be shared, because `performance.now()` has the same
+ * origin in all threads.
  *
  * The table is set-associative: the hash of a name selects a set, and the name takes any slot in
  * that set. The hash is salted, so a client cannot force hash collisions.
@@ -23,6 +24,10 @@ const SLOT_CELLS = 1 + METER_CELLS;
 const NEVER_USED = 0;
 const SALT_BYTES = 16;
 const NO_SLOT_RETRY_MS = 1_000;
+/**
+ * `contended` means that the lock is held and another thread may be waiting, so the holder must
+ * wake a waiter when it unlocks.
+ */
 const Lock = { free: 0, held: 1, contended: 2 } as const;
 
 export function shareMeters(
@@ -119,6 +124,10 @@ class SharedMeter implements Meter {
     return undefined;
   }
 
+  /**
+   * Takes the first slot whose meter is idle, which means that dropping the meter loses no state. A
+   * slot that was never used is idle too.
+   */
   #claimSlot(): Meter | undefined {
     const { cells } = this.#table;
     const nowMs = performance.now();

@@ -43,6 +43,8 @@ function serveSlots(thread: GatewayThread, client: Client): Slots {
   let lastGrantId = 0;
   thread.channel<undefined, number>(TAKE, () => {
     const granted = Promise.withResolvers<number>();
+    // `slots.run` occupies a slot until the promise of its work resolves. Keep that promise's
+    // `resolve` function (`release`) until the other thread gives the slot back.
     const hold = (release: () => void): void => {
       releases.set(++lastGrantId, release);
       granted.resolve(lastGrantId);

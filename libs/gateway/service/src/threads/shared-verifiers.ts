@@ -12,13 +12,17 @@ import { LoginHistory } from './login-history.ts';
 
 const KEYS_CHANGED = 'keys of the issuer';
 
-/** Only the main thread calls `open`. */
+/**
+ * Every thread calls this function, and gets verifiers that run on the main thread (index 0). Only
+ * the main thread calls `open`, which creates the real verifiers.
+ */
 export async function shareVerifiers(
   thread: GatewayThread,
   open: () => Promise<Verifiers>,
 ): Promise<Verifiers> {
   const localVerifiers = thread.index === 0 ? withLoginHistory(await open()) : undefined;
-  // Returns a function that any thread can call to execute `run` on the main thread.
+  // Returns a function that any thread can call to execute `run` on the main thread. The other
+  // threads never execute their own `run`, so it may be undefined there.
   const onMain = <Args extends unknown[], Result>(
     name: string,
     run: ((...args: Args) => Result | Promise<Result>) | undefined,
@@ -38,11 +42,14 @@ export async function shareVerifiers(
   });
   const askConfigured = onMain('methods', configured);
   const isConfigured = localVerifiers === undefined ? await askConfigured() : configured();
-  // Pass the result as JSON text: claims may be nested too deeply for a structured clone, which
-  // would fail outside of the request.
+  // Pass the result between threads as JSON text. An object would be copied by a structured clone,
+  // which fails if the token's claims are nested too deeply, and the request could not catch that
+  // error.
   const jwt = onMain('jwt', async (token: string) =>
     JSON.stringify(await localVerifiers?.jwt?.(token)),
   );
+  // This thread's listener for a change of the JWT issuer's keys. The main thread notices the
+  // change, notifies the other threads, and then calls its own listener.
   let onOtherKeys: (() => void) | undefined;
   const keys = thread.channel<undefined>(KEYS_CHANGED, () => onOtherKeys?.());
   localVerifiers?.onIssuerKeysChanged?.(

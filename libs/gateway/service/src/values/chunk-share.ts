@@ -2,7 +2,8 @@
  * Decides how many chunks of large values may be in flight concurrently with small writes. That
  * limit is called the width. The aim is to keep the mean and the worst latency of small writes
  * close to what they are without chunks. Latency is measured in windows of `WINDOW_MS`. The width
- * grows slowly and shrinks quickly, so it settles where one window in ten is too slow.
+ * grows by 4 % after a window that is fast enough, and shrinks by 30 % after a slow one. Nine
+ * increases make up for one decrease, so the width settles where one window in ten is too slow.
  *
  * A small write can queue behind a chunk in any process and on any disk of the cluster. Only the
  * write's own latency reveals that delay, so the small writes are measured, not the chunks.

@@ -51,6 +51,8 @@ export function valueAt(json: unknown, pointer: Pointer): unknown {
   for (const name of pointer) {
     if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name))
       return undefined;
+    // Hide properties that exist in JavaScript but not in the JSON: an array's `length`, and the
+    // property of the object that wraps an exact (unrounded) number.
     if (isExactNumber(value) || (name === 'length' && Array.isArray(value))) return undefined;
     value = (value as Readonly<Record<string, unknown>>)[name];
   }

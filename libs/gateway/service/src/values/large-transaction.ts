@@ -39,10 +39,13 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
   if (invalid?.code !== 'VALUE_TOO_LARGE') return invalid ?? chosen;
   let excessBytes =
     storedBytesOf(draftOf(request, chosen)) + HEADER_BYTES - Limits.transactionBytesMax;
-  // The transaction is still too large, so upload smaller values too, largest first. Each is
-  // replaced by a reference of `UPLOADED_BYTES`. `joinedBytes` is the total size of these smaller
-  // values. It has a limit of its own, because the state machine joins their chunks into ordinary
-  // values when it applies the transaction.
+  // The transaction is still too large, so also upload values that are within
+  // `Limits.inlineBytesMax`, largest first. In the command, each is replaced by a reference that
+  // takes `UPLOADED_BYTES`.
+  //
+  // When the state machine applies the transaction, it joins the chunks of each such value back
+  // into an ordinary inline value. To bound that work, their total size, `joinedBytes`, has a limit
+  // of its own.
   let joinedBytes = 0;
   for (const put of puts.slice(chosen.length, UPLOADS_MAX)) {
     if (excessBytes <= 0 || put.value.length <= UPLOADED_BYTES) break;
@@ -102,7 +105,10 @@ function failureOf(error: unknown): Failure {
   throw error;
 }
 
-/** The transaction was never sent, so its outcome is known even if that of an upload is not. */
+/**
+ * Converts an upload's COMMIT_UNKNOWN into a definite failure. The transaction itself was never
+ * sent, so it has certainly changed nothing.
+ */
 function asNotWritten(refusal: Failure): Failure {
   if (refusal.code !== 'COMMIT_UNKNOWN') return refusal;
   return failure('DEADLINE_EXCEEDED', 'A value was not stored in time. Nothing was changed.');

@@ -2,10 +2,10 @@
  * Limits how many chunks of large values are in flight to the store, because small writes queue
  * behind them. Further chunks wait in order of arrival.
  *
- * There are two limits. `#width` grows only while the chunks do not slow each other down, which
- * shows that the path has spare capacity (as in TCP Vegas, Brakmo and Peterson 1995). `#shareWidth`
- * comes from a `ChunkShare`, which measures the small writes. That limit can fall to one chunk at a
- * time, with pauses.
+ * Each chunk in flight takes a slot. Two limits, called widths, bound the number of slots. `#width`
+ * grows only while the chunks do not slow each other down, which shows that the path has spare
+ * capacity (as in TCP Vegas, Brakmo and Peterson 1995). `#shareWidth` comes from a `ChunkShare`,
+ * which measures the small writes. That limit can fall to one chunk at a time, with pauses.
  *
  * After a pause, the next chunk starts when a small write has just been answered. At that moment no
  * write is in flight, and a client that writes periodically has the most time until its next write.
@@ -77,7 +77,8 @@ export class Slots {
 
   /**
    * Releases a slot. A `#shareWidth` below 1 is the fraction of the time during which a chunk may
-   * be in flight, so the slot is then held for a pause first.
+   * be in flight, so the slot is then held for a pause first. For example, at 0.25 a chunk that
+   * took 10 ms is followed by a pause of 30 ms.
    */
   #releaseAfterPause(tookMs: number): void {
     const share = this.#share;
@@ -90,8 +91,9 @@ export class Slots {
       return;
     }
     const pauseMs = Math.min(tookMs / shareWidth - tookMs, spareMs);
-    // The pause ends within a period around `pauseMs`: when the first small write is answered, or
-    // else at `latestMs`.
+    // The pause should end just after a small write, so its length may differ a little from
+    // `pauseMs`. During the last `periodMs` before `latestMs`, the first small write that is
+    // answered ends the pause. Without such a write, the pause ends at `latestMs`.
     const periodMs = Math.min(pauseMs, ALIGNMENT_MS_MAX);
     const latestMs = Math.min(pauseMs + periodMs / 2, spareMs);
     const end = (): void => {
@@ -120,8 +122,9 @@ export class Slots {
     this.#meanMs += (tookMs - this.#meanMs) * SMOOTHING;
     // The estimate drifts upward, because the path may have become permanently slower.
     this.#baseLatencyMs = Math.min(tookMs, this.#baseLatencyMs * BASE_LATENCY_DRIFT);
-    // Latency above the base is time spent queueing. Its fraction of the total estimates how many
-    // of the chunks in flight are in a queue.
+    // Estimates how many of the chunks in flight are in a queue. Latency above the base is time
+    // spent queueing. For example, if a chunk took twice the base latency, half of the chunks count
+    // as queued.
     const queued = this.#taken * (1 - this.#baseLatencyMs / tookMs);
     if (queued > QUEUED_MAX) this.#width = Math.max(1, this.#width - WIDTH_STEP);
     else if (queued < QUEUED_MAX / 2) this.#width = Math.min(this.#max, this.#width + WIDTH_STEP);

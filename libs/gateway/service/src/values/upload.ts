@@ -82,7 +82,9 @@ export async function upload(
 ): Promise<PutOutcome | Failure> {
   const { idempotencyKey } = put;
   // Conditions are checked early, so that a value is not uploaded in vain. A request with an
-  // idempotency key skips that: it may have been applied already, and must then succeed again.
+  // idempotency key skips the early check, because it may be the retry of a write that was already
+  // applied. Such a retry must succeed, even though the first write may have made the conditions
+  // false.
   const conditions = idempotencyKey === undefined ? put.conditions : [];
   const staged = await stage(uploading, { ...put, conditions }, parts, announcedBytes);
   if (isFailure(staged)) return staged;
@@ -100,8 +102,8 @@ export function mayBeUnused(
 ): boolean {
   // A command whose outcome is unknown may still be applied, and then needs its chunks.
   if (isFailure(result)) return result.code !== 'COMMIT_UNKNOWN';
-  // With an idempotency key, the success may be the remembered outcome of an earlier request. That
-  // request had its own upload, so this one would be unused.
+  // With an idempotency key, the success may be the remembered outcome of an earlier request. The
+  // earlier request had its own upload, so the new upload would be unused.
   return idempotencyKey !== undefined;
 }
 

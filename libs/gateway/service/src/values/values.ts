@@ -80,7 +80,9 @@ export class Values {
     const rest = parts[Symbol.asyncIterator]();
     try {
       const first: Uint8Array[] = [];
-      // A value that is announced as large is not read ahead, so the store can refuse it first.
+      // Buffer the start of the value, to find out whether it fits in one command. Skip that if the
+      // value is announced as large, so that the store can refuse the upload before any of it is
+      // read.
       const isLarge = bytes !== undefined && bytes > Limits.inlineBytesMax;
       if (!isLarge && (await readSmall(rest, first))) {
         const [only = new Uint8Array(0), ...more] = first;
@@ -164,7 +166,8 @@ export class Values {
 
   /**
    * Streams the value of an entry. Its chunks are kept for as long as the entry is in the history.
-   * The first part is read at once, so most failures come before an answer has begun.
+   * The first part is read before this method returns, so most failures occur while the caller can
+   * still send an error response.
    */
   async read(entry: KvEntry, timeoutMs: number): Promise<OutgoingValue | Failure> {
     const parts = this.#parts(entry, timeoutMs);

@@ -1,7 +1,8 @@
 /**
  * Passes the revisions of one watch to its output, within the memory budget that all watches share.
  * A small revision goes straight through. Any other revision waits here until memory is reserved
- * for its message and the output has room. A `Hold` is a reservation of memory.
+ * for its message and the output has room. A `Hold` is a reservation of memory, which may have to
+ * wait before it is granted.
  *
  * An output with a `format` has its messages built and reserved here. An output without one has its
  * own queue, and reserves the memory of its messages itself.
@@ -63,8 +64,8 @@ const COPIED_BYTES_MAX = 1024 * 1024;
 export class ChangeQueue {
   readonly client: KvClient;
   /**
-   * Watches of the same range share their reservations. A live query (a watch of an index) replaces
-   * this range once its index has been looked up, before its first revision.
+   * The watched range. Watches of the same range share their reservations. A live query (a watch of
+   * an index) replaces this range once its index has been looked up, before its first revision.
    */
   range: WatchRange;
   isClosed = false;
@@ -75,7 +76,10 @@ export class ChangeQueue {
   readonly #memory: WatchMemory;
   readonly #owner: QueueOwner;
   readonly #waiting: QueuedRevision[] = [];
-  /** The reservation for the revision that was declined. */
+  /**
+   * The memory requested for the revision that was declined, with that revision's `#sharingKeyOf`.
+   * Once the hold is granted, the watch reads the revision again.
+   */
   #declined: { readonly key: string | undefined; readonly hold: Hold<WatchedRevision> } | undefined;
   /** The reservations of the message that is being built. */
   #buildingHolds: Hold[] | undefined;
@@ -117,8 +121,8 @@ export class ChangeQueue {
       this.#waiting.push(waiting);
       this.#sendNext();
     }
-    // Even while the output is full, one revision is queued. Otherwise every short delay would make
-    // the watch reread it from history.
+    // Even while the output is full, one revision is queued. Otherwise every short delay of the
+    // client would make the watch reread the next revision from history.
     const waitingMax = this.#unsentHolds === undefined ? WAITING_MAX : 1;
     // Pages of a snapshot go one at a time: the watch pauses until the page is written and the
     // output has room.
@@ -183,7 +187,10 @@ export class ChangeQueue {
     return undefined;
   }
 
-  /** A field instead of a closure in `#admit`, which would keep the declined revision alive. */
+  /**
+   * This handler is a field, because a closure created in `#admit` would keep the declined revision
+   * in memory.
+   */
   readonly #onError = (error: unknown): void => this.#owner.threw(error);
 
   async #resumeAfter(hold: Hold): Promise<void> {
@@ -208,6 +215,11 @@ export class ChangeQueue {
     this.#owner.onRoomAvailable();
   }
 
+  /**
+   * Builds and writes the message for the first queued revision. Memory is first reserved for the
+   * worst case, and the reservation is adjusted once the real size is known. Watches that need the
+   * same message share both the message and its reservation.
+   */
   async #send(
     { watched, hold: revisionHold }: QueuedRevision,
     format: MessageFormat,

@@ -51,6 +51,7 @@ export class CurrentWatch implements Watch {
   #watch: Watch | undefined;
   /** Changes after this revision come next. `INCOMPLETE` until the last page of a snapshot. */
   #after = INCOMPLETE;
+  /** True while changes are delivered, and false during a snapshot. */
   #isFollowing = false;
   #isOpen = false;
   #isFirstPage = true;
@@ -138,6 +139,10 @@ export class CurrentWatch implements Watch {
     }
   }
 
+  /**
+   * Reads and delivers one page, and returns where the next page begins. Returns `start` if the
+   * read failed or the sink declined the page, so that the same page is tried again.
+   */
   async #sendPage(revision: Revision, start: PageStart): Promise<PageStart | 'done'> {
     const { client, reads } = this.#parts;
     const watch = this.#watch;
@@ -185,6 +190,8 @@ export class CurrentWatch implements Watch {
   }
 
   #restartOrEnd(why: Failure, delivered = this.delivered): void {
+    // Start a new snapshot if the watch's revision can no longer be read. A snapshot whose
+    // underlying watch never opened had no revision to lose, so its failure ends the watch.
     const hadPosition = this.#isFollowing || this.#watch?.delivered !== undefined;
     if (isPositionLost(why) && hadPosition) this.#beginSnapshot();
     else this.#end(why, delivered);

@@ -11,8 +11,8 @@ const OUTAGES: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /**
- * Whether the watch cannot resume at its revision. Use only after the watch's range was accepted:
- * INVALID_ARGUMENT can then only mean that the revision belongs to another history.
+ * Whether the watch cannot resume at its revision. Use only after the watch's range was accepted.
+ * INVALID_ARGUMENT can then only be about the revision: it does not belong to this store's history.
  */
 export function isPositionLost({ code }: Failure): boolean {
   return code === 'REVISION_COMPACTED' || code === 'INVALID_ARGUMENT';

@@ -1,8 +1,11 @@
 /**
- * Wraps a watch in a two-region setup, and passes its revisions on to the consumer (`WatchSink`). A
- * demoted region is a former primary. A key that expires there may still exist in the new primary.
- * Expiry events are held back until this region knows whether it may report them. If it may not,
- * the watch ends.
+ * Wraps a watch in a two-region setup, so that it reports no false expiries to its consumer
+ * (`WatchSink`).
+ *
+ * A demoted region (a former primary) keeps expiring keys, although the new primary may have
+ * extended their TTL. A primary may also have been replaced without knowing it yet. So a revision
+ * with an expiry is held back until this region is sure of its role. If the key expired after a
+ * demotion, the watch ends.
  *
  * Invariant: a revision that is held back does not count as delivered.
  */
@@ -82,8 +85,8 @@ export class RegionWatch implements Watch, WatchSink {
   }
 
   /**
-   * The underlying watch already counts the revision as delivered, so it is buffered here until the
-   * sink accepts it.
+   * Keeps the revision, and offers it again after a pause. The underlying watch counts the revision
+   * as delivered, and will not repeat it.
    */
   #retryLater(watched: WatchedRevision): void {
     this.#held = watched;

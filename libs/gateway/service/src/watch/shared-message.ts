@@ -16,12 +16,13 @@ export interface MessageOptions {
   readonly format: MessageFormat;
   readonly withPrevious: boolean;
   readonly bytesMax: number;
+  /** The maximum number of previous entries that are read concurrently. */
   readonly readsMax: number;
 }
 
 /**
- * A watch that waits for the message. Each such watch may read the whole range, so the client of
- * any one can read the previous entries for all.
+ * A watch that waits for the message. Each such watch has permission to read the whole range, so
+ * the `client` of any one watch can fetch the previous entries for all of them.
  */
 interface Reader {
   readonly client: KvClient;
@@ -59,7 +60,10 @@ export class SharedMessage {
     return (this.#result ??= this.#build());
   }
 
-  /** Returns a new object, so that the encodings that it caches are freed with this message. */
+  /**
+   * Always creates a new `WatchedRevision`, even if nothing is added. A `WatchedRevision` caches
+   * its encodings, and those of the new object are freed with this message.
+   */
   async #build(): Promise<WatchedRevision | undefined> {
     const { revision, changes, snapshot } = this.#watched;
     if (!this.#options.withPrevious || snapshot !== undefined)
@@ -68,9 +72,15 @@ export class SharedMessage {
     return previous && new WatchedRevision(revision, changes, undefined, previous);
   }
 
+  /**
+   * Returns the previous entry, if any, of each change. Returns undefined if the message is too
+   * large even without previous values.
+   */
   async #readAllPrevious(): Promise<(KvEntry | undefined)[] | undefined> {
     const { format, bytesMax, readsMax } = this.#options;
     const { changes } = this.#watched;
+    // `room` is the space that the changes themselves leave for previous entries. `valueRoom` is
+    // the part of it that the values of those entries may still take.
     const room = bytesMax - format.bytesOf(this.#watched.renderCached(sizesOf));
     let valueRoom = (room - format.bytesOf(bareSizesOf(changes))) * VALUES_SHARE;
     if (valueRoom < 0) return undefined;

@@ -61,8 +61,9 @@ export function asJson(watched: WatchedRevision): Buffer {
 }
 
 /**
- * For each `ValueForm`: the revision encoder, and the format under which watches share the encoded
- * messages.
+ * The two JSON encodings, by `ValueForm`: a value with a JSON content type is sent either as a
+ * string (`text`) or inline (`json`). `format` identifies the encoding, so that watches with the
+ * same format can share encoded messages.
  */
 export const JSON_FORMS = {
   text: { format: JSON_FORMAT, encode: asJson },

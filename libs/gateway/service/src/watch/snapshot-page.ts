@@ -1,4 +1,7 @@
-/** Reads the keys of a watched range at one revision. It needs the same permissions as the watch. */
+/**
+ * Reads the snapshot with which a watch can begin: the keys of the watched range at one revision, a
+ * page at a time. These reads need the same permissions as the watch.
+ */
 import {
   boundsOf,
   followUp,
@@ -80,9 +83,9 @@ async function readMatches(
     spec === undefined ||
     !equalBytes(encodeIndexSpec(spec), match.index.build.body)
   ) {
-    // The index is missing or different at this storage, which may just be lagging, so the failure
-    // is retryable. If the index was really deleted, the caller's open watch fails and stops the
-    // retries.
+    // This storage lacks the index, or has a different definition of it. The storage may just be
+    // lagging, so return a failure that the caller retries. The retries are not endless: if the
+    // index was really deleted, the watch itself fails, which stops them.
     return failure('UNAVAILABLE', `The index ${query.name} is not ready at this storage.`);
   }
   const changes = putsOf(query.namespace, page).map((change) => matchedChange(match, change));

@@ -18,7 +18,10 @@ export type WatchCall = StreamRequestOf<'Watch'> & {
    * itself that it resumes the watch on the same store.
    */
   readonly from_store?: string | undefined;
-  /** True if `key` is present but empty. gRPC cannot distinguish that from an absent field. */
+  /**
+   * True if the request has a `key` field that is empty. Over gRPC, an empty field cannot be
+   * distinguished from an absent one.
+   */
   readonly hasEmptyKey?: boolean;
 };
 
@@ -49,12 +52,13 @@ export interface WatchTarget {
   readonly lease?: number | undefined;
   /** True if the watch only keeps a lease alive. It covers no keys, so a gap in history does not end it. */
   readonly leaseOnly?: boolean;
+  /** The request's `from_revision`, if any. The watch resumes with the changes after this revision. */
   readonly after: Revision | undefined;
   /** The id of the store that `after` belongs to, if it is known. */
   readonly afterStore?: string | undefined;
   /**
-   * Gives the current id of the store that is served. If absent, the watch does not notice when
-   * another store replaces that one.
+   * Gives the id of the store that the gateway currently serves. If this field is absent, the watch
+   * does not notice when the store is replaced.
    */
   readonly store?: Pick<StoreIdentity, 'id'>;
   /** Whether each event includes the entry as it was before the change. */
@@ -85,7 +89,8 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
     liveQuery: liveQueryOf(request, range),
     lease: lease === undefined ? undefined : leaseIdOf({ lease }),
     leaseOnly: request.lease_only,
-    // Without keys there is nothing to miss, however long the client was away.
+    // A lease-only watch ignores `from_revision`: it covers no keys, so the client cannot have
+    // missed a change.
     after: request.lease_only ? undefined : (after as Revision | undefined),
     afterStore: request.from_store,
     previous,

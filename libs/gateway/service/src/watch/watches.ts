@@ -113,8 +113,9 @@ export class Watches {
       const waitsForStore = protocol === 'graphql';
       const target = { ...watchTargetOf(request), waitsForStore, store: this.#parts.identity };
       orThrow(checkTimeout(timeoutMs));
-      // The cluster client enforces this limit too, but does not see watches that are still looking
-      // up their index or renewing their lease.
+      // The cluster client enforces this limit too, but it counts a watch only once the watch has
+      // reached it. Before that, a watch may have to look up the index of its live query, or renew
+      // its lease.
       if (this.#open[protocol].size >= WATCHERS_MAX) throw new FailureException(tooManyWatchers());
       const opener = { caller, credentials, client, timeoutMs, requestId: sender.requestId };
       return this.#start(protocol, opener, target, audited?.wrapWatchOutput(output) ?? output);
@@ -181,7 +182,8 @@ export class Watches {
       },
     };
     const watching = new Watching(parts, target, output);
-    // Keep the caller in the cache of logins until the watch closes.
+    // Keep the caller in the cache of logins until the watch closes. Eviction from that cache would
+    // revoke the caller, and so end the watch.
     const unpin = opener.caller.pin?.();
     open.set(watching, opener);
     return watching;

@@ -3,6 +3,9 @@
  * receiver of a watch's events (`WatchSink`), not a stored sink. The protocol provides an output
  * that writes to its connection, and calls `resume` when the connection has room again.
  *
+ * This class is the sink of an underlying watch on the store (`#watch`), which calls `open`,
+ * `deliver` and `end`. The underlying watch may be replaced while the client stays connected.
+ *
  * Invariants
  *   1. A client that reads gets a message at most `progressMs` after the last one.
  *   2. All revisions belong to the store whose id was passed to the output's `open`.
@@ -96,8 +99,10 @@ export class Watching implements WatchSink {
   }
 
   open(revision: Revision): void {
+    // A replacement of the underlying watch calls `open` again, but the output is opened only once.
     if (this.#progressTimer !== undefined) return;
     this.#storeId = this.#target.store?.id;
+    // The client wants to resume after revision `after` of the store with the id `afterStore`.
     const { after, afterStore = this.#storeId, progressMs } = this.#target;
     const hasResumed = revision > 0 && revision === after;
     if (hasResumed && afterStore !== this.#storeId) return this.#discardPosition();
@@ -109,6 +114,7 @@ export class Watching implements WatchSink {
     this.runGuarded(() => this.#output.open(revision, this.#storeId));
   }
 
+  /** Queues the changes of one revision. Any result but true pauses the underlying watch. */
   deliver(revision: WatchedRevision): Delivered {
     if (this.#endIfReplaced()) return false;
     this.#progressTimer?.refresh();
@@ -187,8 +193,9 @@ export class Watching implements WatchSink {
   }
 
   /**
-   * Returns the sink for a watch that only keeps a lease alive. Such a watch misses nothing in a
-   * gap of history, so it restarts at the present revision.
+   * Returns the sink for a watch that only keeps a lease alive. Such a watch covers no keys, so it
+   * cannot miss a change. After a gap in history, it therefore restarts at the present revision
+   * instead of ending.
    */
   #leaseOnlySink(): WatchSink {
     return {
@@ -266,7 +273,10 @@ export class Watching implements WatchSink {
     return true;
   }
 
-  /** Progress also prevents proxies from closing a quiet connection. */
+  /**
+   * Tells the client up to which revision it has all changes. These messages also prevent proxies
+   * from closing a quiet connection.
+   */
   #sendProgress(): void {
     if (this.#endIfReplaced()) return;
     const { delivered } = this;

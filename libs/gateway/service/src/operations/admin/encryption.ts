@@ -15,7 +15,9 @@ export const encryptionHandlers = {
     return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
   },
   EncryptionReseal: async ({ discard_unarchived: discards }, { client, timeoutMs }) => {
-    // The members are asked up to three times: to check, to discard and to reseal.
+    // The members are asked up to three times, so each round gets at most a third of the timeout.
+    // The rounds check the members' keys, optionally allow the removal of log entries that no
+    // backup has, and start the reseal.
     const memberTimeoutMs = Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS);
     const before = await client.encryption('check', memberTimeoutMs);
     if (isFailure(before)) return before;

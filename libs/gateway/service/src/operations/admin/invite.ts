@@ -6,18 +6,18 @@ import { readAccess } from './access.ts';
 import { refuseField } from '../fields.ts';
 import type { OperationContext } from '../operation.ts';
 
-/**
- * Reads the access rules only to require `cluster:access`: the invitation contains the cluster
- * secret, with which a process can do everything.
- */
+/** Returns an invitation, in which the cluster secret is encrypted with the caller's public key. */
 export async function invite(
   { public_key: publicKey }: RequestOf<'Invite'>,
   { client, identity, timeoutMs }: OperationContext,
 ) {
+  // The cluster secret gives full control, so the caller must have the permission `cluster:access`.
+  // Reading the access rules checks that permission. The rules themselves are not used.
   const allowed = await readAccess({ client }, timeoutMs);
   if (isFailure(allowed)) return allowed;
-  // Validate the key first, by encrypting an empty secret with it. An invitation restarts a node
-  // that has been running alone, which an invalid request must not cause.
+  // Validate the public key by encrypting an empty secret with it. Do so before `identity.invite`,
+  // which restarts a standalone node as the first member of a cluster. An invalid request must not
+  // cause that restart.
   if (sealSecret(publicKey, new Uint8Array(0)) === undefined) {
     return refuseField('public_key must be an X25519 key, as SubjectPublicKeyInfo in base64');
   }

@@ -11,8 +11,8 @@ interface NodeMinutes {
 }
 
 /**
- * A node finalizes a minute only with its next sample. Until then, a cluster total would be missing
- * that node.
+ * A minute is reported only this long after its end. A node finalizes a minute only with its next
+ * sample, so a cluster total that was computed earlier could miss that node.
  */
 const SETTLE_MS = 10_000;
 

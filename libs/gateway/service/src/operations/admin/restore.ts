@@ -22,11 +22,12 @@ const FROM_LENGTH_MAX = 1_024;
 
 export const restore: Handler<'Restore'> = async (request, context) => {
   const { client, timeoutMs, principal, restoreAccess } = context;
-  // An anonymous caller gets a ticket: a secret with which it can follow the restore without
-  // credentials.
+  // A restore may bring back users, and so lock out an anonymous caller. That caller therefore gets
+  // a ticket: a secret with which it can follow the restore without credentials.
   const { ticket, hash } = principal === ANONYMOUS.principal ? newTicket() : {};
   const restoreRequest = {
     ...requestOf(request),
+    // Whether this gateway requires credentials even if the store has no users.
     isProtected: restoreAccess.isProtected,
     ticketHash: hash,
   };

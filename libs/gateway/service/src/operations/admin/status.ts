@@ -5,8 +5,14 @@ import { tuningStatus } from '../../status/tuning-status.ts';
 import { wrongClocks } from '../../status/wrong-clocks.ts';
 import type { Handler } from '../operation.ts';
 
+/**
+ * Builds the cluster's status from the reports of the nodes, of this gateway (`identity`) and of
+ * the features.
+ */
 export const status: Handler<'Status'> = async (_request, context) => {
   const { kv, identity, timeoutMs, features } = context;
+  // `open` lists the gateways that require no credentials. `duties` says which node runs the backup
+  // service, and which nodes stand by.
   const [nodes, open = [], addresses, duties, unfinishedImport, readByFeatures] = await Promise.all(
     [
       kv.status(timeoutMs),

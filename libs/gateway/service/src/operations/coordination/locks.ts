@@ -1,4 +1,7 @@
-/** The lock methods, which use the steps in `lock-steps.ts`. */
+/**
+ * The API's lock methods. A lock is a key with its holder's lease attached. Each attempt to take or
+ * release a lock is one transaction, called a step (`lock-steps.ts`).
+ */
 import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { assert } from '@kvstore/std';
 import { isRemoval, keyChange } from '../../kv/key-change.ts';

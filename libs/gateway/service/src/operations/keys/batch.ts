@@ -62,9 +62,12 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
 };
 
 /**
- * Builds the put for one entry. `partOf` is any object that all writes of this request share. The
- * gateway groups the writes by it, to interleave them with other requests. Fields are copied one by
- * one, because spreads cost several times as much, for each of up to a thousand entries.
+ * Builds the put for one entry. `partOf` identifies the request: any object will do, as long as all
+ * writes of the request have the same one. The gateway groups writes by `partOf`, so that a large
+ * request takes turns with other requests.
+ *
+ * Fields are copied one by one, because object spreads cost several times as much, and a request
+ * has up to a thousand entries.
  */
 function putOf(
   entry: BatchPutEntry,

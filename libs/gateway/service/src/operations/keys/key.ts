@@ -1,6 +1,7 @@
 /**
- * Put, Get and Delete, for all protocols. They take and return the types of the cluster, not the
- * declared messages, so that the fast codecs of REST and gRPC convert nothing twice.
+ * The handlers of Put, Get and Delete, for all protocols. They take and return the cluster's
+ * internal types instead of the API messages declared in `proto/`. So the fast codecs of REST and
+ * gRPC convert directly between the wire format and the internal types.
  */
 import type { GetRequest, PutRequest } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';

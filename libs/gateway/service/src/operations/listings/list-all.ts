@@ -44,9 +44,11 @@ async function* partsOf(
   let part = first;
   for (;;) {
     const { at, resumeAt } = part;
-    // The answer has stopped growing for now, so another answer may get priority for memory.
+    // When memory is short, only one answer at a time may reserve more. Pass that right on before
+    // waiting for the client to read this part.
     memory.finishGrowing();
-    // Empty parts are yielded too, so that the reader can stop during a long run of deleted keys.
+    // Empty parts are yielded too, because the consumer can stop this generator only at a yield. A
+    // long run of deleted keys may produce nothing but empty parts.
     yield* linesOf(query.namespace, part, left, form);
     left -= part.count;
     if (resumeAt === undefined || left <= 0) return;

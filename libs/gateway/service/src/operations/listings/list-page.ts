@@ -30,7 +30,10 @@ import { decodeKey, entryOf } from '../entry.ts';
 /** All fields of the reply that follow its entries. */
 type Summary = Omit<ReplyOf<'List'>, 'entries'> & { readonly revision: number };
 
-/** A reply that also offers its entries as the storages sent them, for an encoder that reads those. */
+/**
+ * A reply with the extra field `stored`: the entries as the storages sent them. An encoder can read
+ * these bytes instead of building `entries`.
+ */
 export type ListMessage = ReplyOf<'List'> & { readonly stored?: StoredEntries };
 
 export interface StoredEntries {
@@ -162,9 +165,12 @@ function writeJson(namespace: string, items: RangeItems): void {
 }
 
 /**
- * Whether the item can be written as JSON straight from its buffer. `form` says how a value of a
- * JSON content type is shown. As `text`, the bytes after the key (from `items.to` to `items.end`)
- * must be short. As `json`, only a key without a record qualifies.
+ * Whether the item can be written as JSON straight from its buffer. Other items are decoded first,
+ * by `writeLongJson`.
+ *
+ * With the form `text`, which shows values as strings, the item's record (the bytes from `items.to`
+ * to `items.end`) must be short. The form `json` shows JSON values inline, which the direct path
+ * cannot do. So only an item of a keys-only listing, which has no record, qualifies.
  */
 function canWriteDirectly(items: RangeItems, form: ValueForm): boolean {
   return form === 'text' ? items.end - items.to <= SLICE_BYTES : items.record === undefined;

@@ -1,4 +1,7 @@
-/** `List`: one page of a range of keys. A page may require several storage queries. */
+/**
+ * Handles `List`, which returns one page of a range of keys. A page may require several storage
+ * queries, whose answers are called parts.
+ */
 import type { ListRequest, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import { RangeItems, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
@@ -120,7 +123,10 @@ export function cursorAfterKey(request: ListRequest, reply: ReplyOf<'List'>, key
   return encodeCursor(listing, writePosition(at, resumeAt));
 }
 
-/** The cursor of the request, changed to read the current revision. Throws `FailureException`. */
+/**
+ * Returns the request's cursor, changed so that the listing continues at the current revision
+ * instead of the revision of its first page. Throws `FailureException`.
+ */
 export function unpinListCursor(request: ListRequest): string {
   const { cursor, every } = request;
   const listing = listingOf(request);

@@ -32,8 +32,8 @@ export class Scan {
   }
 
   /**
-   * Replaces the memory reserved for the slices read so far with `bytes`, the amount that the
-   * caller still holds.
+   * Sets this scan's memory reservation to `bytes`. `readSlice` only adds to the reservation, so a
+   * caller that has dropped slices reports here how much it still holds.
    */
   retain(bytes: number): void {
     this.#context.memory.forceReserve(bytes - this.#heldBytes);
@@ -77,7 +77,10 @@ export function entriesQuery({
   return rangeOf({ ...newMessage(operationOf('List').request), namespace, prefix, revision });
 }
 
-/** Returns the read point that a request names, or undefined for the current state. */
+/**
+ * Returns the read point (the revision and log time at which to read) for a request's `revision`.
+ * Returns undefined if the request reads the current state.
+ */
 export function pointOf({ revision }: { readonly revision: number }): ReadPoint | undefined {
   const at = revisionOf(revision, 'revision');
   return at && { revision: at, logTime: undefined };

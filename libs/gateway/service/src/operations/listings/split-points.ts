@@ -43,8 +43,8 @@ export async function splitPoints(
   if (query.give !== 'keys') refuseField('every needs keys_only');
   if (query.delimiter !== undefined) refuseField('every cannot be combined with delimiter');
   const listing = [...range, every];
-  // Only the entry limit matters, because a full page of a thousand keys without values always fits
-  // within the byte limit.
+  // A page is limited in entries and in bytes. The byte limit can be ignored here: a page has at
+  // most a thousand keys and no values, which always fit.
   const { limit: pointsMax } = new PageRoom(limit);
   const points: RangeResult[] = [];
   let { at, skip, resumeAt } =
@@ -58,6 +58,7 @@ export async function splitPoints(
     ({ at, resumeAt } = part);
     if (skip === 0 && part.count > 0) {
       if (part.entries.every(({ key }) => isUtf8(key))) points.push(part);
+      // The split point itself is subtracted below, which leaves `every - 1` keys to skip.
       skip = every;
     }
     skip -= part.count;

@@ -106,7 +106,10 @@ export class TransactionAnswer {
     yield json.literal(END).finish();
   }
 
-  /** Field numbers are those of `TransactionResponse` and `TransactionResult`. */
+  /**
+   * Field numbers are those of `TransactionResponse` and `TransactionResult`. `entryInt` and
+   * `entryBool` write their field even if it is 0 or false. Their names do not refer to `entry`.
+   */
   protobuf(): Buffer {
     proto.clear().bool(1, this.#succeeded).uint(2, this.revision);
     for (const { key, result, entry } of this.#operations) {

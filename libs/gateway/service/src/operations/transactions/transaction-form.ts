@@ -56,7 +56,8 @@ function firstPutOnlyField(operation: TransactionOperation): string | undefined 
 
 /**
  * Returns the reason why an operation's conditions are invalid, if any. An empty condition is
- * refused because it is usually an accident: JSON leaves out a field whose value is undefined.
+ * refused because it is usually an accident: if a client sets the condition's only field to
+ * undefined, `JSON.stringify` sends `{}`.
  */
 function conditionFault(
   { conditions }: TransactionOperation,

@@ -1,7 +1,7 @@
 /**
- * Collects the values that the gets of a transaction have read. Every replica stores the outcome,
- * so the outcome contains only small values, and just the revision of each large one. Large values
- * are read here, at that revision.
+ * Collects the values that the gets of a transaction have read. The transaction's outcome must stay
+ * small, because every replica stores it. So it contains the small values, but only the revision of
+ * each large one. Large values are read here, at that revision.
  */
 import type { TransactionOperation } from '@kvstore/api';
 import { followUp } from '@kvstore/cluster-client';

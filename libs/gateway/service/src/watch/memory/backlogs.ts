@@ -13,7 +13,10 @@ import type { Hold } from './memory-pool.ts';
 
 /** A connection may have this many unsent bytes without a `Hold`, which is a reservation of watch memory. */
 export const UNSENT_BYTES_FREE = 64 * 1024;
-/** A connection with fewer unsent bytes than this never pauses a watch. */
+/**
+ * From this many unsent bytes on, a connection counts as backed up, and is tracked here. A
+ * connection with fewer never pauses a watch.
+ */
 const BACKED_UP_BYTES = 16 * 1024;
 /** Shorter than the default request timeout, because a request may be waiting for this memory. */
 const STALLED_MS_MAX = 3_000;
@@ -24,8 +27,8 @@ const STALLED_MS_MIN = 200;
  */
 const BACKLOG_STEP_BYTES = 4 * 1024 * 1024;
 /**
- * Reading this many bytes takes one millisecond off a client's stall time. So a client that is seen
- * to read 100 KB/s is not stalled.
+ * Reading this many bytes takes one millisecond off a client's stall time. So at 100 KB/s or more,
+ * the stall time does not grow.
  */
 const READ_BYTES_PER_MS = 100;
 const SWEEP_MS = 25;
@@ -78,6 +81,7 @@ export class Backlogs {
   }
 
   #sweep(): void {
+    // The total of unsent bytes that need no reservation: up to `UNSENT_BYTES_FREE` per connection.
     let bytes = 0;
     for (const [connection, backlog] of this.#backlogs) {
       const { unsentBytes } = connection;

@@ -13,7 +13,7 @@ export class EventSizes {
   entries = 0;
   /** Bytes of names, values and attributes. */
   rawBytes = 0;
-  /** Bytes of namespaces, keys and the fields of live queries in JSON. */
+  /** The JSON size of namespaces and keys, plus the extra field of live queries (see `LIVE_FIELD_BYTES`). */
   nameJson = 0;
   valueJson = 0;
   /** Bytes of tags and content types in JSON. */
@@ -57,9 +57,9 @@ export interface MessageFormat {
 
 /** The estimated heap overhead of one event or entry. */
 const OBJECT_BYTES = 224;
-/** The length of `\u0000`. */
+/** The length of the longest JSON escape for one byte, such as `\u0000`. */
 const ESCAPE_BYTES = 6;
-/** An invalid byte of a key becomes U+FFFD. */
+/** The UTF-8 size of U+FFFD, which replaces each byte of a key that is not valid UTF-8. */
 const REPLACEMENT_BYTES = 3;
 /**
  * An event of a live query (a watch of an index) has one extra field: `,"left":true` if the key has
@@ -109,6 +109,10 @@ export function jsonLengthOf(value: Uint8Array): number {
   return isUtf8(value) ? escapedLength(value, 1) : 4 * Math.ceil(value.length / 3);
 }
 
+/**
+ * An upper bound on the length of `bytes` inside a JSON string. Each non-ASCII byte counts as
+ * `nonAsciiBytes`.
+ */
 function escapedLength(bytes: Uint8Array, nonAsciiBytes: number): number {
   let length = 0;
   for (let at = 0; at < bytes.length; at++) {

@@ -1,12 +1,12 @@
 /**
- * A part of the gateway's memory for answers (`AnswerBudget`), used for changes in flight to
- * clients. A `Hold` is a handle on a reservation, and holds with the same key share one
- * reservation.
+ * Reserves memory for the changes that watches are sending to clients. The pool has its own limit,
+ * and also counts against the gateway's memory budget for all answers (`AnswerBudget`). A `Hold` is
+ * a handle on a reservation, and holds with the same key share one reservation.
  *
  * Invariants
  *   1. Reservations are granted in the order of their requests.
- *   2. A grant fits both the pool and the budget, unless the pool is empty. If no memory is held in
- *      the pool, any size is granted, so every request is eventually granted.
+ *   2. A reservation waits until both the pool and the budget have room for it. But if the pool
+ *      holds no memory, any size is granted, so that no reservation waits forever.
  */
 import type { AnswerBudget } from '../../answers/answer-budget.ts';
 import { AnswerMemory } from '../../answers/answer-memory.ts';

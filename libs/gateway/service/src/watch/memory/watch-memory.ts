@@ -35,6 +35,10 @@ export class WatchMemory {
   readonly largeMessages: MemoryPool<SharedMessage>;
   /** Memory for the copies that connections make of shared messages. */
   readonly copies: MemoryPool;
+  /**
+   * Tracks the connections whose clients have unread messages, and closes stalled ones while
+   * anything waits for memory.
+   */
   readonly backlogs: Backlogs;
   readonly messageBytesMax: number;
   /** How many previous values of changed keys are read concurrently for one message. */
@@ -55,7 +59,10 @@ export class WatchMemory {
     this.backlogs = new Backlogs(2 * eighth, isContended);
   }
 
-  /** Counts a message that was written without a reservation, until its client has read it. */
+  /**
+   * Call this after writing a message for which no memory was reserved. Charges the connection's
+   * unsent bytes to `largeMessages` until the client has read them.
+   */
   countUnsent(connection: WatchConnection): void {
     const bytes = connection.unsentBytes;
     this.largeMessages.add(bytes);
