@@ -15,10 +15,10 @@ interface Caller<Answer> {
 
 interface Pending<Answer> {
   /**
-   * Cleared when the request is settled, although the entry is also deleted from `#pending`. When a
-   * long-lived `Map` is resized, its old hash table refers to the entries until the next full
-   * garbage collection. Through `caller` and its promise, such an entry would keep the answer in
-   * memory.
+   * Cleared when the request is settled, so that the answer can be garbage collected soon. Deleting
+   * the entry from `#pending` is not enough: after a long-lived `Map` is resized, its old hash
+   * table still refers to the entries until the next full garbage collection. Such an entry would
+   * keep `caller`, its promise and the answer in memory.
    */
   caller: Caller<Answer> | undefined;
   readonly timeoutMs: number;

@@ -1,11 +1,11 @@
 /**
- * Tracks which master key each JetStream stream of the log archive needs, and deletes streams that
- * are plain text or under another master key than the current one. Only the leader reports and
- * deletes them.
+ * Tracks which master key each JetStream stream of the log archive needs. Deletes the stale
+ * streams: those in plain text, or under a master key that is not the current one. Only the leader
+ * reports and deletes streams.
  *
- * Checking the first message of a stream is enough. The archiver starts a new stream (an epoch)
- * whenever the master key's name changes. If a master key is replaced under the same name, the
- * oldest messages are the ones that become unreadable.
+ * Only the first message of a stream is checked. All its messages name the same master key, because
+ * the archiver starts a new stream (an epoch) whenever that name changes. A master key may also be
+ * replaced under the same name. But if any message then needs the old key, the first one does.
  */
 import type { FrameCodec } from '@kvstore/contract';
 import { KeyUnavailableError } from '@kvstore/encryption';
@@ -64,6 +64,7 @@ export class ArchiveKeys {
 
   async refresh(): Promise<Unavailable | undefined> {
     const newest = this.#options.source.state?.epoch ?? 0;
+    // This node is not the leader, or the archive has no stream yet.
     if (newest === 0) return undefined;
     const found = await this.#streams.epochs();
     if (found.kind === 'unavailable') return found;
@@ -92,6 +93,8 @@ export class ArchiveKeys {
       if (key !== undefined && keyring.isCurrentMaster(key)) continue;
       if (reasonToKeep !== undefined) return reasonToKeep;
       const name = this.#streams.nameOf(epoch);
+      // Keep the archiver's current stream if the archiver is going to leave it anyway. A later
+      // call can then delete the stream.
       const isInUse = epoch >= state.epoch && (await this.#willArchiverMoveOn(key));
       if (isInUse) return `the archive has not moved on from the stream ${name}`;
       const deleted = await this.#streams.delete(epoch);

@@ -69,8 +69,9 @@ export interface OpenedMessage {
 }
 
 /**
- * Opens a plain or an encrypted message. Returns `Unavailable` if the key is missing, because the
- * message may still be valid.
+ * Authenticates and decodes a message, decrypting it if necessary. If the decryption key is
+ * missing, the message may still be valid, so the result is `Unavailable` and not an invalid
+ * message.
  */
 export async function readMessage(
   frames: FrameCodec,

@@ -1,10 +1,19 @@
-/** The archiver's limits in time and bytes. */
+/**
+ * The time and size limits of the archiver, which runs at the leader and copies the committed log
+ * to a JetStream stream.
+ */
 import { Limits } from '@kvstore/contract';
 
 export interface ArchiverConfig {
-  /** How long further entries are gathered after the archive has caught up with the log. */
+  /**
+   * The pause after a message that brought the archive up to date, so that new entries can fill the
+   * next message.
+   */
   readonly lingerMs: number;
-  /** How long entries are gathered after the first entry that follows an idle period. */
+  /**
+   * When a new entry wakes the idle archiver, it waits this long for further entries to send in the
+   * same message.
+   */
   readonly idlePauseMs: number;
   /** Limit for the entries of one message. */
   readonly messageBytesMax: number;
@@ -17,8 +26,9 @@ export interface ArchiverConfig {
   readonly retryMsMin: number;
   readonly retryMsMax: number;
   /**
-   * How long the archiver waits before it confirms that a stream is lost. Longer than two election
-   * timeouts, so that a deposed leader learns that it no longer leads before it acts on the loss.
+   * A stream counts as lost only if it still looks lost after this time. The cause might instead be
+   * the stale view of a deposed leader. The time is longer than two election timeouts, so that such
+   * a node learns that it no longer leads before it replaces the stream.
    */
   readonly confirmLossMs: number;
   /** Interval between routine inspections of the stream. */

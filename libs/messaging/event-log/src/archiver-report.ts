@@ -61,9 +61,11 @@ export interface ArchiverCounters {
   entries: number;
   /** The total size of the frames that were appended to the streams. */
   bytes: number;
+  /** How often the archiver has checked whether a stream is intact, and where it ends. */
   inspections: number;
   /** Appends that did not land at the expected end of the stream. */
   misplaced: number;
+  /** Streams that were given up as lost (the event `stream-lost`). */
   losses: number;
   epochsBegun: number;
   /** Deleted streams of former epochs. */

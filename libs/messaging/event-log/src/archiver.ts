@@ -65,7 +65,11 @@ export interface ArchiverOptions {
   /** Signs frames as this consensus process. */
   readonly frames: FrameCodec;
   readonly keyring?: Keyring | undefined;
-  /** Whether new messages are encrypted, if there is a keyring. While it returns undefined, the archiver waits. */
+  /**
+   * Whether new messages are encrypted, if there is a keyring. Returns undefined while that is not
+   * decided, for example because the cluster's feature level is not known yet. The archiver then
+   * waits.
+   */
   readonly encrypts?: () => boolean | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -105,10 +109,14 @@ export class Archiver {
   readonly #budget: EpochBudget;
   #phase: ArchiverPhase = ArchiverPhase.stopped;
   /**
-   * The state of the current term as leader. `asked` is the epoch that this leader has requested,
-   * and `begins` is that epoch's first log index. `tidied` is the last epoch for which former
-   * streams were deleted. In `stream`, `sequence` is the number of the last message (0 if there is
-   * none), and `next` is the first log index that the stream lacks.
+   * The state of this node's current term as leader.
+   *
+   * `asked` is the epoch that this leader has requested, and `begins` is that epoch's first log
+   * index. `tidied` is the epoch during which the streams of earlier epochs were last deleted, or
+   * 0.
+   *
+   * `stream.sequence` is the number of the stream's last message, or 0 if it is empty.
+   * `stream.next` is the first log index that the stream lacks.
    */
   #tenure: Tenure | undefined;
   /** Consecutive failures, which determine the backoff. */
@@ -342,6 +350,8 @@ export class Archiver {
     const isEncrypted = stream.masterKey !== undefined || encrypts?.() === true;
     const key = isEncrypted ? keyring?.current() : undefined;
     const masterKey = key?.wrapped.masterKey;
+    // The master key has changed, or encryption was turned on, so a new stream is needed (invariant
+    // 6).
     if (stream.sequence > 0 && stream.masterKey !== masterKey) {
       return this.#beginEpochAt(tenure, stream.epoch, stream.next);
     }
@@ -377,12 +387,16 @@ export class Archiver {
     return last.index < state.commitIndex ? this.#throttleMs(frame.length, beganAtMs) : lingerMs;
   }
 
-  /** Handles an append whose outcome is unknown, or that was not at the end of the stream. */
+  /**
+   * Handles an append whose outcome is unknown, or that was refused because the stream does not end
+   * where the archiver expected ("misplaced").
+   */
   #handleFailedAppend(
     tenure: Tenure,
     stream: OpenStream,
     appended: Exclude<AppendResult, { kind: 'appended' }>,
   ): number {
+    // Make an inspection due at once (invariant 2).
     tenure.stream = { ...stream, inspectAtMs: 0 };
     if (appended.kind === 'unavailable') return this.#backOff(appended);
     this.counters.misplaced += 1;

@@ -1,10 +1,14 @@
 /**
- * An encrypted message of the stream. It carries its own data key, so a reader needs only the master key.
+ * An encrypted message of the JetStream stream that archives the log. The message carries its data
+ * key, wrapped (encrypted) with the master key, so a reader needs only the master key.
  *
  *   frame of kind `encryptedArchive`, body: u16+wrapped data key · salt (16) · encrypted body of a plain message · tag (16)
  *
- * The salt is random, so each message has a key of its own and can use a constant nonce. The MAC of
- * the frame covers the encrypted bytes: a damaged message and a missing key are never confused.
+ * The cipher's key is derived from the data key and the random salt. It therefore differs for each
+ * message, which makes a constant nonce safe.
+ *
+ * The frame's MAC covers the encrypted bytes, and is checked before the data key is unwrapped. So a
+ * damaged message is never mistaken for one whose master key is missing.
  */
 import { randomBytes } from 'node:crypto';
 import { claimedKind, type FrameCodec, FrameKind, FrameRefusal } from '@kvstore/contract';

@@ -2,9 +2,10 @@
  * Deletes the archive streams of earlier epochs. The previous epoch's stream is kept unless it
  * exceeds the size limit. All older streams are deleted, including any left behind by a crash.
  *
- * No storage loses entries that it needs: consensus keeps every entry that is not yet archived.
- * Data that consensus has compacted out of its log is on the disks of a majority of the storages,
- * which send it as a snapshot.
+ * A storage that lags can catch up without the deleted streams. Either the entries that it needs
+ * are still in the consensus log, which keeps at least every entry that is not yet archived. Or
+ * consensus has compacted them away. In that case a majority of the storages has their data on
+ * disk, and can send a snapshot.
  *
  * Deleting is safe even on a deposed leader: epochs only grow, so a stream that is obsolete for
  * that leader is also obsolete for its successor.

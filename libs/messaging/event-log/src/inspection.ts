@@ -3,7 +3,8 @@
  *
  * Each JetStream message holds Raft log entries. A stream is complete if its messages are numbered
  * from 1 without a hole, and its last entry is in our own log with the same chain. Earlier messages
- * need no check: the server refused each append that did not come right after the message before.
+ * need no check, because appends are conditional: the NATS server accepts a message only directly
+ * after the one that it is meant to continue.
  *
  * Everything else counts as a loss. An unavailable server or key is not a loss, because it says
  * nothing about the stream.
@@ -88,7 +89,8 @@ export async function inspect(
   // Each message carries the creation time of the stream that the archiver meant to append to.
   if (message.streamCreated !== created) return lost(Loss.recreated);
   // Read our log's state again: during the requests above, more entries may have been committed,
-  // and archived by another leader.
+  // and archived by another leader. Against the old commit index, the stream would wrongly seem to
+  // be ahead.
   const currentState = source.state ?? state;
   if (last.index > currentState.commitIndex) return lost(Loss.ahead);
   if (last.index + 1 < currentState.firstIndex) return lost(Loss.overtaken);

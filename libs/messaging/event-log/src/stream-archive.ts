@@ -84,6 +84,7 @@ export class StreamArchive implements EntryArchive {
 
   async read(epoch: number, from: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
     this.counters.reads += 1;
+    // Epochs are numbered from 1, so 0 means that there is no stream yet.
     if (epoch === 0) return [];
     const deadlineMs = performance.now() + READ_MS_MAX;
     const found: LogEntry[] = [];
@@ -105,7 +106,8 @@ export class StreamArchive implements EntryArchive {
   async #locate(epoch: number, from: LogIndex, deadlineMs: number): Promise<Message | undefined> {
     if (!this.#isBeforeStreamStart(epoch, from)) {
       const message = await this.#locateIn(epoch, from, deadlineMs);
-      // Check again, because the search may have found where the stream begins.
+      // The search may have just set `#beginning`, and so revealed that `from` lies before this
+      // stream. Only in that case is the previous epoch tried.
       if (message !== undefined || !this.#isBeforeStreamStart(epoch, from)) return message;
     }
     const continues = await this.#continuesPreviousEpoch(
@@ -151,8 +153,9 @@ export class StreamArchive implements EntryArchive {
   }
 
   /**
-   * Binary-searches for the message that holds `from`. Skipped if the stream still ends at sequence
-   * `knownEnd`.
+   * Binary-searches for the message that holds `from`. `knownEnd`, if set, is the sequence of a
+   * message that is known to end before `from`. If that message is still the stream's last, there
+   * is nothing to find, and the search is skipped.
    */
   async #search(
     epoch: number,

@@ -1,4 +1,8 @@
-/** An archiver's state during one term as leader. */
+/**
+ * The state of the archiver, which copies the committed log to JetStream, during one term as
+ * leader. Each epoch of the archive has its own stream. To start a new stream, the leader requests
+ * the next epoch by proposing a log entry.
+ */
 import type { ArchiveState } from '@kvstore/sequencer';
 import { logIndex, type LogIndex, type Term } from '@kvstore/std';
 import type { StreamEnd } from './log-streams.ts';
@@ -13,18 +17,21 @@ export interface Tenure {
    */
   begins: LogIndex;
   stream: OpenStream | undefined;
-  /** The epoch for which former streams were last deleted, or 0 if none. */
+  /** The streams of the epochs before this one have been deleted. 0 if that deletion is still to be done. */
   tidied: number;
   /**
-   * When the stream was first seen to be damaged. The loss counts only if it is seen again after a
-   * delay.
+   * When the stream was first seen to be damaged. The stream is treated as lost only if the damage
+   * is seen again after a delay.
    */
   suspectedAtMs: number | undefined;
 }
 
 export interface OpenStream extends StreamEnd {
   readonly epoch: number;
-  /** From this time on, the end is inspected before the next append. */
+  /**
+   * Until this time, the archiver trusts what it knows about the stream's end. Afterwards it reads
+   * the end from JetStream again before it appends.
+   */
   readonly inspectAtMs: number;
 }
 
@@ -50,7 +57,7 @@ export function currentStream(
 /** The last archived entry. 0: none, or not known. */
 export function archivedIndexOf(tenure: Tenure | undefined, state: ArchiveState): LogIndex {
   // The requested epoch's stream may not be open yet. The entries before `begins` then count as
-  // archived, because a full stream is continued at that index.
+  // archived: when a stream is full, the next stream begins right after the last archived entry.
   const begins = tenure?.asked === state.epoch ? tenure.begins : 0;
   const next = currentStream(tenure, state)?.next ?? begins;
   return logIndex(Math.max(0, next - 1));

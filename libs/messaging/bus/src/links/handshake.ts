@@ -64,8 +64,9 @@ export interface LinkIdentity {
   /** Whether a peer that cannot encrypt is refused: true once every member runs a version that can. */
   readonly refusesPlain: () => boolean;
   /**
-   * While true, a wrong proof gets no answer. Otherwise the dialer would mistake this process,
-   * which has no store yet, for a member of another store.
+   * Returns true while this process belongs to no store yet. A wrong proof then gets no answer, as
+   * an exception to invariant 4: from `NO_PROOF`, the dialer would conclude that this process is a
+   * member of another store.
    */
   readonly hasNoStore?: () => boolean;
 }
@@ -133,8 +134,9 @@ export function acceptHandshake(
       if (identity.hasNoStore?.() !== true) channel.send(NO_PROOF);
       throw new RefusedCallError('secret', greeting);
     }
-    // Refuse a wrong name only after authentication. This node may have taken over the address of
-    // the dialled member, and must know whether the call came from a real member.
+    // The dialer may have asked for another member, whose address this node has taken over. Such a
+    // call is refused only after authentication, so that this node knows whether it came from a
+    // real member.
     if (!isAddressee) throw new RefusedCallError('name', greeting);
     const encrypts = needsEncryption(socket, identity, greeting.nonce);
     channel.send(proofs.createProof('was dialled').proof);
@@ -160,8 +162,9 @@ function agreesOnTag(socket: Socket, nonces: readonly Uint8Array[]): boolean {
 }
 
 /**
- * Returns false if the socket already uses TLS, or the peer is allowed plain text. `nonce` is the
- * peer's authenticated nonce.
+ * Whether TLS with a pre-shared key must be started. False if the socket already uses TLS, or if
+ * the peer cannot encrypt and plain text is still allowed. `nonce` is the peer's authenticated
+ * nonce.
  */
 function needsEncryption(socket: Socket, identity: LinkIdentity, nonce: Uint8Array): boolean {
   if (socket instanceof TLSSocket) return false;
@@ -174,7 +177,10 @@ type Side = 'dials' | 'was dialled';
 
 class Proofs {
   readonly #keys: readonly KeyObject[];
-  /** The transcript. Every part has a fixed length except the greeting, which encodes its own. */
+  /**
+   * The parts that each MAC covers. They can be concatenated without ambiguity: every part has a
+   * fixed length except the greeting, which encodes its own length.
+   */
   readonly #transcript: readonly Uint8Array[];
 
   constructor(secret: FrameSecret, transcript: readonly Uint8Array[]) {
@@ -215,8 +221,8 @@ class Proofs {
   }
 
   /**
-   * The text prefix separates these MACs from those of frames, which use the same key: no frame
-   * starts with it.
+   * The MACs of frames use the same key. No frame starts with the text prefix below, so a MAC of
+   * the handshake cannot pass for that of a frame.
    */
   #mac(key: KeyObject, purpose: string): Uint8Array {
     const mac = createHmac('sha256', key).update(`kvstore link, ${purpose}\n`);

@@ -1,7 +1,8 @@
 /**
- * Encrypts a link without certificates: TLS 1.3 with a pre-shared key, which the handshake derives
- * from the cluster secret for this one connection. TLS adds an ephemeral key exchange, so a secret
- * that leaks later does not decrypt recorded traffic.
+ * Encrypts a link without certificates: TLS 1.3 with a pre-shared key, valid for this one
+ * connection. The link's own handshake, which precedes TLS, derives that key from the cluster
+ * secret. TLS adds an ephemeral key exchange, so a secret that leaks later does not decrypt
+ * recorded traffic.
  */
 import { constants } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,4 +1,7 @@
-/** Why a link could not be opened, or was lost. */
+/**
+ * Why a link could not be opened, or was lost. `secret` means that the peer does not know the
+ * cluster secret, and `certificate` that no trusted CA has signed its certificate.
+ */
 export type LinkFault =
   /** Nothing answered at the address in time. */
   | 'unreachable'

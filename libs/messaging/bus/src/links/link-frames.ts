@@ -1,10 +1,11 @@
 /**
  * Authenticates the frames on one link (ADR 35).
  *
- * A tag is a secret value that stands in for a frame's MAC. Frames created in this process end with
- * its local tag. If the handshake has agreed on a link tag, the sender replaces the local tag with
- * the link tag, and the receiver replaces that with its own local tag. On any other link the frame
- * is signed.
+ * A tag is a secret value that stands in for a frame's MAC. Each process has a "local tag", which
+ * ends the frames that the process creates. The two ends of a TLS link may also agree on a "link
+ * tag" in their handshake. The sender then replaces its local tag with the link tag, and the
+ * receiver replaces the link tag with its own local tag. On a link without a link tag, the sender
+ * signs the frame with a real MAC.
  *
  * Invariants
  *   1. The local tag never leaves the process, and the link tag never leaves its TLS session.

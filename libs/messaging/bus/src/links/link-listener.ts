@@ -20,8 +20,8 @@ export interface LinkRefusal {
   readonly why: LinkFault;
   readonly address: string | undefined;
   /**
-   * The names of the dialer and of the process that it asked for. Set only if the secret or the
-   * name was wrong (see `RefusedCallError`).
+   * The names of the connecting process and of the process that it wanted to reach. Set only if the
+   * secret or the name was wrong (see `RefusedCallError`).
    */
   readonly call?: LinkCall | undefined;
 }
@@ -34,7 +34,10 @@ export interface LinkListenerOptions {
   readonly onRefused?: (refusal: LinkRefusal) => void;
 }
 
-/** Handles a message. `from` and `address` identify the sending process. */
+/**
+ * Handles a message. `from` and `address` identify the sending process. Any result but true refuses
+ * the message and closes the link.
+ */
 type MessageHandler = (message: LinkMessage, from: string, address: string) => AcceptResult;
 
 /** The default for `receiptMs`: the longest delay before received messages are acknowledged. */
@@ -58,7 +61,7 @@ export class LinkListener {
   readonly #onRefused: (refusal: LinkRefusal) => void;
   readonly #server: Server;
   readonly #lanes = new Map<string, Lane>();
-  /** Open links, keyed by lane and name of the peer. */
+  /** The open links of the lanes with `isSingle`, keyed by lane and name of the peer. */
   readonly #links = new Map<string, Socket>();
   readonly #sockets = new Set<Socket>();
   /** Links in plain text, with the name of the peer. */

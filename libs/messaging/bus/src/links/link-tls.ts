@@ -1,9 +1,10 @@
 /**
  * Mutual TLS 1.3 on links, with the certificates that processes present to the nats-servers.
  *
- * Why the dialer verifies the peer's certificate itself: these are client certificates, without the
- * server purpose or a host name, so OpenSSL rejects them from a server. No host name is needed,
- * because the link's own handshake, which follows that of TLS, proves which process the peer is.
+ * These are client certificates: they have no host name, and are not marked for server
+ * authentication. OpenSSL would reject such a certificate from the listening side, so the dialer
+ * verifies it in `checkDialled` instead. No host name is needed, because the link's own handshake,
+ * which follows that of TLS, proves which process the peer is.
  */
 import { constants, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
@@ -40,7 +41,7 @@ export function checkDialled(socket: TLSSocket, { ca }: NatsTls): void {
   if (!isTrusted(presented, authorities, isCurrentlyValid)) {
     throw new LinkError(isTrusted(presented, authorities, () => true) ? 'expired' : 'certificate');
   }
-  // Check our own certificate too, because the peer would hang up without giving a reason.
+  // Check our own certificate too. If it has expired, the peer hangs up without giving a reason.
   const own = socket.getX509Certificate();
   if (own !== undefined && !isCurrentlyValid(own)) throw new LinkError('expired');
 }

@@ -39,8 +39,9 @@ export interface LinkedBusOptions {
   readonly locate: (peer: string) => Promise<Located>;
   /**
    * Whether this lane carries heartbeats while the process is idle. If so, a message that follows
-   * `IDLE_MS` of silence takes the fallback bus. A link would cost two more wake-ups per heartbeat,
-   * and would lose the heartbeat if it had died during the silence.
+   * `IDLE_MS` of silence takes the fallback bus. Over a link, each heartbeat would cost two more
+   * process wake-ups. The link may also have died unnoticed during the silence, and would then lose
+   * the heartbeat.
    */
   readonly hasBeats?: boolean;
   /**
@@ -65,7 +66,11 @@ export interface LinkCounters {
 
 type Handler = (message: BusMessage) => void;
 
-/** Shorter than the heartbeat interval of an idle leader, longer than that of an active one. */
+/**
+ * After this long without a message to a peer, the link to it counts as idle (see `hasBeats`). The
+ * time is shorter than the heartbeat interval of an idle leader, and longer than that of an active
+ * leader.
+ */
 const IDLE_MS = 500;
 /**
  * Short enough to resend a lost heartbeat before an election starts. Heartbeats are sent every 100

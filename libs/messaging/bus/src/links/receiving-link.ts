@@ -22,8 +22,8 @@ import {
 } from './link-wire.ts';
 
 /**
- * False if this process does not accept the subject, or 'name-taken' if another process has the
- * sender's name.
+ * True if the message was delivered, false if this process does not accept the subject, or
+ * 'name-taken' if another process has the sender's name.
  */
 export type AcceptResult = boolean | 'name-taken';
 
@@ -67,7 +67,8 @@ export class ReceivingLink {
     for (const message of this.#messagesOf(chunk)) {
       // An earlier message may have closed the socket.
       if (!this.#socket.writable) return;
-      // Prepares the payload, in place, for the frame codecs of this process.
+      // If the payload ends with this link's authentication tag, `accept` overwrites that tag with
+      // the one that the frame codecs of this process expect (see `link-frames.ts`).
       this.#options.frames.accept(message.payload);
       const result = this.#options.deliver(message);
       if (result !== true) {

@@ -36,7 +36,10 @@ export class MemoryBus implements Bus {
     this.#receivesOwn = hearsItself;
   }
 
-  /** Another handle on the same exchange, which does not receive its own messages. */
+  /**
+   * Returns a second bus that shares this bus's exchange, the object that routes messages to
+   * subscribers. Messages sent through the new bus are not delivered to its own subscriptions.
+   */
   withoutEcho(): MemoryBus {
     return new MemoryBus(this.#delivery, this.#exchange, false);
   }

@@ -1,7 +1,7 @@
 /**
- * Hands messages to the listeners of one thread. Handlers never run within `post`: messages are queued, and
- * delivered in order after the current job. One run delivers a limited number, and the rest follows after a turn
- * of the event loop. A handler that throws has a bug, and ends the process.
+ * Hands messages to the listeners of one thread. Handlers never run within `post`: messages are
+ * queued, and delivered in order in a microtask. One run delivers a limited number, and the rest
+ * follows after a turn of the event loop. A handler that throws has a bug, and ends the process.
  */
 import type { BusMessage } from '@kvstore/contract';
 
@@ -13,6 +13,10 @@ export interface Listener {
   readonly handler: (message: BusMessage) => void;
 }
 
+/**
+ * A queued message. `from` is the bus that it was published on. `noResponders` is called if no
+ * listener receives the message.
+ */
 export interface Posted extends BusMessage {
   readonly from: object;
   readonly noResponders: () => void;

@@ -1,8 +1,8 @@
 /**
  * A bus between processes connected in a full mesh, without a server.
  *
- * Each process announces its subscriptions to the others, and receives only those subjects. It
- * sends over links that it has dialled and receives over those of the others, so two processes have
+ * Each process announces its subscriptions to the others, and receives only those subjects. A link
+ * carries messages in one direction, from the process that has dialled it. So two processes have
  * two connections per lane (traffic class).
  *
  * Invariants
@@ -80,8 +80,9 @@ export class MeshBus implements Bus {
   constructor(options: MeshBusOptions) {
     this.#options = options;
     const { listener, lane, peers } = options;
-    // With `isSingle` false, a peer's new link does not replace its previous one, so that
-    // `#onAnnouncement` can decide which process keeps the name.
+    // The argument `false` (`isSingle`) keeps a peer's previous link open when a new link arrives
+    // under the same name. The links may come from two processes, and `#onAnnouncement` decides
+    // which process keeps the name.
     listener.serve(
       lane,
       (message, from, address) => this.#onMessage(message, from, address),
@@ -220,7 +221,8 @@ export class MeshBus implements Bus {
           peers.recordReached(peer, event.endpoint);
           this.#send(peer, meshName(MeshKind.interest), this.#announcement);
         } else {
-          // The next link may lead to a restarted process.
+          // The link is down. Forget which process holds the peer's name, because the peer may come
+          // back with a new process id after a restart.
           this.#processes.delete(peer);
           this.#dial();
         }

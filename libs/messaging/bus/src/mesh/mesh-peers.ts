@@ -49,8 +49,8 @@ export class MeshPeers {
   }
 
   /**
-   * Records an address that the process itself announced. The address is kept even if the process
-   * has left, because replies need a link back to it.
+   * Records the address that a process announced when it connected to us. The address is recorded
+   * even for a departed process, because our replies need a link back to that process.
    */
   recordVisit(name: string, endpoint: LinkEndpoint, nowMs = performance.now()): void {
     this.#visitsUntilMs.set(name, nowMs + VISIT_MS);
@@ -84,7 +84,8 @@ export class MeshPeers {
 
   /**
    * Marks a process as departed, and forgets its address. Has no effect within `VISIT_MS` after the
-   * process has connected, because the link back to it may not be open yet.
+   * process has connected to us, because we may still need the address to dial back. The caller
+   * must then try again later.
    */
   markDeparted(name: string, nowMs = performance.now()): void {
     if (nowMs < (this.#visitsUntilMs.get(name) ?? nowMs)) return;

@@ -75,9 +75,10 @@ export type BusEvent =
 
 export interface NatsBusOptions extends NatsConnectOptions {
   /**
-   * Whether this connection carries heartbeats while the process is idle. Sending normally counts
-   * as activity, and makes the liveness checks more frequent. If this option is set, sending does
-   * not count, because the connection would never look idle.
+   * Whether this connection carries heartbeats even while the process is idle. A connection in use
+   * is checked for liveness more often than an idle one, and normally every send counts as
+   * activity. With this option sends do not count, or the heartbeats would keep the connection from
+   * ever looking idle.
    */
   readonly hasBeats?: boolean;
   readonly onEvent?: (event: BusEvent) => void;
@@ -121,6 +122,7 @@ export class NatsBus implements Bus {
     reconnects: 0,
     permissionErrors: 0,
   };
+  /** Returns the socket of the NATS library's newest connection. */
   readonly #newestSocket: () => Socket;
   readonly #options: NatsBusOptions;
   readonly #onEvent: (event: BusEvent) => void;
@@ -225,6 +227,7 @@ export class NatsBus implements Bus {
     return options.servers.map((server) => new NatsProbe(server, this, options));
   }
 
+  /** Records activity on the connection, which makes its liveness checks more frequent. */
   probe(): void {
     this.#liveness.recordUse();
   }

@@ -91,8 +91,8 @@ const PAYLOAD_BYTES_MIN = Limits.frameBytesMax + 16 * 1024;
 
 const OWN_TRANSPORT: Omit<ConnectionOptions, 'servers'> = {
   reconnectToServer: (pool) => {
-    // Set the factory before every dial, because it is global, and `connect` of the library
-    // replaces it.
+    // The library calls this hook before every dial. Install our transport each time, because the
+    // transport factory is global, and any call of the library's own `connect` replaces it.
     setTransportFactory({ factory: () => new SocketTransport() });
     return leastRecentlyUsed(pool);
   },
@@ -163,9 +163,9 @@ export async function tlsFaultOf({
 }
 
 /**
- * Dials until a server accepts, the deadline passes, or two dials in a row are refused. One refusal
- * is not final: when membership changes, the server reloads its users, and refuses connections that
- * are authenticating at that moment.
+ * Dials until a server accepts, the deadline passes, or two dials in a row are refused because of
+ * credentials or TLS. One refusal is not final: when membership changes, the server reloads its
+ * users, and refuses connections that are authenticating at that moment.
  */
 async function dialUntil(options: NatsConnectOptions, deadline: number): Promise<Connected> {
   let cause: unknown;
@@ -253,8 +253,8 @@ export function connectionOptions(options: NatsConnectOptions): TransportOptions
 }
 
 /**
- * Picks the least recently used server. In the library's order, the first server may be the one
- * that was just lost and hangs.
+ * Picks the least recently used server. The library's own order could begin with the server whose
+ * connection was just lost, and that server may be hanging.
  */
 function leastRecentlyUsed(servers: readonly Server[]): Server {
   return servers.reduce((first, each) => (each.lastConnect < first.lastConnect ? each : first));

@@ -6,7 +6,7 @@
  * A ping is sent if nothing arrived since the last check, and every 2 s in any case. The connection
  * counts as dead in two cases:
  *   - No byte arrived during two checks: 1.0 to 1.5 s after the last byte (from 0.75 s for a new
- *     connection). For an idle connection, this time begins with the next ping or use.
+ *     connection). On an idle connection, the count starts only at the next ping or use.
  *   - No ping was answered for 4 s, although other bytes arrive. Then the path is open in one
  *     direction only.
  *
@@ -89,6 +89,8 @@ export class Liveness {
     const elapsedTicks = this.#isIdle ? IDLE_TICK_MS / TICK_MS : 1;
     this.#ticksSincePing += elapsedTicks;
     const isQuiet = bytes < IDLE_BYTES_PER_TICK * elapsedTicks;
+    // Also ping if the connection was used but little has arrived. The pending ping keeps the
+    // connection from counting as idle, so the frequent checks continue.
     const isDue = this.#ticksSincePing >= PING_TICKS || (isQuiet && this.#isUsed);
     if (this.#silentTicks > 0 || isDue) this.#ping(socket);
     this.#isIdle = isQuiet && this.#unansweredPings === 0;

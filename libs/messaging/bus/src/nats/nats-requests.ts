@@ -22,7 +22,10 @@ export class NatsRequests {
     return `${this.#inbox}*`;
   }
 
-  /** Sends a request by calling `send` with the reply subject, and waits for the answer. */
+  /**
+   * Sends a request by calling `send` with the reply subject, and waits for the answer. `send`
+   * returns false if the bus did not accept the message.
+   */
   open(subject: string, timeoutMs: number, send: (reply: string) => boolean): Promise<Uint8Array> {
     return this.#pending.open(subject, timeoutMs, (id) =>
       send(this.#inbox + id.toString(TOKEN_RADIX)),

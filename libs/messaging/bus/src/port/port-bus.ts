@@ -1,6 +1,6 @@
 /**
- * A proxy for a bus in another thread. `PortServer` serves it there, and decides whether this side
- * receives its own messages.
+ * A proxy for a bus that lives in another thread. In that thread, a `PortServer` passes the proxy's
+ * calls to the real bus. The server also decides whether this side receives its own messages.
  *
  * Invariant: a request is answered at most once, and times out on this side even if the other
  * thread is stalled.
@@ -125,6 +125,8 @@ export class PortBus implements Bus {
     const { subject, handler } = subscribed;
     const respond = (sent: Payload): void => {
       const answer = payloadBytes(sent);
+      // An answer to a message that is not a request is dropped, but gets the same size check as in
+      // `#send`.
       if (token === 0)
         assert(answer.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
       else this.#send(PortOperation.respond, token, 0, '', answer);

@@ -1,4 +1,8 @@
-/** The operations between the two sides of a `PortBus`. */
+/**
+ * The kinds of operation that a `PortBus` exchanges with the `PortServer` in another thread. Kinds
+ * 1 to 7 go to the server, and kinds 8 to 10 come from it. Each operation carries two numbers, `id`
+ * and `detail`, whose meaning depends on the kind.
+ */
 import type { BusErrorCode } from '@kvstore/contract';
 
 export const PortOperation = {

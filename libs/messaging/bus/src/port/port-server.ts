@@ -26,7 +26,8 @@ export class PortServer {
 
   /**
    * If `bus` echoes (delivers messages back to their publisher), the other thread receives its own
-   * messages. If that thread uses its `PortBus` in a `JoinedBus`, `bus` must not echo.
+   * messages. If that thread uses its `PortBus` in a `JoinedBus`, `bus` must not echo: a
+   * `JoinedBus` delivers to its local subscribers directly, so they could get a message twice.
    */
   constructor(end: PortEnd, bus: Bus) {
     this.#bus = bus;
@@ -48,7 +49,10 @@ export class PortServer {
     this.#channel.close();
   }
 
-  /** In a request, `detail` is the timeout in milliseconds. */
+  /**
+   * Carries out an operation that the other thread has sent. `PortOperation` defines what `id` and
+   * `detail` mean for each kind. In a request, `detail` is the timeout in milliseconds.
+   */
   #serve({ kind, id, detail, subject, payload }: Operation): void {
     switch (kind) {
       case PortOperation.publish:
