@@ -3,7 +3,7 @@
  * their revision, because the gateway must load those rules before it returns the data. A gateway
  * too old to support access rules cannot decode these frames, and so receives no data.
  *
- *   u64 revision of the access rules · body of the plain answer
+ *   u64 revision of the access rules · the reply, encoded as without access rules
  */
 import { ByteReader, ByteWriter, DecodeError, term } from '@kvstore/std';
 import { type BodyFormat, claimedKind, type FrameCodec, FrameKind } from './frame.ts';
@@ -48,7 +48,10 @@ export function unwrapReadReply(
   return frames.unwrap(payload, isPlain ? READ_REPLY : READ_REPLY_UNDER_RULES)?.body;
 }
 
-/** Seals the reply immediately, which copies it, because `body` is in a buffer that is reused. */
+/**
+ * Encodes the reply as a frame immediately, unlike `wrapReadReply`. Encoding copies `body`, which
+ * is necessary because its buffer is reused.
+ */
 export function sealQueryReply(frames: FrameCodec, access: number, body: Uint8Array): Uint8Array {
   if (access === 0) return frames.seal(FrameKind.queryReply, term(0), body);
   return frames.seal(FrameKind.queryReplyUnderRules, term(0), encodeUnderRules(access, body));

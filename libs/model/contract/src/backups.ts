@@ -1,7 +1,7 @@
 /**
- * Requests to the backup service, which a gateway sends over the control plane, and its answer. The
- * target is the folder or bucket that holds the backups. A request starts a long job without
- * waiting for it. Every answer reports the running job and the result of the last one.
+ * The requests that a gateway sends to the backup service over the control plane, and the service's
+ * answers. The target is the folder or bucket that holds the backups. A request starts a long job
+ * without waiting for it. Every answer reports the running job and the result of the last one.
  */
 export type BackupRequest =
   | { readonly kind: 'list' }
@@ -107,14 +107,19 @@ export interface RestoreState {
   /** Warnings for the operator, as full sentences. */
   readonly warnings?: readonly string[] | undefined;
   /**
-   * The first key that differs from the backup (`trouble.code` is CHANGED), or whose write was
-   * refused (REFUSED). Kept out of `trouble.message`, because not every user may see the key.
+   * The key on which the restore failed. If `trouble.code` is CHANGED, this is the first key that
+   * differs from the backup. If the code is REFUSED, this is the first key whose write was refused.
+   * The key is kept out of `trouble.message`, because not every user may see it.
    */
   readonly changedKey?: { readonly namespace: string; readonly key: string } | undefined;
   /** The request's `ticketHash`, while the ticket is valid. */
   readonly ticketHash?: string | undefined;
 }
 
+/**
+ * The result of a restore for one kind of settings, such as users. `none` means that neither the
+ * backup nor the cluster has such settings.
+ */
 export type SettingOutcome =
   /** The cluster now has the backup's settings. */
   | 'restored'

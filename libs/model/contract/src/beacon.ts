@@ -43,6 +43,7 @@ export interface Beacon {
   readonly chain: Chain;
   /** When the earliest key, session or idempotency key expires. */
   readonly nextDue: LogTimeMs | undefined;
+  /** Whether the storage is serving and can receive requests. */
   readonly healthy: boolean;
   /** The node's wall clock. Log time follows the clocks of a majority. */
   readonly wallMs: number;

@@ -3,8 +3,8 @@
  * only when it leaves the thread (`payload.ts`).
  *
  * The bus guarantees no more than core NATS. Messages may be lost, delayed, and reordered between
- * subjects. Only a request is never duplicated. So if a receiver refuses a request, the sender
- * knows that no second copy can still be carried out.
+ * subjects. A published message may also be duplicated, but a request never is. So if a receiver
+ * refuses a request, the sender knows that no second copy can still be carried out.
  *
  * Adapters: `memory` and `nats`. Both pass one contract suite.
  */

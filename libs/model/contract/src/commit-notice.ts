@@ -22,8 +22,11 @@ export interface CommitNotice {
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
   /**
-   * Where to send the outcomes of the last entry's batches. Earlier entries need no routes: the
-   * leader ends a notice at each entry that has a route to the receiving node.
+   * The routes of the last entry's batches. A route names the gateway that waits for a batch's
+   * outcomes, and the home storage that sends them.
+   *
+   * A follower needs only the routes that name its own storage. The leader ends a notice at every
+   * entry with such a route, so the earlier entries of a notice need no routes.
    */
   readonly routes: readonly OutcomeRoute[];
 }

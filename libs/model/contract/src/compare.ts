@@ -30,9 +30,9 @@ export interface SumRequest extends SumPoint, SumLimits {
   readonly kind: 'sum';
   readonly clusterTag: number;
   /**
-   * The storage must have applied the log up to this index. Some parts of the state keep no
-   * history, so they cannot be read at an earlier revision. To sum such a part, the storage must be
-   * at exactly this index.
+   * The answering storage must have applied the log at least up to this index. If the slice lies in
+   * a part of the state that keeps no history, the storage must be at exactly this index, because
+   * it cannot read that part as it was earlier.
    */
   readonly index: LogIndex;
   readonly from: Uint8Array;
@@ -59,7 +59,10 @@ export type CompareReply =
    * its data.
    */
   | { readonly kind: 'unavailable' }
-  /** This storage stopped serving `sinceMs` ago, because no majority had the same data. */
+  /**
+   * This storage stopped serving `sinceMs` ago, because a comparison found no majority of storages
+   * with the same data.
+   */
   | { readonly kind: 'no-majority'; readonly sinceMs: number };
 
 /** Limits the size of a slice, because its checksum is computed on the thread that applies entries. */

@@ -4,11 +4,18 @@ import { zstdFrames } from '@kvstore/std';
 interface DecompressOptions {
   /** The size of each decompressed part, in bytes. */
   readonly chunkSize?: number;
-  /** Called after each frame with the trailing bytes that `node:zlib` has not consumed. May throw. */
+  /**
+   * Called after each compressed frame. `rest` holds the bytes at the end of the frame that
+   * `node:zlib` has not consumed. The callback may throw.
+   */
   readonly afterFrame: (rest: Uint8Array) => void;
 }
 
-/** Throws if the bytes are not valid in this coding. Only zstd has more than one frame. */
+/**
+ * Yields the decompressed value in parts. `coding` is `gzip`, `br` or `zstd`. A zstd value may
+ * consist of several independently compressed frames, while any other value counts as one frame.
+ * Throws if `stored` is not valid in this coding.
+ */
 export async function* decompressParts(
   coding: string,
   stored: Uint8Array,
@@ -26,7 +33,10 @@ export async function* decompressParts(
   }
 }
 
-/** Returns undefined if the parts exceed `bytesMax`. A small value can decompress to any size. */
+/**
+ * Concatenates the parts, or returns undefined if they exceed `bytesMax`. The limit is needed
+ * because a small value can decompress to any size.
+ */
 export async function joinUpTo(
   parts: AsyncIterable<Uint8Array>,
   bytesMax: number,

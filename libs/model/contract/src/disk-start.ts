@@ -14,6 +14,7 @@ export interface StartMark {
 
 /** The starts that a disk has recorded about itself. */
 export interface OwnStart {
+  /** The latest start. */
   readonly mark: StartMark;
   /** The last start after which the member took part in Raft with this disk, if the disk records one. */
   readonly after: StartMark | undefined;

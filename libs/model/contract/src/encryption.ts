@@ -16,10 +16,10 @@ export type EncryptionRequest = 'status' | 'check' | 'discard-unarchived' | 'res
 
 /** The encryption state of a consensus or storage process. */
 export interface EncryptionState {
-  /** Undefined if the process has no encryption key. */
+  /** The name of the master key. Undefined if the process has no encryption key. */
   readonly masterKey: string | undefined;
   readonly dataKeyCreatedAt: number | undefined;
-  /** Name prefixes of the master keys whose data the process can read. */
+  /** The master keys whose data the process can decrypt, each given as a prefix of the key's name. */
   readonly opens: readonly string[];
   /** Why the last check of the master key failed. */
   readonly keyError: string | undefined;

@@ -65,7 +65,10 @@ export function checkTtl(ttlMs: number | 'keep' | undefined): Failure | undefine
   return invalid('A time to live must be from 1 ms to 36500 days.');
 }
 
-/** Encodes the text only if it might be too long: a UTF-16 code unit takes up to three bytes in UTF-8. */
+/**
+ * Whether `text` takes more than `bytes` bytes in UTF-8. A UTF-16 code unit takes at most three
+ * bytes, so a short text need not be encoded to find out.
+ */
 function isLonger(text: string, bytes: number): boolean {
   return 3 * text.length > bytes && encodeUtf8(text).length > bytes;
 }

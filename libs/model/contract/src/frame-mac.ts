@@ -2,9 +2,9 @@
  * The MAC of frames: HMAC-SHA-256 (RFC 2104, FIPS 180-4), truncated to 128 bits.
  *
  * Small frames are hashed in JavaScript, because `createHmac` makes a stream, a native context and
- * a buffer for each, which costs several times as much as the hash. Here the key's two blocks are
- * hashed once, and a frame allocates nothing. No branch and no memory access depends on the key or
- * the MAC.
+ * a buffer for each, which costs several times as much as the hash. Here the two blocks that HMAC
+ * derives from the key (the inner and outer pad) are hashed only once, and nothing is allocated for
+ * a frame. No branch and no memory access depends on the key or the MAC.
  */
 import { createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { assert } from '@kvstore/std';
@@ -125,8 +125,8 @@ function finish(count: number, totalBytes: number): void {
 }
 
 /**
- * Hashes the block in `words` into `state` (FIPS 180-4, 6.2.2). The rotations are written out,
- * because V8 inlines too few of them.
+ * Hashes the block in `words` into `state` (FIPS 180-4, 6.2.2). The bit rotations use no helper
+ * function, because V8 would inline only some of its calls.
  */
 function compress(): void {
   for (let i = 16; i < 64; i++) {

@@ -10,9 +10,11 @@
  * receiver refuses another version, cluster or group, a sender whose role may not send this kind,
  * and a wrong MAC; a refused frame is counted by reason and otherwise ignored.
  *
- * Between the services of one process a frame ends with the process's local tag in place of a MAC. The tag is random and never
- * leaves the process: `frameSigner` replaces it at the boundary. So a frame from outside needs a valid MAC, unless it
- * arrives on a link whose TLS session authenticates it. Such a link gives it the local tag (`link-frames.ts` of `bus`).
+ * Between the services of one process a frame ends with the process's local tag in place of a MAC.
+ * The tag is random and never leaves the process: `frameSigner` replaces it with a MAC in outgoing
+ * frames. A frame from outside therefore cannot have the tag, and needs a valid MAC. The exception
+ * is a link whose TLS session already authenticates the peer. Such a link puts the local tag on
+ * each frame that it receives (`link-frames.ts` of `bus`).
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -42,7 +44,10 @@ export const SenderRole = {
 } as const;
 export type SenderRole = (typeof SenderRole)[keyof typeof SenderRole];
 
-/** Kinds on the wire, each with the only roles that may send it. Numbers are never reused. */
+/**
+ * The frame kinds, with their numbers on the wire. Numbers are never reused. `sendersOf` lists the
+ * roles that may send each kind.
+ */
 export const FrameKind = {
   propose: 1,
   proposeReply: 2,
@@ -110,8 +115,9 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
 };
 
 /**
- * Frame kinds that always get a MAC instead of the local tag. They are rare or are stored, and some
- * of their receivers have no local tag.
+ * Frame kinds that always get a MAC instead of the local tag, because some of their receivers have
+ * no local tag. These frames are either rare, so that signing costs little, or are stored, and so
+ * outlive the process and its tag.
  */
 const ALWAYS_SIGNED: ReadonlySet<FrameKind> = new Set([
   FrameKind.mark,
@@ -159,7 +165,10 @@ export const FrameRefusal = {
   kind: 'kind',
   role: 'role',
   mac: 'mac',
-  /** A wrong MAC in the archived log, whose frames keep the secret that they were written with. */
+  /**
+   * A wrong MAC in the archived log. Counted separately, because archived frames stay signed with
+   * the old secret after a rotation.
+   */
   archiveMac: 'archive-mac',
   /** Authentic, but from a separately founded cluster with the same name. */
   foreign: 'foreign',

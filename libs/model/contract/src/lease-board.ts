@@ -1,14 +1,16 @@
 /**
  * Publishes the leader's lease in shared memory, so that a gateway in the same process can serve
- * reads without asking the leader. The consensus service writes the lease, and any thread can read
- * it.
+ * reads without asking the leader. The lease is a period in which no other leader can be elected,
+ * and is published together with the commit index. The consensus service writes the lease, and any
+ * thread can read it.
  *
  * Invariants
- *   1. `read` returns no index below that of a write which was acknowledged before the call. So the
- *      consensus posts a new commit index before any message reveals it, and withdraws a lease
- *      before it asks another member to lead.
- *   2. No lease is read after it has expired on either clock. Both are needed: while a machine is
- *      suspended its monotonic clock may stand still, and the others elect another leader.
+ *   1. The index that `read` returns covers every write that was acknowledged before the call. To
+ *      ensure this, consensus publishes a new commit index here before any message reveals it. It
+ *      also withdraws the lease before it asks another member to lead.
+ *   2. A lease is invalid once it has expired on the monotonic clock or on the wall clock. Both are
+ *      needed: while a machine is suspended, its monotonic clock may stand still, and the other
+ *      members elect a new leader.
  *   3. A reader never sees a partly written lease.
  */
 import { type Clock, logIndex, type LogIndex } from '@kvstore/std';

@@ -15,7 +15,7 @@ export const Limits = {
   leaseTtlMsMin: 1_000,
   /** One day: a client that is gone should not hold its keys for longer. */
   leaseTtlMsMax: 86_400_000,
-  /** Mod revisions that one condition may name. */
+  /** Maximum number of revisions that one condition may list for comparison with a key's `modRevision`. */
   conditionRevisionsMax: 64,
   idempotencyKeyBytesMax: 255,
   /**

@@ -3,8 +3,9 @@
  * delivers a value as it is. Every other bus calls `payloadBytes` where the message leaves the
  * thread.
  *
- * Invariant: nothing that a payload refers to changes after it was handed to a bus. The sender copies views of memory that
- * is reused, such as the records of a store, and receivers only read.
+ * Invariant: nothing that a payload refers to changes after it was handed to a bus. So the sender
+ * must first copy any bytes whose buffer will be reused, such as the records of a store, and
+ * receivers must not modify a payload.
  */
 export type Payload = Uint8Array | { encode(): Uint8Array };
 

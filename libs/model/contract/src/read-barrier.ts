@@ -5,7 +5,8 @@
  * A gateway has at most one ReadIndex request in flight, and a busy gateway sends the next as soon
  * as it has the answer. If each request started a round, the leader would send heartbeats as fast
  * as it can, with only a few reads per round. So requests wait here until most of the busy gateways
- * have asked. Besides the leader's barrier, a node has one for its own gateway threads.
+ * have asked. The leader has one barrier for all gateways, and each node has another for its own
+ * gateway threads.
  *
  * To Raft the barrier is just network delay, so safety depends neither on the barrier nor on its
  * clock.
@@ -29,7 +30,10 @@ const AWAITED_SHARE = 0.75;
 /** With only two gateways, the barrier would just make the faster wait for the slower. */
 const BUSY_GATEWAYS_MIN = 3;
 export const READ_BARRIER_MS = 8;
-/** A gateway counts as busy for this long after its last request with `isBusy`. */
+/**
+ * A gateway sets `isBusy` in its request if it serves many concurrent reads. The gateway counts as
+ * busy for this long after its last such request.
+ */
 export const BUSY_MS = 50;
 export const HELD_MAX = 1024;
 

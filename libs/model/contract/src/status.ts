@@ -134,6 +134,7 @@ export interface ConsensusStatus {
   readonly logFirstIndex: number;
   /** Set while the log cannot be extended because the disk is full. */
   readonly spaceError: string | undefined;
+  /** The replication state of each member. Filled in only by the leader. */
   readonly progress: readonly {
     readonly node: string;
     /** False for a learner. */
@@ -166,7 +167,10 @@ export interface LiveSession {
   readonly registration?: number;
 }
 
-/** How much history can be read, and the retention rule. */
+/**
+ * How much history can be read, and the retention rule. `oldest` is the oldest readable revision,
+ * and `ageMs` is the retention limit by age.
+ */
 export interface HistoryStatus {
   readonly oldest: number;
   /** Log time of the oldest revision; 0 while nothing was dropped. */

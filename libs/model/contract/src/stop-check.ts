@@ -73,6 +73,8 @@ export async function checkStop(
   }
   const { members = [] } = list;
   if (!members.some((each) => each.node === node)) return undefined;
+  // The end of the leader's log, which a voter must reach to be fit. No member is ahead of the
+  // leader, so take the highest `match_index`.
   const targetIndex = Math.max(...members.map((each) => each.match_index ?? 0));
   // A member is catching up if it is healthy (`faultLineOf` finds no fault) but still behind.
   const isCatchingUp = (report: Report): boolean =>
@@ -134,8 +136,8 @@ function unfitReason(report: Report, targetIndex: number): string | undefined {
 }
 
 /**
- * Checks for a full disk separately, because a member reports itself healthy until its log needs a
- * new file.
+ * Returns a fault if the node's disk is full. The health report does not cover this case, because a
+ * member with a full disk reports itself healthy until its log needs a new file.
  */
 function fullDiskOf(node: string | undefined, { capacity = [] }: Status): string | undefined {
   const disk = capacity.find((each) => each.node === node && each.resource === 'storage');

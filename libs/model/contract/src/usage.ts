@@ -103,8 +103,8 @@ export interface Capacity {
 }
 
 /**
- * Number of recent entries whose timings a process keeps: a gateway asks for them within a fraction
- * of a second.
+ * The number of recent log entries whose timings a process keeps. Older timings are not needed,
+ * because a gateway asks for them within a fraction of a second after the write.
  */
 const KEPT_ENTRIES = 2_048;
 /** Maximum number of entries in one request for timings. */

@@ -5,8 +5,9 @@
  *
  * The revision of the rules is a counter of its own, not the store's revision: changing the rules
  * changes no key, and no watch sees it. The counter is 0 until the first document is set, and grows
- * by one with each document. After a restore, it jumps past the id base (`ids.ts`), so that it
- * never repeats a number that the lost state had used.
+ * by one with each document. A restore returns to an older state, so the counter could repeat
+ * numbers that were used since the backup. To prevent that, each new revision is above `idBase`, a
+ * lower bound that a restore moves far ahead (`ids.ts`).
  *
  * The stored form is, in order: u64 revision, u64 log time, the principal (after its u8 length),
  * and the document (after its u32 length).

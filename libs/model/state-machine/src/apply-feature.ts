@@ -21,7 +21,10 @@ export interface ApplyFeature {
 export interface OpenFeature extends Partial<ApplyHooks> {
   /** `Keyspace.table` finds these tables by their class. */
   readonly tables: readonly object[];
-  /** Applies the commands whose `WriteType` delegates to `KeyspaceFeatures.apply`. */
+  /**
+   * The handlers of the feature's commands, by kind. A command reaches its handler if the command's
+   * `WriteType` calls `KeyspaceFeatures.apply`.
+   */
   readonly commands?: {
     readonly [Each in WriteCommand as Each['kind']]?: (command: Each) => Outcome;
   };
@@ -31,7 +34,10 @@ export interface OpenFeature extends Partial<ApplyHooks> {
   };
 }
 
-/** Hooks run in the order of the features. The first refusal decides. */
+/**
+ * Hooks run in the order in which the features are listed. If several features would refuse a
+ * command, the first refusal is its outcome.
+ */
 export interface ApplyHooks extends KeyspaceHooks {
   /** Runs after expiry and before the commands of an entry. It may take a bounded step of pending work. */
   readonly beginEntry: (hasCommands: boolean) => void;

@@ -62,8 +62,9 @@ export function invalidTtl(ttlMs: number | 'keep' | undefined): string | undefin
 }
 
 /**
- * A TTL ranges from a second to a day, so that the keys of a dead client do not stay longer. A wide
- * (etcd-style) lease may last longer, up to etcd's maximum.
+ * A lease's TTL ranges from a second to a day. The upper limit ensures that the keys of a dead
+ * client are gone within a day. `isWide` marks an etcd-style lease, which may last up to etcd's own
+ * maximum.
  */
 export function invalidLeaseTtl(ttlMs: number, isWide: boolean): string | undefined {
   const max = isWide ? WIDE_LEASE_TTL_MS_MAX : LEASE_TTL_MS_MAX;

@@ -1,7 +1,7 @@
 /**
- * A compaction mark is the revision up to which an etcd client has compacted a namespace. A mark
- * drops nothing: namespaces share their history, and retention frees the space. The mark only makes
- * etcd reads below it fail, as they would in etcd.
+ * A compaction mark is the revision up to which an etcd client has compacted a namespace. Setting a
+ * mark deletes no data, because all namespaces share one history, which only the store's retention
+ * trims. The mark only makes etcd reads below it fail, as they would in etcd.
  *
  *   namespace → u64 revision
  *
@@ -46,6 +46,8 @@ export class CompactionMarks {
     const { revision, watermark } = this.#state;
     if (at > revision) return this.#futureRevisionRejection(at);
     const isMarked = at <= (this.#markOf(namespace) ?? -1);
+    // Refuse a revision that an earlier mark or retention has already covered. A watermark of 0
+    // means that retention has dropped nothing.
     if (isMarked || (watermark > 0 && at <= watermark)) return this.#compactedRejection(namespace);
     this.#store.put(compactionMarkKey(namespace), u64Bytes(at));
     return undefined;

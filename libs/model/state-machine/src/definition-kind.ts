@@ -89,8 +89,9 @@ interface RestorePolicy {
 }
 
 /**
- * A full restore pauses the cluster's definitions before it removes any key, and adds the backup's
- * definitions in the paused state.
+ * How to pause a kind of definition that gateways act on, such as sinks. A full restore pauses the
+ * cluster's definitions of this kind before it removes any key, and adds the backup's definitions
+ * in the paused state.
  */
 export interface RestorePause {
   pausedBody(body: Uint8Array): Uint8Array;

@@ -5,8 +5,8 @@ import { type DefinitionId, DEFINITIONS_LEVEL } from './definition-table.ts';
 
 export const AUDIT_ANCHORS_KIND = 'audit-anchors';
 /**
- * If no feature declares a kind and its name has this prefix, its definitions are not copied to
- * mirrors in other regions.
+ * Applies to kinds that no feature declares: their definitions are copied to mirrors, unless the
+ * kind's name has this prefix.
  */
 const REGIONAL_PREFIX = 'region-';
 
@@ -35,7 +35,10 @@ export class DefinitionKinds {
   }
 }
 
-/** A kind for the bookkeeping of gateways: the store keeps and restores its bodies, and never reads them. */
+/**
+ * Creates a kind whose definitions the store keeps and restores, but never interprets. Gateways use
+ * such kinds for their own bookkeeping. `isCopied` says whether mirrors copy the definitions.
+ */
 export function opaqueKind(
   name: string,
   { isCopied }: { readonly isCopied: boolean },

@@ -1,7 +1,7 @@
 /**
- * A table of the chunks that were released ("ended") because their large value was replaced or
- * deleted. An upload id names the chunks of one value. The table is ordered by the revision that
- * released them:
+ * Tracks the chunks that wait to be removed. A large value is stored in chunks, under one upload
+ * id. When the value is replaced or deleted, its chunks are released ("ended") and listed in this
+ * table, in the order of the releasing revisions:
  *
  *   key:   revision, upload id
  *   value: u64 log time of the revision, u32 number of chunks that are not removed yet

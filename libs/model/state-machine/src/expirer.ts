@@ -46,8 +46,8 @@ export class Expirer {
       itemsLeft -= this.#expire(item, itemsLeft);
       if (itemsLeft === 0 || keyspace.work.isStepBudgetSpent) return true;
     }
-    // Spend the rest of the limit on chunks that no read can reach. If that uses it up, more may be
-    // left.
+    // Use the remaining item count to remove chunks of large values that no read can reach any
+    // more. If the count is used up, more such chunks may be left.
     return keyspace.uploads.removeEnded(itemsLeft) === itemsLeft;
   }
 
@@ -63,8 +63,9 @@ export class Expirer {
       // 'extended' means that the lease was kept alive, and has only been rescheduled.
       const lease = keyspace.leases.firstDue();
       if (lease === undefined) return itemsLeft;
-      // Removing a large lease may take the entry's whole work limit, and so may a command. So such
-      // a lease waits for an entry without commands.
+      // Removing a large lease may take all the work that one entry is allowed, and so may a
+      // command. Together they could exceed that limit, so a large lease waits for an entry without
+      // commands.
       if (hasCommands && lease !== 'extended' && (lease.work ?? 0) > STEP_WORK) return 0;
       itemsLeft -= lease === 'extended' ? 1 : 1 + endLease(keyspace, lease, 'expire');
       if (keyspace.work.isStepBudgetSpent) return 0;

@@ -12,13 +12,13 @@ import { Space, System } from './ordered-keys.ts';
 export const ExpiryKind = {
   /** The encoded namespace and key of a user key (its identity). */
   key: 1,
-  /** u64 session. */
+  /** The session's id, as a u64. */
   session: 2,
   /** The idempotency table's key. */
   idempotency: 3,
-  /** u64 lease. */
+  /** The lease's id, as a u64. */
   lease: 4,
-  /** u64 upload. */
+  /** The upload's id, as a u64. */
   upload: 5,
 } as const;
 export type ExpiryKind = (typeof ExpiryKind)[keyof typeof ExpiryKind];

@@ -4,25 +4,36 @@
  * builds of that level would apply them. The list says what each level added, and for some levels
  * names a Git commit that has it.
  *
- * 1: commit 66b2b92. 2: transactions, deletes of ranges, changes of a time to live, content
- * encodings. 3: leases and locks, compaction of history, expiry in slices. 4: idempotency keys with
- * their own TTL. 5: values that consist of chunks. 6: an empty store can move its revision ahead.
- * 7: access rules. Commit 540eda48. 8: a lease records its owner; keys of leases do not keep the
- * revision from moving ahead. 9: stored definitions, quotas, encrypted files and links. 10: a store
- * that was made from the files of a backup hides their revisions. 11: sinks, whose cursors hold
- * history. 12: schemas; a write identifies the schemas that it was validated with. 13: mirrors, and
- * the role of a store. 14: secondary indexes. 15: active-active namespaces. 16: stamped puts in
- * transactions; the query for usage. 17: what etcd's API needs: nested transactions, wide leases,
- * marks of compaction, ranges without values. Transactions can refer to uploads, and age-based
- * retention keeps one more revision. Commit 2176e1d4. 18: a restore or a recovery moves ids ahead,
- * and a restore moves the revision while there are keys. 19: the ids of sessions, leases and
- * uploads follow log time. 20: JSON merge patches; an addition gives a time to live to the key that
- * it creates. 21: a promoted standby enforces unique indexes that it is still building;
- * active-active notices an older disk. 22: indexes on array elements and case-insensitive indexes;
- * a new index counts the keys that it leaves out. 23: schemas that the gateways of earlier levels
- * cannot enforce. 24: a lease can be imported with its remaining time. Commit f2b7a88e. 25: the
- * work of an entry is bounded (`work/DESIGN.md`). 26: a restore keeps the versions and times of
- * keys.
+ *   1. The first release. Commit 66b2b92.
+ *   2. Transactions, deletes of ranges, changes of a time to live, content encodings.
+ *   3. Leases and locks, compaction of history, expiry in slices.
+ *   4. Idempotency keys with their own TTL.
+ *   5. Values that consist of chunks.
+ *   6. An empty store can move its revision ahead.
+ *   7. Access rules. Commit 540eda48.
+ *   8. A lease records its owner. Keys with a lease do not keep the revision from moving ahead.
+ *   9. Stored definitions, quotas, encrypted files and links.
+ *   10. A store that was made from the files of a backup hides the revisions in those files.
+ *   11. Sinks, whose cursors keep history from being compacted.
+ *   12. Schemas. A write identifies the schemas that it was validated with.
+ *   13. Mirrors, and the role of a store.
+ *   14. Secondary indexes.
+ *   15. Active-active namespaces.
+ *   16. Stamped puts in transactions, which record when they were applied. The query for usage.
+ *   17. What etcd's API needs: nested transactions, wide (etcd-style) leases, compaction marks,
+ *       ranges without values. Transactions can refer to uploads, and age-based retention keeps one
+ *       more revision. Commit 2176e1d4.
+ *   18. A restore or a recovery moves ids ahead. A restore moves the revision even if keys exist.
+ *   19. The ids of sessions, leases and uploads follow log time.
+ *   20. JSON merge patches. An `add` operation can give a time to live to the key that it creates.
+ *   21. A promoted standby enforces unique indexes that it is still building. An active-active
+ *       region notices that it was rolled back to an older disk.
+ *   22. Indexes on array elements, and case-insensitive indexes. A new index counts the keys that
+ *       it leaves out.
+ *   23. Schemas that the gateways of earlier levels cannot enforce.
+ *   24. A lease can be imported with its remaining time. Commit f2b7a88e.
+ *   25. The work of an entry is bounded (`work/DESIGN.md`).
+ *   26. A restore keeps the versions and times of keys.
  */
 export const FEATURE_LEVEL = 26;
 

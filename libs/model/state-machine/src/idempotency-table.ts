@@ -21,6 +21,10 @@ import type { SystemState } from './system-state.ts';
 const OWN_LIFE_LEVEL = 4;
 const OUTCOME_OFFSET = 16;
 
+/**
+ * The stored result of a request. `digest` is a hash of that request, and distinguishes a retry
+ * from a different request with the same idempotency key.
+ */
 export interface RememberedOutcome {
   readonly digest: number;
   /** The bytes written by `encodeOutcome`. A view, valid until the next write. */
@@ -50,7 +54,10 @@ export class IdempotencyTable {
     return undefined;
   }
 
-  /** `key` is the idempotency key in `tableKey`. */
+  /**
+   * `tableKey` encodes the principal, the namespace and the idempotency key. `key` is the
+   * idempotency key alone, whose suffix may specify a lifetime.
+   */
   remember(tableKey: Uint8Array, key: string, digest: number, outcome: Uint8Array): void {
     const { logTime, featureLevel } = this.#state;
     const { ms } = featureLevel < OWN_LIFE_LEVEL ? DEFAULT_LIFE : idempotencyLife(key);

@@ -8,7 +8,8 @@
  *
  * A store does not always know that ids were issued before: its directory may be an older copy, or
  * it may be a new store that is not restored yet. The base has not moved in those cases, but the
- * clock has. So the ids of sessions, leases and uploads also follow log time (ADR 31).
+ * clock has. So the ids of sessions, leases and uploads also grow with log time: each new id is
+ * above the base plus `elapsedIds` (ADR 31).
  */
 import type { LogTimeMs } from '@kvstore/std';
 

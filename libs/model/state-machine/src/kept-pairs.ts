@@ -13,8 +13,9 @@ import { SystemState } from './system-state.ts';
 export function* keptPairs(store: OrderedStore): Iterable<KeyValue> {
   const { watermark } = SystemState.load(store);
   /**
-   * The last version key at or below the watermark that the scan has seen. Further versions of the
-   * same key are older.
+   * The store key of the last version seen at or below the watermark. A key's versions come newest
+   * first, so the first such version was current at the watermark. That version is yielded unless
+   * it is a tombstone, and the older ones are skipped.
    */
   let lastOldKey: Uint8Array | undefined;
   for (const pair of store.scan({ from: META_KEY })) {

@@ -37,9 +37,9 @@ export interface KeyChange {
 /** One key of a command, as passed to the checks that run before the command writes anything. */
 export interface KeyWrite extends KeyChange {
   readonly lease: number | undefined;
-  /** The key has no `content` because it is only read. */
+  /** True if the key is only read. `content` is then undefined. */
   readonly isRead?: boolean;
-  /** The key has no `content` because its new version keeps the value. */
+  /** True if the key's new version keeps the old value. `content` is then undefined. */
   readonly keepsValue?: boolean;
 }
 

@@ -18,7 +18,8 @@ export interface KeyspaceHooks extends RetentionHooks {
   readonly isMetered: (namespace: string) => boolean;
   /**
    * Checks whether the namespace may grow by this much (`write-checks.ts`). `chargedBytes` is the
-   * part of the growth that `uploadCharged` has already reported.
+   * part of the growth that already counts as usage, because it arrived in an upload (see
+   * `uploadCharged`).
    */
   readonly refuseGrowth: (
     namespace: string,
@@ -36,13 +37,16 @@ export interface KeyspaceHooks extends RetentionHooks {
     key: Uint8Array,
     live: Uint8Array | undefined,
   ) => object | undefined;
-  /** Called when a key with derived data gets a new value or is removed. */
+  /**
+   * Called when a key with derived data gets a new value or is removed. `content` is undefined for
+   * a removal.
+   */
   readonly updateDerived: (
     loadedKey: LoadedKey,
     revision: Revision,
     content: NewValue | undefined,
   ) => void;
-  /** Predicts the work of `updateDerived` with this content. */
+  /** Predicts the work (the cost, in bytes) of `updateDerived` with this content. */
   readonly derivedWork: (loadedKey: LoadedKey, content: NewValue | undefined) => number | undefined;
   /**
    * Predicts the work of removing the derived data of this content, or of the current value if
@@ -54,7 +58,7 @@ export interface KeyspaceHooks extends RetentionHooks {
   ) => number | undefined;
   /**
    * The number of extra key-value pairs that the feature's `keyWritten` hook stores whenever a key
-   * of this namespace is written.
+   * of this namespace is written. Undefined means none.
    */
   readonly pairsPerWrite: (namespace: string) => number | undefined;
   /** Called when a command has written or deleted the key. Expiry does not call this. */

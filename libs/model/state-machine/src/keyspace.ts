@@ -14,7 +14,7 @@
  *   4. A live version with a lease is listed by that lease, and has no expiry of its own.
  *   5. All changes of one command share a revision. No key changes twice in a revision.
  *   6. The chunks of a live version are stored, and those of older versions down to the watermark.
- *   7. The derived data of a key changes in the same revision as the key.
+ *   7. A key's derived data, such as index rows, changes in the same revision as the key.
  */
 import { assert, type ClassOf, type LogTimeMs, type Revision, sharesPrefix } from '@kvstore/std';
 import { AccessRules } from './access-rules.ts';
@@ -87,7 +87,10 @@ const CHANGES_READ_MAX = 50_000;
  * block in memory, and a transaction may load thousands of keys.
  */
 const HELD_RECORD_BYTES_MAX = 1_024;
-/** A reserved key that is written to give a timestamp to revisions that change no user key. */
+/**
+ * The reserved key that `allocateRevision` writes. A revision that changes no user key would
+ * otherwise have no record, and so no timestamp.
+ */
 const STEP_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
 
 export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
@@ -152,6 +155,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return keyState;
     const { spent } = this.work;
     this.#remove(keyState, live, 'expire');
+    // `recordExpiryWork` may throw, to defer a command that has spent too much work on expired
+    // keys. That must not happen within `atOnce`, where the command may be partly written.
     if (this.#changesInRevision === undefined) this.work.recordExpiryWork(this.work.spent - spent);
     return this.loadFromRecord(namespace, key, undefined);
   }
@@ -217,7 +222,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return result;
   }
 
-  /** Allocates a revision for a feature's internal step, by writing a reserved key that readers never see. */
+  /**
+   * Allocates a revision for a change that touches no user key, such as a step of building an
+   * index. Writes `STEP_KEY`, which readers never see.
+   */
   allocateRevision(): Revision {
     const revision = this.#nextRevision();
     const record = encodeBareRecord(revision, this.#state.logTime, new Uint8Array(0));
@@ -272,6 +280,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const expiresAt = ttlMs === 'keep' ? live?.expiresAt : this.#expiryAfter(now, ttlMs);
     const lease = content.ttlMs === 'keep' ? live?.lease : content.lease;
     const firstVersion = restored?.version ?? 1;
+    // A new key starts at version 1, or at its original version if it is restored. A restore over
+    // an existing key continues above both the current and the original version.
     const version = live === undefined ? firstVersion : Math.max(live.version, firstVersion) + 1;
     const createRevision = live === undefined ? revision : live.createRevision;
     const createdAt = (restored ?? live)?.createdAt ?? now;
@@ -512,6 +522,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return identity;
   }
 
+  /**
+   * Returns the revision for the next change. Within `atOnce`, only the first change takes a new
+   * revision, and the later changes share it.
+   */
   #nextRevision(): Revision {
     return this.#changesInRevision === undefined || this.#changesInRevision === 0
       ? this.#state.nextRevision()

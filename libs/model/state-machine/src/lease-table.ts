@@ -1,6 +1,10 @@
 /**
  * Leases: groups of keys that expire together when their client no longer extends the lease.
  *
+ * The store assigns every lease a numeric `id`. A "wide" lease is an etcd-style lease, which also
+ * has a 64-bit "wide id". The wide id equals `id`, unless the client chose another value, which is
+ * then called an "alias".
+ *
  * Invariants
  *   1. A lease lists exactly the live keys whose newest version names it: at most 1,000, or 100,000
  *      if it is wide (etcd-style).
@@ -47,7 +51,7 @@ import { type LeaseId, readWideId, nonZeroId, writeWideId } from './wide-ids.ts'
 
 const KeysMax = { plain: 1_000, wide: 100_000 } as const;
 /**
- * An election extends every lease: it lasts at least its time to live, counted from the new
+ * An election extends every lease: the lease lasts at least its time to live, counted from the new
  * leader's opening entry. This constant caps that extension, except for wide leases.
  */
 const OPENING_EXTENSION_MS_MAX = 5_000;
@@ -76,7 +80,10 @@ export interface Lease {
    * client chose an id.
    */
   readonly wideId?: bigint;
-  /** When `lease-import` set the lease's times. Only a later opening entry extends the lease. */
+  /**
+   * The log time at which the command `lease-import` set the lease's time to live and expiry. An
+   * election before that time does not extend the lease.
+   */
   readonly importedAt?: LogTimeMs;
   /**
    * The work of deleting the lease's keys. A key written below the feature level `WORK_LIMIT_LEVEL`
@@ -156,6 +163,7 @@ export class LeaseTable {
    */
   grant(namespace: string, ttlMs: number, principal: string | undefined, wide?: bigint): Lease {
     let id = Math.max(this.#last + 1, this.#state.nextId());
+    // Skip the ids that clients have chosen as aliases in this namespace (invariant 5).
     while (this.#mayHaveAliases && this.#idOfAlias(namespace, BigInt(id)) !== undefined) id += 1;
     this.#last = id;
     const expiresAt = after(this.#state.logTime, ttlMs);
@@ -186,8 +194,8 @@ export class LeaseTable {
   }
 
   /**
-   * The lease with this id, if it belongs to the namespace. A number is an assigned id, and a
-   * bigint is a wide id. For a lease with an alias, the alias is its only wide id.
+   * Returns the lease with this id, if it belongs to the namespace. A number is an assigned id, and
+   * a bigint is a wide id. A lease with an alias is not found by its assigned id as a bigint.
    */
   findIn(namespace: string, id: LeaseId): Lease | undefined {
     if (typeof id === 'number') {
@@ -201,8 +209,8 @@ export class LeaseTable {
   }
 
   /**
-   * The client-chosen id of a live lease. The records of its keys store this id, because history
-   * outlives the lease.
+   * Returns the alias of a live lease, or undefined if it has none. The records of the lease's keys
+   * store the alias, because history keeps those records after the lease is gone.
    */
   aliasOf(id: number | undefined): bigint | undefined {
     const lease = id !== undefined && this.#mayHaveAliases ? this.find(id) : undefined;
@@ -275,12 +283,19 @@ export class LeaseTable {
     this.#setWork(id, memberKeyOf(id, key), work);
   }
 
-  /** A write that adds no work is always allowed, even if the lease exceeds a limit that was lowered. */
+  /**
+   * Whether the lease's work may grow by `growth` without exceeding `workMax`. A write that adds no
+   * work is always allowed, even if the lease exceeds a limit that was lowered.
+   */
   hasRoomFor(id: number, growth: number, workMax: number): boolean {
     return growth <= 0 || (this.find(id)?.work ?? 0) + growth <= workMax;
   }
 
-  /** Uses a scan, because lease member keys have no bloom filter. */
+  /**
+   * Returns the work recorded for one key of a lease. `member` is the store key under which the
+   * lease lists that key. Such store keys have no Bloom filter, so they are read by a scan instead
+   * of a point lookup.
+   */
   #workOf(member: Uint8Array): number {
     const [pair] = this.#store.scan({ from: member, to: prefixEnd(member, member.length) });
     assert(pair !== undefined, 'a lease does not list one of its keys');

@@ -194,8 +194,8 @@ export const VERSIONS_START: Uint8Array = Uint8Array.of(Space.versions);
 export const VERSIONS_END: Uint8Array = Uint8Array.of(Space.versions + 1);
 
 /**
- * Extracts the user key from a version key, as a copy (see `identityOf`). `keyAt` is the length of
- * the namespace's prefix.
+ * Extracts the user key from a version key, as a copy (`identityOf` explains why). `keyAt` is the
+ * length of the namespace's prefix.
  */
 export function userKeyOf(versionKey: Uint8Array, keyAt: number): Uint8Array {
   const end = versionKey.length - REVISION_BYTES;
@@ -322,8 +322,11 @@ export function definitionKey(parts: readonly string[]): Uint8Array {
 /** Bounds of the definitions whose ids begin with `parts`. */
 export function definitionBounds(parts: readonly string[]): { from: Uint8Array; to: Uint8Array } {
   const to = definitionKey(parts);
+  // Raising the prefix's last byte by one gives the first key after all keys with that prefix.
   to[to.length - 1] = parts.length === 0 ? System.definition + 1 : TERMINATOR + 1;
-  // An empty kind sorts after the totals, and before all definitions.
+  // With no parts, the prefix would equal `DEFINITION_TOTALS_KEY`, which is not a definition. So
+  // start at the key of the empty kind `''`, which sorts after the totals and before all
+  // definitions.
   return { from: definitionKey(parts.length === 0 ? [''] : parts), to };
 }
 

@@ -28,7 +28,10 @@ export interface KeyBounds {
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
 }
 
-/** A pair within larger buffers. The fields and the key are valid until the cursor moves. */
+/**
+ * A key-value pair that is read in place, from larger buffers. This object's fields and the bytes
+ * of the key are valid until the cursor moves.
+ */
 export interface PairView {
   /** A buffer that starts with the key. */
   readonly key: Uint8Array;
@@ -37,7 +40,10 @@ export interface PairView {
   readonly bytes: Uint8Array;
   readonly valueAt: number;
   readonly valueLength: number;
-  /** Whether the value is in a separate value file. Only its first byte is at `valueAt`, until `load`. */
+  /**
+   * Whether the value is in a separate value file. If so, `bytes` holds only the value's first byte
+   * until `load` is called.
+   */
   readonly isSeparated: boolean;
   load(): void;
 }
@@ -49,7 +55,10 @@ export interface PairCursor {
    * that many leading bytes with the previous key. Pass 0 in the first call, and when descending.
    */
   next(skipPrefixLength: number): PairView | undefined;
-  /** Must be called unless `next` came to the end: the store keeps the files that a cursor reads. */
+  /**
+   * Releases the files that the store keeps for this cursor. Must be called unless `next` has
+   * returned undefined.
+   */
   close(): void;
 }
 

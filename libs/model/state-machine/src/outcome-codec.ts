@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes command outcomes. The session table stores exactly what replicas send and
- * gateways decode.
+ * Encodes and decodes command outcomes. The same bytes are stored in the session table, sent by
+ * replicas, and decoded by gateways.
  *
  * Notation: `·` means "followed by". `u16+x` is a u16 length followed by the bytes of x. `u16 items
  * × y` is a u16 count followed by that many y. A field without a type is a u64, except `integer`
@@ -169,6 +169,11 @@ function writeKeyAttributes(writer: ByteWriter, written: Written): void {
     .u64(written.expiresAt ?? 0);
 }
 
+/**
+ * Encodes the outcome of a nested transaction. `before` is the state that its comparisons saw.
+ * `branches` says, for each transaction that ran, whether its comparisons held. `deleted` has the
+ * number of deleted keys for each delete that ran.
+ */
 function writeNested(writer: ByteWriter, outcome: NestedOutcome): void {
   const { before, branches, deleted } = outcome;
   writer.u64(before.revision).u64(before.logTime).u64(outcome.revision).u16(branches.length);
@@ -184,6 +189,10 @@ function writeLeased(writer: ByteWriter, { lease, ttlMs, expiresAt, wide }: Leas
   if (wide !== undefined) writeWideId(writer, wide.id).u64(wide.revision);
 }
 
+/**
+ * `outcome.failed` lists the comparisons that did not hold. `place` is the position of a comparison
+ * in the request, from 0.
+ */
 function writeTransaction(writer: ByteWriter, outcome: TransactionOutcome): void {
   writer.u64(outcome.revision).u8(outcome.succeeded ? 1 : 0);
   writer.u16(outcome.failed.length);

@@ -1,5 +1,9 @@
 /**
  * Outcomes of commands. They are deterministic: every replica computes and stores the same ones.
+ *
+ * If a command has an idempotency key, its outcome is normally stored under that key, and a retry
+ * gets the stored outcome. Some rejections, noted below, are not stored, so a retry runs the
+ * command again.
  */
 import type { LogTimeMs, Revision } from '@kvstore/std';
 import type { Retained } from './retention.ts';
@@ -35,7 +39,7 @@ export const RejectCode = {
   definitionsFull: 13,
   /** The namespace would grow beyond its quota. Not stored under an idempotency key. */
   quotaExceeded: 14,
-  /** Another key has the same term in a unique index. */
+  /** Another key has the same term (the values of the indexed fields) in a unique index. */
   uniqueViolation: 18,
   /** An index covers the key, and cannot read the value. */
   notIndexable: 19,
@@ -174,7 +178,10 @@ export type OperationResult =
   | ({ readonly kind: 'put' } & Written)
   | ({ readonly kind: 'added'; readonly value: number } & Written)
   | { readonly kind: 'deleted'; readonly existed: boolean }
-  /** The value read is the one at `modRevision`, which is 0 if the key does not exist. */
+  /**
+   * The result of a get. `modRevision` identifies the version that was read, and is 0 if the key
+   * does not exist.
+   */
   | {
       readonly kind: 'got';
       readonly modRevision: Revision;

@@ -1,20 +1,24 @@
 /**
  * Decides how much history can be read. The watermark is the oldest readable revision. Below it, no
- * replica reads anything, even if its files still hold older versions.
+ * replica reads anything, even if its files still hold older versions. The store's rule
+ * (`RetentionRule`) limits history by age and by number of revisions.
  *
  * A change is a stored record that points from a revision to a key version written in it. That
- * version has its write time, so no separate index of time is needed.
+ * version stores its write time. So the time of a revision is found through one of its changes
+ * (`timeOf`), without a separate index.
  *
  * Invariants
  *   1. The watermark never decreases. Every state that was current within the last two minutes of
  *      log time stays readable, except when the store starts over (`beginAt`).
- *   2. Only log entries raise it: a command, or the first entry in each ten seconds of log time.
+ *   2. Only log entries raise the watermark: a command, or the first entry in each ten seconds of
+ *      log time.
  *   3. Every revision above the watermark has a change.
  *   4. An upgrade drops nothing. A store with history from before there were rules keeps all of it
- *      until a command sets one.
+ *      until a command sets a rule.
  *   5. The watermark does not pass a revision that a feature holds, except by `beginAt`.
- *   6. From feature level 17 on, the age limit keeps one extra revision. So the change that made
- *      the oldest state can be watched even in an idle store, which etcd clients rely on.
+ *   6. From feature level 17 on, the age limit keeps one extra revision. Only changes above the
+ *      watermark can be watched. Without the extra revision, the watermark of an idle store would
+ *      reach its last change, which etcd clients expect to be able to watch.
  *
  *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
  */
@@ -39,8 +43,8 @@ const CHECK_PERIOD_MS = 10_000;
 /** Must never change: from feature level 3 on, this is the rule of every store that has none. */
 export const DEFAULT_RETENTION: RetentionRule = { ageMs: 86_400_000, revisions: 1_000_000 };
 /**
- * The rule below feature level 3. A store keeps this rule at level 3 if its history is older than
- * `NEW_STORE_MS_MAX` by then.
+ * The rule below feature level 3. A store whose history is older than `NEW_STORE_MS_MAX` when it
+ * reaches level 3 keeps this rule (invariant 4).
  */
 const KEEP_ALL: RetentionRule = { ageMs: 0, revisions: 0 };
 /**
@@ -150,7 +154,11 @@ export class Retention {
     this.#applyRule();
   }
 
-  /** Drops the history before `wanted`, which must exist, as far as held revisions and the last two minutes allow. */
+  /**
+   * Raises the watermark towards `wanted`, which must be an existing revision. Stops short of
+   * `wanted` where needed to keep the revisions that features hold, and the last two minutes of
+   * history.
+   */
   compact(wanted: Revision): void {
     const { watermark, logTime } = this.#state;
     if (wanted <= watermark) return;

@@ -14,6 +14,9 @@
  *      deferred until its gateway has that outcome. So no write overtakes a deferred one, and no
  *      heavy entries queue up in the log.
  *
+ * A deferred write is not applied, and the gateway sends it again. The work budget limits how much
+ * work applying one log entry may take.
+ *
  * A session's header (its stored record, without the outcomes) changes with nearly every batch. So
  * headers are changed in memory and written once per entry. Between entries, memory is only a
  * bounded cache of the store.
@@ -120,7 +123,11 @@ export class SessionTable {
     return ids;
   }
 
-  /** The outcome of a batch that must not be applied. Undefined if it must be applied. */
+  /**
+   * Returns the encoded answer for a batch that must not be applied: the stored outcome if the
+   * batch is a duplicate, or else `STALE` or `WINDOW_EXCEEDED`. Returns undefined if the batch must
+   * be applied.
+   */
   refusal(session: Session, batch: BatchNumbers): Uint8Array | undefined {
     const { batchNo } = batch;
     if (batchNo < session.doneBelow) return STALE;

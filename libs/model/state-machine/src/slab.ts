@@ -11,7 +11,7 @@ export class Slab {
   #bytes = new Uint8Array(0);
   #used = 0;
 
-  /** `length` zero bytes, owned by the caller. */
+  /** Returns a zero-filled buffer of `length` bytes, which the caller owns. */
   allocate(length: number): Uint8Array {
     if (length > PIECE_BYTES_MAX) return new Uint8Array(length);
     if (this.#used + length > this.#bytes.length) {

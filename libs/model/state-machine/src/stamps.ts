@@ -24,7 +24,10 @@ export function stampTags({ logTime, revision }: Stamp): readonly Tag[] {
   return [{ name: NAME, value: `${logTime}.${revision}` }];
 }
 
-/** For a record without the tag, derives the stamp from its update time and mod revision. */
+/**
+ * Returns the stamp in the record's tag. For a record without the tag, the stamp consists of its
+ * update time and of `modRevision - 1`, the revision before the write.
+ */
 export function stampOf(record: Pick<ValueRecord, 'tags' | 'updatedAt' | 'modRevision'>): Stamp {
   const text = record.tags.find(({ name }) => name === NAME)?.value ?? '';
   const [, logTime = record.updatedAt, revision = record.modRevision - 1] = TEXT.exec(text) ?? [];

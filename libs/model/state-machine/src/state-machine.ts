@@ -92,8 +92,9 @@ export interface StateMachineOptions {
   /** Number of session headers kept in memory. Default 1,024. */
   readonly sessionCacheEntriesMax?: number;
   /**
-   * For a restore to a revision within an entry: no command is applied once this revision is
-   * reached. The outcomes of that entry are incomplete, so `startOver` has to follow.
+   * Set for a restore to a revision that may lie in the middle of an entry: no command is applied
+   * once this revision is reached. The entry's remaining commands get no outcomes, so the store
+   * must be converted by `startOver` (`start-over.ts`) before it is used.
    */
   readonly lastRevision?: number | undefined;
 }
@@ -226,7 +227,10 @@ export class StateMachine {
     return this.#keyspace.work.spent;
   }
 
-  /** The time of the next expiry, to which log time should advance. Undefined if nothing expires. */
+  /**
+   * The log time at which the next expiry or other background work is due, and to which log time
+   * should therefore advance. Undefined if nothing is scheduled.
+   */
   get nextDue(): LogTimeMs | undefined {
     if (this.#keyspace.features.hasWork()) return this.#state.logTime;
     const { earliest: other = Infinity } = this.#expiry;
@@ -306,6 +310,8 @@ export class StateMachine {
     this.#isBehind = this.#expirer.expireDue(hasCommands);
     this.#keyspace.retention.onTimeAdvanced(before);
     features.beginEntry(hasCommands);
+    // The commands get a fresh work budget (a "step"), so that the expiries above cannot starve
+    // them.
     work.beginStep();
     const encoded: Uint8Array[] = [];
     let position = 0;
@@ -338,10 +344,13 @@ export class StateMachine {
   }
 
   /**
-   * Recovers a store whose later entries may be lost, and counts as the next entry. The revision
-   * jumps to `first`, and earlier revisions become unreadable. The ids of sessions, leases and
-   * uploads continue above `idBase`. To allow that, the feature level is raised to the highest that
-   * this build knows. Values are unchanged.
+   * Used to recover a store whose log may have lost its last entries. Skips the revisions and ids
+   * that those entries may have issued, and leaves values unchanged. The call takes one log index,
+   * like an applied entry.
+   *
+   * The revision jumps to `first`, and earlier revisions become unreadable. The ids of sessions,
+   * leases and uploads continue above `idBase`. Older feature levels have no id base, so the level
+   * is raised to the highest that this build knows.
    */
   skipLostEntries(first: Revision, idBase: number): void {
     const state = this.#state;
@@ -364,6 +373,8 @@ export class StateMachine {
     this.#isPaused = this.#sessions.isPaused(session, batch);
     this.#hasDeferred = false;
     const outcomes = this.#applyCommands(batch, position);
+    // Pausing the session defers its later batches until the gateway has this batch's outcome. So
+    // later writes cannot overtake deferred ones.
     const pauses = this.#hasDeferred || this.#keyspace.work.isStepBudgetSpent;
     this.#sessions.recordApplied(session, batch, outcomes, pauses);
     return outcomes;
@@ -386,7 +397,10 @@ export class StateMachine {
     return writer.finishCopy();
   }
 
-  /** Appends one outcome. */
+  /**
+   * Applies one command, and appends its outcome to `#outcomes`. `position` is the command's index
+   * among all commands of the entry.
+   */
   #applyCommand(command: Command, position: number): void {
     const writer = this.#outcomes;
     switch (command.kind) {
@@ -424,6 +438,10 @@ export class StateMachine {
     encodeOutcome(this.#outcomes, deferred(this.#state.revision));
   }
 
+  /**
+   * Validates and applies a write. A retry with the same idempotency key gets the remembered
+   * outcome instead.
+   */
   #applyOnce(command: WriteCommand): void {
     const writer = this.#outcomes;
     const type = writeTypeOf(command.kind);
@@ -494,8 +512,9 @@ export class StateMachine {
   }
 
   /**
-   * After a raise, gateways may get results that older builds cannot read. So the command lists the
-   * `sessions` whose gateways know the level, and is rejected if any other session is live.
+   * Raises the feature level. Afterwards, gateways may get results that older builds cannot read.
+   * So the command lists the `sessions` whose gateways know the level, and is rejected if any other
+   * session is live. 'any' skips this check.
    */
   #raiseLevel({ level, sessions }: RaiseLevelCommand): Outcome {
     if (level > FEATURE_LEVEL) return this.#invalid('an unknown feature level');

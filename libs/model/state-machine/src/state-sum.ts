@@ -5,7 +5,7 @@
  *
  * The spaces of the store are summed in turn:
  *
- *   system    All pairs. They have no revision, so sums are equal only after the same entry.
+ *   system    All pairs. They have no revision, so replicas must be at the same log index.
  *   versions  What reads at the revisions from `oldest` to `revision` can find.
  *   changes   The changes after `oldest`, up to `revision`.
  *
@@ -48,7 +48,10 @@ export interface SumLimits {
 
 /** The number of pairs examined between clock checks. */
 const PAIRS_PER_CLOCK_CHECK = 32;
-/** After stepping over this many excluded pairs, the scan is restarted at the next wanted key. */
+/**
+ * The scan steps over at most this many pairs that are not summed. It is then restarted at the next
+ * wanted key, which jumps over the rest.
+ */
 const STEPS_MAX = 16;
 /** A key's versions are sorted newest first, so this revision sorts after all of them. */
 const BELOW_ALL = 0 as Revision;
@@ -121,9 +124,11 @@ export class StateSum {
       const first = changeKey((oldest + 1) as Revision, 0);
       return compareBytes(from, first) < 0 ? first : from;
     }
-    // The previous slice may have ended among the versions of one key. Of the versions up to
-    // `oldest`, only the newest is summed. If the revision in `from` is below `oldest`, the
-    // previous slice has passed that version, so skip the rest of the key.
+    // The previous slice may have ended among the versions of one key, which are sorted newest
+    // first. The last version to sum is the one that a read at `oldest` finds. For example, with
+    // `oldest` 10 and versions at 12, 8 and 5, only 12 and 8 are summed. If the revision in `from`
+    // is below `oldest`, the previous slice has already handled that last version, so skip the rest
+    // of the key.
     const isWithinVersions = this.#space === Space.versions && from.length > VERSIONS_START.length;
     return isWithinVersions && revisionOf(from) < oldest ? withRevision(from, BELOW_ALL) : from;
   }
@@ -135,8 +140,9 @@ export class StateSum {
     if (this.#space === Space.changes) {
       return { from, to: changeKey((revision + 1) as Revision, 0) };
     }
-    // Lets the scan skip a key's remaining versions after one at or below `oldest`. The result is
-    // the length of the prefix to skip, or 0 to skip nothing.
+    // Lets the scan skip a key's remaining versions after one at or below `oldest`. Returns the
+    // length of the prefix that all versions of the key share, and the scan skips the pairs with
+    // that prefix. 0 skips nothing.
     const unwantedAfter = (key: Uint8Array): number =>
       revisionOf(key) <= oldest ? versionPrefixLength(key) : 0;
     return { from, to: VERSIONS_END, unwantedAfter };

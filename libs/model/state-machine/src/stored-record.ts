@@ -3,8 +3,10 @@
  * decode them, so this is also a wire format.
  *
  * Notation: `@n` is a byte offset, and `·` means "followed by". `u8+x` is a u8 length followed by
- * the bytes of x. `[flag n: x]` is present only if that flag is set. The kind `more` is a value
- * with attributes that builds of feature level 1 do not know.
+ * the bytes of x. `[flag n: x]` is present only if that flag is set.
+ *
+ * A live version has the kind `value`, or the kind `more` if it has optional attributes such as a
+ * lease. Builds of feature level 1 do not know those attributes.
  *
  *   all kinds:  @0 u8 kind · @1 u64 mod revision
  *   tombstone:  @9 u64 log time
@@ -51,6 +53,10 @@ const ALL_MORE_FLAGS = 63;
 const NOTHING = new Uint8Array(0);
 const NO_VIEW = new DataView(NOTHING.buffer);
 const NO_TAGS: readonly Tag[] = [];
+/**
+ * The end of the fixed fields. A record of kind `value` has its value here, and a record of kind
+ * `more` has its flags.
+ */
 const VALUE_OFFSET = 53;
 const TOMBSTONE_BYTES = 17;
 
@@ -260,7 +266,10 @@ function hasExtendedFields({
   return (contentEncoding ?? lease ?? checksum ?? chunks ?? restoredAt) !== undefined;
 }
 
-/** The fields from the flags up to the length of the stored value. */
+/**
+ * Encodes the fields that only the kind `more` has: the flags, the optional attributes, and the
+ * length of the stored value.
+ */
 function encodeMore(record: RecordFields): Uint8Array {
   const { contentEncoding, lease, leaseAlias, checksum, chunks, restoredAt, value } = record;
   const flags =
@@ -392,7 +401,10 @@ export class RecordView {
   restoredAt: LogTimeMs | undefined;
   #bytes: Uint8Array = NOTHING;
   #view: DataView = NO_VIEW;
-  /** The offset of the length prefix of `contentType`, or -1. */
+  /**
+   * The offset in `#bytes` of the length byte of the content type that was decoded last. It is -1
+   * if no content type has been decoded from this buffer yet.
+   */
   #typeAt = -1;
   #valueAt = 0;
   #valueEnd = 0;

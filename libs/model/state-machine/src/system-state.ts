@@ -110,13 +110,14 @@ export class SystemState {
   }
 
   /**
-   * Issues the id of a session, lease or upload.
+   * Issues the id of a session, lease or upload, in one of two ways.
    *
-   * From `TIMED_IDS_LEVEL` on, ids are normally derived from log time, and each call returns a
-   * higher one. Below that level, or while the clock has never been set (`elapsedIds` is 0), the id
-   * is derived from the entry's index and the command's `position` in the entry. Two calls without
-   * a position can then return the same id, so such a caller must itself make sure that its ids
-   * increase.
+   * From `TIMED_IDS_LEVEL` on, the id is derived from log time, and each call returns a higher id.
+   *
+   * Below that level, or while the clock has never been set (`elapsedIds` is 0), the id is derived
+   * from the entry's index and the command's `position` in the entry. Two calls in one entry that
+   * both omit `position` then get the same id. A caller that omits it must therefore make sure
+   * itself that its ids increase.
    */
   nextId(position = 0): number {
     const elapsed = this.featureLevel < TIMED_IDS_LEVEL ? 0 : elapsedIds(this.logTime);

@@ -45,7 +45,7 @@ import type { SystemState } from './system-state.ts';
  */
 export const CHUNK_BYTES_MAX = 256 * 1024;
 export const UPLOAD_CHUNKS_MAX = 64;
-/** Limits for all uploads that are not complete: 128 of the largest values. */
+/** Limits for all unfinished uploads together. The byte limit has room for 128 values of the maximum size. */
 const STAGED_BYTES_MAX = 128 * UPLOAD_CHUNKS_MAX * CHUNK_BYTES_MAX;
 const UPLOADS_MAX = 4_096;
 /** An unfinished upload expires this long after its last chunk. */
@@ -58,8 +58,8 @@ export interface Upload {
   readonly bytes: number;
   readonly dueAt: LogTimeMs;
   /**
-   * The size of the key's value when the upload began. Absent if that is 0, or the namespace's
-   * usage was not being counted for a quota.
+   * The size of the value that this upload will replace, as of the upload's start. Absent if that
+   * size is 0, or if the namespace's usage was not being counted for a quota.
    */
   readonly replaces?: number;
 }
@@ -134,6 +134,8 @@ export class UploadTable {
 
   /** Starts an upload. `replaces` is the size of the key's current value. */
   begin(namespace: string, replaces: number): Upload {
+    // `nextId` may return the same id twice within one entry, so `#lastId` keeps the ids increasing
+    // (invariant 3).
     const id = Math.max(this.#lastId + 1, this.#state.nextId());
     this.#lastId = id;
     const credit = replaces > 0 && this.#hooks().isMetered(namespace) && { replaces };
@@ -184,7 +186,10 @@ export class UploadTable {
     this.discard(upload);
   }
 
-  /** Records the revision in which the newest version with these chunks was replaced or removed. */
+  /**
+   * Schedules the chunks of a value for later removal. `revision` is the revision that replaced or
+   * removed the last version with these chunks.
+   */
   markReplaced(chunks: Chunks, revision: Revision): void {
     this.ended.add(revision, chunks.upload, chunks.count);
   }

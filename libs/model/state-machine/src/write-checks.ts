@@ -32,6 +32,10 @@ export interface WritePlan {
   changes?(): KeyChanges;
   /** Whether a refusal says which operation of the transaction caused it. */
   readonly namesOperations?: boolean;
+  /**
+   * For a large value that was uploaded in chunks: refuses the command if the upload is missing or
+   * incomplete.
+   */
   checkUpload?(): Rejected | undefined;
   /** How much the command adds to the namespace's quota usage. Default: the net growth of the changes. */
   readonly growth?: Growth;

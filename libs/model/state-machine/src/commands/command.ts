@@ -69,7 +69,10 @@ export type WriteCommand =
 export type Command =
   WriteCommand | RegisterSessionCommand | KeepAliveCommand | RaiseLevelCommand | MalformedCommand;
 
-/** A command without the digest, which is computed when the command is decoded. */
+/**
+ * A command without its digest: the hash that tells a retry from a different request with the same
+ * idempotency key. The digest is computed when the command is decoded.
+ */
 type Undigested<C> = C extends Write ? Omit<C, 'digest'> : C;
 
 /** A write as a gateway sends it. */

@@ -1,7 +1,8 @@
 /**
  * Drops history before a revision, as far as the rules allow (`retention.ts`). All namespaces that
  * share the log share their history; the command's namespace is used only for routing. Retrying the
- * command changes nothing, so it needs no idempotency key.
+ * command changes nothing, so it needs no idempotency key. The command's own part of the encoding
+ * is a single field:
  *
  *   u64 revision
  */

@@ -13,7 +13,7 @@ export interface Content {
   readonly ttlMs: number | 'keep' | undefined;
   /** Coding of the stored value, as in HTTP's Content-Encoding. */
   readonly contentEncoding?: string | undefined;
-  /** The key expires with this lease. Then it has no time to live. */
+  /** The id of a lease with which the key expires. A key with a lease has no time to live of its own. */
   readonly lease?: number | undefined;
   /** Set only by a restore, in place of a time to live and a lease. */
   readonly restored?: RestoredMetadata | undefined;
@@ -21,7 +21,7 @@ export interface Content {
 
 /** The version and the times that a key has in a backup. */
 export interface RestoredMetadata {
-  /** If the key already exists, it gets the higher of its current version and this one, plus one. */
+  /** A new key gets this version. A key that already exists gets `max(current version, this version) + 1`. */
   readonly version: number;
   readonly createdAt: LogTimeMs;
   readonly updatedAt: LogTimeMs;

@@ -25,8 +25,8 @@ import type { WriteType } from './write-type.ts';
 const NUMBER = 6;
 export const RANGE_KEYS_MAX = 1_000;
 /**
- * Limit for the keys that are examined, including removed ones: a range that was emptied before
- * must not delay other entries either.
+ * The most keys that one command examines. Keys that were deleted earlier count too, because they
+ * are still stored as history, and skipping them takes time.
  */
 const SCANNED_KEYS_MAX = 10_000;
 const RANGE_BYTES_MAX = 1_025;
@@ -96,10 +96,12 @@ interface Step {
 }
 
 /**
- * Chooses the keys to delete, and the key at which the next command continues. Clients rely on up
- * to 1,000 keys being deleted in one revision, so the first command (without `notAfter`) may use
- * the whole work limit. If the range needs several commands anyway, only `smallStep` is deleted:
- * the keys that fit the smaller budget `STEP_WORK`.
+ * Chooses the keys to delete (`doomed`), and the key at which the next command continues.
+ *
+ * Clients rely on a range of up to 1,000 keys being deleted in one revision. So the first command,
+ * which has no `notAfter`, may use the whole work limit to finish the range. If the range turns out
+ * to need several commands anyway, there is no reason to delay other entries that long. The command
+ * then deletes only `smallStep`: the keys that fit the smaller budget `STEP_WORK`.
  */
 function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteRangeCommand): Step {
   const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK;

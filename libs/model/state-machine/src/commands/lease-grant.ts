@@ -23,7 +23,10 @@ const NO_KEY = new Uint8Array(0);
 export interface LeaseGrantCommand extends Write {
   readonly kind: 'lease-grant';
   readonly ttlMs: number;
-  /** Set for a wide lease, which has etcd's limits. `id` is the id that the client chose, or 0n. */
+  /**
+   * Set for a wide lease: one with a 64-bit id and a longer maximum time to live, as in etcd. `id`
+   * is the id that the client chose, or 0n to let the store assign one.
+   */
   readonly wide?: { readonly id: bigint };
 }
 

@@ -2,7 +2,7 @@
  * Advances a namespace's compaction mark, the revision below which its history is reported as
  * compacted (`compaction-marks.ts`).
  *
- *   u64 revision
+ * The encoded body is `revision`, as a u64.
  */
 import { revision, type Revision } from '@kvstore/std';
 import { COMPACTION_MARKS_LEVEL } from '../feature-level.ts';
@@ -33,7 +33,7 @@ export const markCompacted: WriteType<MarkCompactedCommand> = {
     revision: revision(reader.u64()),
   }),
   invalidReason: () => undefined,
-  // Moving the mark returns a rejection if the mark cannot move, and undefined otherwise.
+  // `advanceMark` returns undefined on success, and a rejection if the mark cannot move.
   apply: ({ marks, revision: current }, { namespace, revision: at }) =>
     marks.advanceMark(namespace, at) ?? { kind: 'marked', revision: current },
 };

@@ -2,7 +2,8 @@
  * JSON Merge Patch (RFC 7396) on text, in one pass over the patch and one over the value. Nothing is
  * converted: numbers keep their digits, and members keep their order. New members come last.
  *
- * The bytes of a result are part of a feature level, and must never change.
+ * Each replica computes the result itself, so all releases must produce exactly the same bytes. The
+ * output is therefore fixed by the feature level, and must never change.
  */
 import { decodeUtf8, encodeUtf8, skipJsonValue, visitJsonMembers } from '@kvstore/std';
 import { JsonScanner } from '../json-scanner.ts';
@@ -81,7 +82,10 @@ class Merge {
     this.#target = target;
   }
 
-  /** Appends the patched form of the value at `start`, and returns the offset after that value. */
+  /**
+   * Appends the patched form of the value at `start`, and returns the offset after that value. If
+   * `patch` is undefined, the value is copied unchanged.
+   */
   appendValue(start: number, patch: Patch | undefined): number {
     if (typeof patch === 'object' && this.#target[start] === '{')
       return this.#appendObject(start, patch);
@@ -98,7 +102,10 @@ class Merge {
     this.result += '{';
     const end = visitJsonMembers(target, start, (name, valueAt, memberAt) => {
       const change = unapplied.get(name);
+      // Mark this member's patch as applied. If it was applied before, the stored object has the
+      // name twice.
       if (patch.has(name) && !unapplied.delete(name)) this.hasRepeatedMember = true;
+      // A null in the patch removes the member.
       if (change === 'null') {
         lastEnd = skipJsonValue(target, valueAt);
       } else {

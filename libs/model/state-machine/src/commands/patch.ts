@@ -30,9 +30,9 @@ export interface PatchCommand extends SingleKeyWrite, Pick<Content, 'ttlMs'> {
   readonly kind: 'patch';
   readonly patch: Uint8Array;
   /**
-   * Set if a schema applies: the mod revision of the value for which the gateway validated the
-   * patched result, or 0 if the key was missing. The patch is rejected if the key has changed
-   * since.
+   * Set if a schema applies to the key. The gateway then tries the patch on the current value
+   * first, and validates the result. This field is the mod revision of that value, or 0 if the key
+   * was missing. The patch is rejected if the key has changed since.
    */
   readonly validatedFor?: number | undefined;
 }
@@ -67,8 +67,8 @@ export const patch: WriteType<PatchCommand> = {
       conditions: readConditions(reader),
       ttlMs: reader.flag() ? 'keep' : reader.u64() || undefined,
       patch: reader.bytes32(),
-      // The digest excludes the validated revision, because a retry of the request may be validated
-      // for a later one.
+      // The digest tells a retry from a different request with the same idempotency key. It covers
+      // only the bytes read so far, and so leaves out `validatedFor`, which may differ in a retry.
       digest: digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key }),
       validatedFor: reader.flag() ? reader.u64() : undefined,
     };

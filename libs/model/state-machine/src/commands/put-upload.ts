@@ -65,8 +65,9 @@ export const putUpload: WriteType<PutUploadCommand> = {
     const content = readExtras(reader, readContent(reader), level);
     const bytes = reader.u64();
     const checksum = reader.u32();
-    // The digest excludes the upload id, because a client that retries the request uploads the
-    // value again.
+    // The digest tells a retry from a different request with the same idempotency key. The upload
+    // id is left out of the digest, because a client that retries uploads the value again, under a
+    // new id.
     const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key });
     const chunks = { upload: reader.u64(), count: reader.u32(), bytes };
     const write = { namespace, key, conditions, principal, idempotencyKey, digest };

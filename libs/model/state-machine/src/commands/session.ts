@@ -7,8 +7,8 @@
 import type { ByteReader, ByteWriter } from '@kvstore/std';
 
 /**
- * Opens a session. Its id is derived from the index of this entry and the position within it
- * (`session-table.ts`).
+ * Opens a session. The state machine assigns the session's id (`ids.ts`), and records the session
+ * in `session-table.ts`.
  */
 export interface RegisterSessionCommand {
   readonly kind: 'register-session';

@@ -3,8 +3,9 @@
  * or revision that clients saw before the restore. Neither number ever decreases, so the command is
  * safe to retry.
  *
- * Moving the revision drops all history. Unlike `advance-revision`, it leaves keys alone: clients
- * that write during a restore cannot make it fail. The namespace is used only for routing.
+ * Moving the revision drops all history. Keys are kept. Unlike `advance-revision`, this command
+ * does not require an empty store, so clients that write during a restore cannot make it fail. The
+ * namespace is used only for routing.
  *
  *   u64 revision · u64 id base
  */

@@ -70,8 +70,8 @@ export const transaction: WriteType<TransactionCommand> = {
     for (const each of compares) level = Math.max(level, compareLevel(each));
     return level;
   },
-  // The bound must cover both the command and its outcome, so each comparison and operation counts
-  // with its size in the command or in the outcome, whichever is larger.
+  // Returns one upper bound for both the encoded command and its outcome. So each comparison and
+  // operation counts with its size in the command or in the outcome, whichever is larger.
   bytesMax({ compares, success, failure }) {
     let bytes = keyWriteBytesMax(NO_KEY, []);
     for (const { key, operand } of compares) {

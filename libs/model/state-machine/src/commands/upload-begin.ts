@@ -1,7 +1,8 @@
 /**
- * Begins an upload of a value that is too large for one command, and assigns its id. If a condition
- * of the final write does not hold, or the namespace has no room, the command is refused, and the
- * client need not send the value. The last command of the upload repeats these checks.
+ * Begins an upload of a value that is too large for one command, and assigns its id. This command
+ * already checks the conditions of the write, and whether the namespace has room. So a client
+ * learns of a refusal before it sends the value. The last command of the upload repeats these
+ * checks.
  *
  * Retrying this command begins another upload. An incomplete upload is removed after an hour.
  *
@@ -47,8 +48,8 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
       keyspace.features.refuseGrowth(namespace, growthOf(keyState, bytes), 0);
     if (refusal !== undefined) return refusal;
     if (!keyspace.uploads.hasRoom(1, bytes)) return uploadsFull(keyspace);
-    // The upload records the size of the value that it replaces, which is deducted from its quota
-    // usage.
+    // Record the size of the key's current value. The upload will replace that value, so only the
+    // bytes beyond that size count against the quota.
     return uploadOutcome(keyspace.uploads.begin(namespace, keyState.live?.valueLength ?? 0));
   },
 };

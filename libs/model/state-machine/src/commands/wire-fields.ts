@@ -12,7 +12,10 @@
  *               flag 1: the key keeps its current expiry. Flag 4 exists from level 3 on, flag 8
  *               from level 26 on
  *
- * Readers throw `DecodeError` and return views.
+ * The levels are feature levels. The fields of flag 8 (`restored`) are the version and times that a
+ * key had in a backup.
+ *
+ * The read functions throw `DecodeError`. The bytes that they return are views into the input.
  */
 import {
   assertNever,

@@ -32,13 +32,17 @@ import { ACTIVE_LEVEL, type ActiveState } from './active-state.ts';
 export type ActiveAction =
   | AddActiveAction
   | { readonly kind: 'remove' }
-  /** The writes so far are about to be sent to the peer. */
+  /**
+   * Records the timestamp of the latest write before writes are sent to the peer. If the peer ever
+   * acknowledges a higher timestamp than the recorded one, this store must have lost writes.
+   */
   | { readonly kind: 'offer' }
   | (Step & {
       readonly kind: 'merge';
       /**
        * The peer's writes arrive in pages, which are merged one `part` at a time. This flag says
-       * whether `part` starts a new page. If so, chunks left over from an earlier page are dropped.
+       * whether `part` starts a new page. If so, any chunks of an unfinished large value from an
+       * earlier page are dropped.
        */
       readonly isFirst: boolean;
       /**
@@ -50,7 +54,11 @@ export type ActiveAction =
     })
   | (Step & { readonly kind: 'report'; readonly problem: string });
 
-/** `step` counts the commands for this namespace, and `holder` is the gateway that sends this one. */
+/**
+ * The common fields of `merge`, which applies writes of the peer, and `report`, which records a
+ * problem with the exchange. `step` is a sequence number: the command is refused unless it equals
+ * the namespace's current `step`. `holder` is the gateway that sends the command.
+ */
 type Step = Pick<ActiveState, 'step' | 'holder'>;
 
 /**
@@ -77,7 +85,10 @@ export interface ActiveActiveCommand extends Write {
 
 const ACTIONS = ['add', 'remove', 'merge', 'report', 'offer'] as const;
 const PROBLEM_BYTES_MAX = 4_096;
-/** A dummy key whose length reserves room for the action's other fields in `bytesMax`. */
+/**
+ * `keyWriteBytesMax` expects a key, but this command has none. This dummy key is passed instead, so
+ * that `bytesMax` includes 320 bytes for the action's small fields.
+ */
 const FIELDS_MAX = new Uint8Array(320);
 
 export const activeActive: WriteType<ActiveActiveCommand> = {

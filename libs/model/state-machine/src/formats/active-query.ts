@@ -3,10 +3,11 @@
  * namespace and the next local writes to send to its peer region. The list of writes ends at the
  * first large value.
  *
- * The state says which of the peer's writes have been received, and is sent to the peer as an
- * acknowledgement. The peer then forgets the stamps of those writes, so an older local write of the
- * same key would win there if it arrived later. To rule that out, the state and the writes are read
- * from the same snapshot.
+ * The state and the writes must be read from the same snapshot, because the state is sent along to
+ * acknowledge the peer's writes. Suppose that a local write A were read, then replaced by the
+ * peer's newer write B, and only then the state were read. The peer would get A together with the
+ * acknowledgement of B. It compares stamps (logical timestamps) only with its unacknowledged
+ * writes, so the older A would overwrite B there.
  *
  * Below, `·` separates consecutive fields, and `u16+key` is a key preceded by its length.
  *

@@ -30,7 +30,12 @@ export const ACTIVE_LEVEL = 15;
 
 /**
  * Every phase but `running` names a reason why replication has stopped. The namespace then behaves
- * like an ordinary one. A `removed` state is deleted once its backlog is freed.
+ * like an ordinary one.
+ *
+ *   restored     this store was restored, or has followed another store
+ *   overflowed   the backlog has exceeded `backlogMax`
+ *   removed      replication was turned off; the state is deleted once its backlog is freed
+ *   rolled-back  this store has lost writes that the peer had received
  */
 const PHASES = ['running', 'restored', 'overflowed', 'removed', 'rolled-back'] as const;
 /** Added to the encoded phase if the field `offered` is present. */
@@ -56,18 +61,22 @@ export interface ActiveState {
   /** Whether the local write wins a conflict between equal stamps. True in only one of the two regions. */
   readonly winsTies: boolean;
   /**
-   * Whether the namespace had keys when it was added, at revision `since`. This may be true in only
-   * one region.
+   * Whether the namespace had keys when it was added, at revision `since`. At most one of the two
+   * regions is allowed to start with keys.
    */
   readonly isSeed: boolean;
   readonly since: Revision;
-  /** The store's `MirrorState.lineage` when the namespace was added. */
+  /**
+   * The store's `MirrorState.lineage` when the namespace was added. A different lineage later means
+   * that the store has started over, as by a restore, and replication stops.
+   */
   readonly lineage: number;
   /** The highest stamp so far. */
   readonly clock: number;
   /**
-   * The value of `clock` when writes were last sent to the peer. Recorded only from feature level
-   * 21 on, and undefined until the first such send.
+   * The value of `clock` when writes were last sent to the peer. If the peer acknowledges a higher
+   * stamp, this store must have lost writes. Recorded only from feature level 21 on: for a
+   * namespace that was added below that level, undefined until the first send is recorded.
    */
   readonly offered: number | undefined;
   /** The peer has acknowledged the local writes up to this stamp. */
@@ -79,7 +88,10 @@ export interface ActiveState {
   readonly backlogMax: number;
   /** The position up to which the peer's writes have been received. */
   readonly cursor: ActivePosition;
-  /** A counter that rises with every command for this namespace. Each such command is called a step. */
+  /**
+   * The sequence number that the next step must carry. A step is a command that merges writes of
+   * the peer, or reports a problem.
+   */
   readonly step: number;
   /** The gateway that made the last step. */
   readonly holder: string;
@@ -90,10 +102,14 @@ export interface ActiveState {
   readonly syncedAt: number;
   /** Whether the peer had more writes to send at the last step. */
   readonly isBehind: boolean;
+  /**
+   * The problem with the exchange that a gateway last reported. Empty if there was none, or a merge
+   * has succeeded since.
+   */
   readonly problem: string;
   /** The number of peer writes that conflicted with an unacknowledged write of the same key. */
   readonly conflicts: number;
-  /** The upload that collects the chunks of the next large value. */
+  /** The id of the upload that collects the chunks of a large value while they arrive from the peer. */
   readonly upload: number | undefined;
 }
 

@@ -37,7 +37,7 @@ export interface IndexQuery {
   readonly kind: 'index';
   readonly namespace: string;
   readonly name: string;
-  /** The values of the leading fields. */
+  /** The values that the first fields of the index must equal, in the order of the fields. */
   readonly equal: readonly string[];
   /** Bounds on the first field after those in `equal`. `from` is inclusive, `to` is exclusive. */
   readonly from: string | undefined;
@@ -48,7 +48,10 @@ export interface IndexQuery {
   readonly countOnly?: boolean;
   /** Only keys with this prefix match. */
   readonly prefix?: Uint8Array | undefined;
-  /** The maximum number of keys in the page. With 0, the query only advances to the next match. */
+  /**
+   * The maximum number of keys in the page. With 0, the page has no keys, and only the resume
+   * position advances to the next match.
+   */
   readonly limit: number;
   /**
    * The page's size limit, the read point (`at`), and the position that the previous page returned
@@ -66,6 +69,7 @@ export interface IndexResult {
   readonly status: (typeof STATUSES)[number];
   /** Undefined if the index is missing. */
   readonly spec: IndexSpec | undefined;
+  /** The revision at which the index became ready. */
   readonly readyAt: Revision;
   /** Why the query is invalid. */
   readonly detail: string;
@@ -85,8 +89,9 @@ export interface IndexResult {
 
 const QueryFlag = { keysOnly: 1, countOnly: 2, prefix: 4, all: 7 } as const;
 /**
- * Each flag says that an optional field of the result is present. The field for `partial` is
- * `resumesOutside`, and `all` is the mask of both flags.
+ * Bits of the status byte that announce optional fields of the result. `leftOut` announces the
+ * field of that name. `partial` means that the query's prefix excludes some of the index's keys,
+ * and announces the field `resumesOutside`. `all` is the mask of both bits.
  */
 const ResultFlag = { leftOut: 64, partial: 128, all: 192 } as const;
 const NONE = new Uint8Array(0);
@@ -159,7 +164,10 @@ export function readIndexResult(reader: ByteReader): IndexResult {
 interface ResultHead extends Pick<IndexResult, 'status' | 'readyAt' | 'detail' | 'leftOut'> {
   /** The encoded `IndexSpec`. It is empty if the index is missing. */
   readonly body: Uint8Array;
-  /** Whether the flag `resumesOutside` follows the page. */
+  /**
+   * Whether the query's prefix excludes some of the index's keys. If so, the flag `resumesOutside`
+   * follows the page.
+   */
   readonly isPartial: boolean;
 }
 

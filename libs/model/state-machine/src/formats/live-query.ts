@@ -1,7 +1,7 @@
 /**
  * The two reads behind live queries, which are watches of an index (ADR 39). An index can be
- * deleted and built again, so each read names one build, and returns no data if that build is gone.
- * A term is the encoded value of a key's indexed fields.
+ * deleted and built again under the same name. So each read says which build of the index it means,
+ * and returns no data if that build is gone. A term is the encoded value of a key's indexed fields.
  *
  * In the formats, `·` separates consecutive fields, `u8+x` is `x` preceded by its length, and `u16
  * n × (…)` is a count followed by that many items. `[…]` is present only if the flag is set, and
@@ -31,7 +31,10 @@ import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-p
 
 export const LIVE_QUERIES_LEVEL = 25;
 
-/** Identifies a ready index. Builds that agree in all these fields have the same rows. */
+/**
+ * Identifies one completed build of an index. `readyAt` is the revision at which the index became
+ * ready. Builds that agree in all these fields have the same rows.
+ */
 export interface IndexBuild {
   readonly namespace: string;
   readonly name: string;

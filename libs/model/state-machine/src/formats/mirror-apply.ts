@@ -1,7 +1,9 @@
 /**
- * The command that carries the next items of a mirror (`mirror-items.ts`). Its namespace is used
- * only for routing. `turn` is a counter that rises whenever a gateway claims the mirror, and so
- * identifies the sender's claim.
+ * The command that applies to a mirror the next items copied from its source (`mirror-items.ts`).
+ * The command's namespace is used only for routing.
+ *
+ * A gateway must claim the mirror before it sends items. `turn` is a counter that rises with each
+ * such claim, and so identifies the sender's claim.
  *
  *   u64 turn · u64 step · u32+items
  */
@@ -19,8 +21,9 @@ export interface MirrorApplyCommand extends Write {
 }
 
 /**
- * A dummy key that reserves room in the outcome. A `sweep` item deletes stale keys, and returns the
- * key at which to continue.
+ * `bytesMax` must cover the command's outcome too, and the outcome may contain a key: a `sweep`
+ * item deletes stale keys, and returns the key at which to continue. This dummy key reserves room
+ * for that key.
  */
 const LONGEST_KEY = new Uint8Array(1_024);
 

@@ -33,7 +33,7 @@ export type MirrorAction =
   | FollowAction
   /**
    * Lets the gateway `holder` run the mirror, and increments `turn`, the store's counter of claims
-   * and role changes. Refused until the claim of another holder has expired.
+   * and role changes. Refused while another gateway holds a claim that has not expired.
    */
   | { readonly kind: 'claim'; readonly holder: string }
   | { readonly kind: 'promote'; readonly how: Promotion }
@@ -50,6 +50,10 @@ export type MirrorAction =
    */
   | { readonly kind: 'advance'; readonly base: Revision };
 
+/**
+ * Makes this store a mirror of the cluster `source`. For an edge, `namespace` and `prefix` give the
+ * range to copy. For a standby, both are empty.
+ */
 export interface FollowAction extends Pick<
   MirrorState,
   'source' | 'sourceLineage' | 'namespace' | 'prefix'
@@ -88,7 +92,10 @@ const ACTIONS = ['follow', 'claim', 'promote', 'demote', 'restore', 'advance'] a
 const PROMOTIONS = ['drained', 'forced', 'incomplete'] as const;
 const BASE_MAX = 2 ** 52;
 const PREFIX_BYTES_MAX = 1_024;
-/** A dummy key whose length reserves room for the action's fields in `bytesMax`. */
+/**
+ * `keyWriteBytesMax` computes a command's maximum size from its key. This command has no key, so a
+ * dummy key that is long enough for any action's fields stands in.
+ */
 const FIELDS_MAX = new Uint8Array(PREFIX_BYTES_MAX + 600);
 
 export const mirrorControl: WriteType<MirrorControlCommand> = {

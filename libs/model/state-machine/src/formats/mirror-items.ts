@@ -1,6 +1,7 @@
 /**
- * The stream of items that a mirror applies. The source encodes most of them, and the mirror's
- * gateway passes them on unread. So this is also the format between two clusters.
+ * The format of the items that a mirror applies to copy another store, its source. The source
+ * encodes most items, and the mirror's gateway passes them on unread. So this is also the format
+ * between two clusters.
  *
  * Below, `·` separates consecutive fields, `u16+key` is a key preceded by its length as a u16, and
  * `[…]` is optional. `commands/wire-fields.ts` defines `content` and `extras`.
@@ -46,8 +47,8 @@ import type { RetentionRule } from '../retention.ts';
 import { MIRRORS_LEVEL, type MirrorState } from './mirror-state.ts';
 
 /**
- * A change is staged, and takes effect together with all other staged changes at the next `commit`
- * or `copied` item.
+ * A change to one key. The mirror first "stages" the change: stores it without applying it. All
+ * staged changes take effect together at the next `commit` or `copied` item.
  */
 export type MirroredChange = UserKey &
   (
@@ -86,7 +87,10 @@ export type MirrorItem =
   | { readonly kind: 'copy'; readonly revision: Revision }
   // Ends one page of a full copy. `place` is the position at which the source continues.
   | { readonly kind: 'copied'; readonly place: string }
-  /** Deletes up to 1,000 keys that the copy has not written. The outcome says where to continue. */
+  /**
+   * Deletes up to 1,000 of the mirror's keys that the full copy has not written. The outcome says
+   * where to continue.
+   */
   | { readonly kind: 'sweep'; readonly namespace: string; readonly from: Uint8Array }
   | { readonly kind: 'copy-end' }
   | ({ readonly kind: 'progress' } & Progress)

@@ -1,7 +1,9 @@
 /**
  * A store's role and mirroring progress, as stored and as returned by the `mirror` query. A standby
- * mirrors a whole store, and an edge mirrors one key range. `turn` is a counter that rises whenever
- * a gateway claims the mirror or the store's role changes.
+ * mirrors a whole store, and an edge mirrors one key range. The store that is copied is the source.
+ *
+ * One gateway at a time, the holder, does the copying, under a claim that expires. `turn` is a
+ * counter that rises whenever a gateway takes that claim or the store's role changes.
  *
  *   state   u8 role · u64 lineage · u64 changed at · u64 revision then · u64 turn · u64 step · u8+holder
  *           · u64 claim expiry · u8+source · u64 its lineage · u8+namespace · u16+prefix · u64 cursor
@@ -32,7 +34,7 @@ export interface MirrorState {
   readonly changedAt: LogTimeMs;
   readonly changedRevision: Revision;
   readonly turn: number;
-  /** Commands that were applied in this turn. */
+  /** The number of mirror commands that have been applied in the current `turn`. */
   readonly step: number;
   /** The gateway that runs the mirror. Empty if there is none. */
   readonly holder: string;
@@ -56,8 +58,8 @@ export interface MirrorState {
   /** The last time at which the source had nothing newer, in Unix ms by the holder's clock. 0 means never. */
   readonly syncedAt: number;
   /**
-   * Set once the source has been demoted and all its writes are copied: the source's `turn` at that
-   * demotion. Otherwise 0.
+   * 0 until the source has been demoted and all its writes are copied. From then on, the `turn`
+   * that the source had at that demotion.
    */
   readonly drained: number;
   /** The store was promoted before it had copied all writes of its source. */
@@ -75,7 +77,8 @@ export interface MirrorState {
 interface Copy {
   /**
    * This store's revision when the copy began. The copy rewrites every key of the source. So when
-   * it ends, a key that was not written after this revision no longer exists at the source.
+   * the copy ends, any local key last written at or before this revision is a key that the source
+   * no longer has.
    */
   readonly notAfter: Revision;
   /** Where the copy continues. Only the source interprets this value. */

@@ -1,17 +1,21 @@
 /**
- * The wire format of a nested transaction. `[8: x]` is present if flag 8 is set.
+ * The wire format of a nested transaction. A branch is an if-then-else: a list of comparisons, the
+ * operations to run if all of them hold, and the operations to run otherwise. `[8: x]` means that x
+ * is present if the flag with the value 8 is set (see `PutFlag`).
  *
- *   branch:    u16 compares × compare · u16 operations × operation, twice: then, else
+ *   branch:    u16 count × compare · u16 count × operation (then) · u16 count × operation (else)
  *   span:      u16+key · u8 is a range · [u16+end]
  *   compare:   span · u8 target · u8 relation · operand
- *   operand:   u32+bytes for a value, i64 for a lease, and an integer for other targets
- *   operation: u8 kind
+ *   operand:   u32+bytes for a value, i64 for a lease, u8 sign · u64 magnitude for other targets
+ *   operation: u8 kind, followed by the fields of that kind:
  *     put      u16+key · u8 flags · [8: i64 lease] · u32+value · [16: uploaded]
  *     delete   span · u8 with previous
  *     range    span · u64 revision · u8 with values
- *     branch
+ *     branch   a nested branch, as above
+ *   uploaded:  u64 bytes · u32 chunks · u32 checksum, of a value that was uploaded beforehand
  *
- * Readers throw `DecodeError` and return views.
+ * The `read…` functions throw `DecodeError`. The keys and values that they return are views of the
+ * input.
  */
 import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
 import { readInteger, readKey, writeInteger } from '../commands/wire-fields.ts';

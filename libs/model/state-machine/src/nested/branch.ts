@@ -52,9 +52,9 @@ export interface NestedPut {
   readonly value: Uint8Array;
   /** The lease's signed 64-bit id, as etcd's API shows it (`wide-ids.ts`), or 0n for no lease. */
   readonly lease: bigint;
-  /** The key must exist, and keeps its value with all attributes. */
+  /** If true, the key must already exist, and keeps its current value with all attributes. */
   readonly keepsValue: boolean;
-  /** The key must exist, and keeps its lease or time to live. */
+  /** If true, the key must already exist, and keeps its current lease or time to live. */
   readonly keepsLease: boolean;
   /**
    * Whether the gateway will read the previous value. `withPrevious` and `withValues`, here and

@@ -70,7 +70,10 @@ export class NestedRun {
   readonly #chosenOperations: Leaf[] = [];
   readonly #puts: PutStep[] = [];
   readonly #deletes: DeleteStep[] = [];
-  /** The keys that earlier deletes remove. It is needed only for several deletes, which may overlap. */
+  /**
+   * The keys that this transaction's deletes have selected so far, so that overlapping ranges do
+   * not delete a key twice. Undefined unless there are several deletes.
+   */
   #deletedKeys: Set<string> | undefined;
   #deletedCount = 0;
   #deleteWork = 0;
@@ -252,6 +255,7 @@ export class NestedRun {
     for (const { kind } of this.#chosenOperations) {
       if (kind === 'put') {
         const { at, lease, ttlMs, content } = this.#puts[puts++] as PutStep;
+        // For a put that keeps the value, `setExpiry` writes a new version with the same value.
         if (content === undefined) keyspace.setExpiry(at, ttlMs, lease);
         else keyspace.put(at, content);
       } else if (kind === 'delete') {

@@ -1,10 +1,14 @@
 /**
- * The transaction of etcd's API: comparisons and deletes cover ranges, and an operation may be another
- * transaction. All comparisons see the state before it, and all its changes share one revision.
+ * The transaction of etcd's API: comparisons and deletes cover ranges, and an operation may be
+ * another transaction. Such an inner transaction is a "branch", and any other operation is a
+ * "leaf". All comparisons see the state before the outermost transaction, and all changes share one
+ * revision.
  *
  * Outcomes must stay small, because every replica stores them. So they contain no range results.
- * Instead the outcome has the read point just before the writes, and the gateway reads the ranges
- * at that point.
+ * Instead the outcome has the read point (revision and log time) just before the writes, and the
+ * gateway reads the ranges at that point.
+ *
+ * The command is encoded as:
  *
  *   idempotency key · uploads (`uploaded-values.ts`) · branch (`branch-codec.ts`)
  */
@@ -29,7 +33,10 @@ import { type Branch, type Leaf, NestedLimits, partsOf, type Span, uploadsOf } f
 import { NestedRun } from './nested-run.ts';
 
 const COMMAND_NUMBER = 29;
-/** Upper bound for a comparison, an operation or its part of the outcome, without keys and values. */
+/**
+ * An upper bound for the encoded size of a comparison, an operation or its part of the outcome,
+ * without keys and values.
+ */
 const PART_BYTES = 16;
 const NO_KEY = new Uint8Array(0);
 

@@ -2,8 +2,9 @@
  * Reads the spans (single keys or key ranges) of one nested transaction. All spans share one limit
  * on the number of scanned keys.
  *
- * Invariant: the limit counts only what every replica stores, so all replicas reach it at the same
- * key.
+ * Invariant: all replicas reach the limit at the same key, because only keys that every replica
+ * stores are counted. Keys deleted before the oldest readable revision do not count, as some
+ * replicas have already compacted them away.
  */
 import { assert, compareBytes } from '@kvstore/std';
 import type { Keyspace } from '../keyspace.ts';
@@ -38,8 +39,8 @@ export class SpanReader {
   }
 
   /**
-   * Whether the comparison holds for every key of its span. A range without keys is compared like a
-   * missing key.
+   * Whether the comparison holds for every key of its span. A span without `end` is a single key. A
+   * range without keys is compared like a missing key.
    */
   holds(compare: SpanCompare): boolean {
     if (compare.end === undefined) {

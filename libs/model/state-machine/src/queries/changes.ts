@@ -50,7 +50,7 @@ export interface ChangesQuery {
   /** The position to read from. If undefined, the answer has no changes, only the current position. */
   readonly at: ChangePosition | undefined;
   /**
-   * The byte limit for keys and records. A limit above `RESULT_BYTES_MAX` counts as that. The first
+   * The byte limit for keys and records. The limit is capped at `RESULT_BYTES_MAX`. The first
    * change is returned even if it exceeds the limit.
    */
   readonly bytesMax: number;
@@ -127,7 +127,8 @@ export function unreadableChanges(
   at: ChangePosition | undefined,
 ): Unreadable | undefined {
   if (at === undefined) return undefined;
-  // The revision before the first change must still be readable. Otherwise changes may be missing.
+  // `watermark` is the oldest readable revision, and only the changes after it are sure to be kept.
+  // So the first wanted revision must be above `watermark`.
   if (at.revision - 1 < watermark) return { kind: 'compacted', oldest: watermark };
   return at.revision - 1 > now ? { kind: 'future' } : undefined;
 }
@@ -189,9 +190,9 @@ export function runChanges(
  * encoded namespace and key), which sorts like the key itself.
  */
 function filterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
-  // Skip the reserved namespaces, which belong to indexes, and begin with `~`
-  // (`RESERVED_START[1]`). Their changes exist only to record the time of revisions in which an
-  // index was worked on.
+  // An empty namespace selects all namespaces except the reserved ones, which hold indexes and
+  // begin with `~` (`RESERVED_START[1]`). A change in a reserved namespace is not a user's write:
+  // it only records the time of a revision that was used for work on an index.
   if (namespace === '') return (identity) => identity[0] !== RESERVED_START[1];
   const rangeStart = identityOf(newestVersionKey(namespace, from));
   const hasNoUpperBound = to === undefined || to.length === 0;

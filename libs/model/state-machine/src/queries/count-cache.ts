@@ -1,8 +1,11 @@
 /**
  * Counts the keys of a range without rescanning them, because etcd's API returns that count with
- * every page. The store holds each version of a key under a "version key". The cache divides the
- * version keys into blocks, and remembers each block's count until one of its keys is created or
- * removed. Only queries fill and read the cache, so it never affects how entries are applied.
+ * every page.
+ *
+ * The store holds each version of a key under a "version key", made of the key and the revision.
+ * The cache divides the sorted version keys into adjacent ranges, called blocks, and remembers each
+ * block's count until one of its keys is created or removed. Only queries fill and read the cache,
+ * so it never affects how entries are applied.
  *
  * Invariant: a block has had `count` live keys at every revision from `since` to the present.
  */
@@ -32,7 +35,10 @@ interface Block {
 
 interface Counted {
   readonly count: number;
-  /** A version key of the first key that was not counted, if the work budget (`Slice`) ran out first. */
+  /**
+   * Where to continue if the work budget (`Slice`) ran out: a version key of the first uncounted
+   * key. Undefined if the count is complete.
+   */
   readonly ahead: Uint8Array | undefined;
 }
 
@@ -61,6 +67,8 @@ export class CountCache {
     for (let index = first, last = this.#blockIndexOf(to); index <= last; index++) {
       const block = blocks[index] as Block;
       const start = index === first && compareBytes(from, block.from) > 0 ? from : block.from;
+      // Use the cached count if the whole block lies in the range, and the count is valid at
+      // `revision`. Otherwise scan the block's keys.
       if (index < last && start === block.from && block.since <= revision) count += block.count;
       else if (compareBytes(start, to) < 0) {
         const { length } = blocks;
@@ -75,7 +83,11 @@ export class CountCache {
     return { count, ahead: undefined };
   }
 
-  /** Counts a part of a block. If the block has too many keys, the rest are split off into a new block. */
+  /**
+   * Counts the live keys of a block within `bounds` by scanning them, and caches the count if it
+   * covers the whole block. After `BLOCK_KEYS` keys the scan stops, and the rest become a new
+   * block, which the caller visits next.
+   */
   #walk(block: Block, bounds: WalkBounds, revision: Revision, slice: Slice): Counted {
     const walk = new KeyWalk(this.#store, bounds, { revision, logTime: undefined }, slice);
     try {
@@ -88,16 +100,17 @@ export class CountCache {
       if (nextVersionKey !== undefined) {
         // If keys remain although the block is not full, the work budget has run out.
         if (keys < BLOCK_KEYS) return { count, ahead: nextVersionKey };
-        // Split before all versions of the next key. Versions sort newest first, so `ABOVE_ALL`
-        // precedes them.
+        // Split before all versions of the next key. Versions sort newest first, so the highest
+        // possible revision, `ABOVE_ALL`, precedes them.
         setRevision(nextVersionKey, ABOVE_ALL);
         this.#splitAt(nextVersionKey);
       }
       // Cache the count only if the walk began at the block's start, and saw no write after
       // `revision`.
       if (bounds.from === block.from && newest <= revision) {
-        // Split here, because the same upper bound is likely to be queried again. Skip empty
-        // blocks, so that they do not pile up.
+        // If the walk has reached `bounds.to`, end the block there. The count then covers a whole
+        // block, and can be cached for the next query, which likely has the same upper bound. Do
+        // not split if the walk found no keys, or empty blocks would pile up.
         if (nextVersionKey === undefined && keys > 0) this.#splitAt(bounds.to);
         const next = this.#blocks[this.#blockIndexOf(block.from) + 1];
         const isWhole = next !== undefined && compareBytes(next.from, bounds.to) <= 0;

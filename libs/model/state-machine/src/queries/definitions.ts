@@ -26,7 +26,10 @@ import type { OrderedStore } from '../ordered-store.ts';
 
 export interface DefinitionsQuery {
   readonly kind: 'definitions';
-  /** The id prefix to match: nothing, a kind, a kind and a namespace, or a whole id. */
+  /**
+   * The leading parts of the ids to match. An id has three parts: kind, namespace and name. An
+   * empty list matches all definitions.
+   */
   readonly prefix: readonly string[];
   readonly resumeAt: Uint8Array | undefined;
 }

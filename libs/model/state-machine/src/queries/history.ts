@@ -134,14 +134,16 @@ function* keptVersions(
   const to = from.slice();
   // Versions sort newest first, so revision 0 comes after all versions of the key.
   setRevision(to, 0 as Revision);
-  // Never start below `oldest`. Of the versions up to `oldest`, only the newest is retained, and a
-  // scan that started past it would mistake an older leftover for that version.
+  // Start the scan at `oldest` or above, even if `below` is lower. The loop treats the first
+  // version that it finds at or below `oldest` as the one that was current at `oldest`. A scan that
+  // started lower could miss that version, and return an older one that is no longer retained.
   if (below !== undefined) setRevision(from, Math.max(below - 1, oldest) as Revision);
   for (const { value: record } of store.scan({ from, to })) {
     // Read the revision from the record. After a restore, the record has the revision of the
     // restore, while its store key still has the old one.
     const revision = readModRevision(record);
     const isOlder = below === undefined || revision < below;
+    // The version that was current at `oldest` is retained only if it is a value, not a removal.
     if (isOlder && (revision > oldest || isValueRecord(record))) yield { revision, record };
     if (revision <= oldest) return;
   }

@@ -1,8 +1,10 @@
 /**
- * Writes the items of a range (`range-result.ts`) from the buffers of the store.
+ * Writes the items of a range query's result (`range-result.ts`) directly from the buffers of the
+ * store.
  *
- * Records are copied word by word, because `set` needs a view object for each record, and V8 copies
- * byte by byte from shared memory such as a memtable.
+ * Short records are copied in a loop, four bytes at a time. `Uint8Array.set` would be slower for
+ * two reasons: it needs a new view object for each record, and V8 makes it copy byte by byte if the
+ * source is shared memory, such as a memtable.
  */
 import type { ByteWriter } from '@kvstore/std';
 import { ItemKind } from './range-result.ts';

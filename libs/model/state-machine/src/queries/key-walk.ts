@@ -38,7 +38,10 @@ export class KeyWalk {
    */
   key = new Uint8Array(64);
   keyLength = 0;
-  /** A buffer that holds the key's record at the read point. Valid until the next write. */
+  /**
+   * A buffer that holds the key's record as of the read point, in the `recordLength` bytes from
+   * offset `recordAt`. Valid until the next write to the store.
+   */
   bytes: Uint8Array = NOTHING;
   recordAt = 0;
   /** 0 if the key did not exist yet. */
@@ -100,8 +103,9 @@ export class KeyWalk {
   }
 
   /**
-   * Counts the remaining live keys, as repeated calls of `next` would. When ascending at a point
-   * without a log time, it copies no key, and reads only the first byte of a record.
+   * Counts the remaining live keys, as repeated calls of `next` would. If the read point has no log
+   * time, expiry is not checked. An ascending walk then takes a fast path, which copies no key, and
+   * reads only the first byte of a record to tell a value from a tombstone.
    */
   count(): number {
     const canUseFastPath = !this.#bounds.reverse && this.#logTime === undefined;
@@ -150,8 +154,8 @@ export class KeyWalk {
     let pair: PairView | undefined = first;
     let needsLookup = false;
     for (let steps = 0; steps < STEPS_MAX; steps++) {
-      // Of the versions at or below the point, the newest comes first when ascending, and last
-      // when descending.
+      // The wanted version is the newest one at or below the read point's revision. That is the
+      // first version to pass this test when ascending, and the last when descending.
       if (revisionOf(pair.key, pair.keyLength) <= this.#revision) {
         // `isSeparated` means that the value is large, and must be loaded from a separate file.
         // When descending, a newer version may still follow, so loading is left to one lookup at

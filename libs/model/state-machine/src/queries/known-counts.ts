@@ -1,7 +1,7 @@
 /**
  * Counts the current keys of whole namespaces without visiting all of them. `SystemState` keeps the
- * total over all namespaces. So if all namespaces but one are small, they are counted, and the rest
- * of the total belongs to the large one. Most stores are like that.
+ * total over all namespaces. Most stores have at most one large namespace. The small namespaces are
+ * counted key by key, and subtracting their counts from the total gives the count of the large one.
  */
 import {
   decodeIdentity,
@@ -26,13 +26,14 @@ export interface NamespaceCount {
   readonly bytes: number;
 }
 
-/** A namespace with at most this many versions is counted key by key. */
+/** A namespace is small if it has at most this many stored versions of keys, including old versions. */
 const SMALL_VERSIONS_MAX = 1_000;
 const NAMESPACES_MAX = 100;
 
 /**
- * The namespaces that have live keys, in order. Undefined if two of them are large, or there are
- * too many.
+ * Returns the counts of the namespaces that have live keys, in order. Returns undefined if the
+ * shortcut does not apply: two namespaces are large, there are more than `NAMESPACES_MAX`, or keys
+ * may have expired.
  */
 export function knownCounts(
   source: Source,
@@ -68,8 +69,9 @@ export function knownCounts(
 }
 
 /**
- * Counts the keys of a namespace from the version key `from` on. If the work budget of `slice` runs
- * out first, `resumeAt` is the user key at which counting must continue.
+ * Counts the keys of a namespace starting at `from`, which is a version key: the key under which
+ * the store keeps one version of a user's key. If the work budget of `slice` runs out first,
+ * `resumeAt` is the user key at which counting must continue.
  */
 export function countFrom(
   store: OrderedStore,

@@ -55,8 +55,8 @@ export function runLeases(
       count += 1;
     }
     slice.spend(1);
-    // A slice counts as spent only after some progress, so every page moves past at least one
-    // lease.
+    // `isSpent` stays false until progress has been recorded. So every page gets past at least one
+    // lease, however small its budget.
     slice.recordProgress();
   }
   writer.patchU32(countAt, count);

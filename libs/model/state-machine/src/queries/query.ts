@@ -292,7 +292,7 @@ export function encodeQuery(query: Query): Uint8Array {
   return writer.finish();
 }
 
-/** Throws `DecodeError`. Byte strings are views. */
+/** Throws `DecodeError`. Byte arrays in the query share memory with `bytes`. */
 export function decodeQuery(bytes: Uint8Array): Query {
   const reader = new ByteReader(bytes);
   const query = readQuery(reader);
@@ -376,7 +376,7 @@ export function runQuery(
     query.kind === 'usage'
   ) {
     const at = readPointOf(state, query.at);
-    // Only an `Unreadable` has a `kind`.
+    // `at` has a `kind` only if it is an `Unreadable`: the revision is compacted, or in the future.
     if ('kind' in at) return writeUnreadable(writer, at);
     writer.u8(QueryKind[query.kind]);
     if (query.kind === 'range') return runRange(source, query, at, isTimeUp, writer);
@@ -423,7 +423,7 @@ function writeUnreadable(writer: ByteWriter, unreadable: Unreadable): void {
   if (unreadable.kind === 'compacted') writer.u64(unreadable.oldest);
 }
 
-/** Throws `DecodeError`. Byte strings are views. */
+/** Throws `DecodeError`. Byte arrays in the result share memory with `bytes`. */
 export function decodeResult<Q extends Query>(
   kind: Q['kind'],
   bytes: Uint8Array,

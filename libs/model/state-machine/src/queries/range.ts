@@ -81,7 +81,8 @@ export interface RangeQuery {
   readonly resumeAt: Uint8Array | undefined;
   /**
    * Asks that the `count` of a full page also include the keys after the page (`count-cache.ts`).
-   * They are left out if time runs out while counting. Not supported with a delimiter.
+   * If time runs out while those keys are counted, `count` covers only the page. Not supported with
+   * a delimiter.
    */
   readonly countsRest?: boolean;
 }
@@ -143,7 +144,13 @@ function optional(bytes: Uint8Array): Uint8Array | undefined {
   return bytes.length === 0 ? undefined : bytes;
 }
 
-/** Runs the query, and appends the encoded result to `writer`. */
+/**
+ * Runs the query, and appends the encoded result to `writer`.
+ *
+ * Counting a whole namespace has a shortcut: `knownCounts` derives the count of one large namespace
+ * from the store's total, without visiting its keys. `known` is undefined if the shortcut does not
+ * apply.
+ */
 export function runRange(
   source: RangeSource,
   query: RangeQuery,
@@ -207,13 +214,18 @@ class RangePage {
   }
 
   /**
-   * Fills the page, and returns where the next one begins. `slice` is the work budget. If it runs
-   * out while counting, `ahead` is the version key of the first key that was not counted.
+   * Fills the page, and returns where the next page begins, or undefined if this page is the last.
+   * `slice` is the work budget.
+   *
+   * With `countsRest`, keys are counted through the cache `counts`. If the budget runs out during
+   * such a count, `ahead` is the version key of the first key that was not counted. Otherwise
+   * `ahead` is undefined.
    */
   #read({ store, counts }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
     const { revision, logTime } = this.#at;
-    // The count cache ignores expiry, so it cannot serve a read point with a log time.
+    // A log time in the read point hides the keys that had expired by then. The count cache ignores
+    // expiry, so it cannot serve such a read.
     if (query.countsRest !== true || logTime !== undefined) return this.#walk(store, slice);
     if (query.give === 'count' && !query.reverse) {
       const { from, to } = boundsOf(query);
@@ -269,8 +281,8 @@ class RangePage {
   }
 
   /**
-   * Adds the current key, or its first `common` bytes as a common prefix. Returns false, and adds
-   * nothing, if the page has no room for it.
+   * Adds the current key to the page. If `common` is not 0, adds only the key's first `common`
+   * bytes, as a common prefix. Returns false, and adds nothing, if the page has no room.
    */
   #add({ bytes, recordAt, recordLength }: KeyWalk, keyLength: number, common: number): boolean {
     const { give, limit, bytesMax } = this.#query;

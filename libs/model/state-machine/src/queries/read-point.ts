@@ -3,7 +3,9 @@
  * point of the first page. So all pages belong to one state, whatever is written or expires
  * meanwhile.
  *
- *   u8 flag: 0 the present · 1 then: u64 revision · u64 log time (0: none)
+ * The encoding has two forms:
+ *   the current state   u8 0
+ *   a given point       u8 1 · u64 revision · u64 log time (0 if undefined)
  */
 import type { ByteReader, ByteWriter, LogTimeMs, Revision } from '@kvstore/std';
 import type { AccessRules } from '../access-rules.ts';

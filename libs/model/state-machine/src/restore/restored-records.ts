@@ -1,8 +1,8 @@
 /**
  * A store that was made from the files of a backup (`start-over.ts`) has records with the revisions
  * of the old cluster. The state machine reads each such record as created at the revision of the
- * restore. So a revision that a client saw in the old cluster never matches a restored key, and the
- * restore need not rewrite a file.
+ * restore. So a conditional write with a revision of the old cluster never matches a restored key.
+ * Because the records are adjusted as they are read, the restore need not rewrite any file.
  *
  * A record's key in the `OrderedStore` also contains the old revision, and is not adjusted. That is
  * harmless: those revisions are below the oldest readable revision, where only their order matters.
@@ -31,7 +31,10 @@ import { asCreatedAt, isValueRecord, readModRevision } from '../stored-record.ts
 interface Restore {
   /** The revision of the restore, which is higher than that of every restored record. */
   readonly revision: Revision;
-  /** Records below this revision are read as version 1, written at time `at`. */
+  /**
+   * Set if the store has had a restore below feature level 26. Records from before that restore's
+   * `revision` are read as version 1, written at time `at`.
+   */
   readonly reset: { readonly revision: Revision; readonly at: LogTimeMs } | undefined;
 }
 
@@ -117,8 +120,9 @@ class RestoredRecords implements OrderedStore {
 
   /**
    * Returns `stored` as readers must see it: a value from before the restore gets the restore's
-   * revision. Only the first byte of `key` is read, so the key at which a search started can stand
-   * in for the record's own key.
+   * revision. Only the first byte of `key` is read, to check that the record is a version of a
+   * user's key. So `newest`, which does not learn the record's own key, can pass its search key
+   * instead.
    */
   adjustRecord(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { revision: restoreRevision, reset } = this.#restore;

@@ -28,7 +28,7 @@ import { STEP_WORK } from '../work/work-meter.ts';
 import { markRestored } from './restored-records.ts';
 
 export interface NewStart {
-  /** The revision that all keys have afterwards. It is far above the current one. */
+  /** The revision that all keys have afterwards. It is far above the backup's last revision. */
   readonly revision: Revision;
   /** New ids of sessions, leases and uploads are above this number (`ids.ts`). */
   readonly idBase: number;
@@ -94,6 +94,8 @@ export function* startOver(
     assert(lease !== undefined, 'the expiry index disagrees with the lease');
     leasedKeys += endLease(keyspace, lease, 'delete');
   });
+  // Go through the expiry index: discard all uploads, and remove the keys that are due. Sessions
+  // and idempotency keys lose their rows in the index here, and are deleted by the next pass.
   yield* forEachKey(systemKeyBounds(System.expiry), (key) => {
     const { kind, id, dueAt } = decodeExpiryKey(key);
     if (kind === ExpiryKind.upload) uploads.expire(id, dueAt as LogTimeMs);

@@ -1,5 +1,7 @@
 /**
- * Commits a transaction, flat or nested, once its operations are chosen and their keys are looked up.
+ * Commits a transaction, flat or nested, once its operations are chosen and their keys are looked
+ * up. An upload is a value that was sent ahead of the transaction, and is staged until a write
+ * consumes it.
  *
  * Invariants
  *   1. All checks come before the first write. So if one operation is refused, none has an effect.
@@ -27,8 +29,7 @@ export function commitTransaction(
 ): Outcome {
   const refusal = refusedByChecks(keyspace, namespace, writes, plan);
   if (refusal !== undefined) return refusal;
-  // Consume or discard the uploads, the values that were sent ahead of the transaction (invariant
-  // 2).
+  // Consume or discard the uploads (invariant 2).
   plan.uploads?.end();
   // `atOnce` gives all writes the same revision (invariant 3).
   return keyspace.atOnce(plan.write);

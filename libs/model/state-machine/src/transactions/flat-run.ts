@@ -41,8 +41,8 @@ export function runFlatTransaction(
   const operations = succeeded ? success : failure;
   const referencedUploads = uploadsOf(success, failure);
   const uploads = referencedUploads && new UploadedValues(keyspace, namespace, referencedUploads);
-  // Look up all keys first: an expired key is removed here, with its own revision before that of
-  // the transaction.
+  // Look up all keys before the first write. A lookup removes a key that has expired, and that
+  // removal takes its own revision, which must come before the transaction's revision.
   const steps = operations.map((operation) => stepOf(keyspace, namespace, operation));
   return commitTransaction(keyspace, namespace, steps, {
     uploads,
@@ -80,7 +80,10 @@ interface Step {
   readonly at: LoadedKey;
   readonly lease: number | undefined;
   readonly isRead: boolean;
-  /** The record that a get has found before the transaction, if it is small. */
+  /**
+   * For a get, the key's record before the transaction. Undefined if there is no record, or it
+   * exceeds `RECORD_BYTES_MAX`.
+   */
   readonly record: Uint8Array | undefined;
   /** The value that a put or an addition (`add`, which increments an integer value) stores. */
   content: NewValue | undefined;

@@ -75,6 +75,10 @@ function numberOf(operation: Operation): number {
   return operation.isStamped ? OperationKind.stampedPut : OperationKind.put;
 }
 
+/**
+ * Reads one operation. A kind that needs a higher feature level than `level` is rejected as
+ * unknown. `uploads` is undefined if the level does not allow uploaded puts.
+ */
 export function readOperation(
   reader: ByteReader,
   level: number,

@@ -47,7 +47,11 @@ export function leasedWork(
   return (PAIRS_PER_CHANGE + 1) * pairWork(keyState) + read + (derived ?? 0);
 }
 
-/** A TTL or a lease costs one pair when it is set, and another when it is removed. */
+/**
+ * The work of all key-value pairs that one change writes, not counting the key's value. Beyond
+ * `PAIRS_PER_CHANGE`, removing the old version's TTL or lease costs one pair, and so does setting a
+ * TTL or lease for the new version. Features may add further pairs.
+ */
 function pairsWork({ features }: WithFeatures, keyState: LoadedKey, getsExpiry: boolean): number {
   const hadExpiry = (keyState.live?.expiresAt ?? keyState.live?.lease) !== undefined;
   const featurePairs = features.pairsPerWrite(keyState.namespace) ?? 0;

@@ -25,6 +25,10 @@ const DUE_MAX = 1_000;
 export class EntryEstimate {
   work = 0;
   readonly #keyspace: Keyspace;
+  /**
+   * Counting stops once `work` exceeds this amount. Infinite while the store does not enforce its
+   * work limit.
+   */
   readonly #workMax: number;
   /** The number of keys that may still be scanned, for all ranges and leases together. */
   #scanBudget: number = NestedLimits.looksMax;
@@ -103,7 +107,7 @@ export class EntryEstimate {
 
   /**
    * Adds the work of deleting a lease's keys. The loop does not stop at `#workMax`, because a lease
-   * that was filled before the work limit was enforced may exceed it.
+   * that was filled before the work limit was enforced may take more work than the limit allows.
    */
   #addLease(lease: Lease | undefined): void {
     const keyspace = this.#keyspace;

@@ -1,7 +1,7 @@
 /**
  * The cost model for applying changes. Work is measured in bytes: roughly the memory that a change
- * takes. Reading and parsing are charged as the number of bytes that could be written in the same
- * time.
+ * takes. Reading and parsing are converted to this unit by the time that they take: for example,
+ * reading 32 bytes costs as much as writing one.
  *
  * Invariant: these prices decide outcomes, so changing one takes a new feature level.
  */
@@ -13,7 +13,10 @@ export const PAIR_WORK = 72;
 const READ_BYTES_PER_WORK = 32;
 const SCANNED_BYTES_PER_WORK = 4;
 
-/** The work of writing one pair that contains this key. */
+/**
+ * The work of writing one key-value pair that contains this key to the store. `valueWork` prices
+ * the user's value separately.
+ */
 export function pairWork({ namespace, key }: UserKey): number {
   return PAIR_WORK + namespace.length + textLength(key);
 }

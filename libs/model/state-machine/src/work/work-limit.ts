@@ -16,8 +16,8 @@ export const WORK_LIMIT_MAX = 2_048 * MIB;
 /** The memory of a node without data. */
 const IDLE_BYTES = 128 * MIB;
 /**
- * Bytes of memory required per byte of work. A flush copies a change, and caches and requests need
- * the rest.
+ * Bytes of memory required per byte of work. The factor leaves room for the change itself, for the
+ * copy that a flush makes of it, and for caches and requests.
  */
 const MEMORY_PER_WORK = 8;
 const KEY = Uint8Array.of(Space.system, System.workLimit);

@@ -13,9 +13,10 @@ import type { SystemState } from '../system-state.ts';
 import { loadWorkLimit, saveWorkLimit, type WorkLimit } from './work-limit.ts';
 
 /**
- * The work budget of one step. A step is a part of a log entry with its own budget: one begins with
- * the entry, and another with its commands. Divisible work, such as a series of expiries or
- * commands, stops at this amount and continues in a later entry.
+ * The work budget of one step. A log entry is applied in steps, each with its own budget. The first
+ * step covers the work before the entry's commands, such as expiries, and the next covers the
+ * commands. Divisible work, such as a series of expiries or commands, stops at this amount and
+ * continues in a later entry.
  */
 export const STEP_WORK = 4 * 1024 ** 2;
 

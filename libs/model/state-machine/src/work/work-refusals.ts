@@ -1,7 +1,10 @@
 /**
- * Refuses atomic changes that would exceed the work limit: a transaction, or the eventual expiry or
- * revocation of a lease. The check runs in apply, so it sees exactly the indexes that the write
- * would update.
+ * Enforces the work limit on changes that must be atomic. A command is refused if its own writes
+ * exceed the limit. It is also refused if it attaches so much to a lease that deleting the lease's
+ * keys, on expiry or revocation, would exceed the limit.
+ *
+ * The check runs while the command is applied, so it sees exactly the indexes that the write would
+ * update.
  */
 import type { KeyWrite } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
@@ -32,8 +35,8 @@ export function limitText({ work }: Keyspace): string {
 }
 
 /**
- * Whether the writes exceed the work limit. Returns as soon as they do, because each prediction
- * keeps the key's index terms in memory.
+ * Whether the writes exceed the work limit. Stops at the first write that passes the limit, because
+ * estimating a write's work computes the key's index terms, which then stay in memory.
  */
 function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork: number): boolean {
   let remainingWork = keyspace.work.limit.bytes - otherWork;
@@ -52,6 +55,7 @@ function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork
  */
 function overloadsLease(keyspace: Keyspace, writes: readonly KeyWrite[]): boolean {
   const { leases, work } = keyspace;
+  // For each lease id, how much the writes add to the work of deleting that lease's keys.
   let growths: Map<number, number> | undefined;
   for (const { at, content, lease } of writes) {
     const id = content?.ttlMs === 'keep' ? at.live?.lease : lease;
