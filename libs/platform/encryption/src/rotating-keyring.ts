@@ -209,8 +209,10 @@ export class RotatingKeyring implements Keyring {
   }
 
   /**
-   * Checks the master key even when no rotation is due: an operator must learn of an outage before
-   * the next restart fails.
+   * The periodic check: tests whether the current data key and some stored ones can still be
+   * unwrapped, and rotates the data key if needed. `next` is generated even when no rotation is
+   * due, because wrapping it tests the master key. An operator must learn of an outage before it
+   * makes a restart fail.
    */
   async #checkAndRotate(): Promise<void> {
     const next = await newKey(this.#options);
@@ -244,18 +246,23 @@ export class RotatingKeyring implements Keyring {
    * unwraps no key at all, which is an outage.
    */
   async #refusalOf(key: WrappedKey): Promise<KeyUnavailableError | undefined> {
-    // Skip a key whose master key this process does not have: another member may have used it in
-    // the shared archive. The status reports such a master key by name.
+    // Skip a data key whose master key this process does not have. Another member may have written
+    // that data key to the shared archive. The status reports the missing master key by name.
     if (!this.prefixes.some((prefix) => key.masterKey.startsWith(prefix))) return undefined;
     const master = this.#masterOf(key);
     if ((await failureOf(master.unwrap(key))) === undefined) return undefined;
-    // To tell a refusal from an outage, test the service with a fresh key, which throws in an
-    // outage. Then try `key` once more.
+    // To tell a refusal from an outage, test the service with a fresh key. The test throws in an
+    // outage. If it passes, try `key` once more, because the first attempt may have hit an outage
+    // that has just ended.
     await verifyUnwrap(this.#options.master, await newKey(this.#options));
     const refusal = await failureOf(master.unwrap(key));
     return refusal && keyOnlyInMemoryError(refusal);
   }
 
+  /**
+   * Records the failure, and calls `onFailure` if it has changed. Two failures with the same remedy
+   * count as the same.
+   */
   #reportFailure(failure: KeyUnavailableError | undefined): void {
     const hasChanged = failure?.remedy !== this.#failure?.remedy;
     this.#failure = failure;

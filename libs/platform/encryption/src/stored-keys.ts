@@ -10,20 +10,22 @@ import { type WrappedKey, wrappingText } from './wrapped-key.ts';
 export class StoredKeys {
   readonly #sources = new Set<Pick<SealedData, 'keys'>>();
   /**
-   * The result of each key's last check, by `wrappingText` (the master key's name and the wrapped
-   * bytes). The latest check comes last.
+   * The result of each key's last check: the error, or undefined if the key could be unwrapped. The
+   * map is indexed by `wrappingText` (the master key's name and the wrapped bytes), and ordered
+   * from the oldest check to the newest.
    */
   readonly #results = new Map<string, KeyUnavailableError | undefined>();
   readonly #current: () => WrappedKey;
 
   /**
-   * `current` returns the data key for new files. Once a source was added, that key also counts as
-   * stored, because the next file will contain it.
+   * `current` returns the data key for new files. After the first call of `add`, that key also
+   * counts as stored, because the next file will contain it.
    */
   constructor(current: () => WrappedKey) {
     this.#current = current;
   }
 
+  /** Registers a set of encrypted files whose data keys are to be tracked. */
   add(data: Pick<SealedData, 'keys'>): void {
     this.#sources.add(data);
   }

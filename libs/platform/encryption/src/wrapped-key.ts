@@ -1,7 +1,7 @@
 /**
  * A data key in its stored form, encrypted by a master key.
  *
- *   u8 version · id (8) · u64 createdAt · bytes8 masterKey · bytes16 wrapped
+ *   u8 version · id (8) · u64 createdAt · u8+masterKey · u16+wrapped
  *
  * The encoding has no checksum. The containing file must provide one, to distinguish damage from a
  * wrong key.

@@ -34,7 +34,10 @@ export interface FeatureOptions<Values = unknown> {
   sendsHttp(config: Values): boolean;
 }
 
-/** States that the flags of `section` are valid only together with another flag, which `needs` names. */
+/**
+ * States that a group of flags is valid only together with another flag. For example, the flags of
+ * the `section` 'failover' require the flag that `needs` names, `--failover-witness`.
+ */
 interface SectionDependency<Values> {
   readonly section: string;
   readonly needs: string;

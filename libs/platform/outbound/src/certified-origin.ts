@@ -7,8 +7,8 @@ import { hostPort, httpOrigin, parseHttpOrigin, shellWord } from '@kvstore/std';
 interface CertifiedOrigin {
   readonly origin: string;
   /**
-   * A curl option that connects to this server whatever the name resolves to. Either empty or
-   * followed by a space.
+   * A curl option that connects to this server, even if the host in `origin` resolves to another
+   * address. The text ends with a space. Empty if the host was not replaced.
    */
   readonly curlOption: string;
 }
@@ -43,7 +43,7 @@ function certifiedHost(certFile: string, preferred: string): string | undefined 
   );
 }
 
-/** A certificate cannot hold the zone of an IPv6 address. */
+/** Ignores the zone of an IPv6 address, such as `%eth0`, because a certificate cannot hold a zone. */
 function hasAddress(certificate: X509Certificate, address: string): boolean {
   return certificate.checkIP(address.replace(/%.*/, '')) !== undefined;
 }

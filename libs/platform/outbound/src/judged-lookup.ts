@@ -1,6 +1,7 @@
 /**
- * Resolves names for connections and checks their addresses. The connection goes to the address
- * that was checked, so a DNS change in between cannot redirect it.
+ * Resolves host names for outgoing connections, and refuses forbidden addresses, such as those of
+ * cloud metadata servers. The connection goes to the address that was checked, so a DNS change in
+ * between cannot redirect it.
  */
 import type { LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
@@ -10,7 +11,10 @@ import { type DialOptions, dialOptions, resolveName } from './resolve-name.ts';
 import type { Addresses } from './shared-lookups.ts';
 
 export interface JudgedLookup {
-  /** The connection is not encrypted and must not leave this machine. */
+  /**
+   * True for an unencrypted connection, which must not leave this machine. Only loopback addresses
+   * are then accepted.
+   */
   readonly isLocal: boolean;
   /** The default is `resolveName`. */
   readonly resolve?: (name: string) => Promise<readonly LookupAddress[]>;

@@ -27,8 +27,8 @@ const ATTEMPT_MS = 1_000;
 
 const lookups = {
   usable: new SharedLookups((name) => systemLookup(name, ADDRCONFIG), publishNameEvent),
-  // Look-ups of all address families check names that are about to go to a proxy. They report no
-  // events, because DNS timeouts are normal behind a proxy.
+  // Returns the addresses of all families. Used to check a name before it is passed to a proxy. No
+  // events are reported, because DNS timeouts are normal behind a proxy.
   all: new SharedLookups((name) => systemLookup(name, 0)),
 };
 

@@ -1,11 +1,12 @@
 /**
  * Prevents a DNS look-up that hangs from delaying other look-ups. libuv runs only two look-ups at a
- * time by default, and cannot cancel one, so the look-ups of abandoned connections would pile up
- * before those of healthy names.
+ * time by default, and cannot cancel one, even if its connection was abandoned. So hanging look-ups
+ * would pile up, and healthy names would wait behind them.
  *
  * Invariants
  *   1. A name has at most one look-up in flight, and a pause follows each failure.
- *   2. Names that have timed out are retried one at a time, which leaves a slot to the others.
+ *   2. Names that have timed out are retried one at a time, so that the retries take only one of
+ *      libuv's two slots.
  *   3. A prompt answer is always used, even "no such name". Cached addresses are used only if no
  *      answer arrives.
  */
@@ -22,7 +23,10 @@ export interface NameEvent {
 
 interface NameState {
   addresses?: Addresses | undefined;
-  /** The result for all callers, during a look-up and the pause after its failure. */
+  /**
+   * The promise that all callers share while a look-up runs, and during the pause after a failed
+   * look-up. If undefined, the next caller starts a new look-up.
+   */
   result?: Promise<Addresses> | undefined;
   hasTimedOut: boolean;
 }

@@ -52,9 +52,9 @@ export interface ReloadLog {
  * change.
  *
  * `parse` runs immediately, so that invalid files abort startup, and again whenever the files
- * change. If they become invalid later, the last valid content stays in use. That happens even in
- * normal operation, because a certificate and its key are not replaced atomically. Each reason for
- * a failed reload is logged once, under the name `owner`.
+ * change. If they become invalid later, the last valid content stays in use. Files can be briefly
+ * invalid even in a normal renewal, because the certificate and its key are replaced one after the
+ * other. Each reason for a failed reload is logged once, under the name `owner`.
  */
 export function reloading<Files extends TlsFiles>(
   parse: (read: ReadFile) => Files,
@@ -88,9 +88,9 @@ export function reloading<Files extends TlsFiles>(
 }
 
 /**
- * Returns `files` if they may replace `current`, and throws otherwise. `ca` is checked separately
- * from `cert` and `key`, because OpenSSL silently skips what it cannot parse in `ca`, and would
- * then trust no certificate.
+ * Returns `files` if they may replace `current`, and throws otherwise. `createSecureContext`
+ * detects a broken `cert` or `key`, but `ca` needs its own check: OpenSSL silently skips what it
+ * cannot parse in `ca`, and would then trust no certificate.
  */
 function validatedReplacement<Files extends TlsFiles>(files: Files, current: TlsFiles): Files {
   const { ca, cert, key } = files;

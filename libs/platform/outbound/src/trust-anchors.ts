@@ -1,8 +1,9 @@
 /**
  * Converts the certificates in a `ca_file` to OpenSSL trust anchors. OpenSSL ends a chain only at a
- * self-signed root or at a certificate that is marked as trusted, so this module marks each
- * intermediate authority whose root is not in the file (`openssl x509 -addtrust`). That root, and
- * the other authorities that it has issued, stay untrusted.
+ * self-signed root or at a certificate that is marked as trusted. An intermediate CA whose root is
+ * not in the file would therefore verify nothing. So this module marks such a CA as trusted, as
+ * `openssl x509 -addtrust` does. The missing root, and any other CAs under that root, stay
+ * untrusted.
  *
  * Why not `allowPartialTrustChain`: servers of `node:tls` do not pass that option on, and it also
  * trusts a certificate that is not a CA.

@@ -3,8 +3,8 @@
  * responsibility.
  *
  * Invariants
- *   1. Granted permits total at most `bytesMax`. A larger permit is granted only when no other is
- *      held.
+ *   1. Granted permits total at most `bytesMax`. The exception is a single permit of more than
+ *      `bytesMax`, which is granted when no other permit is held.
  *   2. Permits are granted in order of arrival, so a large one does not starve.
  */
 export interface Permit {

@@ -40,6 +40,8 @@ export function crc32cModule(byteTable: Int32Array): WasmFunction {
   const module = wasmFunction(PAGES, WORDS.length, LOOPS);
   const table = new Int32Array(module.memory.buffer, 0, SLICES * 256);
   table.set(byteTable);
+  // Derive each table from the previous one. Table n holds the CRC of each byte value followed by n
+  // zero bytes.
   for (let at = 256; at < table.length; at++) {
     const before = table[at - 256] as number;
     table[at] = (byteTable[before & 0xff] as number) ^ (before >>> 8);

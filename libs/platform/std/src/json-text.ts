@@ -16,7 +16,8 @@ export function skipJsonString(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
     let before = end - 1;
     while (text.charCodeAt(before) === BACKSLASH) before--;
-    // The quote ends the string if an even number of backslashes precedes it.
+    // The quote ends the string if an even number of backslashes precedes it. `end - before` is
+    // that number plus one.
     if ((end - before) % 2 === 1) return end + 1;
   }
 }

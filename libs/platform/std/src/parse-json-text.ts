@@ -18,7 +18,7 @@ const { rawJSON, isRawJSON } = JSON as unknown as {
   readonly isRawJSON: (value: unknown) => value is ExactNumber;
 };
 
-/** Pass this as `within` to parse the whole text exactly. */
+/** The default for the `within` parameter of `parseExactJson`: the whole text is parsed exactly. */
 export const WHOLE_TEXT = '';
 
 export const isExactNumber = isRawJSON;
@@ -113,7 +113,8 @@ function objectOf({ items, isExact }: OpenContainer): object {
   const object = Object.fromEntries(members);
   const mayBeReordered = isExact && members.some(([name]) => /^\d+$/.test(name));
   if (!mayBeReordered) return object;
-  // Only a proxy can list integer names in non-ascending order.
+  // An ordinary object always lists integer names first, in ascending order. Only a proxy can keep
+  // the order of the text.
   const names = [...new Set(members.map(([name]) => name))];
   return new Proxy(Object.freeze(object), { ownKeys: () => names });
 }

@@ -19,9 +19,9 @@ export function tokensIn(bytes: Uint8Array): Tokens {
 }
 
 /**
- * The token that a client sends: the first one in the file, because during a rotation the new token
- * is listed second. The token may be a JWT, so its length is not limited here. Throws like
- * `tokensIn`.
+ * Returns the token that a client sends: the first one in the file. During a rotation the new token
+ * is listed second, and some gateways may not accept it yet. The token may be a JWT, so its length
+ * is not limited here. Throws like `tokensIn`.
  */
 export function clientTokenIn(bytes: Uint8Array): string {
   return parse(bytes, Infinity)[0];

@@ -7,8 +7,8 @@ import { DecodeError } from './bytes.ts';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /**
- * V8 allocates arrays up to this size on its heap. Arrays from `TextEncoder` are always native
- * allocations.
+ * V8 allocates byte arrays up to this size on its own heap, which is cheaper than the native
+ * allocation that `TextEncoder` always makes. So short ASCII strings are encoded by hand.
  */
 const ON_HEAP_BYTES_MAX = 64;
 

@@ -65,6 +65,10 @@ export function wasmFunction(pages: number, locals: number, code: Code): WasmFun
   return exports as unknown as WasmFunction;
 }
 
+/**
+ * Loads the i32 at `address + offset`. The 0 in the instruction is its alignment hint, and allows
+ * any address.
+ */
 export function load(address: Code, offset: number): Code {
   return [...address, Op.load, 0, ...unsigned(offset)];
 }
@@ -84,7 +88,10 @@ export function local(number: number) {
   };
 }
 
-/** A loop in a block: the first branch leaves the block, the second begins the loop again. */
+/**
+ * Builds a `while` loop, as a `loop` inside a `block`. A branch names its target by nesting depth:
+ * `brIf 1` leaves the outer block, and `br 0` jumps back to the start of the loop.
+ */
 export function whileTrue(condition: Code, ...steps: readonly Code[]): Code {
   const NO_RESULT = 0x40;
   const exitIfFalse = [...condition, Op.isZero, Op.brIf, 1];

@@ -21,7 +21,10 @@ const ADDRESS = local(0);
 const END = local(1);
 const SEED = local(2);
 const LANES = [3, 4, 5, 6].map(local);
-/** How far the lanes are rotated before they are added up. */
+/**
+ * The number of bits by which each of the four accumulators ("lanes") is rotated before they are
+ * added up.
+ */
 const ROTATIONS = [1, 7, 12, 18];
 
 /**

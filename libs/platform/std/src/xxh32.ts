@@ -8,7 +8,10 @@ const P2 = 0x85eb_ca77;
 const P3 = 0xc2b2_ae3d;
 const P4 = 0x27d4_eb2f;
 const P5 = 0x1656_67b1;
-/** Below this size the WebAssembly module is slower, because the bytes must be copied into its memory. */
+/**
+ * Inputs of at least this size are hashed with a WebAssembly module, if they fit into its memory.
+ * For smaller inputs JavaScript is faster, because the module needs a copy of the bytes.
+ */
 const MODULE_BYTES_MIN = 512;
 const { memory, run } = xxh32Module(P1, P2);
 const data = new Uint8Array(memory.buffer);
@@ -40,6 +43,7 @@ export function xxh32(bytes: Uint8Array, seed = 0, length = bytes.length): numbe
   if (length >= MODULE_BYTES_MIN && bytes.length <= DATA_BYTES) {
     data.set(bytes);
     at = length - (length % STRIPE_BYTES);
+    // The module hashes the whole 16-byte stripes, as the next branch does in JavaScript.
     hash = run(0, at, seed);
   } else if (length >= STRIPE_BYTES) {
     let a = (seed + P1 + P2) | 0;

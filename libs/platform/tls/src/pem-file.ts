@@ -45,6 +45,7 @@ function certificatesIn(file: NamedFile, bytes: Buffer): Certificates {
   const pems = blocks.filter(({ type }) => type === 'CERTIFICATE').map(({ pem }) => pem);
   try {
     const found = pems.map((pem) => new X509Certificate(pem));
+    // A file without PEM blocks is read as a single DER certificate.
     const [first = blocks.length === 0 ? new X509Certificate(bytes) : undefined, ...rest] = found;
     if (first !== undefined) return [first, ...rest];
   } catch (error) {

@@ -78,9 +78,11 @@ function withAddressCheck(url: URL, exporter: SpanExporter): SpanExporter {
 }
 
 /**
- * Chooses between the proxy and a direct connection. Rejects with `AddressRefused`. The proxy is
- * set through environment variables, because grpc-js reads it only from there. The export thread
- * has its own copy of the environment.
+ * Performs the address check, and chooses between the proxy and a direct connection. Rejects with
+ * `AddressRefused` if the host is not allowed.
+ *
+ * grpc-js reads its proxy only from environment variables, so this function rewrites them. The rest
+ * of the process is not affected, because the export thread has its own copy of the environment.
  */
 async function chooseRoute(url: URL): Promise<void> {
   for (const name of GRPC_PROXY_VARIABLES) delete process.env[name];
@@ -95,7 +97,10 @@ async function chooseRoute(url: URL): Promise<void> {
   process.env['grpc_proxy'] = address.href;
 }
 
-/** A channel of grpc-js keeps its credentials, so changed files need a new exporter. */
+/**
+ * Creates a gRPC exporter that uses TLS. A grpc-js channel cannot change its credentials, so the
+ * underlying exporter is replaced whenever the TLS files change.
+ */
 function secureGrpc(url: string, tls: ReadTls): SpanExporter {
   let current: { readonly files: TlsFiles; readonly exporter: SpanExporter } | undefined;
   return {

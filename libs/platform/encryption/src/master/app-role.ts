@@ -1,8 +1,9 @@
 /**
  * Logs in to Vault with an AppRole, without triggering a lockout. By default, five failed logins
  * with less than 15 minutes between them lock the role for 15 minutes, even for valid secret ids.
- * The failures of all nodes count together, and the nodes cannot coordinate before they have their
- * keys. So each node records expired and refused secret ids in a local file, the `SecretIdNote`.
+ * The failures of all nodes count together, and the nodes cannot coordinate before Vault has
+ * decrypted their encryption keys. So each node records expired and refused secret ids in a local
+ * file, the `SecretIdNote`.
  *
  * Invariants, for all processes that share a `SecretIdNote`
  *   1. A secret id that Vault has shown to be expired or gone is never sent.
@@ -91,8 +92,9 @@ export class AppRole {
       if (answer.status === 200) {
         this.#note.update(secretId, { validUntilMs: validUntilMs(answer, clock.wallMs()) });
       }
-      // Status 204 means that Vault does not know the id. A role with `bind_secret_id=false`
-      // accepts unknown ids too, so the id counts as gone only if an earlier lookup found it.
+      // Status 204 means that Vault does not know the secret id. That alone does not make the id
+      // unusable, because a role with `bind_secret_id=false` accepts unknown ids. So the id is
+      // marked as expired only if an earlier lookup found it, and recorded its expiry (`notedMs`).
       const notedMs = this.#note.read(secretId).validUntilMs;
       if (answer.status === 204 && notedMs !== undefined && notedMs > clock.wallMs()) {
         this.#note.update(secretId, { validUntilMs: clock.wallMs() });
@@ -159,8 +161,8 @@ export class AppRole {
 }
 
 /**
- * Returns the secret id's expiry on the local clock, which may differ from Vault's. An id without a
- * TTL has the year 1 as its expiry.
+ * Returns the secret id's expiry on the local clock, which may differ from Vault's. For an id that
+ * never expires, Vault reports the year 1, which parses as a negative time.
  */
 function validUntilMs({ body, dateMs }: JsonAnswer, nowMs: number): number {
   const expiresMs = Date.parse(String(fieldOf(body, 'data', 'expiration_time')));

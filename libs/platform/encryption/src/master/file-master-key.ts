@@ -48,7 +48,10 @@ export class FileMasterKey implements MasterKey {
   }
 }
 
-/** Accepts a raw, hexadecimal or base64 key. Text is never taken for raw bytes: a password is not a key. */
+/**
+ * Accepts a raw, hexadecimal or base64 key. A file of printable text must be hexadecimal or base64.
+ * Otherwise a password that happens to have `KEY_BYTES` characters would pass as a raw key.
+ */
 function decodeKeyFile(content: Uint8Array): Uint8Array {
   const text = printableText(content)?.replaceAll(/\s/g, '');
   if (text === '') throw new DecodeError('is empty');

@@ -1,6 +1,8 @@
 /**
- * A symmetric key of AWS KMS. Its name is its ARN, so data keys stay readable when an alias moves.
- * Credentials and signatures come from the parts of the AWS SDK that backups to S3 use, too.
+ * A master key that is a symmetric key of AWS KMS. Each wrapped data key records the master key's
+ * ARN, even if the key was configured by an alias. So data keys stay readable when the alias is
+ * pointed at another key. Credentials and signatures come from the parts of the AWS SDK that
+ * backups to S3 use, too.
  */
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { awsOptions } from '@kvstore/outbound';

@@ -1,11 +1,17 @@
-/** A key that only wraps data keys: in a file, in Vault or in AWS KMS. */
+/**
+ * A master key is used only to wrap (encrypt) and unwrap data keys. The master key is kept in a
+ * file, in Vault or in AWS KMS.
+ */
 import type { WrappedKey } from '../wrapped-key.ts';
 
 export type Wrapping = Pick<WrappedKey, 'masterKey' | 'wrapped'>;
 
 /** Both methods finish in bounded time, and reject with `KeyUnavailableError`. */
 export interface MasterKey {
-  /** The master key unwraps the data keys whose `masterKey` begins with this prefix. */
+  /**
+   * Each wrapped data key records the name of its master key in `masterKey`. This master key
+   * handles the names that begin with this prefix, such as `kms:`.
+   */
   readonly prefix: string;
   /** How often to check that the key still works. */
   readonly checkMs: number;

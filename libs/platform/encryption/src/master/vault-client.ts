@@ -63,7 +63,8 @@ export class VaultClient {
     // because it may have been replaced.
     const token = (role && this.#token) ?? (await readSecret());
     if (token !== this.#token || clock.monotonicMs() >= this.#renewAtMs) {
-      // A refused renewal is not a failure: a token can be valid without being renewable.
+      // Vault refuses a renewal with 400 or 403. The token is then used anyway, because it can be
+      // valid without being renewable.
       const { status, body } = await this.#send('auth/token/renew-self', {}, token);
       if (status === 200 || status === 400 || status === 403) {
         this.#storeToken(token, body);

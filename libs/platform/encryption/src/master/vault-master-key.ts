@@ -14,6 +14,7 @@ const BASE64 = /^[\w+/=]+$/;
 export class VaultMasterKey implements MasterKey {
   /** The master key's name without the version. */
   readonly prefix: string;
+  /** How often the keyring checks that this key still works. */
   readonly checkMs = 30_000;
   readonly #client: VaultClient;
   readonly #mount: string;

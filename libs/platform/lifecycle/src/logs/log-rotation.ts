@@ -5,9 +5,11 @@
  *
  * In a local cluster, each process's standard output and error point directly at its log file. With
  * a pipe, a suspended or slow supervisor would block the process. Node.js cannot point these
- * descriptors at another file, and writes its own fatal errors to them. So a running process cannot
- * rotate its log by renaming it. Instead it copies the log and truncates it. While it copies the
- * last bytes it holds a lock, which its other threads take for each line.
+ * descriptors at another file. After a rename, all output on them, including the fatal errors of
+ * Node.js itself, would still go to the renamed file.
+ *
+ * So a running process copies its log and then truncates it. The last bytes are copied and the log
+ * is truncated under a lock. Other threads take the same lock for each line that they write.
  */
 import {
   appendFileSync,

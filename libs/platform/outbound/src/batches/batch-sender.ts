@@ -75,7 +75,8 @@ export class BatchSender {
       this.#backoff.reset();
       return { kind: 'acknowledged', count: batch.count };
     } catch (error) {
-      // A `ProxyError` blames the proxy, so it does not count as a timeout of the receiver.
+      // If time ran out while the request was still waiting for the proxy, the error is a
+      // `ProxyError`. That does not count as a timeout of the receiver.
       const hasTimedOut = attempt.signal.aborted && !(error instanceof ProxyError);
       return this.#onFailure(error, batch?.count ?? 0, hasTimedOut);
     } finally {
@@ -86,7 +87,8 @@ export class BatchSender {
 
   /** `count` is 0 if no batch was made. */
   #onFailure(error: unknown, count: number, hasTimedOut: boolean): Outcome {
-    // `code` also serves as the reason, because an `AggregateError` of `node:net` has no message.
+    // `code` serves as the reason if `message` is empty, as it is in an `AggregateError` of
+    // `node:net`.
     const { message, code } = Object(error) as Partial<NodeJS.ErrnoException>;
     const isRefused = error instanceof RefusedError && count > 0;
     const mayBeTooLarge = isRefused || hasTimedOut || RESET_CODES.has(code);

@@ -4,10 +4,11 @@ import { isIP } from 'node:net';
 import { isLoopback } from '@kvstore/std';
 
 /**
- * Returns the host names that the certificate `before` covers and `next` does not. Both are in PEM.
+ * Returns the host names that the certificate `before` covers and `next` does not, but only if the
+ * loss looks like a mistake. Both certificates are in PEM.
  *
- * Dropping one of several names is routine, so that gives an empty list. The loss is reported only
- * if it includes `host`, or every non-loopback name.
+ * A loss looks like a mistake if it includes `host`, the server's configured host, or every
+ * non-loopback name. Any other loss is routine, and gives an empty list.
  */
 export function lostNames(
   before: string,
@@ -24,7 +25,8 @@ export function lostNames(
 
 function namesOf({ subjectAltName = '' }: X509Certificate): readonly string[] {
   const names = subjectAltName.match(/(?<=DNS:|IP Address:)[\w*.:-]+/g) ?? [];
-  // OpenSSL prints an IPv6 address in its long form.
+  // OpenSSL prints an IPv6 address in its long form. `URL` shortens it, for example from
+  // `0:0:0:0:0:0:0:1` to `::1`.
   return names.map((name) =>
     isIP(name) === 6 ? new URL(`http://[${name}]`).hostname.slice(1, -1) : name,
   );

@@ -82,6 +82,10 @@ function relevantAuthorities(
   return relevant.length > 0 ? relevant : bestLast.slice(-1);
 }
 
+/**
+ * Returns the period in which all of `certificates` are valid. For an empty list, both bounds are
+ * infinite.
+ */
 function periodOf(kind: Validity['kind'], certificates: readonly X509Certificate[]): Validity {
   return {
     kind,

@@ -3,8 +3,9 @@
  *
  * Invariants
  *   1. Connections to this machine are always direct: the proxy would connect to itself instead.
- *   2. Forbidden addresses, and names that resolve to them here, are never proxied. The proxy must
- *      check other names.
+ *   2. The proxy is never asked for a forbidden address, such as a cloud metadata server, or for a
+ *      name that resolves to one on this machine. If a name does not resolve here, only the proxy
+ *      can check its address.
  */
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -22,7 +23,7 @@ import type { ProxySettings } from './proxy-settings.ts';
 const LOOKUP_MS_MAX = 1_000;
 const THIS_MACHINE = /^((.+\.)?localhost\.?|0\.0\.0\.0|::|::ffff:7f[\da-f]{2}:[\da-f]+)$/i;
 
-/** Rejects with `AddressRefused`. */
+/** Rejects with `AddressRefused` if a host that would be proxied has a forbidden address. */
 export async function shouldUseProxy(
   { noProxy }: ProxySettings,
   server: Server,

@@ -14,14 +14,17 @@ import { shouldUseProxy } from './route.ts';
 const TUNNEL_MS_MAX = 10_000;
 
 /**
- * The message is for operators. The error has no `code`, because callers would attribute it to the
- * target server.
+ * A failure of the proxy, with a message for operators. The error has no `code`, because callers
+ * would take a code such as ECONNREFUSED for a failure of the target server.
  */
 export class ProxyError extends Error {
   override readonly name = 'ProxyError';
 }
 
-/** Lets a caller whose own timeout fires first tell that the request was still waiting for the proxy. */
+/**
+ * Shows whether a request is still waiting for the proxy. A caller whose own timeout expires can
+ * then blame the proxy instead of the target server.
+ */
 export interface TunnelProgress {
   /** The error message to use on a timeout. Set only while waiting for the proxy. */
   unanswered?: string | undefined;
