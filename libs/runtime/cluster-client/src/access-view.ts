@@ -1,8 +1,10 @@
 /**
- * This process's view of the store's access rules. Each command carries the revision of the rules
- * that allowed it, and the state machine rejects it if they are outdated. Each read reply carries
- * the revision of the rules in force, and is held until this process knows them. So requests after
- * a rule change are always checked against the new rules.
+ * This process's view of the store's access rules. A request that follows a rule change is always
+ * checked against the new rules:
+ *   - A write carries the revision of the rules that allowed it. The state machine rejects the
+ *     write if newer rules exist.
+ *   - The reply to a read carries the revision of the rules in force. The reply is held back until
+ *     this process has loaded those rules.
  */
 export interface AccessView {
   /** Revision of the newest rules that this process knows, or 0 if it knows none. */

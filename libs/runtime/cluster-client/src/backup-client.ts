@@ -34,7 +34,7 @@ export interface BackupClientOptions {
   readonly backup: string;
   /** True for a single-process store, which has its backup service from the start or not at all. */
   readonly isAlone: boolean;
-  /** This process starts the service if no other one does. */
+  /** True if this process starts the backup service when no other process runs it. */
   readonly isBackupStandby?: boolean;
 }
 
@@ -85,6 +85,8 @@ export class BackupClient {
       // done.
       const isAbsent =
         answer === 'not-sent' && bus.status === 'connected' && !this.#isServiceExpected;
+      // The service may exist, so return the failure as retryable. Only an absent service gets
+      // `retryable: false` below.
       if (!isAbsent) return missing;
       if (isAlone || tries === TRIES) return { ...missing, retryable: false };
       await new Promise<void>((resolve) => void timers.after(PAUSE_MS, resolve));

@@ -1,6 +1,7 @@
 /**
- * Long-polls the gateway's preferred storage (its home) for the next changes. The storage answers
- * as soon as it has a change, or when the wait time is over.
+ * Long-polls the gateway's preferred storage (its home) for the next changes to any key. The
+ * gateway's watchers share this one read. The storage answers as soon as it has a change, or when
+ * the wait time is over.
  */
 import {
   type Bus,
@@ -89,8 +90,8 @@ export class ChangeRequests {
 /** Throws `DecodeError`. */
 function nextOf({ status, revision, result: bytes }: QueryReply): NextChanges {
   if (status === ReadStatus.overloaded) return { kind: 'failed' };
-  // The storage hit an error in this shared read. After `unreadable`, each watcher reads its own
-  // range, so only those that hit the error are closed.
+  // The storage hit an error while reading the changes. `unreadable` makes each watcher read its
+  // own key range separately, so that only the watchers whose range causes the error are closed.
   if (status === ReadStatus.failed) return { kind: 'unreadable' };
   if (status === ReadStatus.behind) return { kind: 'none', revision };
   const result = decodeResult<ChangesQuery>('changes', bytes);

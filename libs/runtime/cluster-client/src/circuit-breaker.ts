@@ -3,8 +3,8 @@
  * storage is avoided for a while. Then one trial request decides whether the breaker closes. The
  * pause doubles with every attempt that fails.
  *
- * Unlike a library, this implementation reads the time from the `Clock` port, so that the simulator
- * controls it, and costs a comparison per batch.
+ * No library is used, because the time must come from the `Clock` port, which the simulator
+ * controls. This implementation is also cheap: one comparison per batch.
  */
 import { Backoff, type Clock } from '@kvstore/std';
 

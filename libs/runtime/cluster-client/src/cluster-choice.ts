@@ -21,13 +21,13 @@ export interface ClusterChoiceOptions {
    */
   readonly diskTag?: (() => number | undefined) | undefined;
   /**
-   * For this long after startup the gateway follows no single-node cluster, so that a larger
-   * cluster is discovered first.
+   * For this long after startup, a gateway without local data ignores marks of single-node
+   * clusters. If a larger cluster is running too, the gateway then discovers that cluster first.
    */
   readonly listenMs?: number | undefined;
   /**
-   * Called for each mark of another cluster of the same name, which messages call another store.
-   * `detail` describes the conflict.
+   * Called for each mark of another cluster with the same name. `detail` describes the conflict for
+   * the user, and calls a cluster a "store".
    */
   readonly onOtherStore?: ((detail: string) => void) | undefined;
 }
@@ -122,8 +122,9 @@ export class ClusterChoice {
     // by mistake, so it must wait for the longer `CLUSTER_FORGOTTEN_MS`.
     if (silentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS)) return this.#follow(seen);
     if (isRival) this.#rival = seen;
-    // Report the conflict only if the marks of the two clusters alternate, which shows that both
-    // are running. A recovered cluster that replaces the old one is not a fault.
+    // Report a conflict only if the followed cluster has sent a mark between two foreign marks,
+    // which shows that both clusters are running. If only foreign marks arrive, a recovered cluster
+    // may have replaced the old one, and that is not a fault.
     const isRecent = seen.heardAtMs - this.#lastForeignMarkAtMs < CLUSTER_SILENT_MS;
     if (isRecent && followed.heardAtMs >= this.#lastForeignMarkAtMs) {
       this.#options.onOtherStore?.(

@@ -89,7 +89,10 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly isBackupStandby?: boolean;
   /** The nodes are connected without nats-servers. */
   readonly isMesh?: boolean;
-  /** Whether this client keeps the cluster's work limit at what the member with the least memory allows. */
+  /**
+   * Whether this client adjusts the cluster's work limit automatically. The limit follows the
+   * member with the least memory.
+   */
   readonly tracksWorkLimit?: boolean;
   /** This client keeps `logClock` current. */
   readonly tracksLogTime?: boolean;
@@ -103,7 +106,10 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
    * index, they fall back to linearizable reads.
    */
   readonly lease?: () => LogIndex | undefined;
-  /** With this many reads in two consecutive rounds, the gateway tells the leader that it is busy (ADR 33). Default: `BUSY_READS_MIN`. */
+  /**
+   * With this many reads in two consecutive ReadIndex rounds, the gateway tells the leader that it
+   * is busy (ADR 33). Default: `BUSY_READS_MIN`.
+   */
   readonly busyReadsMin?: number | undefined;
   readonly lanes: Lanes;
   readonly clock: Clock;
@@ -408,9 +414,12 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   /**
-   * `allowedBy` is the revision of the access rules that authorized a user's write. Without it, the
-   * write comes from the cluster's own services, and is retried here if the rules or schemas have
-   * changed.
+   * Sends a write. The cluster rejects the write if it was checked against outdated access rules or
+   * schemas.
+   *
+   * For a user's write, `allowedBy` is the revision of the access rules that authorized it, and
+   * such a rejection is returned to the caller. If `allowedBy` is undefined, the write comes from
+   * the cluster's own services, and is retried here.
    */
   async #write(
     given: WriteRequest,
@@ -470,8 +479,8 @@ export class ClusterClient implements KvClient, FeedSource {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    // A single node skips the level check. The check would raise the feature level and so prevent a
-    // downgrade, although a query writes nothing.
+    // A single node passes level 0, which skips the check in `#sendAtLevel`. That check could raise
+    // the feature level, and a query, which writes nothing, should not prevent a later downgrade.
     const level = this.#options.isAlone === true ? 0 : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
     return this.#traced(options, this.#sendAtLevel(level, timeoutMs, ask));
@@ -552,7 +561,11 @@ export class ClusterClient implements KvClient, FeedSource {
       : { name, session, knows: FEATURE_LEVEL, formerSessions };
   }
 
-  /** Sends nothing above the level of the cluster's state: old processes would halt on such a request. */
+  /**
+   * Calls `send` once the cluster has reached the feature level `level`, and tries to raise the
+   * level if necessary. A request must not be sent earlier, because processes of an older version
+   * would halt on it.
+   */
   #sendAtLevel<Answer>(
     level: number,
     timeoutMs: number,
@@ -570,9 +583,10 @@ export class ClusterClient implements KvClient, FeedSource {
     const command = { kind: 'raise-level', level, sessions } as const;
     const setsLimit = this.#workLimit !== undefined && level >= WORK_LIMIT_LEVEL;
     const view = setsLimit ? workLimitView(await this.#nodeStatuses(RAISE_TIMEOUT_MS)) : undefined;
-    // The new level enforces a work limit, which is at its minimum until it is set. That could
-    // refuse writes that were accepted before. So set the limit in the same batch, provided that
-    // every member has reported its memory (`silent` lists those that have not).
+    // From `WORK_LIMIT_LEVEL` on, the cluster enforces a work limit. Until it is set, the limit is
+    // at its minimum, which could refuse writes that were accepted before. So set the limit in the
+    // same batch that raises the level. The limit depends on the memory of all members, so it is
+    // set only if all have answered (`silent` lists those that have not).
     const [outcome] = await Promise.all([
       this.#writer.write(command, RAISE_TIMEOUT_MS),
       view?.silent.length === 0
@@ -594,6 +608,8 @@ export class ClusterClient implements KvClient, FeedSource {
       this.#requestStatus<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
       this.#requestStatus<StorageStatus>(SenderRole.storage, node, request, timeoutMs),
     ]);
+    // The storage's list may include sessions that this process registered without receiving the
+    // outcome. Let the writer recognize them as its own.
     this.#writer.addOwnSessions(storage?.sessions ?? []);
     if (consensus?.host !== undefined) this.#hosts.set(node, consensus.host);
     return { node, host: this.#hosts.get(node), consensus, storage };

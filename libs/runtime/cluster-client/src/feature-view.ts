@@ -26,7 +26,11 @@ export interface FeatureView {
 
 const LEVEL_MIN = 1;
 
-/** Name suffix for processes whose version is unknown. */
+/**
+ * `SILENT` is appended to the name of a process that has not answered. `RESTARTED` and `NAMELESS`
+ * stand in for a gateway's name. By these three texts, `needsUpgrade` recognizes participants that
+ * are not known to need an upgrade.
+ */
 const SILENT = ' (no answer)';
 const RESTARTED = 'former sessions of restarted gateways (they end within a minute)';
 const NAMELESS = 'a gateway that has ended, or whose name is not known yet';

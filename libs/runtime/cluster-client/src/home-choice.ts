@@ -17,6 +17,10 @@ import { backoffMs, type Clock, type NodeId } from '@kvstore/std';
 /** The storage of the gateway's own node, or the gateway's zero-based number if it has no local storage. */
 export type PreferredHome = NodeId | number;
 
+/**
+ * How long a storage must have been the best choice before the gateway leaves a good home for it
+ * (invariant 2).
+ */
 const RETURN_BACKOFF = { pauseMsMin: 2_000, pauseMsMax: 60_000 };
 
 export class HomeChoice {
@@ -89,8 +93,9 @@ function bestHome(
   const index = gatewayNumber % all.length;
   const first = all[index];
   if (first !== undefined && good.includes(first)) return first;
-  // The preferred storage is not good. Gateways that prefer it have the same `index`, but differ in
-  // `gatewayNumber / all.length`. Adding that quotient spreads them over the good storages.
+  // The preferred storage is not good, so spread its gateways over the good storages. For example,
+  // with 3 members, gateways 0, 3 and 6 all have `index` 0. Adding `gatewayNumber / all.length` (0,
+  // 1 and 2) gives each a different offset.
   return good.toSorted(byName)[(index + Math.floor(gatewayNumber / all.length)) % good.length];
 }
 

@@ -29,9 +29,10 @@ const RETRY_AFTER_MS = 500;
 export class InitClient {
   readonly #options: InitClientOptions;
   /**
-   * The number of successful runs, which is part of the request id. A retry after a failed run thus
-   * has the same id. So if the nodes found the cluster between two attempts, the retry can tell
-   * that its own request caused that.
+   * The number of successful calls of `run`. It is part of the request id, so a retry after a
+   * failed call sends the same id. This matters if the nodes create the cluster just after a call
+   * has timed out: the retry then sees its own id in `foundedBy`, and still reports `founded:
+   * true`.
    */
   #resultCount = 0;
 

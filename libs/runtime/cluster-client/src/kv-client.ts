@@ -145,9 +145,9 @@ export interface KvClient {
   tracer?: CallTracer;
   /**
    * The client owns the request's buffers until the call resolves. `allowedBy` is the revision of
-   * the access rules that authorized the write, which is rejected if other rules are in effect.
-   * Without `allowedBy`, the write comes from the cluster's own services, and bypasses rules and
-   * schemas.
+   * the access rules that authorized the write. The write is rejected if the rules have changed
+   * since. Without `allowedBy`, the write comes from the cluster's own services, and bypasses rules
+   * and schemas.
    */
   write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult>;
   get(request: GetRequest, timeoutMs: number): Promise<GetResult>;
@@ -162,7 +162,10 @@ export interface KvClient {
   ): Promise<QueryAnswer<Asked>>;
   /** Sends `sink` every change of a range, in order, from `request.after` on. */
   watch(request: WatchRequest, sink: WatchSink): Watch;
-  /** The status of each known node. A process that does not answer in time is undefined. */
+  /**
+   * Returns the status of each known node. `consensus` or `storage` is undefined if that process
+   * does not answer in time.
+   */
   status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure>;
   /**
    * Like `status`, with the state of encryption at rest. The request may also start a reseal
@@ -172,7 +175,10 @@ export interface KvClient {
     request: EncryptionRequest,
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure>;
-  /** Lets nodes that wait for `kvstore init` found their cluster, if all are empty. */
+  /**
+   * Tells the nodes that wait for `kvstore init` to create their cluster, provided that all their
+   * disks are empty.
+   */
   init(timeoutMs: number): Promise<InitResult>;
   /** Applies the requested membership change, and returns the resulting members. */
   members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure>;

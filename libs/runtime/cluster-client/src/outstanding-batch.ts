@@ -1,7 +1,7 @@
 /**
- * A batch in flight: its immutable bytes, the requests that wait for it, and its known progress.
- * `copies` decides whether a request that times out is reported as "certainly not applied" or as
- * "unknown".
+ * A batch in flight: its immutable bytes, the requests that wait for it, and its known progress. A
+ * request that times out is reported as "unknown" if the batch may be in the log (see `copies`),
+ * and otherwise as "certainly not applied".
  */
 import type { LogIndex, NodeId } from '@kvstore/std';
 import type { Encodable, Outcome } from '@kvstore/state-machine';

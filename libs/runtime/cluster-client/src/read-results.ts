@@ -32,12 +32,14 @@ export function getResultOf(answer: ReadAnswer, request: GetRequest, at: Revisio
   }
 }
 
-/** Decodes a reply that was served. Throws `DecodeError`. */
+/** Decodes the reply of a storage that has run the query. Throws `DecodeError`. */
 export function queryAnswerOf<Asked extends Query>(
   query: Asked,
   { result: bytes, revision }: QueryReply,
 ): QueryAnswer<Asked> {
   const result = decodeResult<Asked>(query.kind, bytes);
+  // A result has a `kind` only if the requested revision cannot be read, because it is compacted or
+  // does not exist yet.
   if (!('kind' in result)) return { kind: 'answered', result, revision };
   if (result.kind === 'compacted') return compactedFailure(result.oldest);
   return futureRevisionFailure(revisionNeededBy(query), revision);

@@ -20,7 +20,7 @@
  *   2. If a round is overdue or refused, or a new term begins, the round is abandoned, and its
  *      reads join a fresh one. A late answer to the abandoned round is still used if it comes
  *      first, so reads are served even if every answer of a busy leader is overdue.
- *   3. A read keeps its index when it is retried. With a new index, it would never be served by
+ *   3. A read keeps its index when it is retried. A newer index for each retry would stay ahead of
  *      storages that lag steadily.
  */
 import {
@@ -54,7 +54,10 @@ export interface ReadRoundsOptions {
   readonly timers: Timers;
   /** Returns the commit index while a leader in this process has a valid lease. */
   readonly lease?: (() => LogIndex | undefined) | undefined;
-  /** With this many reads in two consecutive rounds, the gateway tells the leader that it is busy. */
+  /**
+   * If two consecutive rounds together have at least this many reads, the gateway tells the leader
+   * that it is busy.
+   */
   readonly busyReadsMin?: number | undefined;
   readonly onFatal: (error: unknown) => void;
 }
@@ -82,9 +85,10 @@ const ROUND_TIMEOUT_MS = 5_000;
 const NO_INDEX = logIndex(0);
 export const BUSY_READS_MIN = 32;
 /**
- * After this many consecutive reads that each came alone, a round starts at once instead of waiting
- * for more reads. One lone read is not proof enough: after an immediate start, other reads of the
- * same turn must wait for a second round.
+ * After this many consecutive reads that each came alone, the gateway assumes a single client, and
+ * starts a round at once instead of waiting for more reads. Several reads are required because a
+ * wrong guess is costly: other reads of the same event-loop turn would miss the round, and wait for
+ * a second one.
  */
 const LONE_READS_MIN = 8;
 
@@ -97,7 +101,7 @@ export class ReadRounds {
   #direct: WaitingRead[] = [];
   /** Reads that need no round if there is a lease when they are about to be sent. */
   #leased: WaitingRead[] = [];
-  /** Reads that no storage has answered, by their index. */
+  /** Reads that no storage has answered, grouped by the log index that the storage must have applied. */
   #retries = new Map<LogIndex, WaitingRead[]>();
   /** The open round. */
   #round: Round | undefined;

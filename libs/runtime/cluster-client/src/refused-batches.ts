@@ -48,10 +48,12 @@ export class RefusedBatches {
   }
 
   /**
-   * Called when a batch ends. If the batch may be in the log (`copies` > 0), retrying an earlier
-   * batch could reorder two writes of one key. So each earlier, uncommitted batch that may share a
-   * key with this one gets `isOvertaken`, which forbids a retry after a refusal. Batches nearly
-   * always end in order, and then no keys are compared.
+   * Called when a batch ends. `copies` counts its attempts that may have reached the log. If there
+   * are any, a retry of an earlier batch would land after this batch, and could reorder two writes
+   * of one key. So each earlier, uncommitted batch that may share a key with this batch is marked
+   * `isOvertaken`, and is not retried if the leader refuses it.
+   *
+   * The comparison of keys is rarely needed, because batches nearly always end in order.
    */
   onFinished(batch: OutstandingBatch): void {
     this.#refused.delete(batch);

@@ -2,9 +2,10 @@
  * Registers the session of a gateway. A registration is a batch outside any session. A storage sends its outcome to the
  * gateway.
  *
- * The legacy form of a registration carries no feature level, so every build can apply it. It is
- * refused once the cluster's feature level is above 1. The next registration then includes the
- * level that this gateway supports.
+ * A registration has two forms. The legacy form carries no feature level, so every build can apply
+ * it. The gateway sends that form until it learns that the cluster's feature level is above 1. Such
+ * a cluster refuses the legacy form. The gateway then sends the newer form, which states the
+ * highest level that the gateway supports.
  *
  * A registration that is retried because its outcome was slow or lost may begin several sessions.
  * The gateway reports ("claims") all of them as its own. Otherwise the cluster would have to assume
@@ -55,7 +56,10 @@ const RETRY_MS = 250;
  * upgraded, and each attempt adds a log entry.
  */
 const REFUSED_RETRY_MS = 5_000;
-/** Number of registrations and sessions to remember. Older sessions have expired by then. */
+/**
+ * Number of registrations and sessions to remember. By the time that a session drops out of the
+ * list, it has expired.
+ */
 const REMEMBERED_MAX = 32;
 
 export class Registration {
@@ -98,8 +102,8 @@ export class Registration {
   request(): void {
     const { bus, frames, subjects, routing, gateway, clock, random } = this.#options;
     const { leader, home } = routing;
-    // An idle cluster rarely announces its leader and storages, so wake it. A later `retry` sends
-    // the registration.
+    // The gateway does not know the leader or its home storage yet. An idle cluster rarely
+    // announces them, so wake the cluster. A later `retry` sends the registration.
     if (leader === undefined || home === undefined) {
       routing.wakeFollowers();
       return;

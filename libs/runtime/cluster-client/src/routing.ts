@@ -50,15 +50,18 @@ export interface RoutingOptions extends ClusterChoiceOptions {
 }
 
 /**
- * The leader counts as unknown after this time without a mark, plus twice the pause between
- * heartbeats that an idle leader announces (`restMs`).
+ * The leader counts as unknown once no mark has arrived for `LEADER_SILENT_MS + 2 * restMs`.
+ * `restMs` comes from the last mark, and is the pause between the heartbeats of an idle leader.
  */
 const LEADER_SILENT_MS = 1_000;
 /** `wakeFollowers` sends at most once in this interval. */
 const LEADER_CALL_INTERVAL_MS = 100;
 /** The gateway leaves a home that lags the most advanced storage by more than this many entries. */
 const LAG_ENTRIES_MAX = 2_000;
-/** How long the order of storages is cached while all are good. A silent one is noticed that much later. */
+/**
+ * How long the result of `storages` is cached, provided that no storage in it is failing or far
+ * behind. The cache can delay noticing a silent storage by this long.
+ */
 const ORDER_CACHE_MS = 50;
 
 interface KnownStorage {
@@ -131,8 +134,9 @@ export class Routing {
 
   /**
    * Called when a request waits for a leader that does not answer or is not known. The followers of
-   * an idle cluster may not have noticed yet. A read-index request to every member, whose answer is
-   * ignored, wakes them, so that they elect another leader soon (ADR 18).
+   * an idle cluster may not have noticed yet. This method wakes them, so that they elect another
+   * leader soon (ADR 18). It does so by sending every member a read-index request, and ignores the
+   * answers.
    */
   wakeFollowers(): void {
     const { lanes, frames, subjects, clock } = this.#options;
@@ -182,9 +186,10 @@ export class Routing {
   }
 
   /**
-   * The local storage, as a fallback while this node is cut off from the cluster. Its beacons then
-   * report it as unreachable, but this process can still reach it. No check for a fence is needed,
-   * because a fenced storage refuses reads by itself.
+   * The local storage, as a fallback while this node is cut off from the cluster. The storage then
+   * reports itself as unhealthy in its beacons, so `storages` omits it, although this process can
+   * still reach it. No check for a fence is needed, because a fenced storage refuses reads by
+   * itself.
    */
   get fallbackStorage(): NodeId | undefined {
     const { home, lanes } = this.#options;

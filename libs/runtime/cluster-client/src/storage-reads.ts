@@ -2,8 +2,13 @@
  * Sends reads to storages: first to the gateway's preferred storage (its home), and to another if
  * the home does not answer or lags. Key reads are batched, and queries are sent individually.
  *
- * Only a few range queries are in flight at a time. Otherwise a busy gateway would fill the queue
- * of its home until attempts time out there, and would then leave a healthy home for a remote one.
+ * Only a few range queries are in flight at a time. The rest wait in a queue here. Without that
+ * limit, a busy gateway would send its home so many queries that some time out. The gateway would
+ * take the timeouts for a failure of its home, and switch to a remote storage.
+ *
+ * A ReadIndex round is one `read-index` request to the leader, shared by several linearizable
+ * reads. The "backlog" is the range queries that have got their index from such a round, and are
+ * still queued.
  */
 import {
   type Bus,
@@ -60,10 +65,7 @@ export interface StorageReadsOptions {
 export interface ReadSource {
   /** Takes back reads that no storage has answered. */
   retryLater(reads: readonly WaitingRead[], minIndex: LogIndex): void;
-  /**
-   * Called when the queue holds no more range queries of a ReadIndex round (the linearizable reads
-   * that share one `read-index` request).
-   */
+  /** Called when the backlog is empty, so that a postponed ReadIndex round can start. */
   onBacklogSent(): void;
 }
 
@@ -82,8 +84,8 @@ interface Reply {
 /** How one kind of read is sent and answered. */
 interface Exchange<Answer extends Reply> {
   /**
-   * Replies normally wait until the gateway's access rules are current. This read fetches those
-   * rules, so waiting would deadlock.
+   * True for a read that fetches the access rules. Other replies are held until the gateway's rules
+   * are current, but holding this reply would deadlock.
    */
   readonly isAboutRules?: boolean;
   /** The read counts towards `RANGES_SENT_MAX`. */
@@ -125,16 +127,17 @@ export class StorageReads {
   }
 
   /**
-   * Whether all these reads are range queries that, if sent now, would only queue up behind those
-   * of an earlier ReadIndex round.
+   * Whether all these reads are range queries that would only queue up behind the backlog. If so,
+   * the caller postpones their ReadIndex round.
    */
   wouldQueue(reads: readonly WaitingRead[]): boolean {
     return this.#hasBacklog && reads.every((read) => this.#isLimited(read));
   }
 
   /**
-   * A read that waits for a revision above any seen so far is sent separately, so that it does not
-   * delay other reads.
+   * Sends or queues the reads. A storage answers them once it has applied `minIndex`. A read that
+   * waits for a revision above any seen so far is sent separately, so that it does not delay other
+   * reads.
    */
   send(reads: readonly WaitingRead[], minIndex: LogIndex): void {
     let batch: WaitingGet[] = [];
@@ -165,8 +168,9 @@ export class StorageReads {
   }
 
   /**
-   * Whether range queries from a ReadIndex round are still queued, which postpones the next round.
-   * Other queued queries do not count: they may keep arriving, and would postpone it forever.
+   * Whether range queries from a ReadIndex round are still queued. Queries that need no round, such
+   * as eventual reads, do not count: they may keep the queue filled, and the next round would then
+   * be postponed forever.
    */
   get #hasBacklog(): boolean {
     return this.#queuedRanges.some(({ read }) => read.isLinearizable && !read.mayUseLease);

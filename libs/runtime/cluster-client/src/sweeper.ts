@@ -43,7 +43,8 @@ export class Sweeper {
     this.#timer = this.#timers.after(delayMs, () => {
       if (this.#stopped) return;
       this.#busy = false;
-      // The sweep itself may call `wake`, which sets `#busy` and starts a new timer.
+      // The sweep itself may call `wake`, which sets `#busy` and starts a new timer. Clear `#timer`
+      // first, so that this case is detected below and no second timer is started.
       this.#timer = undefined;
       const busy = this.#sweep() || this.#busy;
       if (this.#timer !== undefined) return;

@@ -78,9 +78,9 @@ export function waitingQuery(
 }
 
 /**
- * Replaces `resolve` after an answer, so that the read no longer references the answer. That
- * matters because a settled read can stay in memory: `Reader` keeps reads in a `Set`, and when a
- * `Set` is resized, V8 keeps its old hash table until the next full garbage collection.
+ * Replaces `resolve` once a read is answered, so that the answer can be garbage-collected before
+ * the read is. A settled read can stay in memory until the next full collection: `Reader` keeps
+ * reads in a `Set`, and the old hash table of a resized `Set` still references them until then.
  */
 const ignore = (): void => undefined;
 

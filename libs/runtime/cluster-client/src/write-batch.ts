@@ -44,8 +44,9 @@ export function encodeBatch(
     commands: requests.length,
   });
   for (const { command, allowedBy } of requests) {
-    // `allowedBy` is the revision of the access rules, or 0 if there are none. Omit the header for
-    // 0, so that older processes can still read the command.
+    // `allowedBy` is the revision of the access rules under which the command was authorized, or 0
+    // if the store has no rules. Omit the header for 0, so that older processes can still read the
+    // command.
     const header = allowedBy === 0 ? undefined : { allowedBy };
     appendCommand(writer, (into) => encodeCommand(into, command, header));
   }

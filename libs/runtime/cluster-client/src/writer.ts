@@ -14,9 +14,10 @@
  *   1. Every request is answered exactly once, at the latest at its deadline.
  *   2. "Certainly not applied" is answered only when no copy of the batch may be in the log.
  *   3. A batch is never sent under another session, and never again after `Session.end`.
- *   4. Queue and window are bounded. Above their limits the answer is OVERLOADED at once. A batch for which the
- *      leader has no room waits in the window, and is proposed again until its deadline, but never after a later batch
- *      with one of its keys.
+ *   4. Queue and window are bounded. Above their limits the answer is OVERLOADED at once. A batch
+ *      for which the leader has no room waits in the window, and is proposed again until its
+ *      deadline. The batch fails instead once a later batch that writes one of the same keys may be
+ *      in the log.
  */
 import {
   type BatchOutcomeBytes,
@@ -94,6 +95,7 @@ export interface WriterOptions {
   /** The highest feature level that this build supports. */
   readonly knows: number;
   readonly featureLevel: () => number;
+  /** Called when a refused registration shows that the cluster has at least this feature level. */
   readonly onLevel: (level: number) => void;
   readonly onSession: () => void;
   readonly onFatal: (error: unknown) => void;
@@ -122,7 +124,10 @@ export class Writer {
   #queue: PendingWrite[] = [];
   /** Bytes of all writes that are queued or outstanding. */
   #heldBytes = 0;
-  /** Bytes of the outstanding writes, which are in memory in several forms. */
+  /**
+   * Bytes of the outstanding writes alone. They have their own limit, because a sent write is in
+   * memory more than once: as a request, and in its encoded batch.
+   */
   #sentBytes = 0;
   readonly #gathering: Gathering;
   /**
@@ -135,11 +140,14 @@ export class Writer {
   readonly #refusedBatches = new RefusedBatches(this.#outstanding);
   #session: Session | undefined;
   readonly #registration: Registration;
-  /** Time of the last proposal by both clocks: the monotonic one stands still while a machine sleeps. */
+  /**
+   * The time of the last proposal, on the monotonic clock (`atMs`) and on the wall clock. Both are
+   * needed, because the monotonic clock stands still while a machine sleeps.
+   */
   #lastSent = { atMs: 0, wallMs: 0 };
   /**
-   * Set when a new term has begun. The term's opening entry extends the session only by a few
-   * seconds, so a keep-alive is due.
+   * Set when a new term has begun. The session could not be renewed while there was no leader, and
+   * the new leader guarantees it only a few more seconds of life. So a keep-alive is due.
    */
   #isKeepAliveDue = false;
   readonly #sweeper: Sweeper;
@@ -163,7 +171,10 @@ export class Writer {
     return this.#registration.sessions.filter((id) => id !== this.session);
   }
 
-  /** Adds to `formerSessions` the sessions that this process has registered without getting their outcome. */
+  /**
+   * Adds to `formerSessions` those of the cluster's live `sessions` that this process has
+   * registered. That finds the registrations whose outcome, with the session id, was lost.
+   */
   addOwnSessions(sessions: readonly LiveSession[]): void {
     this.#registration.claimOwnSessions(sessions);
   }
@@ -379,6 +390,7 @@ export class Writer {
         batch.copies -= 1;
         if (batch.copies === 0) this.#refused(batch, reply.reason);
         return;
+      // This copy may still commit, so it stays counted. A later sweep proposes the batch again.
       case 'unknown':
         return;
       default:
@@ -442,6 +454,7 @@ export class Writer {
       case 'session-expired':
         this.#onSessionLost();
         return;
+      // The state machine counts the batch as finished, and may have discarded its outcomes.
       case 'stale':
         this.#finish(batch, commitUnknown);
         return;
@@ -455,6 +468,7 @@ export class Writer {
     }
   }
 
+  /** Ends the batch and answers its writes. `result` gives the answer for each position in the batch. */
   #finish(batch: OutstandingBatch, result: (place: number) => Outcome | Failure): void {
     this.#end(batch);
     settleAll(batch, result);
@@ -572,8 +586,10 @@ export class Writer {
   #keepAlive(session: Session): void {
     const { leader, home } = this.#options.routing;
     if (session.isFull || leader === undefined || home === undefined) return;
-    // Postpone the keep-alive while writes wait to be resent: as a later batch, it would let other
-    // writes overtake them.
+    // Postpone the keep-alive while deferred or refused writes wait to be resent. A keep-alive is a
+    // batch too, and would disturb their order. For example, it reports which outcomes have
+    // arrived. The state machine would then stop deferring, and could apply a batch that is still
+    // in flight ahead of the deferred writes.
     const isWaiting = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
     if (isWaiting && this.#outstanding.size > 0) return;
     this.#isKeepAliveDue = false;
@@ -638,9 +654,9 @@ export class Writer {
   }
 
   /**
-   * The deadline of a request has passed, and no copy of its batch exists. The batch is given up,
-   * and requests that still have time go back to the queue. The same bytes cannot be resent,
-   * because they contain the write that is now answered as certainly not applied.
+   * The deadline of a request has passed, and its batch is certainly not in the log. The batch is
+   * given up, and requests that still have time go back to the queue. The same bytes cannot be
+   * resent, because they contain the write that is now answered as certainly not applied.
    */
   #withdrawBatch(batch: OutstandingBatch, now: number): void {
     this.#end(batch);

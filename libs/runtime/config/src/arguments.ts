@@ -94,8 +94,9 @@ export function readArguments(
   const words: string[] = [];
   const program: string[] = [];
   const given = new Map<string, string[]>();
-  // The list that receives positional arguments. With `takesProgram`, it becomes `program` at `--`,
-  // the only token that is neither positional nor an option.
+  // The list that receives positional arguments. With `takesProgram`, the arguments after `--` go
+  // to `program` instead. The loop's last branch handles `--`, the only token that is neither
+  // positional nor an option.
   let positionals = words;
   for (const token of tokenize(line, options)) {
     const word = line[token.index] as string;
@@ -144,7 +145,10 @@ export function conflict(one: string, other: string): UsageError {
   return new UsageError(`${one} cannot be combined with ${other}: leave one of them out`);
 }
 
-/** Whether `--help` is given as an option. It takes precedence over any error in the line. */
+/**
+ * Whether `--help` or `-h` is given as an option, so neither after `--` nor in the place of another
+ * option's value. A request for help takes precedence over any error in the line.
+ */
 export function asksForHelp(line: readonly string[], options: Options): boolean {
   const end = line.indexOf('--');
   return (end === -1 ? line : line.slice(0, end)).some(

@@ -2,7 +2,10 @@
 import { documents, Invalid, type OptionType, optionType, parseByteSize } from '@kvstore/options';
 
 export interface GrowthPlan {
-  /** The minimum starting value of the projection. */
+  /**
+   * The usage that the configuration states, in bytes or requests per second. The projection starts
+   * from this value or from the measured usage, whichever is higher.
+   */
   readonly current: number;
   /**
    * The growth to assume until measurements exist: bytes per month for storage, or a fraction per

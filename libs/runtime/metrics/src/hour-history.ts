@@ -2,7 +2,10 @@
 
 export const HOUR_MINUTES = 60;
 export const MINUTE_MS = 60_000;
-/** One extra minute is kept, because readers skip the newest minute for a few seconds. */
+/**
+ * Readers ignore the newest minute for a few seconds, until every node has recorded it. One extra
+ * minute is kept, so that they still find 60 in the meantime.
+ */
 const MINUTES_KEPT = HOUR_MINUTES + 1;
 
 export class HourHistory<Stats extends object> {

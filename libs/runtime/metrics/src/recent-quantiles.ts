@@ -1,9 +1,13 @@
 /**
- * Quantiles of a histogram's recent values. Readers do not interfere with each other: every value
- * stays visible for at least a minute, so a reader that polls once a minute misses nothing.
+ * Reports quantiles of a histogram's recent values.
  *
- * The histogram is reset on read, at most once a minute, so no timer has to wake an idle process.
- * Each quantile is the maximum over the current and the previous interval.
+ * Values are collected in intervals. A read that finds the current interval at least a minute old
+ * resets the histogram and begins the next interval, so no timer has to wake an idle process. Each
+ * quantile is computed for the current and for the previous interval, and the larger result is
+ * reported.
+ *
+ * So every value stays visible for at least a minute. A reader that polls once a minute misses
+ * nothing, however often other readers poll.
  */
 import type { Observation } from './metric-registry.ts';
 

@@ -1,8 +1,8 @@
 /**
  * The resource usage of the process: CPU, memory, event-loop delay and utilisation, under the names
  * that Prometheus' own client libraries use. The delay is how long each iteration of the event loop
- * takes, and so how long a new request may have to wait. Measuring it this way never wakes an idle
- * process.
+ * takes, and so how long a new request may have to wait. The delay is sampled once per iteration
+ * and not by a timer, so measuring never wakes an idle process.
  */
 import { monitorEventLoopDelay, performance as runtime } from 'node:perf_hooks';
 import { observeIo } from './io-metrics.ts';

@@ -121,9 +121,11 @@ export class BackupThread {
 }
 
 /**
- * Exposes `bus` over a message port, and returns the end for the other thread. No reference to the
- * `PortServer` is kept, because it lives as long as its port. So the bus's connection status is
- * sent only once and never updated, which is harmless: the backup service does not read it.
+ * Exposes `bus` over a message port, and returns the end for the other thread. The port keeps the
+ * `PortServer` alive, so no reference is stored.
+ *
+ * The other thread gets the bus's connection status only once, and no updates. That is harmless,
+ * because the backup service does not read the status.
  */
 function exposeBus(bus: Bus): PortEnd {
   const [localEnd, threadEnd] = openPort();

@@ -14,7 +14,10 @@ const FLAGS = [
   '--minimum-invocations-after-ic-update=50',
 ];
 
-/** Applies to all threads of this process. Call it after startup, because startup code runs only once. */
+/**
+ * Lowers the thresholds for all threads of this process. Call it after startup, so that no time is
+ * spent optimizing startup code, which never runs again.
+ */
 export function compileEarly(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
 }

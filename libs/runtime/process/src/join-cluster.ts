@@ -71,6 +71,8 @@ export async function connectToNats(
   const metrics = new MetricRegistry();
   const lanes = await connectLanes({ config, group, role, name, log, shutdown, ...options });
   observeLanes(metrics, lanes);
+  // The monitor reports two problems that would otherwise go unnoticed: the failure of one of
+  // several nats-servers, and the expiry of a server's certificate.
   if (role === 'consensus' && (config.natsUrl.length > 1 || lanes.tls !== undefined)) {
     const monitor = new NatsMonitor(lanes.control.serverProbes(`probe-${name}`), metrics, log);
     shutdown.add('nats monitor', async () => monitor.stop());

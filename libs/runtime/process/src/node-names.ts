@@ -15,9 +15,11 @@ export function gatewayNameOf(node: string): string {
 }
 
 /**
- * Names the gateway after its node. Used when a process runs both and `gateway_name` is not set. A
- * process that logs in to NATS keeps the default name, because its user's permissions refer to that
- * name.
+ * Names the gateway after its node. Used when one process runs a node and its gateway, and
+ * `gateway_name` is not set.
+ *
+ * A process that logs in to NATS keeps the default gateway name, because the NATS user's
+ * permissions refer to that name. With `peers`, the nodes connect directly and do not use NATS.
  */
 export function withGatewayOfNode<
   Named extends Pick<Config, 'nodeId' | 'gatewayName' | 'peers' | 'natsUser'>,

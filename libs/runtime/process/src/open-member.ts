@@ -60,6 +60,9 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
   const { incarnation, established } = directory.identity;
   const otherDataWarning = dataBeside(resolve(config.dataDir), options.folder);
   if (otherDataWarning !== undefined) log.event('warn', otherDataWarning);
+  // Detects that the directory is removed or replaced while the process runs. `pin` records which
+  // directory is the right one. While that directory is not in place, calls to the context's `disk`
+  // wait.
   const directoryCheck = new DirectoryCheck(partPath, directory.identity);
   const probe = openProbe(partPath, directoryCheck, shutdown);
   await directoryCheck.pin(partPath);

@@ -1,4 +1,7 @@
-/** Restarts a process that stores no cluster data, when the store that it follows is replaced. */
+/**
+ * Restarts a process that stores no cluster data, such as a gateway, when the store that it is
+ * connected to has been replaced by a new store with the same name.
+ */
 import type { Shutdown } from '@kvstore/lifecycle';
 import { crash } from '@kvstore/std';
 

@@ -56,8 +56,8 @@ export interface ServiceStart<Values = unknown> {
   /** Absent in a worker thread, which exports no spans. */
   readonly otel?: OtelSettings;
   /**
-   * The sizes of buffers and caches. Use these, not those in `config`, which assume a large
-   * machine.
+   * The sizes of buffers and caches, fitted to the available memory. Use them instead of the sizes
+   * in `config`, whose defaults assume a large machine.
    */
   readonly memory: MemoryBudget;
   /** The options that were set explicitly. Absent in a worker thread. */
@@ -69,8 +69,8 @@ export interface ServiceStart<Values = unknown> {
   /** Set in each thread with a gateway, if the node has several gateway threads. */
   readonly thread?: GatewayThread | undefined;
   /**
-   * Set in the main thread of a node with several gateway threads: the channels between threads,
-   * one set for each thread that it starts.
+   * The channels between threads: one set for each thread that the main thread starts. Present only
+   * in the main thread of a node with several gateway threads.
    */
   readonly threadLinks?: readonly ThreadLinks[];
 }

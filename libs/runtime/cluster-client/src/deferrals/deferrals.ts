@@ -1,6 +1,7 @@
 /**
  * Throttles a gateway after the state machine has deferred its writes, which happens when a log
- * entry reaches its work limit. A deferred write was not applied, and must be sent again.
+ * entry reaches its work limit. A deferred write was not applied, and must be sent again. Each
+ * attempt takes space in the log. The "window" is the number of batches that may be in flight.
  *
  * Invariants
  *   1. After a deferral nothing is sent until all outstanding batches have finished. The state

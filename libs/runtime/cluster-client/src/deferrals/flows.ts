@@ -1,7 +1,11 @@
 /**
- * Lets light writes overtake heavy ones. A flow is a group of related writes: the items of one API
- * request such as `BatchPut`, or otherwise all writes with the same kind, principal and namespace.
- * The flow that has exhausted the work limit of an entry goes to the end of the queue.
+ * Reorders a gateway's write queue, so that light writes overtake heavy ones. One log entry may
+ * cause only a limited amount of work. Once a write has used up that limit, the writes after it are
+ * deferred, and the gateway sends them again. Before resending, the gateway moves the heavy write's
+ * flow to the end of the queue.
+ *
+ * A flow is a group of related writes: the items of one API request such as `BatchPut`, or
+ * otherwise all writes with the same kind, principal and namespace.
  *
  * Invariant: the writes of one principal to one key keep their order, as pipelined requests expect.
  */
@@ -106,6 +110,10 @@ class SpanSet {
   }
 }
 
+/**
+ * Returns a span that covers both `a` and `b`: from the lower of their starts to the higher of
+ * their ends. A single key counts as its own end.
+ */
 function boundingSpan(a: Span | undefined, b: Span): Span {
   if (a === undefined) return b;
   const key = compareBytes(a.key, b.key) < 0 ? a.key : b.key;

@@ -35,7 +35,11 @@ interface Groups {
   readonly ofRange: Map<string, RangeGroup>;
 }
 
-/** Limits on the memory and the time for matching one revision with all ranges. */
+/**
+ * Limits for finding the watchers of one revision. `MATCHES_MAX` bounds the memory: a match is a
+ * pair of a change and a group that watches it. `COMPARISONS_MAX` bounds the time spent comparing
+ * keys with prefixes and ranges.
+ */
 export const MATCHES_MAX = 500_000;
 export const COMPARISONS_MAX = 10_000_000;
 
@@ -98,6 +102,8 @@ export class Audience {
       const groups = this.#namespaces.get(change.namespace);
       if (groups === undefined) continue;
       comparisons += groups.ofPrefix.size + groups.ofRange.size;
+      // One match per change is always allowed. Groups of single keys never need more, so the
+      // second pass cannot exceed the limits.
       if (comparisons > COMPARISONS_MAX || matches > Math.max(MATCHES_MAX, changes.length)) {
         this.#dismissRanges();
         return this.#match(changes);

@@ -55,10 +55,10 @@ const READ_TIMEOUT_MS = 5_000;
 const WAIT_MS = 500;
 const PAUSE_MS = 100;
 /**
- * After a delivery, the hub waits this long for each notified watcher before it polls again.
- * Changes accumulate meanwhile, so that they share socket writes. If no watcher was notified, the
- * hub waits this long for each revision that it read. So idle watchers cause few polls on a busy
- * store.
+ * The hub pauses between polls, so that changes accumulate and share socket writes. The pause is
+ * `GATHER_MS` times the number of watchers that were just notified: 5 ms for 50 watchers. If none
+ * was notified, the number of revisions read is used instead, so that a busy store is not polled
+ * constantly for changes that no watcher wants.
  */
 const GATHER_MS = 0.1;
 const GATHER_MS_MAX = 10;
@@ -69,7 +69,8 @@ const GATHER_MS_MAX = 10;
 const SLICE_MS = 5;
 /**
  * After this many consecutive replies from storages that are behind `delivered`, the hub gives up
- * its position, because the store may now have a different history.
+ * its position and dismisses its listeners. The store may have gone back to an earlier revision,
+ * and now have a different history.
  */
 const LAGGING_REPLIES_MAX = 10;
 /** A client that reads nothing for this long counts as gone. */
@@ -122,7 +123,7 @@ export class WatchHub {
     if (this.#stopped === undefined) {
       this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#sweep());
     }
-    // Deferred, so that the caller has the watch before `open` or `end` is called.
+    // Deferred, so that the caller has the watch before the sink's `open` or `end` is called.
     this.#run(async () => (refusal === undefined ? watcher.read() : watcher.end(refusal)));
     return watcher;
   }
@@ -182,8 +183,9 @@ export class WatchHub {
   }
 
   /**
-   * Adds a listener that has received all changes up to `delivered`. Returns false if it has not
-   * caught up with the hub.
+   * Adds a listener. The argument `delivered` is the revision up to which the listener has received
+   * all changes. Returns false if that is behind the hub's position. A hub that is idle or has lost
+   * its position adopts the listener's revision.
    */
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean {
     if (!this.#isPolling || this.#isPositionLost) this.#delivered = delivered;

@@ -11,11 +11,14 @@ export type WatchRange = { readonly namespace: string } & (
   | { readonly kind: 'range'; readonly from: Uint8Array; readonly to: Uint8Array | undefined }
 );
 
-/** A watcher's catch-up query. */
+/** The query by which a watcher that is behind reads the changes that it has missed. */
 export type WatcherQuery = ChangesQuery & { readonly match?: IndexMatch | undefined };
 
 const ANSWER_BYTES_MAX = 256 * 1024;
-/** V8 keeps shorter arrays on its heap, and reading their `buffer` moves them out, which is slow. */
+/**
+ * V8 keeps typed arrays up to this size on its heap. Reading the `buffer` of such an array moves it
+ * off the heap, which is slow, so `mapKeyOf` avoids that.
+ */
 const ON_HEAP_BYTES_MAX = 64;
 
 export function boundsOf(range: WatchRange): Pick<ChangesQuery, 'namespace' | 'from' | 'to'> {
@@ -64,6 +67,7 @@ export function rangeName(range: WatchRange): string {
   ]);
 }
 
+/** Converts bytes to a string with one character per byte, for use as the key of a `Map`. */
 export function mapKeyOf(bytes: Uint8Array): string {
   if (bytes.length <= ON_HEAP_BYTES_MAX)
     return Reflect.apply(String.fromCharCode, undefined, bytes) as string;

@@ -10,8 +10,8 @@ export interface SnapshotMarks {
 
 export interface WatchedChange extends Change {
   /**
-   * Set on the puts of a live query (a watch on an index query's result): the key's first matching
-   * index value, in hexadecimal.
+   * A sort key, set on the puts of a live query (a watch on an index query's result), from which a
+   * client gets the index order. It is the key's first matching index value, in hexadecimal.
    */
   readonly order?: string;
   /** Set if the key still exists, but has left the result of a live query. The record is a tombstone then. */

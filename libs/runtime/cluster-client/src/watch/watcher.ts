@@ -30,12 +30,16 @@ export interface WatcherHub {
    */
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean;
   leave(range: WatchRange, listener: Listener): void;
+  /** Schedules a call of `watcher.read`. */
   resume(watcher: Watcher): void;
   removeWatcher(watcher: Watcher): void;
   pause(ms?: number): Promise<void>;
 }
 
-/** The next read of a watcher: one page, or a revision that is larger than a page. */
+/**
+ * The next read of a watcher: the page that begins at `at`, or a revision that is larger than a
+ * page. With an undefined `at`, the read only finds the store's current position.
+ */
 type Step = { readonly at: ChangePosition | undefined } | { readonly large: Revision };
 
 const RETRY_MS = 5;
@@ -49,11 +53,13 @@ export class Watcher implements Watch, Listener {
    * sink calls `resume`.
    */
   #state: 'reading' | 'listening' | 'resting' | 'ended' = 'reading';
+  /** The sink has received all changes up to this revision. Undefined until the watch has opened. */
   #delivered: Revision | undefined;
   #pausedSinceMs = 0;
   /**
-   * Whether the next read has to be linearizable, because the watcher's position may be compacted
-   * or may never have existed.
+   * Whether the next read has to be linearizable. The first read of a watch, and the first after
+   * `returnToCatchUp`, check the watcher's position against the current state: that revision may
+   * have been compacted, or may never have existed.
    */
   #needsLinearizableRead = true;
 
@@ -166,8 +172,9 @@ export class Watcher implements Watch, Listener {
     }
     if (changes.at(-1)?.record.modRevision === next.revision) {
       // The answer ends within a revision. The partial revision is not kept, because thousands of
-      // watchers might each hold a copy. Read that revision again from its start, or as a large
-      // revision if this page already began in it.
+      // watchers might each hold a copy. The next page reads that revision again from its start.
+      // But if this page already began in that revision, the revision does not fit a page, and
+      // `#readLarge` reads it.
       const { revision } = next;
       return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
     }
@@ -201,6 +208,8 @@ export class Watcher implements Watch, Listener {
   }
 
   async #retry(why: Failure, step: Step): Promise<Step> {
+    // A watch that has opened waits out an outage. A watch that has not opened yet waits only with
+    // `waitsForStore`.
     const mayWait = this.#request.waitsForStore === true || this.#delivered !== undefined;
     if (mayWait && errorRow(why.code).retryable) await this.#hub.pause();
     else this.end(why);

@@ -85,6 +85,8 @@ function takeTlsFiles(
 ): readonly (Variable | undefined)[] {
   const isPlain = new URL(endpoint).protocol === 'http:';
   const insecure = variables.takeOtlp('INSECURE');
+  // The `INSECURE` variable has no effect. Warn only if it is set and does not agree with the
+  // endpoint's scheme.
   if (insecure?.value.toLowerCase() !== String(isPlain)) {
     variables.warnIgnored(
       [insecure],
@@ -122,7 +124,7 @@ function takeHeaders(variables: OtelVariables, name: string): readonly string[] 
       remedy: 'correct the entry',
     });
   }
-  // Why: the SDK would cut a value at its first semicolon.
+  // Escape semicolons, because the SDK would cut a value at the first one.
   return entries.filter(isHeader).map((entry) => entry.replaceAll(';', '%3B'));
 }
 

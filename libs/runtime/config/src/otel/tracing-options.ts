@@ -171,8 +171,8 @@ function takeSampling(
     variables.warnIgnored([given, argument], cause, 'use either the options or the variables');
     return undefined;
   }
-  // If only the argument is set, it is the rate of the store's default sampler,
-  // `parentbased_traceidratio`.
+  // If `OTEL_TRACES_SAMPLER_ARG` is set without a sampler, it is the rate of the store's default
+  // sampler, `parentbased_traceidratio`.
   const sampler = variables.parse(given, SAMPLER) ?? (argument && 'parentbased_traceidratio');
   if (sampler === undefined) return undefined;
   const tracingParentBased = sampler.startsWith('parentbased_') ? 'true' : 'false';
@@ -184,8 +184,8 @@ function takeSampling(
     );
     return { tracingParentBased, tracingSampleRate: sampler.endsWith('_on') ? 1 : 0 };
   }
-  // An invalid ratio does not fall back to the standard's 1, because a typo would then trace every
-  // request.
+  // A missing ratio means 1, as the OpenTelemetry standard says. An invalid ratio falls back to the
+  // store's default rate instead, so that a typo does not trace every request.
   const ratio = argument === undefined ? 1 : variables.parse(argument, RATIO);
   const tracingSampleRate = ratio ?? Number(CORE_OPTIONS.tracingSampleRate.default);
   return { tracingParentBased, tracingSampleRate };

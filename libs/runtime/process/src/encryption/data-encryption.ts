@@ -1,6 +1,7 @@
 /**
  * Reports the encryption state of one service's data to the control plane and the metrics. Also
- * runs reseals, which bring all data under the current master key, one at a time.
+ * runs reseals. A reseal brings all data under the current master key, and only one reseal runs at
+ * a time.
  */
 import type { EncryptionRequest, EncryptionState } from '@kvstore/contract';
 import { KeyUnavailableError, type RotatingKeyring, type SealedData } from '@kvstore/encryption';

@@ -8,8 +8,8 @@
  * key. Until then it encrypts no file, and its storage fetches nothing. So a refused node is left
  * with no plain text, and with no file encrypted under the wrong key.
  *
- * Existing members are not checked, because their keys may differ while encryption is enabled or
- * the key is changed, one member at a time.
+ * Existing members are not checked, because turning encryption on, or changing the key, is done one
+ * member at a time. The members' keys differ in the meantime.
  */
 import type { MemberHello } from '@kvstore/contract';
 import {

@@ -94,9 +94,9 @@ function currentFileKey(path: string, dataDir: string): MasterKey {
 }
 
 /**
- * Loads a master key from a file. To detect a lost or replaced file, the key rereads it before each
- * `wrap` or each `unwrap`, as chosen by `recheckBefore`. A pipe is not rechecked, because it can be read
- * only once.
+ * Loads a master key from a file. To detect that the file was lost or replaced, the file is read
+ * again before each `wrap` (encrypting a data key) or each `unwrap` (decrypting one), as chosen by
+ * `recheckBefore`. A pipe is not rechecked, because it can be read only once.
  */
 function fileKey(
   option: string,

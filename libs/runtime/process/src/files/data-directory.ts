@@ -9,13 +9,14 @@
  * `disk` is a random id generated with the directory: it distinguishes this directory from a later
  * one under the same name. `cluster_id` and `founders` are set once the cluster is founded. A
  * storage instead sets `cluster_tag`, a number derived from the cluster id, which it learns from
- * the leader's first mark. `established` is set before the member first takes part: from then on
- * its log and its term and vote must exist, and a directory without them is damaged, not new.
- * `yielded_to` is set when an empty store stops permanently in favor of an older cluster, and names
- * a node of that cluster.
+ * the leader's first mark.
  *
- * `checksum` is the CRC-32C of all other fields: a flipped bit in the name of an optional field
- * would make the member forget its cluster.
+ * `established` is set before the member first takes part: from then on its log and its term and
+ * vote must exist, and a directory without them is damaged, not new. `yielded_to` is set when an
+ * empty store stops permanently in favor of an older cluster, and names a node of that cluster.
+ *
+ * `checksum` is the CRC-32C of all other fields. Without it, a flipped bit in a name such as
+ * `cluster_id` would make that optional field look absent, and the member would forget its cluster.
  *
  * `format` is 2 once the data has a feature level that the first release cannot read. That release
  * then refuses the directory and says that a later version wrote it, instead of reporting its files
@@ -232,7 +233,10 @@ export async function clusterSecret(
   return generated;
 }
 
-/** Like `clusterSecret`, but never generates one. Used by a process that shares its cluster with others. */
+/**
+ * Like `clusterSecret`, but never generates a secret. Used in a cluster of several processes, which
+ * must all have the same secret.
+ */
 export async function existingClusterSecret(
   disk: Disk,
   configured: string | undefined,

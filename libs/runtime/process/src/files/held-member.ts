@@ -26,10 +26,9 @@ export async function withStoredMember<Given extends MemberConfig>(
   const dataDir = resolve(config.dataDir);
   if (await isMemberIn(dataDir, listed)) return config;
   const storedMembers = await membersIn(dataDir);
-  // Several nodes may share one data directory, so a stored member may be another node's. That is
-  // assumed if `peers` lists the member and it did not last run at this node's address. This node
-  // then keeps the name that `peers` lists for its address (`listed`). Each peer has the form
-  // `name=address`.
+  // Several nodes may share one data directory, so a stored member may belong to another node. A
+  // member counts as another node's if `peers` lists it (as `name=address`), and it did not last
+  // run at this node's address. If there is such a member, this node keeps the name `listed`.
   for (const member of storedMembers) {
     if (!peers.some((peer) => peer.startsWith(`${member}=`))) continue;
     const last = await readPeers(new NodeDisk(join(dataDir, member)));

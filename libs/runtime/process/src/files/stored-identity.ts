@@ -1,4 +1,4 @@
-/** The fields of `identity.json`. */
+/** The fields of `identity.json`, the file that says to which cluster and member a data directory belongs. */
 import { DecodeError } from '@kvstore/std';
 
 export interface StoredIdentity {
@@ -17,11 +17,16 @@ export interface StoredIdentity {
    */
   readonly disk?: string | undefined;
   readonly cluster_id?: string | undefined;
+  /**
+   * The `disk` id of each founding member, by node name. Set together with `cluster_id`, once the
+   * cluster is founded.
+   */
   readonly founders?: Readonly<Record<string, string>> | undefined;
+  /** The first 52 bits of the cluster id. A storage records this tag instead of `cluster_id`. */
   readonly cluster_tag?: number | undefined;
   /**
-   * Set when an empty store stops permanently in favor of an older cluster. Names a node of that
-   * cluster.
+   * Set if this store, while still empty, found an older cluster and stopped permanently in its
+   * favor. The value is the name of a node of the older cluster.
    */
   readonly yielded_to?: string | undefined;
   /** Absent in files written before checksums were introduced. */

@@ -22,6 +22,8 @@ export function unfinishedWorkIn(dataDir: string): StartError | undefined {
     );
   }
   const unfinished = join(dataDir, RESTORING);
+  // A restore ends by moving the new data to `STANDALONE`. If that folder exists, the node has its
+  // data, and `RESTORING` is only a leftover.
   if (!existsSync(unfinished) || existsSync(join(dataDir, STANDALONE))) return undefined;
   return new StartError(
     'DATA_DIR_DAMAGED',

@@ -30,8 +30,9 @@ export function duplicateLines(
     const isOwnedBySibling = (slot: bigint): boolean =>
       slot >> 32n === BigInt(hash) &&
       BigInt.asUintN(8, slot >> 24n) !== threadIndex &&
-      // The age of the claim: truncating to 24 bits discards the slot's hash and thread. One second
-      // is added, because a sibling may have read the clock after this thread.
+      // Compute the age of the claim. Truncating the difference to 24 bits discards the slot's hash
+      // and thread. Another thread may have read the clock just after this one, which gives an age
+      // of -1. Adding one second keeps that age from wrapping around to a huge number.
       BigInt.asUintN(24, now + 1n - slot) <= OWNED_SECONDS;
     const seen = Atomics.load(slots, hash % SLOTS);
     const claim = (BigInt(hash) << 32n) | (threadIndex << 24n) | now;

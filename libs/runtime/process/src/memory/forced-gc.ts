@@ -1,12 +1,14 @@
 /**
- * Starts the collections that `GcMonitor` asks for, one at a time.
+ * Forces garbage collections, one at a time. After each scavenge (V8's minor GC), `GcMonitor`
+ * decides from the growth of `heldBytes` whether a collection is due.
  *
- * Dead buffers found by a scavenge (V8's minor GC) are freed by another thread. They still count as
- * held when the scavenge ends, and could trigger a needless collection. So the size is checked
- * again a moment later, unless the process is near its memory limit.
+ * The dead buffers that a scavenge finds are freed by another thread. So `heldBytes` still includes
+ * them when the scavenge ends, which could trigger a needless collection. The check is therefore
+ * repeated a moment later, unless the process is near its memory limit.
  *
- * One extra collection runs a few seconds after the last one. Memory that was still in use before,
- * such as a memtable during its flush, would otherwise stay until the next burst of traffic.
+ * A follow-up collection runs a few seconds after the last forced one. It frees memory that has
+ * become garbage in between, such as a memtable whose flush has finished. That memory would
+ * otherwise stay allocated until the next burst of traffic.
  */
 import { type Clock, crash, type Timer, type Timers } from '@kvstore/std';
 import type { GcMonitor } from './gc-monitor.ts';
@@ -17,6 +19,7 @@ const FOLLOW_UP_MS = 5_000;
 export interface Collector {
   readonly clock: Clock;
   readonly timers: Timers;
+  /** Returns the bytes in off-heap buffers and in V8's old generation. */
   readonly heldBytes: () => number;
   readonly collect: () => Promise<void> | void;
 }
@@ -27,6 +30,7 @@ export function checkAfterScavenge(
   { clock, timers, heldBytes, collect }: Collector,
   isNearLimit: () => boolean,
 ): () => void {
+  // True while a collection runs or a repeated check is scheduled.
   let isBusy = false;
   let followUp: Timer | undefined;
   const isDue = (): boolean => monitor.isDue(heldBytes(), clock.monotonicMs());

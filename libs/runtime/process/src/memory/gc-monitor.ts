@@ -3,8 +3,9 @@
  * passes in the time.
  *
  * A collection takes tens of milliseconds of CPU. Large values pass through several buffers each,
- * so a collection could be due several times a second. Each one is therefore followed by a
- * cooldown, during which only V8's own collections run, which tolerate more garbage.
+ * so a collection could be due several times a second. Every forced collection is therefore
+ * followed by a cooldown. During the cooldown only V8 starts collections, and V8 tolerates more
+ * garbage.
  *
  * Invariant: unless the process is near its memory limit, forced collections run at most a tenth of
  * the time.

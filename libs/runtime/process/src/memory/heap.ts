@@ -50,11 +50,13 @@ const MIB = 1024 ** 2;
 const YOUNG_HEAP_BYTES = 32 * MIB;
 
 /**
- * Called once, in the main thread: V8's flags apply to all threads. They also invalidate compiled
- * code that was cached under other flags, so this function is best called after all code has been
- * loaded.
+ * Sets V8's GC flags, and calls `limitGarbage`. Call this once, in the main thread, because the
+ * flags apply to all threads. Changing flags invalidates cached compiled code, so the best time is
+ * after all code has been loaded.
  *
- * Half of `garbageBytes` may be young buffers, and `limitGarbage` bounds the rest.
+ * `garbageBytes` is how much garbage may accumulate. One half is for newly allocated ("young")
+ * buffers, and a flag makes V8 scavenge when they reach that size. The other half is for older
+ * garbage, which `limitGarbage` bounds.
  */
 export function tuneHeaps(budget: GarbageBudget): void {
   setFlagsFromString(`--incremental-marking-soft-trigger=${SOFT_TRIGGER}`);
@@ -79,12 +81,13 @@ export function tuneHeaps(budget: GarbageBudget): void {
 }
 
 /**
- * Keeps the old garbage of this thread at about half of `garbageBytes`: every scavenge checks how
- * much has accumulated since the last full GC. An idle thread is not woken.
+ * Keeps the old garbage of this thread at about half of `garbageBytes`. After every scavenge, this
+ * function checks how much has accumulated since the last full GC, and starts a full GC if needed.
+ * An idle thread is not woken.
  *
- * While the process's RSS is at most `pauseAboveBytes`, collections are concurrent and `GcMonitor`
- * limits their time, so a burst leaves more garbage for a while. Above that, a collection pauses
- * the thread.
+ * While the process's RSS is at most `pauseAboveBytes`, these collections are concurrent.
+ * `GcMonitor` also limits the time spent on them, so a burst of load can exceed the garbage limit
+ * for a while. Once the RSS is above `pauseAboveBytes`, a collection pauses the thread.
  */
 export function limitGarbage({ garbageBytes, pauseAboveBytes }: GarbageBudget): void {
   const isNearLimit = (): boolean =>
@@ -120,7 +123,10 @@ function heldBytes(): number {
   return getHeapStatistics().external_memory + space('old_space').space_used_size;
 }
 
-/** Reading the RSS needs a file descriptor. Without one, the process counts as being at its limit. */
+/**
+ * Returns the RSS. Reading it fails if no file descriptor is free. The result is then infinity, so
+ * that the process counts as being at its memory limit.
+ */
 function residentBytes(): number {
   try {
     return process.memoryUsage.rss();

@@ -115,8 +115,8 @@ const KERNEL_SHARE = 0.05;
 const RELAXED_GARBAGE_BYTES = 130 * MIB;
 const GARBAGE_SHARE = 0.1;
 /**
- * The margin between `pauseAboveBytes` and the usable memory. The main thread and the consensus
- * thread both keep allocating while a concurrent collection runs.
+ * How far `pauseAboveBytes` lies below the usable memory. The margin leaves room for the garbage of
+ * two threads, main and consensus, which both keep allocating while a concurrent collection runs.
  */
 const PAUSE_MARGIN_BYTES = 2 * RELAXED_GARBAGE_BYTES;
 /**
@@ -129,8 +129,8 @@ const GARBAGE_BYTES_MIN = 16 * MIB;
 /** Copies during a flush: the file built from a memtable, and the buffer being written. */
 const FLUSH_COPIES = 2;
 /**
- * A few large memtables produce fewer segments, so more memtables are used only if each can still
- * have this size.
+ * Small memtables produce many segments. So the number of memtables is reduced if each would
+ * otherwise be smaller than this.
  */
 const MEMTABLE_BYTES_PREFERRED = 16 * MIB;
 const MEMTABLE_BYTES_MIN = 2 * MIB;
@@ -141,9 +141,12 @@ const MEMTABLE_BYTES_MIN = 2 * MIB;
 const POOL_CACHE_SHARE_MIN = 1 / 32;
 /** Copies of an in-flight write: request, batch, frames on the bus, log entry. */
 const SENT_COPIES = 6;
-/** The largest value must fit. */
+/** The minimum memory for writes in flight. The largest value must fit. */
 const IN_FLIGHT_BYTES_MIN = MIB;
-/** The largest page must fit, with one of its values escaped as JSON. */
+/**
+ * The minimum for `answerBytes`. The largest page of results must fit, with one of its values
+ * escaped as JSON.
+ */
 const ANSWER_BYTES_MIN = 12 * MIB;
 /** The share of the limit that a storage needs to apply one log entry, beyond a full memtable. */
 const ENTRY_SHARE = 1 / 16;
@@ -182,8 +185,9 @@ export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
 function pooledBudget(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget {
   const { blockCacheBytes, memtableBytes, numMemtables } = fixed;
   if (set.memtableBytes !== undefined) {
-    // The operator has fixed the memtable size. `fixedBudget` reserved memory for memtables from
-    // `set`, so the pool is that reservation plus the block cache.
+    // The operator has fixed the memtable size, so no size changes. The pool is the block cache
+    // plus the memory that `fixedBudget` set aside for those memtables. The index cache is not part
+    // of the pool, hence the 0.
     return { ...fixed, poolBytes: bytesOf({ ...set, blockCacheBytes, indexCacheBytes: 0 }) };
   }
   const poolBytes = bytesOf({ blockCacheBytes, memtableBytes, numMemtables });
@@ -287,8 +291,9 @@ function unsetShares({ parts, set }: MemoryBudgetOptions): readonly Share[] {
 }
 
 /**
- * Divides `bytes` among the `unset` shares by weight. The other shares get Infinity, so that the
- * caller ends up with the operator's setting or the default size.
+ * Divides `bytes` among the `unset` shares by weight. The other shares get Infinity. For those the
+ * caller uses the operator's setting if there is one, and otherwise caps Infinity at the default
+ * size.
  */
 function divideByWeight(bytes: number, unset: readonly Share[]): Readonly<Record<Share, number>> {
   const sum = unset.reduce((total, share) => total + WEIGHTS[share], 0);

@@ -25,8 +25,9 @@ const MMAP_THRESHOLD = 'MALLOC_MMAP_THRESHOLD_';
 const ALLOCATOR = { [MMAP_THRESHOLD]: String(40 * 1024), MALLOC_ARENA_MAX: '2' };
 
 /**
- * The command to re-execute; undefined if nothing needs to change. Allocator settings in the
- * environment take precedence, such as those of the single-node start commands.
+ * Returns the command to re-execute, or undefined if nothing needs to change. Allocator settings
+ * that are already in the environment override `ALLOCATOR`. The single-node start commands, for
+ * example, set their own.
  */
 export function lowMemoryCommand({ args, env }: CommandLine): CommandLine | undefined {
   const lean = args.filter((word) => !word.startsWith('--use-largepages'));

@@ -76,6 +76,8 @@ export function monitorDisk(options: DiskMonitorOptions): void {
   probe?.tick();
   shutdown.add('disk watch', async () => {
     clearInterval(timer);
+    // Code that waits for a lost data directory checks again at each tick. No tick follows, so wake
+    // that code now to let it notice the shutdown.
     probe?.wake();
   });
 }

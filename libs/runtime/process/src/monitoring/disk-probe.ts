@@ -1,11 +1,12 @@
 /**
- * Periodically checks that a data directory's disk works, even while the store is idle: the
- * directory is in place, and a small write becomes durable.
+ * Periodically checks that a data directory's disk works, even while the store is idle. A round has
+ * two checks: the directory is in place (not removed or replaced), and a small write becomes
+ * durable.
  *
  * Invariants
- *   1. One round (both checks) runs at a time, so a stalled disk does not collect blocked threads.
- *   2. Stalls are measured in ticks, not time: a paused or busy process, or a wrong clock, is not a
- *      stalled disk.
+ *   1. One round runs at a time, so blocked threads do not pile up on a stalled disk.
+ *   2. A stall is measured by counting calls of `tick`, not by a clock. A paused or busy process
+ *      misses ticks, so neither such a process nor a wrong clock is mistaken for a stalled disk.
  */
 import type { DirectoryFault, DiskFault } from '@kvstore/contract';
 import { errorCode } from '@kvstore/lifecycle';

@@ -1,7 +1,8 @@
 /**
- * Reports refused frames: a counter by reason, and a log line half a second after the first one,
- * then every ten seconds while it continues. Never a line per frame: any publisher could fill the
- * disk with them.
+ * Reports the frames from the bus that this process refuses. A metric counts them by reason. A
+ * warning is logged half a second after the first refusal, and then every ten seconds while
+ * refusals continue. Frames are never logged one by one, because any publisher could then fill the
+ * disk.
  */
 import { type FrameCodec, FrameRefusal } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';

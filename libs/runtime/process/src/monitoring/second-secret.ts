@@ -13,7 +13,11 @@ export interface SecondSecretOptions extends Omit<RefusedFramesOptions, 'codecs'
 
 const POLL_MS = 1_000;
 const LOG_INTERVAL_MS = 60_000;
-/** No running process is silent for this long: even an idle gateway renews its session sooner. */
+/**
+ * The second secret is reported as unused after this long without a frame signed with it. Every
+ * running process sends some frame within this time: even an idle gateway renews its session
+ * sooner.
+ */
 const SILENCE_MS = 60_000;
 
 export function monitorSecondSecret(options: SecondSecretOptions): void {

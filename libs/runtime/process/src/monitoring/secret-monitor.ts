@@ -27,7 +27,11 @@ export class SecretMonitor {
     }
   }
 
-  /** Returns the problems of the monitor that writes to `log`. Only the main thread has one. */
+  /**
+   * Returns the current problems with secret files. `log` identifies the monitor: it is the log
+   * that was passed to `start`. Only the main thread has a monitor, so other threads get an empty
+   * list.
+   */
   static problemsOf(log: EventLog): readonly string[] {
     const monitor = this.#byLog.get(log);
     const files = monitor ? [...monitor.#files] : [];
@@ -39,6 +43,7 @@ export class SecretMonitor {
       pollMs: POLL_MS,
       parse(read, inUse) {
         const secret = secretIn(path, read);
+        // `inUse` is the secret that was read at startup. It is undefined during that first read.
         if (inUse === undefined || secret === inUse) return secret;
         // Options whose names end in `Also` hold the second secret of a rotation. Their file may be
         // empty, because emptying it ends the rotation.

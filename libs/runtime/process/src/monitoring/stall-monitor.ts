@@ -2,9 +2,9 @@
  * Logs event loop stalls of several seconds, during which other processes may have considered this
  * one down. The line is written when the process resumes.
  *
- * The event loop measures its own turns. The result is read at multiples of five seconds. The
- * liveness checks of connections (`Liveness`) run at the same moments, so an idle process wakes
- * only once for both.
+ * Node.js records the duration of each turn of the event loop. A timer reads the longest duration
+ * whenever `performance.now()` reaches a multiple of five seconds. The liveness checks of
+ * connections (`Liveness`) run at the same moments, so an idle process wakes only once for both.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { EventLog } from '@kvstore/lifecycle/logs';

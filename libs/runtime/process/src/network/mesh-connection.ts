@@ -88,9 +88,9 @@ export async function connectToMesh(
   const plainLinks = await PlainLinks.open(config.dataDir, node);
   const alarm = OtherStoreAlarm.of(metrics, log);
   const calledHere = new Set<string>();
-  // Handles an incoming link that this node refused. The reason 'name' means that the caller
-  // expected another node, `call.to`, at this address. The only other refusal that sets `call` is a
-  // wrong cluster secret.
+  // Handles an incoming link that this node refused. `call` is set for only two kinds of refusal.
+  // If `why` is 'name', the caller expected another node, `call.to`, at this address. Otherwise the
+  // caller has a different cluster secret.
   const onRefused = ({ why, call, address = 'an unknown address' }: LinkRefusal): void => {
     if (call === undefined) return;
     if (why === 'name') calledHere.add(call.to);

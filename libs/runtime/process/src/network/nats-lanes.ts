@@ -37,7 +37,7 @@ export interface LaneOptions {
   readonly hearsItself?: boolean;
   /**
    * The role and name under which this process receives replies; by default its own. The choice
-   * determines which processes may reply.
+   * matters because only processes with the NATS permission to publish to that inbox can reply.
    */
   readonly inbox?: { readonly role: SenderRole; readonly name: string };
   /** Called when a connection is lost or restored. */
@@ -52,9 +52,9 @@ export async function connectLanes(options: LaneOptions): Promise<NatsLanes> {
       connectLane(options, 'data', tls),
       connectLane(options, 'control', tls),
     ]);
-    // A connection is checked for liveness more often while it is active. The control lane cannot
-    // tell activity from its idle heartbeats, so traffic on the data lane counts as activity for
-    // both.
+    // A connection is checked for liveness more often while it is active. The control lane sends
+    // heartbeats even in an idle cluster, so its own traffic says nothing about activity. Setting
+    // `companion` makes each send on the data lane count as activity for the control lane too.
     data.companion = control;
     options.shutdown.add('bus', async () => {
       await Promise.all([data.close(), control.close()]);

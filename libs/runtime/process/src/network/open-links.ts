@@ -3,8 +3,9 @@
  * NATS connections ("lanes") gets a link: `data` for `raft` messages, and `control` for `vote`
  * messages. All other traffic stays on NATS, and so do messages for a peer without a link.
  *
- * Each process announces its link address in its reply to `hello`, and is asked again before each
- * dial. So no list of members is needed, and processes without links still work.
+ * Each time a process dials a peer, it first sends the peer a `hello` request over NATS. The reply
+ * has the peer's link address, if there is one. So no list of members is needed, and processes
+ * without links still work.
  */
 import { hostname } from 'node:os';
 import {
@@ -45,8 +46,9 @@ export interface LinksOptions {
   /** The cluster's certificates. If undefined, links are encrypted with the cluster secret. */
   readonly tls: ReadTls | undefined;
   /**
-   * Whether unencrypted links, as older versions make them, are refused. `listen` sets `peers` to a
-   * function that lists the peers with such a link.
+   * Plain links are the unencrypted links that older versions make. `areRefused` says whether this
+   * process refuses them. `listen` sets `peers` to a function that lists the peers with such a
+   * link.
    */
   readonly plainLinks: Pick<PlainLinks, 'areRefused' | 'peers'>;
   readonly lanes: Lanes;

@@ -30,6 +30,7 @@ export function plainToAudit(destinations: readonly string[]): readonly PlainTra
 }
 
 export function plainToBackups(config: Config): readonly PlainTraffic[] {
+  // With a backup key, backups are encrypted before they are sent.
   if (config.backupKey !== undefined) return [];
   const trafficTo = (
     what: string,

@@ -17,11 +17,15 @@ type Group = Set<Listener>;
 /** The events of one revision for each group, and their cost. */
 export class Matches {
   readonly events = new Map<Group, WatchedChange[]>();
-  /** The memory of the events, in units of one array element. */
+  /** The estimated memory of the events, in units of `ELEMENT_BYTES`, the size of one array element. */
   size = 0;
+  /** An estimate of the CPU work of matching. The caller limits both this number and `size`. */
   comparisons = 0;
 
-  /** Adds the event to each group that has no event for the same change yet. */
+  /**
+   * Adds the event to each group, unless the group's last event is for the same key. So a group
+   * gets only the first event that is offered for a change.
+   */
   add(groups: readonly Group[], event: WatchedChange): void {
     const { size } = this;
     for (const group of groups) {
@@ -105,6 +109,8 @@ export class IndexAudience {
       const groups = groupsWith(trees, termKeys[position] as string, matches);
       if (groups.length > 0) matches.add(groups, putInResult(change, term));
     }
+    // Removals must come after the puts. A group that matches both a previous and a new term
+    // already has its put, so `matches.add` skips the removal.
     for (const [position, term] of previous.entries()) {
       if (term === termKeys[position]) continue;
       const groups = groupsWith(trees, term, matches);

@@ -26,6 +26,7 @@ import { RecentTerms, termBytes } from './recent-terms.ts';
 
 /** Limits the previous terms that are held for all indexes together. */
 const TERM_BYTES_MAX = 4 * 1024 * 1024;
+/** The maximum number of indexes whose previous terms are read concurrently. */
 const READS_MAX = 8;
 const QUERY_BYTES_MAX = 16 * 1024;
 /** The size of one `KeyVersion` in a request to a storage, without its key. */
@@ -41,6 +42,7 @@ export class LiveQueries {
    */
   readonly #namespaces = new Map<string, Map<string, IndexAudience>>();
   readonly #reads = new Semaphore(READS_MAX);
+  /** Caches the terms of recently changed keys. */
   readonly #recent = new RecentTerms();
   #prepared: readonly IndexAudience[] = [];
   #termBytes = 0;
@@ -74,7 +76,11 @@ export class LiveQueries {
     if (audience?.listeners.size === 0) this.#dismiss(audience);
   }
 
-  /** Reads the previous terms that `deliver` needs for these revisions. They are held until `release`. */
+  /**
+   * Reads the previous terms that `deliver` needs for these revisions, for each change that an
+   * index covers (the key is in the index's namespace and has its prefix). The terms are held until
+   * `release`.
+   */
   async prepare(revisions: readonly (readonly Change[])[]): Promise<void> {
     const covered = new Map<IndexAudience, Change[]>();
     for (const revision of revisions) {
@@ -121,8 +127,8 @@ export class LiveQueries {
   }
 
   /**
-   * Dismisses the listeners of indexes that have been removed. `prepare` notices a removal only
-   * when one of the index's keys changes.
+   * Dismisses the listeners of indexes that have been removed. This separate check is needed
+   * because `prepare` notices a removal only when one of the index's keys changes.
    */
   async verify(): Promise<void> {
     if (this.#isVerifying) return;
@@ -190,17 +196,23 @@ export class LiveQueries {
     return next === changes.length;
   }
 
-  /** `versions` are in the order of their revisions. */
+  /**
+   * Asks a storage for the terms of `versions`, which must be sorted by revision. In the answer,
+   * `terms` is undefined if the index is gone. With an empty list, the call only checks that the
+   * index exists.
+   */
   #readTerms(
     { index: { build } }: IndexAudience,
     versions: readonly KeyVersion[],
   ): Promise<QueryAnswer<IndexTermsQuery>> {
     const [first] = versions;
     const at = first && { revision: first.revision, logTime: undefined };
-    // The storage must have applied the last change, so that it knows whether the index was removed
-    // before that change. Each version is one revision before its change, hence the + 1. Without
-    // versions, the storage must have reached `readyAt`, the revision at which the index became
-    // ready.
+    // The storage must have applied the last of the changes. Otherwise it could not know whether
+    // the index was removed before that change. For a change at revision 10, `versions` has
+    // revision 9, hence the + 1.
+    //
+    // If `versions` is empty, the storage must have reached `readyAt`, the revision at which the
+    // index became ready.
     const minRevision = ((versions.at(-1)?.revision ?? build.readyAt - 1) + 1) as Revision;
     const query: IndexTermsQuery = { kind: 'index-terms', build, at, versions };
     return this.#source.query(query, followUp(minRevision), TIMEOUT_MS);

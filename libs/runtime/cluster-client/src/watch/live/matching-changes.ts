@@ -1,4 +1,7 @@
-/** Reads history for one live query that is catching up. The storage filters the changes. */
+/**
+ * Reads past changes for a live query (a watch on the result of an index query) that is catching
+ * up. The storage returns only the changes that concern the query.
+ */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { ChangesQuery, IndexBuild, IndexChangesQuery } from '@kvstore/state-machine';
 import { LINEARIZABLE, type QueryAnswer, type QueryOptions } from '../../kv-client.ts';

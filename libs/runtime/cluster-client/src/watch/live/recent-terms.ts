@@ -1,7 +1,10 @@
 /**
- * Caches the index terms of recently changed keys. An `IndexAudience` sees every change covered by
- * its index, in order, so the terms after one change of a key are the terms before the next one,
- * and need not be read from a storage.
+ * Caches the index terms (encoded field values) of recently changed keys, so that the terms that a
+ * key had before a change need not be read from a storage.
+ *
+ * Terms are kept per audience: the `IndexAudience` that serves the live queries of one index. An
+ * audience sees every change covered by its index, in order. So the terms that it caches at one
+ * change of a key are still valid when that key's next change arrives.
  */
 
 /** The limit for all indexes together. */
@@ -19,7 +22,10 @@ export class RecentTerms {
     return this.#byAudience.get(audience)?.get(key);
   }
 
-  /** Returns the former terms, if known. A key whose new terms do not fit is forgotten. */
+  /**
+   * Stores the key's new terms, and returns its former terms, if cached. If the new terms do not
+   * fit, the key is dropped from the cache.
+   */
   replace(audience: object, key: string, terms: Terms): Terms | undefined {
     let byKey = this.#byAudience.get(audience);
     if (byKey === undefined) this.#byAudience.set(audience, (byKey = new Map()));
