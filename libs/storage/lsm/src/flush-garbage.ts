@@ -2,10 +2,12 @@
  * Decides when to request a garbage collection to free flushed memtables.
  *
  * Memtables live in shared memory, which V8 ignores when it schedules collections. During a burst
- * of writes, the garbage from requests usually triggers enough collections anyway. There are two
- * exceptions. After the burst, nothing would free the last memtables, so a collection is requested
- * after `QUIET_MS`. And small requests that write much data, such as index rows, make too little
- * garbage, so a collection is requested at once.
+ * of writes, the heap garbage from requests usually triggers enough collections anyway. There are
+ * two exceptions:
+ *   - After the burst, nothing would free the last memtables. So a collection is requested after
+ *     `QUIET_MS` without a flush.
+ *   - Small requests may fill memtables quickly, for example with index rows, while they leave
+ *     little heap garbage. Then a collection is requested at once.
  */
 import type { Timer, Timers } from '@kvstore/std';
 

@@ -3,9 +3,9 @@
  * flushed one at a time, in the order in which they were sealed. So the manifest's position never
  * passes an entry whose writes are not in a live segment.
  *
- * After a failure the memtable is kept, and the step is retried after 0.5 to 5 s, without limit:
- * the data is in the log and in memory. If a failure leaves the disk in an unknown state, flushing
- * stops, and `onFatal` is called once.
+ * After a failure the memtable is kept, and the step is retried after 0.5 to 5 s, without limit.
+ * Nothing is lost meanwhile, because the data is still in the Raft log and in memory. If a failure
+ * leaves the disk in an unknown state, flushing stops, and `onFatal` is called once.
  */
 import { InvariantError, type LogPosition, type Timers } from '@kvstore/std';
 import { Backoff } from './backoff.ts';
@@ -45,8 +45,8 @@ export interface FlusherOptions {
   /** Returns an id higher than that of any earlier segment. */
   nextId(): number;
   /**
-   * Called when `sealed` is durable, with its segment and perhaps a value file. For an empty
-   * memtable, `segments` is empty.
+   * Called when `sealed` is durable, with its segment and perhaps a value file (a separate file for
+   * large and superseded values). For an empty memtable, `segments` is empty.
    */
   onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void;
   /** Called once, when flushing has stopped permanently. */

@@ -1,8 +1,10 @@
 /**
- * Reads the revision from a history key, without copying. The first byte gives the kind of key
- * (`begins` in `HistoryRules` is that byte for each kind). A version key ends with the bitwise
- * complement of its u64 revision, so that newer versions sort first. A change-log key has its
- * revision right after the first byte.
+ * Reads the revision from a history key, without copying. There are two kinds of history key, told
+ * apart by their first byte (`begins` in `HistoryRules`).
+ *
+ * A version key names one version of a user key. It ends with the bitwise complement of its u64
+ * revision, so that newer versions sort first. A change-log key has its u64 revision right after
+ * the first byte.
  */
 import type { HistoryRules } from './key-rules.ts';
 import { u32At } from './segment/u32.ts';

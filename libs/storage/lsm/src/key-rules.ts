@@ -9,8 +9,8 @@
 
 export interface KeyRules {
   /**
-   * The first rule whose prefix matches a key applies. Without a matching rule, the filter covers
-   * the whole key.
+   * The first rule whose `begins` matches the start of a key applies. Without a matching rule, the
+   * filter covers the whole key.
    */
   readonly filters: readonly FilterRule[];
   /** If undefined, no pair counts as history, and only overwritten pairs are dropped. */
@@ -65,7 +65,10 @@ export interface HistoryRules {
 /** Filters over whole keys, and no history. */
 export const WHOLE_KEYS: KeyRules = { filters: [] };
 
-/** The key may also be the first `length` bytes of a larger buffer. */
+/**
+ * Returns the length of the key's filter prefix, or 0 for no filter. If `length` is given, only the
+ * first `length` bytes of `key` are the key.
+ */
 type FilterPrefixLengthWithin = (key: Uint8Array, length?: number) => number;
 
 /**

@@ -88,6 +88,10 @@ export class LsmEngine {
   #sealWanted = false;
   #lastSealed: LogPosition | undefined;
   #waiters: Waiter[] = [];
+  /**
+   * Set once the engine is closed or discarded, or flushing has stopped permanently. Waiting
+   * callers are rejected with this error.
+   */
   #endReason: Error | undefined;
   #closing: Promise<void> | undefined;
 
@@ -131,6 +135,9 @@ export class LsmEngine {
     };
     const live = await LiveSegments.open({ ...options, caches });
     const engine = new LsmEngine(options, caches, live);
+    // The stored state says that revisions from `watermark` on can be read. The manifest says that
+    // history was dropped up to `historyFrom`. If `watermark` is the lower of the two, they
+    // contradict each other.
     if (live.watermark >= recovered.historyFrom) return engine;
     await engine.discard();
     const detail = `history was dropped up to revision ${recovered.historyFrom}, but the state is older`;
@@ -209,8 +216,11 @@ export class LsmEngine {
 
   /**
    * Returns the first pair at or after `from` whose key starts with the first `prefixLength` bytes
-   * of `from`. Bloom filters cover a leading part of each key, its filter prefix. If the filter
-   * prefix of `from` is no longer than `prefixLength`, the filters are used to skip segments.
+   * of `from`.
+   *
+   * Bloom filters cover only a leading part of each key, its filter prefix. If the filter prefix of
+   * `from` is no longer than `prefixLength`, every matching key has that same filter prefix. The
+   * filters can then be used to skip segments.
    */
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {
     assert(prefixLength <= from.length, 'the prefix must not be longer than its key');
@@ -460,10 +470,11 @@ export class LsmEngine {
    */
   #ownerState(): OwnerState {
     const owner = ownerState(this.#options.keys, (key) => this.get(key));
-    // Encryption, and segment format 2 which it needs, normally wait for a feature level, so that
-    // older versions can read the files. But a new cluster takes writes before its level rises. So
-    // a store created with an encryption key encrypts from the start; no older version has to read
-    // it.
+    // Encryption needs segment format 2. Both are normally used only from a certain feature level
+    // on, so that older releases can read the files until then. But a new cluster takes writes
+    // before its level rises, and would store them unencrypted. So a store that was created with an
+    // encryption key encrypts from the start: no older release has to read it. Such a store is
+    // recognized by having no plaintext segment.
     const beganWithKey = this.#options.segments.encrypts && !this.live.segments.some(isPlain);
     return beganWithKey ? { ...owner, format: 2, mayEncrypt: true } : owner;
   }

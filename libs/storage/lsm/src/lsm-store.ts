@@ -1,7 +1,7 @@
 /**
- * An engine whose content can be copied and replaced. Other storages read snapshots of it. If its
- * own data is damaged or wrong, it is replaced by a snapshot of another storage, or by an empty
- * store.
+ * Wraps an `LsmEngine`, so that its data can be copied and replaced. Other storages copy the data
+ * by reading a snapshot. Damaged or wrong data is replaced by a snapshot of another storage, or by
+ * an empty store. Each replacement discards the engine and opens a new one.
  *
  * Invariants
  *   1. The disk holds either the old state or the new one. One commit of the manifest makes all
@@ -39,7 +39,10 @@ export interface LsmStoreOptions {
   readonly keys: KeyRules;
   /** Whether damaged data found while opening is moved aside. If false, `open` rejects. */
   readonly setsAside: boolean;
-  /** Called when flushed memtables are worth a garbage collection. */
+  /**
+   * Called when flushed memtables have left enough garbage on the heap to make a garbage collection
+   * worthwhile.
+   */
   readonly onGarbage?: (() => void) | undefined;
   /**
    * Called after a failure. The process must stop, unless `isDamage` is true and the data can be
@@ -160,6 +163,10 @@ export class LsmStore {
     this.#engine.endEntry(position, logBytes);
   }
 
+  /**
+   * Resolves when the store accepts writes. If the engine is replaced during the wait, the old
+   * engine's result or error is ignored, and the wait starts over with the new engine.
+   */
   async whenWritable(): Promise<void> {
     for (;;) {
       await this.#replacing?.catch(() => undefined);
@@ -188,8 +195,8 @@ export class LsmStore {
   }
 
   /**
-   * Encrypts all plaintext files and rewraps all data keys: see `LsmEngine.reseal`. Starts over if
-   * the store is replaced meanwhile.
+   * Encrypts all plaintext files and rewraps all data keys: see `LsmEngine.reseal`. Resolves to
+   * false if encryption is not allowed yet. Starts over if the store is replaced meanwhile.
    */
   async reseal(rewrap: Rewrap): Promise<boolean> {
     for (;;) {
@@ -381,7 +388,8 @@ export class LsmStore {
 
   #onEngineFailure(engine: LsmEngine, error: Error): void {
     const isReplaced = engine !== this.#engine || this.#replacing !== undefined;
-    // Ignore damage to data that was replaced or is not served. A failed sync is still fatal.
+    // Ignore damage to data that was replaced or is not served. Any other error, such as a failed
+    // fsync, is still fatal.
     if ((isReplaced || this.#damage !== undefined) && isDamage(error)) return;
     this.#options.onFatal(error);
   }

@@ -9,8 +9,9 @@
 import type { LsmConfig } from './lsm-config.ts';
 
 /**
- * A merge and a concurrent flush each build a file in memory. This many memtable sizes are reserved
- * for both, the same as without a pool.
+ * The memory reserved while a merge runs, as a multiple of the configured memtable size. It covers
+ * two files that are built in memory: that of the merge, and that of a concurrent flush. The same
+ * amount is reserved without a pool.
  */
 const MERGE_COPIES = 2;
 

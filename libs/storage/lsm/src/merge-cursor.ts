@@ -66,9 +66,10 @@ export class MergeCursor implements Cursor {
    */
   next(sharing = 0): void {
     const skipLength = this.#reverse ? 0 : sharing;
-    // The root holds the current key. Other runs on that key must advance too, and do so first,
-    // because they are compared with the root. Checking the root's children (1 and 2) is enough,
-    // since one of them always holds the next entry in order.
+    // The heap's root holds the current key. Other runs on that key must advance too. They are
+    // recognized by comparing their key with the root's, so the root advances last. Checking the
+    // root's children (indexes 1 and 2) is enough, since the second entry in heap order is always
+    // in one of them.
     for (;;) {
       if (this.#mustAdvance(1, skipLength)) this.#advance(1, skipLength);
       else if (this.#mustAdvance(2, skipLength)) this.#advance(2, skipLength);

@@ -24,9 +24,11 @@ export function ownerState(
   { history }: KeyRules,
   get: (key: Uint8Array) => Uint8Array | undefined,
 ): OwnerState {
+  // An owner without history rules has no state record, so no feature level restricts the formats.
   if (history === undefined) return { watermark: 0, format: 2, mayEncrypt: true };
   const { key, watermarkAt, levelAt, levelOfFormat2, levelOfEncryption } = history.state;
   const state = get(Uint8Array.from(key));
+  // The record has not been written yet, so use only what every release can read.
   if (state === undefined) return { watermark: 0, format: 1, mayEncrypt: false };
   const level = new ByteReader(state.subarray(levelAt)).u16();
   const watermark = new ByteReader(state.subarray(watermarkAt)).u64();

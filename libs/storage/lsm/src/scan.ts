@@ -52,8 +52,8 @@ export class PairCursor {
 
   /**
    * Returns the next pair, valid until the next call, and skips tombstones. When ascending, a
-   * positive `skippedPrefixBytes` also skips all keys that begin with that many bytes of the current key. At
-   * the end, closes the cursor and returns undefined.
+   * positive `skippedPrefixBytes` also skips all keys whose first `skippedPrefixBytes` bytes equal
+   * those of the key returned last. At the end, closes the cursor and returns undefined.
    */
   next(skippedPrefixBytes: number): CursorEntry | undefined {
     if (this.#isClosed) return undefined;
@@ -94,8 +94,9 @@ export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<
 }
 
 /**
- * A pair whose value is loaded from a value file on first access. This is a class because V8 would
- * allocate an object literal's getter in the old generation, once per object.
+ * A pair whose value is loaded from a value file on first access. As a class, all pairs share one
+ * getter. With an object literal, V8 would allocate a getter for each pair in the old generation,
+ * which only a full GC frees.
  */
 class SeparatedPair implements KeyValue {
   readonly key: Uint8Array;

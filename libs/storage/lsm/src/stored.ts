@@ -28,11 +28,12 @@ export type Placed = Stored | SeparatedValue;
 export const KEY_BYTES_MAX = 0xffff;
 
 /**
- * Length of a key's filter prefix: how many leading bytes the Bloom filters cover. 0: the key is in
- * no filter.
+ * Returns the length of a key's filter prefix: the leading bytes that are entered into the Bloom
+ * filters. 0 means that the key is in no filter.
  *
- * Must be pure, and at most the key's length. If P is the filter prefix of one stored key, it must
- * be that of every stored key that starts with P. Otherwise a lookup of P would skip segments that
- * have such keys.
+ * The function must be pure, and return at most the key's length. If P is the filter prefix of one
+ * stored key, P must be the filter prefix of every stored key that starts with P. Otherwise a
+ * segment could hold such a key without having P in its filter, and a lookup of P would skip that
+ * segment.
  */
 export type FilterPrefixLength = (key: Uint8Array) => number;

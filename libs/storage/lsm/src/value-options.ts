@@ -1,7 +1,7 @@
 /**
  * Decides which values a flush or a merge moves out of a segment into a value file, leaving a
- * reference. Large values are always moved. Values of superseded versions (history) are moved from
- * a smaller size, if there is enough data to justify a file.
+ * reference. Large values are always moved. For the values of superseded versions (history), a
+ * lower size threshold applies, provided that there is enough history to justify a file.
  */
 import type { LsmConfig } from './lsm-config.ts';
 import type { ValueOptions } from './segment/segment-writer.ts';

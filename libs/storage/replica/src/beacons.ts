@@ -76,8 +76,8 @@ export class Beacons {
   }
 
   /**
-   * Called when another storage looks for a storage to take a snapshot from, and may have missed
-   * this one's last beacon.
+   * Called when another storage searches for a source of a snapshot. That storage may have missed
+   * the last beacon, so even an unchanged beacon is repeated after the short interval.
    */
   onSnapshotSearch(): void {
     this.#publishIfDue(CHANGED_INTERVAL_MS);
@@ -115,6 +115,10 @@ export class Beacons {
     bus.publish(subjects.beacon, frames.seal(FrameKind.beacon, term(0), encodeBeacon(beacon)));
   }
 
+  /**
+   * Publishes a beacon if the last one is `unchangedMs` old. A changed state is published earlier,
+   * from `#changeDueMs` on.
+   */
   #publishIfDue(unchangedMs: number): void {
     // Add a millisecond, because timers may fire that much early.
     const nowMs = this.#options.clock.monotonicMs() + 1;
@@ -123,6 +127,7 @@ export class Beacons {
     this.#arm();
   }
 
+  /** The fields that count as a change of state, joined for comparison. */
   #summary(): string {
     const state = this.#options.readState();
     if (state === undefined) return '';

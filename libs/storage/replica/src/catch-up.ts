@@ -19,7 +19,10 @@ export interface CatchUpOptions {
   readonly applied: () => LogIndex;
   /** Nothing is pulled while this is true. */
   readonly isPaused: () => boolean;
-  /** Applies entries of `node`, or of the archive if undefined, in order. Resolves when there is room for more. */
+  /**
+   * Applies pulled entries in order. `node` is the node that they came from, or undefined for the
+   * archive. Resolves when there is room for more.
+   */
   readonly applyEntries: (entries: readonly LogEntry[], node: NodeId | undefined) => Promise<void>;
   /**
    * Called when the log was compacted and begins at `firstIndex`, above the needed entry. Resolves
@@ -78,7 +81,11 @@ export class CatchUp {
     this.#epoch = Math.max(epoch, this.#epoch ?? 0);
   }
 
-  /** The first entry of the log that a consensus process or the archive still has. Undefined when none of them reports. */
+  /**
+   * Returns 1 if a consensus process or the archive still has the very first log entry. Otherwise
+   * returns the lowest index at which the log of a consensus process begins, or undefined if no
+   * process reports one.
+   */
   async firstIndex(): Promise<LogIndex | undefined> {
     const { pulls, archive } = this.#options;
     const start = logIndex(1);

@@ -3,10 +3,11 @@
  * pass covers all slices. Nothing else detects a storage that applied the log incorrectly, or whose
  * data changed without breaking a file's checksum.
  *
- * The storage on the leader's node asks the others for their checksums ("sums") of a slice. If one
- * differs, that storage sends the others a `look` message. Each storage then repeats the comparison
- * (a recheck), and decides only about itself: it discards its data if that differs from the
- * majority's. So a faulty storage cannot get a correct one rebuilt.
+ * The storage on the leader's node asks the others for their checksums ("sums") of a slice. If any
+ * sum differs, the leader's storage sends the others a `look` message, which asks them to check
+ * that slice. Each storage then repeats the comparison (a recheck), and decides only about itself:
+ * it discards its data if that differs from the majority's. So a faulty storage cannot get a
+ * correct one rebuilt.
  *
  * Invariants
  *   1. A storage discards its data only after two consecutive rechecks of its own, the second at a
@@ -70,6 +71,7 @@ interface SliceResult {
   readonly standing: Standing;
   /** Whether a member answered with a different checksum. */
   readonly differs: boolean;
+  /** The key at which the next slice starts. Undefined after the last slice. */
   readonly next: Uint8Array | undefined;
 }
 
@@ -83,7 +85,10 @@ export interface ComparisonCounters {
 }
 
 export const REST_MS = 30_000;
-/** The pause before each slice. `#requestFor` also counts the entries applied during it. */
+/**
+ * The pause before each slice. `#requestFor` also uses the pause to measure how fast entries are
+ * being applied.
+ */
 const SLICE_PAUSE_MS = 100;
 const SLICE = { pairs: 10_000, bytes: 1024 * 1024 };
 /**
@@ -273,8 +278,8 @@ export class Comparison {
   }
 
   /**
-   * Repeats the notification: a storage may have missed it, and no more passes run once the storage
-   * on the leader's node has stopped.
+   * Repeats the `look` message, in case a storage has missed it. No later pass would alert that
+   * storage, because passes end when the storage on the leader's node stops serving.
    */
   async #remind(from: Uint8Array, atRevision: Revision): Promise<void> {
     for (let times = 0; times < REMINDERS && this.#options.hasNoMajority(); times++) {
@@ -342,8 +347,9 @@ export class Comparison {
     return {
       kind: 'sum',
       clusterTag: tag,
-      // For an exact index, the request must reach the others before they apply that entry. So look
-      // ahead by as many entries as were applied during the pause.
+      // A slice without history can be summed only while a storage is exactly at `index`, so the
+      // request must reach the peers before they move past that index. Choose an index in the near
+      // future: add as many entries as were applied during the pause.
       index: needsExactIndex ? logIndex(index + Math.max(0, index - before)) : index,
       revision: now,
       oldest: revision(oldest + skippedRevisions),
@@ -366,9 +372,10 @@ export class Comparison {
       if (received?.frame.sender.name !== node) return undefined;
       const { body } = received;
       if (body.kind === 'sum') return `${body.pairs} ${body.hash}`;
-      // A peer that has stopped for lack of a majority counts as differing from all others, so it
-      // gets a unique text. The peer is ignored if it stopped before this storage started
-      // (invariant 3).
+      // A peer that has stopped serving for lack of a majority counts as differing from all other
+      // storages, so a unique text stands in for its checksum. But if the peer stopped before this
+      // storage started, the peer counts as silent: an operator has restarted this storage to keep
+      // its data (invariant 3).
       const isSinceOurStart =
         body.kind === 'no-majority' && clock.monotonicMs() - body.sinceMs > this.#startedAtMs;
       return isSinceOurStart ? `none with ${node}` : undefined;

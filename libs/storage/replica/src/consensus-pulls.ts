@@ -22,13 +22,17 @@ export interface ConsensusPullsOptions {
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
-  /** The tag of this cluster. Replies from other clusters are ignored. */
+  /**
+   * Returns the short form of this cluster's id, or undefined if it is not known yet. Replies with
+   * another tag come from another cluster, and are ignored.
+   */
   readonly clusterTag: () => number | undefined;
 }
 
 /**
- * The timeout is short, because a lost pull delays catching up by this much. If it expires only
- * because the source's disk is slow, a later pull still succeeds.
+ * The timeout is short, because each lost request or reply delays catching up by this long. A pull
+ * may also time out merely because the other node's disk is slow. That does no harm, as a later
+ * pull still succeeds.
  */
 const PULL_TIMEOUT_MS = 200;
 

@@ -7,8 +7,8 @@ import type { LogIndex } from '@kvstore/std';
 
 export interface EntryMonitor extends WorkObserver {
   /**
-   * Called before an entry is applied. If this returns true, the inherited `onHeavyWork` is called next
-   * with an estimate of the entry's work, still before it is applied.
+   * Called before an entry is applied. Returns true to ask for an estimate of the entry's work. The
+   * estimate is then passed to the inherited `onHeavyWork`, still before the entry is applied.
    */
   beforeApply(index: LogIndex): boolean;
   /** Called when applying the entry has thrown. */

@@ -8,8 +8,8 @@
  * them cached. Reading ahead never affects the result.
  *
  * Reading ahead is used after a slow entry, and for a large entry if a few sampled keys are slow to
- * read. In both cases the store must also have read files: on a busy machine anything may be slow,
- * and reading ahead would only add load.
+ * read. In both cases, slowness counts only if the store has read files meanwhile. Otherwise the
+ * cause may be a busy machine, where reading ahead would only add load.
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { Chain, Clock, Timers } from '@kvstore/std';
@@ -22,9 +22,11 @@ import { SLICE_MS, TurnTime } from './turn-time.ts';
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /**
- * After a slow entry, the keys of this many further entries are read ahead. If the keys are already
- * cached, that wastes up to 25% of the time. So an entry that needed no file read lowers the
- * remaining count by its number of commands, instead of by one.
+ * After a slow entry, the keys of up to this many further entries are read ahead.
+ *
+ * Reading ahead wastes up to 25% of the time if the keys are already cached, so it ends sooner in
+ * that case. An entry that needed no file read counts once for each of its commands: ten such
+ * entries of 100 commands use up the whole number.
  */
 const READ_AHEAD_ENTRIES = 1_000;
 
@@ -56,8 +58,9 @@ export class EntryPace {
   #reading: { readonly chain: Chain; readonly keys: UserKey[] } | undefined;
 
   /**
-   * Cached so that applying need not decode the entry again. Matched by object identity, because
-   * the chain that a sender claims may be wrong.
+   * The decoded content of the next entry, kept so that applying need not decode it again. The
+   * content is reused only for the very same entry object. An equal `chain` is not enough, because
+   * the sender's chain hash may be wrong.
    */
   #decoded: { readonly entry: LogEntry; readonly content: EntryContent } | undefined;
 
@@ -101,7 +104,10 @@ export class EntryPace {
     });
   }
 
-  /** Returns whether all keys were read. */
+  /**
+   * Reads the entry's keys into the cache, for one time slice at most. Returns true if the entry
+   * may now be applied, and false if keys remain for a later turn.
+   */
   #readAhead(entry: LogEntry, machine: StateMachine, startMs: number): boolean {
     try {
       const { chain } = entry;

@@ -122,6 +122,8 @@ export class Fence {
   onReplaced(by: 'snapshot' | 'nothing'): boolean {
     const state = this.#state;
     if (state.kind === 'sound') return false;
+    // In the state `found`, there is new damage that `attend` has not picked up yet. So the fence
+    // stays, even after a snapshot (invariant 2).
     if (by === 'snapshot' && state.kind !== 'found') {
       this.#state = SOUND;
       return true;

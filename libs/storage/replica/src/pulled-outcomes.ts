@@ -1,7 +1,7 @@
 /**
- * Keeps the outcomes of pulled entries until they can be sent. A pulled entry does not say which
- * gateways wait for its outcomes. Only the leader's live broadcast of that entry does, and it may
- * arrive later.
+ * Keeps the outcomes of pulled entries (those that the storage fetched itself to catch up) until
+ * they can be sent. A pulled entry does not say which gateways wait for its outcomes. Only the
+ * leader's live broadcast of that entry does, and it may arrive later.
  *
  * This matters most for session registrations. A gateway can query the missed outcome of an
  * ordinary batch, but after a missed registration it would have to register again.

@@ -1,6 +1,7 @@
 /**
- * Answers queries, page by page. A page may take as long as hundreds of other requests, so it ends when its time is up, and
- * `AnswerQueue` decides in which turn of the event loop it is read.
+ * Answers queries, page by page. Reading one page could take as long as hundreds of other requests.
+ * So that those requests are not held up, a page is cut short after `SLICE_MS`, and `AnswerQueue`
+ * decides in which turn of the event loop each page is read.
  */
 import {
   beginQueryReply,

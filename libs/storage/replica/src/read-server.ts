@@ -2,10 +2,10 @@
  * Answers reads and outcome queries once the replica has applied what they wait for. Each is answered from the state between
  * two entries.
  *
- * Reads that are not in a cache come from the disk, and the thread waits for it. So each request
- * has a time limit. The reply covers the reads done by then, and the gateway asks again for the
- * rest. Once an event-loop turn has used up its time for answers, further requests wait for a later
- * turn.
+ * Reads that are not in a cache come from the disk, which blocks the thread. Each request therefore
+ * has a time limit, so that it cannot hold up other work for long. The reply covers the reads done
+ * by then, and the gateway asks again for the rest. Once an event-loop turn has used up its time
+ * for answers, further requests wait for a later turn.
  */
 import {
   AnswerKind,
@@ -194,8 +194,8 @@ export class ReadServer {
   }
 
   /**
-   * Sends the outcomes found for the first batches. The rest are reported as `behind`, so the
-   * gateway asks again.
+   * Replies to an outcome query. `found` has the outcomes of the first `found.length` batches of
+   * the query. The remaining batches are reported as `behind`, so the gateway asks again.
    */
   #sendOutcomes(
     message: BusMessage,

@@ -7,8 +7,8 @@
  * because even a status request makes one. Linearizable reads need no report: the leader sends the
  * entries that they need when it answers their read-index request.
  *
- * Invariant: the first reader after a pause is reported immediately, and recent readers are
- * reported to a new leader immediately.
+ * Invariant: a reader is reported immediately, unless there was a report within the last
+ * `REPORT_MS`. A new leader immediately gets a report if there were recent readers.
  */
 import type { Clock, NodeId } from '@kvstore/std';
 import type { Awaited } from './waiters.ts';
@@ -32,7 +32,8 @@ export class Readers {
 
   /**
    * Called for each request, with the state that it waits for. A linearizable read waits for a log
-   * index, and an eventual read waits for nothing, so its index and revision are both 0.
+   * index. A session read waits only for a revision. An eventual read waits for nothing, so its
+   * index and revision are both 0.
    */
   read(awaited: Awaited): void {
     const isLinearizable = awaited.index > 0;

@@ -1,6 +1,7 @@
 /**
- * Gets a snapshot from another storage. Sources are tried in descending order of durable index,
- * except that recently failed sources come last. Only one attempt runs at a time.
+ * Rebuilds this storage from a snapshot of another storage (the source). An attempt is one pass
+ * over the possible sources. They are tried in descending order of durable index, except that
+ * recently failed sources come last. Only one attempt runs at a time.
  *
  * An interrupted transfer resumes at the same source, as long as it makes progress. Each storage has files of its own, so
  * another source would have to send everything.
@@ -106,7 +107,7 @@ export class Rebuild {
       }
       if (outcome === ReceiveOutcome.givenUp) return false;
       this.#failedAtMs.set(source, clock.monotonicMs());
-      // Why: another source would not help against a full disk.
+      // The local disk is full, so another source would not help.
       if (outcome === ReceiveOutcome.noSpace) break;
     }
     if (!this.#stopped) await this.#pause();

@@ -52,8 +52,8 @@ export interface RecoveryOptions {
 }
 
 /**
- * The pause before a rebuild that starts this soon after the previous one, so that a failing disk
- * does not cause rebuilds in a tight loop.
+ * If a rebuild follows the previous one within this time, it first pauses for the same time. So a
+ * failing disk does not cause rebuilds in a tight loop.
  */
 const FENCE_PAUSE_MS = 10_000;
 /** Rounds in which a fenced storage asks for a snapshot before it pulls the log. */
@@ -78,6 +78,7 @@ export class Recovery {
     this.#options = options;
     this.#peers = new StoragePeers(options.node);
     const { store } = options;
+    // Untrusted data counts as if no entry had been applied.
     const applied = (): LogIndex => (this.fence.keeps ? logIndex(0) : store.applied.index);
     this.#receiver = new SnapshotReceiver({
       ...options,
@@ -110,8 +111,9 @@ export class Recovery {
   }
 
   /**
-   * The first log entry after the snapshot that is being received, or was just installed. Undefined
-   * once the replica has caught up.
+   * The first log entry after the snapshot that is being received, or was just installed. The
+   * beacon reports this index, so that the consensus logs retain the entries from there on.
+   * Undefined once the replica has caught up.
    */
   get needs(): LogIndex | undefined {
     return this.#neededIndex;
@@ -132,8 +134,8 @@ export class Recovery {
   }
 
   /**
-   * Called when the log begins at `firstIndex`, above the needed entry. Resolves after one attempt
-   * to get a snapshot.
+   * Called when the entry that the replica needs next is compacted away: the log now begins at
+   * `firstIndex`. Resolves after one attempt to get a snapshot.
    */
   async onOvertaken(firstIndex: LogIndex): Promise<void> {
     await this.#rebuild.attempt(logIndex(firstIndex - 1));
@@ -222,8 +224,9 @@ export class Recovery {
 
   /**
    * Returns the lowest index at which an acceptable snapshot may end. The log begins at `first`.
-   * Earlier entries may survive only in the local data, so a snapshot must cover them all. If
-   * `first` is unknown, no snapshot may replace existing data, and any may fill an empty store.
+   * The local data may be the only copy of earlier entries, so a snapshot that replaces it must
+   * reach `first - 1`. If `first` is unknown, a store with data accepts no snapshot, and an empty
+   * store accepts any.
    */
   #snapshotIndexMin(first: LogIndex | undefined): LogIndex {
     if (first !== undefined) return logIndex(first - 1);

@@ -12,7 +12,10 @@ export interface ReplicaOptions {
   readonly group: string;
   readonly incarnation: number;
   readonly secret: FrameSecret;
-  /** A value that frames carry instead of a MAC while they stay within this process. See `FrameIdentity`. */
+  /**
+   * A random value that replaces the MAC of a frame as long as the frame stays within this process.
+   * See `FrameIdentity`.
+   */
   readonly localTag?: Uint8Array | undefined;
   /** A number that identifies the founded cluster to which the data belongs. Undefined if not known yet. */
   readonly clusterTag: number | undefined;
@@ -40,6 +43,7 @@ export interface ReplicaOptions {
    * `Infinity` disables them.
    */
   readonly comparisonRestMs?: number;
+  /** Observes each entry that is applied, so that the process can identify an entry that crashes it. */
   readonly entryMonitor?: EntryMonitor;
   readonly clock: Clock;
   readonly timers: Timers;

@@ -1,7 +1,7 @@
 /**
- * The engine under a replica: an `OrderedStore` that persists the effects of whole log entries, in
- * order. Implemented by the LSM engine and, in memory, by `testing`. Both pass the conformance
- * suite there.
+ * The storage engine as a replica sees it: an `OrderedStore` that persists the effects of whole log
+ * entries, in order. The LSM engine implements this interface, and the `testing` library has an
+ * in-memory implementation. Both pass the conformance suite in `testing`.
  */
 import type { LogPosition } from '@kvstore/std';
 import type { OrderedStore } from '@kvstore/state-machine';
@@ -75,9 +75,15 @@ export interface StoreSnapshot {
 /** A snapshot of another storage that is being received. When it is abandoned, the received pieces stay. */
 export interface IncomingSnapshot {
   readonly position: LogPosition;
-  /** `received`: bytes that were here already from an earlier attempt. */
+  /**
+   * For each file, `bytes` is the full size, and `received` is the number of bytes that an earlier
+   * attempt has already stored.
+   */
   readonly files: readonly { readonly bytes: number; readonly received: number }[];
-  /** Called in the order of offsets. The bytes belong to the store from then on. */
+  /**
+   * Writes a piece of a file. The pieces must be written in the order of their offsets. The store
+   * takes ownership of `bytes`.
+   */
   write(file: number, offset: number, bytes: Uint8Array): Promise<void>;
   /**
    * Makes the file durable and verifies it. Resolves to false if it does not match the manifest and
@@ -139,8 +145,9 @@ export interface ReplicaStore extends OrderedStore {
   unfence(): Promise<void>;
   /**
    * Fences the store and empties it, which resets it to the start of the log. The old data is moved
-   * aside for an operator to examine. If a copy was already set aside during this fence, the data
-   * is deleted instead. Nothing may read or write the store meanwhile.
+   * aside for an operator to examine. Only one such copy is kept per fence: if data was already
+   * moved aside since the store was fenced, the current data is deleted instead. Nothing may read
+   * or write the store meanwhile.
    */
   setAside(why: Error): Promise<void>;
   /** Flushes, unless the store is fenced, and closes it. */

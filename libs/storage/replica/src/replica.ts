@@ -119,6 +119,10 @@ export class Replica {
   readonly #fence: Fence;
   readonly #comparison: Comparison;
   readonly #subscriptions: BusSubscription[] = [];
+  /**
+   * The short id of the founded cluster to which the data belongs. Undefined in a new storage,
+   * until it accepts its first mark.
+   */
   #clusterTag: number | undefined;
   /** When the last mark from this replica's cluster was received. */
   #lastMarkAtMs = Number.NEGATIVE_INFINITY;
@@ -338,7 +342,7 @@ export class Replica {
 
   /**
    * Returns the status. It includes the live sessions while the feature level can still rise,
-   * because raising the level depends on them.
+   * because the level may rise only if the gateway of every live session supports the new level.
    */
   statusWithSessions(): StorageStatus {
     const status = this.status();
@@ -374,8 +378,9 @@ export class Replica {
     if (!this.#hasOwnTag(live.clusterTag)) return;
     const { applied } = this.#options.store;
     if (live.entry.index <= applied.index) {
-      // The entry may have been pulled before it arrived live. Only the live message has the routes
-      // to the gateways, so the outcomes were kept until now.
+      // The entry is applied already, perhaps because it was pulled before this live message
+      // arrived. A pulled entry has no routes, which say which gateway gets the outcomes of each
+      // batch. So its outcomes were kept, and can be sent now.
       const pulled = this.#pulledOutcomes.take(live.entry);
       if (pulled !== undefined) this.#sendOutcomes(live.routes, pulled);
       return;
@@ -394,8 +399,9 @@ export class Replica {
     const received = this.#frames.receive(message.payload, FrameKind.mark, decodeMark);
     if (received === undefined) return;
     const mark = received.body;
-    // A new storage ignores marks until one lists it as a member. Otherwise a node that is refused,
-    // for example for lack of the master key, would already have fetched the data.
+    // A new storage ignores marks until one lists it as a member. Accepting a mark makes the
+    // storage fetch the cluster's data, and the cluster may still refuse to admit this node, for
+    // example because it lacks the master key.
     if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
     if (!this.#acceptsMark(mark, received.frame.sender.name)) return;
     const { applied } = this.#options.store;
@@ -523,7 +529,10 @@ export class Replica {
     return !this.#options.store.stalled && this.#pace.hasTimeFor(entry, this.#stateMachine);
   }
 
-  /** Resolves when the store accepts writes, or else in the next turn of the event loop. */
+  /**
+   * Waits until a stalled store accepts writes again. If the store is not stalled, yields to the
+   * event loop instead.
+   */
   async #pause(): Promise<void> {
     const { store, timers } = this.#options;
     if (store.stalled) await store.whenWritable();
@@ -545,7 +554,9 @@ export class Replica {
       }
       this.#apply(next);
     }
-    // While `#takes` is false, do not wait for the store: `Recovery` resumes applying.
+    // The loop has ended because the store is stalled, or because `#takes` is false. Wait for a
+    // stalled store, unless a wait is already pending. If `#takes` is false, there is no need to
+    // wait: `Recovery` resumes applying.
     if (this.#resuming || !this.#takes) return;
     this.#resuming = true;
     store
@@ -573,8 +584,9 @@ export class Replica {
       return undefined;
     }
     this.#count(entry, applied, startMs);
-    // The entry monitor detects entries whose work is so heavy that they crash the process. It
-    // blames any exit on a heavy entry that is not durable yet. So flush right after such an entry.
+    // The entry monitor detects entries whose work is so heavy that they crash the process. If the
+    // process exits for any reason before a heavy entry is durable, the monitor blames that entry.
+    // This entry was applied without a crash, so if it was heavy, make it durable at once.
     if (this.#stateMachine.lastEntryWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
       this.#options.store.flush().catch((error: unknown) => this.failed(error));
     }
@@ -599,9 +611,9 @@ export class Replica {
   }
 
   /**
-   * Records the entry's session names for `statusWithSessions`, and sends a notice if the entry has
-   * raised the feature level above `before`. No longer called once the state has the level of this
-   * build.
+   * Records which gateway owns each session of the entry, for `statusWithSessions`. Also sends a
+   * notice if the entry has raised the feature level above `before`. No longer called once the
+   * state has the level of this build.
    */
   #reportFeatureLevel(before: number, routes: readonly OutcomeRoute[], applied: Applied): void {
     this.#sessionNames.recordEntry(routes, applied);
@@ -775,7 +787,11 @@ export class Replica {
     });
   }
 
-  /** A failed read changes nothing, so it may be retried if it only lacked memory or file descriptors. */
+  /**
+   * Handles an error from reading the store. A temporary lack of memory or file descriptors is
+   * ignored, because the read has changed nothing and can be retried. Any other error counts as a
+   * failure of the store.
+   */
   #readFailed(error: unknown): void {
     if (!(error instanceof DiskError && error.retryable)) this.failed(error);
   }

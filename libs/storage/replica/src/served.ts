@@ -28,8 +28,8 @@ export interface Served {
  * store is replaced.
  */
 export function isReached(served: Served, awaited: Awaited): boolean {
-  // Check `isServing` even if `awaited` is reached: the data may belong to another cluster, with keys
-  // and sessions of the same names.
+  // Check `isServing` even if `awaited` is reached. A replica that does not serve may hold the data
+  // of another cluster, with keys and sessions of the same names.
   if (!served.isServing()) return false;
   const now = served.appliedPosition();
   return awaited.index <= now.index && awaited.revision <= now.revision;

@@ -2,8 +2,10 @@
  * Remembers which gateway owns each session. The replicated state does not record that, so it is
  * learned from the batches that this storage applies.
  *
- * Operators use the result to see which gateways still need an upgrade. A gateway that missed the
- * outcome of its registration uses it to find its session.
+ * The names show operators which gateways still need an upgrade.
+ *
+ * For a new session, the batch number of its registration is remembered instead. A gateway that
+ * missed the outcome of its registration finds its session by that number.
  */
 import type { LiveSession, OutcomeRoute } from '@kvstore/contract';
 import { decodeOutcomes } from '@kvstore/state-machine';

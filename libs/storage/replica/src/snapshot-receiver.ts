@@ -7,10 +7,10 @@
  *      has confirmed the snapshot's chain.
  *   2. One piece is in memory at a time. Every file is verified before any becomes live.
  *   3. Received pieces are kept for the next attempt, from any source.
- *   4. During a long transfer, the entries after the snapshot may be compacted out of the log, so
- *      that a newer snapshot is needed. A large snapshot is then not installed, because the next
- *      transfer can reuse its files only while they are not installed. Instead, the same source is
- *      asked for a newer snapshot, and only the additional files are fetched.
+ *   4. A large snapshot is not installed if the log entries after it were compacted away during the
+ *      transfer. Instead, the same source is asked for a newer snapshot, and only the additional
+ *      files are fetched. Installing first would mean fetching everything again, because a transfer
+ *      cannot reuse installed files.
  */
 import {
   type Bus,
@@ -222,8 +222,9 @@ export class SnapshotReceiver {
 
   async #receiveFile(incoming: IncomingSnapshot, file: number, fetch: Fetch): Promise<void> {
     const { bytes, received } = incoming.files[file] as IncomingSnapshot['files'][number];
-    // If resuming fails, retry from offset 0: a power failure may have damaged the bytes received
-    // earlier.
+    // Resume after the bytes that an earlier attempt received. If the finished file then fails
+    // verification, fetch it again from offset 0: a power failure may have damaged those earlier
+    // bytes.
     for (const from of received > 0 ? [received, 0] : [0]) {
       for (let at = from; at < bytes;) {
         const piece = await fetch(file + 1, at, bytes - at);
@@ -239,7 +240,8 @@ export class SnapshotReceiver {
   /**
    * Checks the snapshot's chain against the newest mark, or against the log of any consensus
    * process. A log that lacks the snapshot's last entry can still confirm the chain through the
-   * next entry, whose chain is computed from it.
+   * next entry: hashing that entry onto the snapshot's chain must give the chain that the log has
+   * for it.
    */
   async #confirmChain(position: LogPosition): Promise<void> {
     const { pulls, marked } = this.#options;

@@ -1,6 +1,6 @@
 /**
- * Decides, from the checksums of one slice, whether this storage's data agrees with the majority of
- * the members.
+ * Decides whether this storage's data agrees with that of a majority of the members. The input is
+ * each member's checksum of the same slice, which is a run of consecutive key-value pairs.
  */
 
 export type Standing =

@@ -3,11 +3,12 @@
  * else on the thread waits until the turn ends, so work that may be long is split into pieces, such
  * as answering one request or applying one entry.
  *
- * Invariant: no piece begins in a turn in which the earlier ones have taken `SLICE_MS`.
+ * Invariant: once the pieces of a turn have taken `SLICE_MS` in total, no further piece begins in
+ * that turn.
  *
- * Resetting the used time takes an end-of-turn callback. To avoid one in every turn, the used time
- * accumulates across turns, and the reset is scheduled only once half of `SLICE_MS` is used. So
- * light work costs two clock reads and no callback.
+ * The used time is not reset in every turn, because each reset needs an end-of-turn callback.
+ * Instead the used time accumulates across turns, and a reset is scheduled once it reaches half of
+ * `SLICE_MS`. So a short piece usually costs two clock reads and no callback.
  */
 import type { Clock, Timers } from '@kvstore/std';
 

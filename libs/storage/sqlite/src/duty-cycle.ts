@@ -1,10 +1,12 @@
 /**
- * Splits long work in a worker thread into slices, with pauses between them, so that other threads
- * with brief work find a free core. Without pauses, on a machine with few cores, each such thread
- * could wait for a whole time slice of the scheduler, and one request passes through a dozen
- * threads.
+ * Splits long work in a worker thread into slices, with pauses between them, so that the threads
+ * that serve requests find a free core.
  *
- * When something waits for the work, a flag in shared memory disables the pauses.
+ * Without pauses, on a machine with few cores, a serving thread may have to wait until the
+ * operating system preempts the worker. One request passes through a dozen threads, so these delays
+ * add up.
+ *
+ * When something waits for the worker's result, a flag in shared memory disables the pauses.
  */
 const SLICE_MS = 1;
 const PAUSE_MS = 2;

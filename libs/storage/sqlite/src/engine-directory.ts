@@ -36,6 +36,7 @@ export interface EngineDirectoryOptions {
   readonly clock: Pick<Clock, 'wallMs'>;
   /** A thread that the caller owns and closes. Without it, the directory creates its own. */
   readonly thread?: SegmentThread;
+  /** The memory that open segment files may take. Unlimited by default. */
   readonly openSegmentBytes?: number | undefined;
   readonly keyring?: Keyring | undefined;
 }
@@ -130,8 +131,8 @@ export class EngineDirectory implements EngineFiles {
   async #writeFence(why: string): Promise<void> {
     this.#fence ??= await readFence(this.#markerPath);
     const { aside = '' } = this.#fence ?? {};
-    // A reserved name means that the directory is already fenced. The name is empty if the file
-    // `g0.fenced` is missing or cannot be parsed.
+    // If a name for the bad data is already reserved, the directory is fenced, and there is nothing
+    // to do. `aside` is empty if the file `g0.fenced` is missing or cannot be parsed.
     if (aside !== '') return;
     const fence = { aside: await this.#unusedAsideName(), why };
     await writeFence(this.#markerPath, fence);
@@ -139,6 +140,10 @@ export class EngineDirectory implements EngineFiles {
     this.#fence = fence;
   }
 
+  /**
+   * Removes the fence. If data was set aside under this fence, the copies of earlier fences are
+   * deleted.
+   */
   async #endFence(): Promise<void> {
     const asides = await this.#listSetAside();
     const kept = this.#fence?.aside ?? '';
@@ -150,6 +155,10 @@ export class EngineDirectory implements EngineFiles {
     this.#fence = undefined;
   }
 
+  /**
+   * Moves the data to the name that the fence has reserved. If a copy already has that name, the
+   * copy is kept, and the current data is deleted instead.
+   */
   async #setAside(): Promise<void> {
     const { aside } = this.#fenceOrThrow;
     const { root, directory } = this.#options;

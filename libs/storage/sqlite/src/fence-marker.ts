@@ -7,7 +7,10 @@ import { readFile, rm } from 'node:fs/promises';
 import { replaceFile } from '@kvstore/files';
 
 export interface Fence {
-  /** The name under which the fenced data is set aside. */
+  /**
+   * The name of the sibling directory in which the untrusted data is kept, such as
+   * `g0.aside-20261125T141350Z`.
+   */
   readonly aside: string;
   readonly why: string;
 }

@@ -17,7 +17,10 @@ const STEPS = [
   { to: 4, timestamp: 1_766_800_000_000, migration: new DataKeysInManifest1766800000000() },
 ] as const;
 
-/** The format of the tables. Format 1 tables were already migrated when the file was opened. */
+/**
+ * Returns the format of the tables, which is at least 2. Tables of the older format 1 were already
+ * migrated when the file was opened.
+ */
 export async function formatOf(source: DataSource | EntityManager): Promise<TableFormat> {
   const rows: readonly { readonly user_version: number }[] =
     await source.query('PRAGMA user_version');

@@ -3,8 +3,10 @@
  * rows.
  *
  * The tables have format 2, 3 or 4. Format 3 adds the columns for history and value files. Format 4
- * adds data keys, and appears to the engine as format 3. For an encrypted segment, the `firstKey`
- * column holds both key bounds encrypted together, and `lastKey` is empty.
+ * adds the segments' encryption keys (data keys), and appears to the engine as format 3.
+ *
+ * The columns `firstKey` and `lastKey` hold the bounds of a segment's key range. For an encrypted
+ * segment, `firstKey` holds both bounds encrypted together, and `lastKey` is empty.
  */
 import { createHash } from 'node:crypto';
 import {

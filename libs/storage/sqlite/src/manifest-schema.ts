@@ -2,10 +2,10 @@
  * The tables of the manifest for TypeORM: one row per live segment, and one row of state. Only
  * migrations change the schema. `user_version` tells a release whether it can read the file.
  *
- * A new manifest has format 2, which the first release can read. To keep it readable as long as
- * possible, the later migrations do not run at open (see `manifest-format.ts`). `LevelsInManifest`
- * runs in the first commit that needs format 3. `DataKeysInManifest` (format 4) runs in the commit
- * that lists the first encrypted segment.
+ * A new manifest has format 2, which the first release can read. So that this release can read the
+ * file for as long as possible, the migrations to later formats do not run when the file is opened
+ * (see `manifest-format.ts`). `LevelsInManifest` runs in the first commit that needs format 3.
+ * `DataKeysInManifest` (format 4) runs in the commit that lists the first encrypted segment.
  */
 import type { ManifestFormat } from '@kvstore/lsm';
 import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm';
@@ -37,12 +37,16 @@ export interface SegmentRow {
   readonly lastKey: Buffer;
   readonly bytes: number;
   readonly sha256: string;
-  /** Label of the storage that wrote the segment. Empty means this storage. */
+  /** The label (cluster, group and node) of the storage that wrote the segment. Empty means this storage. */
   readonly label: string;
   /** This field and the next three exist from format 3 on. */
   readonly historyBytes?: number;
   readonly rawBytes?: number;
   readonly newestRevision?: number;
+  /**
+   * The files of large values that the segment refers to, each as its id and the number of bytes
+   * referred to: `12:4096 13:70000`.
+   */
   readonly valueFiles?: string;
   /** In format 4: the wrapped data key in base64. Empty if the file is plain text. */
   readonly dataKey?: string;

@@ -21,7 +21,10 @@ export class OpenSegments {
   #bytes = 0;
   /** The open segments, least recently read first. */
   readonly #open = new Set<OpenSegment>();
-  /** All segments that the engine has not closed, whether or not their files are open. */
+  /**
+   * All segments that the engine still uses, including those whose files were released to stay
+   * within the limits.
+   */
   readonly #held = new Set<OpenSegment>();
 
   constructor(max: number, bytesMax = Infinity) {
@@ -45,6 +48,10 @@ export class OpenSegments {
     while (this.#bytes > this.#bytesMax && this.#open.size > 1) this.#closeOldest();
   }
 
+  /**
+   * Called when the engine has finished with a segment for good, unlike `release`, after which the
+   * file may be opened again.
+   */
   closed(segment: OpenSegment): void {
     if (this.#open.delete(segment)) this.#bytes -= segment.memoryBytes;
     this.#held.delete(segment);

@@ -1,6 +1,8 @@
 /**
- * Implements `SealedData` for an `LsmStore`: reports how much data is encrypted under each master
- * key, and moves the data to the current master key (reseal).
+ * Implements `SealedData` for an `LsmStore`. Each encrypted file has a data key, which is stored
+ * wrapped (encrypted) by a master key. This class reports how much data depends on each master key.
+ * To reseal is to encrypt the plaintext files, and to wrap all data keys with the current master
+ * key.
  */
 import {
   decodeWrappedKey,
@@ -51,6 +53,7 @@ export class SealedStore implements SealedData {
     if (keyring === undefined) throw new Error('this storage has no encryption key');
     const isDone = await this.#store.reseal(async (dataKey) => {
       const key = decodeWrappedKey(dataKey);
+      // Undefined tells the store to keep the wrapped key as it is.
       return keyring.isCurrentMaster(key) ? undefined : encodeWrappedKey(await keyring.rewrap(key));
     });
     if (!isDone) throw new Error('the feature level of this storage does not allow encryption yet');

@@ -65,6 +65,7 @@ export class SegmentBlobFile implements SegmentSource {
     return stored && this.#read(opened, stored, 'block', number);
   }
 
+  /** Reads the segment's index, filter or properties. */
   part(part: SegmentPart): ChecksummedBytes {
     const opened = this.#handle.ensureOpen();
     return this.#read(opened, opened.directory.part(part), 'part', part);

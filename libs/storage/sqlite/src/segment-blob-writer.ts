@@ -90,7 +90,8 @@ export class SegmentBlobWriter implements SegmentSink {
     this.#append(directory);
     const last = this.#pieces[this.#pieces.length - 1] as FilePiece;
     const end = Math.ceil(this.#used / PAGE_BYTES) * PAGE_BYTES;
-    // A link of 0 marks the last overflow page.
+    // Each overflow page begins with a link, the number of the next page. A link of 0 marks the
+    // last page.
     viewOf(last).setUint32(end - PAGE_BYTES, 0);
     this.#pieces[this.#pieces.length - 1] = last.subarray(0, end);
     this.#writeHead(header);
@@ -174,9 +175,12 @@ function emptyDatabase(): Uint8Array {
 }
 
 /**
- * The SQLite record header for a row of `payload` bytes: its own length, then the types. The id has
- * type 0, because it is the key of the row. A blob of n bytes has type 2n + 12. The blob's size
- * depends on the header's length and vice versa, so lengths are tried until they agree.
+ * Returns the SQLite record header for a row of `payload` bytes. The header holds its own length,
+ * then a type code for each column. The id has type 0 (NULL), because SQLite stores it as the rowid
+ * instead. A blob of n bytes has type 2n + 12.
+ *
+ * The blob fills what the header leaves of the payload, but the header's length depends on the
+ * blob's type code, a varint. So header lengths are tried until one fits.
  */
 export function recordHeader(payload: number): readonly number[] {
   for (let length = 3; ; length++) {

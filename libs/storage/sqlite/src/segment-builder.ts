@@ -1,6 +1,7 @@
 /**
  * Builds a segment file in memory from a memtable. This is synchronous and slow (a third of a
- * second for 41 MB), so it runs in the worker thread, with pauses.
+ * second for 41 MB), so it runs in the worker thread. The work pauses regularly (`DutyCycle`), so
+ * that other threads find a free core.
  */
 import {
   Memtable,
@@ -40,8 +41,9 @@ export function buildSegment(
 }
 
 /**
- * Builds a format 1 segment as an in-memory SQLite database. The database is closed before this
- * returns, so that at most two copies of the bytes exist at a time.
+ * Builds a format 1 segment as an in-memory SQLite database. The database and the serialized `file`
+ * are two copies of the segment. The database is closed before this returns, so that `copyToPieces`
+ * does not add a third.
  */
 function buildDatabase(
   memtable: SharedMemtable,

@@ -1,8 +1,8 @@
 /**
  * Encrypts the blocks, the parts (index, filter, properties) and the directory of one segment file,
  * each independently. The file has its own key, derived from a data key and a random salt, and is
- * written once. So the number of a block is a safe nonce, and a block moved to another position or
- * file fails authentication.
+ * written once. So no block number is used twice with one key, which makes that number a safe
+ * nonce. A block moved to another position or file fails authentication.
  */
 import { randomBytes } from 'node:crypto';
 import { FileCipher, NONCE_BYTES } from '@kvstore/encryption';

@@ -1,4 +1,7 @@
-/** Builds the format 2 files for a segment and its large values, in memory. */
+/**
+ * Builds a segment file in memory, and a value file if the segment has large values. Both use
+ * version 2 of the file format (`segment-layout.ts`).
+ */
 import { createHash } from 'node:crypto';
 import type { SegmentOptions, SegmentProperties, SegmentSinks } from '@kvstore/lsm';
 import type { DutyCycle } from './duty-cycle.ts';

@@ -1,7 +1,8 @@
 /**
- * The main thread's side of the segment worker. Tasks run one at a time: first builds (memtable
- * flushes), on which writes may wait, then merges, then hashes. If the worker dies, its task fails,
- * and the next task starts a new worker. An idle worker does not keep the process alive.
+ * The main thread's side of the worker thread that builds, merges and hashes segment files. Tasks
+ * run one at a time. Builds (memtable flushes) go first, because writes may be waiting for them.
+ * Merges come next, and hashes last. If the worker dies, its task fails, and the next task starts a
+ * new worker. An idle worker does not keep the process alive.
  *
  * A compaction may be split into parts (`MergeTask.part`). Each part after the first gets its own
  * worker, started on first use.
@@ -48,9 +49,9 @@ export class SegmentThread {
   #isBusy = false;
   #closed = false;
   /**
-   * A build pauses now and then, to leave CPU time for requests. This control switches those
-   * pauses: `unthrottle()` turns them off, and `end()` turns them on again. The worker reads the
-   * control through shared memory, the task's field `hurry`. Each merge has its own control.
+   * A build pauses now and then, to leave CPU time for requests. This control turns the pauses off
+   * (`unthrottle()`) and on again (`end()`). The control's state is in shared memory, which the
+   * worker receives in the task's `hurry` field. Each merge has a separate control.
    */
   readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
@@ -58,8 +59,8 @@ export class SegmentThread {
   readonly #helpers = new Map<number, SegmentThread>();
 
   /**
-   * Builds the files for a memtable's flush. The worker pauses periodically, unless `hurry` is
-   * called. With `secret`, the files are encrypted.
+   * Builds the files for a memtable's flush. The worker pauses periodically, unless the method
+   * `hurry()` is called. With `secret`, the files are encrypted.
    */
   async build(
     memtable: SharedMemtable,
@@ -158,6 +159,7 @@ export class SegmentThread {
       } catch (error) {
         reject(error);
       }
+      // After a build or merge, turn the pauses of builds on again, unless a flush is still queued.
       const isHurryOver = task.kind !== 'hash' && this.#queues.build.length === 0;
       if (isHurryOver) this.#buildControl.end();
     }

@@ -32,9 +32,10 @@ interface ErrorMapping {
 /**
  * The first matching pattern applies.
  *
- * When a read fails with EIO, SQLite reports a specific code, so a generic `SQLITE_IOERR` on a read
- * is taken as a lack of resources. For writes SQLite makes no such distinction. So a failed write
- * counts as `IO` (data may be lost), even if the probe then succeeds.
+ * When the disk fails a read (EIO), SQLite reports one of the specific codes that are mapped to
+ * `IO` below. Any other `SQLITE_IOERR` on a read therefore has another cause, and is taken as a
+ * lack of resources. For a write, SQLite's code does not show whether the disk has failed. So such
+ * a write counts as `IO` (data may be lost), even if the probe then succeeds.
  */
 const ERROR_MAPPINGS: readonly ErrorMapping[] = [
   { pattern: /^SQLITE_FULL/, code: 'DISK_FULL', asks: false },
@@ -45,7 +46,8 @@ const ERROR_MAPPINGS: readonly ErrorMapping[] = [
   },
   { pattern: /^SQLITE_IOERR_(SHORT_READ|CORRUPTFS|DATA)$/, code: 'IO', asks: false },
   { pattern: /^SQLITE_IOERR/, code: 'NO_RESOURCES', writing: 'IO', asks: true },
-  // SQLite may fail to open a file with a damaged header, although the system can read it.
+  // If the probe can read a file that SQLite cannot open, the file's header may be damaged. So such
+  // a read counts as `IO`.
   { pattern: /^SQLITE_CANTOPEN/, code: 'IO', writing: 'NO_RESOURCES', asks: true },
   { pattern: /^SQLITE_(READONLY|PERM|AUTH)/, code: 'NOT_WRITABLE', asks: true },
 ];

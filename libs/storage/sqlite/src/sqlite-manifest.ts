@@ -1,17 +1,17 @@
 /**
- * The manifest: TypeORM over one SQLite database, `manifest.db`.
+ * The manifest, which lists the live segments: TypeORM over one SQLite database, `manifest.db`.
  *
  * Invariants
  *   1. All access goes through one queue. A TypeORM data source has only one connection with this
  *      driver, and overlapping transactions would corrupt each other.
  *   2. When `commit` resolves, the whole edit is durable, with the format that it needs.
  *   3. The checksum in the state row covers every row, so damage is noticed at open.
- *   4. Data keys are opened only after that checksum has passed, and before anything is changed. So
- *      a missing key is never mistaken for damage.
+ *   4. The segments' data keys are decrypted only after that checksum has passed, and before
+ *      anything is changed. So a missing encryption key is never mistaken for damage.
  *
- * After a failed commit the connection is closed, and the next call reads the state again. It may
- * find what the failed commit wrote, but that may be only in the page cache. So the whole file is
- * written again before anything builds on it.
+ * After a failed commit the connection is closed, and the next call reads the state again. That
+ * state may include rows of the failed commit that reached the page cache but not the disk. So the
+ * whole file is written again before the next change.
  */
 import {
   applyEdit,

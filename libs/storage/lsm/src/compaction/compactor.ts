@@ -5,8 +5,9 @@
  * committed together.
  *
  * Invariant: the inputs of a compaction stay live until one commit replaces them all by the
- * outputs. If anything fails before the commit, the outputs are removed. Once a commit was tried,
- * it is unknown which files the manifest lists, so none is removed, and only the commit is retried.
+ * outputs. If anything fails before the commit, the outputs are removed. If the commit itself
+ * fails, the manifest may list either the inputs or the outputs. So no file is removed, and only
+ * the commit is retried.
  *
  * A failed step is retried after 0.5 to 5 s, without limit. If a failure leaves it unknown what is
  * on the disk, or a segment is damaged, compaction ends, and `onFatal` is called.
@@ -133,8 +134,9 @@ export class Compactor {
 
   /**
    * Queues data keys that were re-encrypted under another master key. The compactor commits them to
-   * the manifest between compactions. If the caller did that itself, a concurrent compaction could
-   * move a segment and write its old key back.
+   * the manifest between compactions. If the caller did that itself, a concurrent compaction that
+   * moves a segment to another level could commit stale metadata, and so undo the re-encryption of
+   * that segment's data key.
    */
   queueRewrappedKeys(keys: RewrappedKeys): void {
     this.#rewrapped.add(keys);

@@ -2,8 +2,8 @@
  * Decides which entries a merge drops.
  *
  * History has two kinds of entries, told apart by the first key byte, which `HistoryRules` calls
- * `begins`. A version holds a user key's value at one revision. A change is a change-log entry,
- * keyed by revision.
+ * `begins`. A version holds a user key's value at one revision, and its key ends with that
+ * revision. A change is a change-log entry, keyed by revision.
  *
  * The watermark is the oldest readable revision. Changes up to it are dropped. A read needs the
  * newest version at or before its revision, so of a key's versions up to the watermark, only the
@@ -33,13 +33,15 @@ export class HistoryFilter {
   readonly #watermark: number;
   readonly #isLowest: boolean;
   /**
-   * The key length of the last version that was its user key's newest at or below the watermark.
-   * Older versions of that user key follow it, and are dropped.
+   * The key length of the "reference version". When the filter reaches a user key's newest version
+   * at or below the watermark, that version becomes the reference. Older versions of the same user
+   * key come next, and are dropped.
    */
   #versionLength = 0;
   /**
-   * How many leading bytes the current key shares with the key that `#versionLength` describes. If
-   * they share all but the revision, both are versions of one user key.
+   * How many leading bytes the current key shares with the key of the reference version. If they
+   * share all but the revision, both are versions of one user key. The number is the minimum of
+   * `shared` since the reference, so the reference's key need not be kept.
    */
   #versionShared = 0;
 
@@ -51,8 +53,9 @@ export class HistoryFilter {
   }
 
   /**
-   * Called for the newest entry of each key, in key order. `shared` is how many bytes the key has
-   * in common with the one before.
+   * Called once for each stored key, in key order, with its newest entry. Each version of a user
+   * key is a stored key of its own. `shared` is how many leading bytes the key has in common with
+   * the previous key.
    */
   classifyEntry(entry: PlacedEntry, shared: number): Verdict {
     if (shared < this.#versionShared) this.#versionShared = shared;

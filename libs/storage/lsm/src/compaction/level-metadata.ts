@@ -25,8 +25,9 @@ export class LevelMetadata {
   readonly all: readonly Segments[];
   /**
    * The segments that take part in merges, by level. Excludes segments that hold only change
-   * records (entries of the change log). Each change is written once and never updated, so an
-   * excluded segment shares no key with any other segment, even if their key ranges overlap.
+   * records (entries of the change log). Those segments need no merging: each change record is
+   * written once and never updated, so no other segment has the same key, even if the key ranges
+   * overlap.
    */
   readonly merged: readonly Segments[];
   readonly #keys: KeyRules;
@@ -153,8 +154,8 @@ export class LevelMetadata {
 }
 
 /**
- * Removes the revision from a version key, and returns other keys unchanged. `begins` is the first
- * byte of all keys of one kind: versions, or change records.
+ * Removes the revision from a version key, and returns other keys unchanged. The first byte of a
+ * key gives its kind: `versions.begins` for a version, and `changes.begins` for a change record.
  */
 export function stemOf(key: Uint8Array, { history }: KeyRules): Uint8Array {
   if (history === undefined || key[0] !== history.versions.begins) return key;

@@ -14,8 +14,9 @@
  *
  * Keys are compared by offset-value codes (Graefe and Do 2023). An entry's code describes its key
  * relative to an earlier key: how many bytes they share, and the first byte that differs. If two
- * codes are relative to the same key, the lower one sorts first. Blocks already store the shared
- * lengths, so most comparisons are of two numbers.
+ * codes are relative to the same key, the entry with the lower code sorts first. For example,
+ * relative to `car`, `cat` shares two bytes and `cow` only one, so `cat` gets the lower code.
+ * Blocks already store the shared lengths, so most comparisons are of two numbers.
  */
 import { assert, compareBytes, DecodeError } from '@kvstore/std';
 import { BlockIndex } from '../segment/block-index.ts';
@@ -119,8 +120,9 @@ export class MergeInput implements PlacedEntry {
     this.#untilRestart -= 1;
 
     const bytes = this.bytes;
-    // No bounds check is needed here: an overrun stays within the block's trailer, and is caught by
-    // the check of `end`.
+    // The three lengths are read without a bounds check. In a damaged block these reads may pass
+    // the end of the entries, but they stay within the block's trailer. The check of `end` below
+    // then throws.
     let at = this.#nextOffset;
     let shared = bytes[at++] as number;
     if (shared > 0x7f) {
@@ -163,6 +165,8 @@ export class MergeInput implements PlacedEntry {
       const limit = Math.min(length, keyLength);
       while (common < limit && key[common] === bytes[at + common]) common++;
     }
+    // The offset at which the key would begin if it were stored whole. Byte `i` of the key is at
+    // `keyAt + i`, for `i` from `shared` on.
     const keyAt = at - shared;
     const byte = common < length ? (bytes[keyAt + common] as number) : -1;
     // The new key must extend the previous key, or have the greater byte where the two first

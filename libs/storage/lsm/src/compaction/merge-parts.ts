@@ -8,7 +8,10 @@ import { compareBytes } from '@kvstore/std';
 import type { KeyRules } from '../key-rules.ts';
 import { type Segments, stemOf } from './level-metadata.ts';
 
-/** Each part ends with a segment that is not full, so smaller parts would leave many small files. */
+/**
+ * The minimum number of input segments per part. The last segment that a part writes is not full,
+ * so many small parts would leave many small files.
+ */
 const PART_SEGMENTS_MIN = 2;
 
 /** The key range of one part. An undefined bound means unbounded. */

@@ -30,8 +30,9 @@ export interface MergeTask {
    * The segment is closed when its stored blocks reach this size.
    *
    * A segment is also closed before the first change record (an entry of the change log, see
-   * `HistoryRules`), so that these records get segments of their own. New records always sort last,
-   * so such segments never need merging, and can be dropped unread.
+   * `HistoryRules`), so that these records get segments of their own. New change records always
+   * sort after older ones. So such segments never need merging, and can be dropped unread once
+   * their records are below the watermark.
    */
   readonly segmentBytes: number;
   /** The segment also ends when its block index and filter have this size, however well its blocks compress. */

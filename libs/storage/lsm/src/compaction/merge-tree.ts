@@ -1,16 +1,21 @@
 /**
- * A tree of losers (Knuth, volume 3, 5.4.1): yields the entries of all runs in key order.
+ * Merges sorted runs into one sequence in key order, with a tree of losers (Knuth, volume 3,
+ * 5.4.1). The tree is a tournament: a match compares the current entries of two runs, and the lower
+ * key wins.
  *
  * Entries are compared by offset-value codes (see `merge-input.ts`). A code describes a key
- * relative to an earlier key: the length of their shared prefix, and the next byte. If two codes
- * are relative to the same key, the lower one sorts first. Of equal keys, the newest run's comes
- * first, and the others get the code `DUPLICATE`.
+ * relative to an earlier key: the length of their shared prefix, and the next byte. For example,
+ * relative to "cab", the key "cat" is (2, "t"), packed into one number. If two codes are relative
+ * to the same key, the lower code sorts first. Of equal keys, the newest run's comes first, and the
+ * others get the code `DUPLICATE`.
  *
- * The n runs are the leaves n to 2n-1 of a binary tree; a run's leaf is n + its `age`, which is 0
+ * The n runs are the leaves n to 2n-1 of a binary tree. A run's leaf is n + its `age`, which is 0
  * for the newest run. Each inner node, 1 to n-1, stores the loser of its match, with a code
- * relative to the winner. The last overall winner has won every match on its path to the root. So
- * all codes on that path are relative to its key, and so is the code of the next entry in its run.
- * `next` therefore replays only that path, comparing codes.
+ * relative to the key that won the match.
+ *
+ * `next` advances the winning run, and replays only the matches from that run's leaf to the root.
+ * The previous winning key won all those matches, so the codes of their losers are relative to that
+ * key. The run's new entry follows that same key, so its code can be compared with theirs directly.
  */
 import { codeOf, DUPLICATE, END, sharedOf, type MergeInput } from './merge-input.ts';
 
@@ -50,6 +55,10 @@ export class MergeTree {
     this.top = this.#start(target, this.top.key.slice(0, this.top.keyLength));
   }
 
+  /**
+   * Moves every run to `target`, with a code relative to the key `base`. Then plays all matches,
+   * and returns the winner.
+   */
   #start(target: Uint8Array, base: Uint8Array): MergeInput {
     for (const run of this.#runs) run.seek(target, base);
     return this.#play(1);

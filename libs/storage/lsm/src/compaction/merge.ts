@@ -67,6 +67,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
   const { until, indexBytes = Infinity } = task;
   let isEmpty = true;
   let isFull = false;
+  // Whether the last entry that was written is a change-log record.
   let hasChanges = false;
   /** How many bytes the current key shares with the last one that was written. */
   let shared = 0;
@@ -94,6 +95,8 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
       }
       hasChanges = isChange;
       const isOlder = writer.isOlderVersion(top, shared);
+      // First read the value back if it is in a worn file. Then `separate` moves a large value to
+      // the new value file. Older versions of a key have their own size threshold for that move.
       const entry = separator.separate(worn.withInlinedValue(top), isOlder);
       const blockEnded = writer.append(entry, shared, filterPrefixLength(key, keyLength));
       if (blockEnded)

@@ -2,9 +2,10 @@
  * Chooses what is compacted next, from the metadata of the live segments. Pure and deterministic.
  *
  * This is leveled compaction with dynamic level sizes, as in RocksDB. The lowest level is always 6,
- * and a small store uses only levels 0 and 6. When the level that receives level 0's data grows
- * much larger than that data, the level above it comes into use. So data moves only downwards, and
- * neighbouring levels differ in size by a constant factor.
+ * and a small store uses only levels 0 and 6. When level 6 has grown much larger than level 0,
+ * level 0 is merged into level 5 instead. When level 5 has grown as well, level 4 comes into use,
+ * and so on. So data moves only downwards, and neighbouring levels differ in size by a constant
+ * factor.
  *
  * A version is a key's value at one revision. Changes are the records of the change log; below
  * level 0 they have their own segments. `levels.merged` lists the segments that take part in
@@ -12,8 +13,8 @@
  * level.
  *
  * Invariants
- *   1. A version never moves below an older one. If a key's versions continue in the following
- *      segments, those segments move too (`cleanRun`).
+ *   1. A version never moves to a deeper level than an older version of its key. If a key's
+ *      versions continue in the following segments, those segments move too (`cleanRun`).
  *   2. `isLowest` means that no segment outside of the compaction has older versions of its keys.
  *   3. The result of a compaction shows in the metadata, so it is not chosen again.
  */
@@ -39,23 +40,28 @@ export interface PickerState {
 
 export interface Compaction {
   /**
-   * `merge`: `upper` and `lower` are replaced by their merged live entries. With `from` = `to`,
-   * segments are rewritten to drop garbage. `move`: `upper` moves to another level unchanged.
-   * `drop`: nothing in `upper` is needed any more.
+   * The kind of compaction:
+   *
+   * - `merge`: `upper` and `lower` are replaced by their merged live entries. If `from` equals
+   *   `to`, segments are rewritten within their level to drop garbage.
+   * - `move`: `upper` moves to another level unchanged.
+   * - `drop`: `upper` is deleted, because nothing in it is needed any more.
    */
   readonly kind: 'merge' | 'move' | 'drop';
   readonly from: number;
   readonly to: number;
   /** The input segments from level `from`, in that level's order. */
   readonly upper: Segments;
+  /** The input segments from level `to`. */
   readonly lower: Segments;
   /** No deeper level has keys of these segments, so tombstones can be dropped. */
   readonly isLowest: boolean;
   /** "Worn" value files: those that are mostly garbage. A merge copies their live values to a new file. */
   readonly worn: Segments;
   /**
-   * 1 means that the compaction is due, and 2 that its level has twice the size that makes it due.
-   * Below 1, nothing waits for it.
+   * How pressing the compaction is. 1 means that its level has just reached the size at which a
+   * compaction is due, and 2 that the level has twice that size. A value below 1 marks background
+   * cleanup that nothing waits for.
    */
   readonly urgency: number;
 }
@@ -146,6 +152,8 @@ function levelZero(levels: LevelMetadata, config: LsmConfig): Choice | undefined
   const isLarge = levels.bytesOf(segments) >= LEVEL_ZERO_SHARE * below;
   const urgency = Math.max(counted / config.levelZeroSegments, isLarge ? 1 : 0);
   if (urgency >= 1) return mergeLevelZero(levels, config, urgency);
+  // Segments of format 1 are not counted above. If there are any, they are merged down with low
+  // urgency.
   return counted < segments.length ? mergeLevelZero(levels, config, LOW_URGENCY) : undefined;
 }
 
@@ -161,8 +169,9 @@ function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: numbe
 }
 
 /**
- * Chooses the target for level 0: the first level in use, or the level above it if the overlap
- * there is much larger than the input.
+ * Chooses the level into which level 0 is merged. Normally that is the first level in use below
+ * level 0. If the input overlaps far more than its own size there, the unused level just above is
+ * chosen instead.
  */
 function levelBelowZero(levels: LevelMetadata, upper: Segments, config: LsmConfig): number {
   const first = levels.nextLevelInUse(0);
@@ -359,6 +368,7 @@ function ratioOf({ levelSizeMultiplier }: LsmConfig): number {
   return Math.min(LEVEL_RATIO, levelSizeMultiplier);
 }
 
+/** Returns false for a segment of format 1, whose metadata does not say how much history it holds. */
 function hasHistoryMetadata({ formatVersion }: SegmentMetadata): boolean {
   return formatVersion >= 2;
 }

@@ -14,7 +14,10 @@ export function isPlain({ dataKey }: SegmentMetadata): boolean {
 
 /** Replacements for data keys. Rewrapping may be slow, so it is done outside of compactions. */
 export class RewrappedKeys {
-  /** The new keys, indexed by the bytes of the old key. */
+  /**
+   * Maps each old wrapped key, as comma-separated bytes, to its replacement. The value is undefined
+   * if the key already uses the current master key.
+   */
   readonly #keys = new Map<string, Uint8Array | undefined>();
 
   /** Calls `rewrap` once for each key of the segments. */

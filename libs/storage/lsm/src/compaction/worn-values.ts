@@ -1,6 +1,9 @@
 /**
- * Reads live values from value files that are mostly garbage ("worn" files). A merge copies them to
- * its new value file, and the old files are deleted once nothing refers to them.
+ * Reads live values from value files that are mostly garbage ("worn" files). A merge copies these
+ * values to its new value file, and the old files are deleted once nothing refers to them.
+ *
+ * A value file holds large values. The entry of such a value (`isSeparated`) holds only a reference
+ * to the file.
  */
 import { readReference } from '../segment/value-reference.ts';
 import { SegmentError } from '../segment/segment-error.ts';
@@ -23,7 +26,8 @@ export class WornValues {
 
   /**
    * If the entry's value is in a worn file, returns the entry with the value inlined. Otherwise
-   * returns the entry unchanged. The result is valid until the next call. Keys must ascend.
+   * returns the entry unchanged. The result is valid until the next call. Keys must ascend from
+   * call to call.
    */
   withInlinedValue(entry: PlacedEntry): PlacedEntry {
     if (!entry.isSeparated || this.#files.size === 0) return entry;

@@ -10,9 +10,10 @@
  * Each version of a user key is a node of its own. The versions are adjacent, newest first, and
  * share a "filter prefix": the leading bytes that Bloom filters cover.
  *
- * A node is a sequence of 32-bit words. Searches are bound by cache misses, so the fields that they
- * read are kept together, from the node's address on: `SHAPE` (key length << 4 | height), one link
- * per level, and the key. The other fields lie before the address, and values have their own arena.
+ * A node is a sequence of 32-bit words. Cache misses dominate the cost of a search, so the fields
+ * that a search reads are kept together. These fields start at the node's address: `SHAPE` (key
+ * length << 4 | height), one link per level, and the key. The other fields lie before the address,
+ * and values have their own arena.
  * An address is `chunk << CHUNK_WORDS_LOG2 | word`: a chunk of an arena, and a word in that chunk.
  *
  * Heights come from a generator with a fixed seed. `HEAD` is a node without a key, where all lists
@@ -152,9 +153,11 @@ export class Memtable implements Layer {
 
   /**
    * Returns the value of the first key at or after `from`, if that key starts with the first
-   * `prefixLength` bytes of `from`. `filterPrefix` is the length of the filter prefix of `from`,
-   * for a lookup in the hash index. Pass 0 if that length exceeds `prefixLength`, because the match
-   * may then have another filter prefix.
+   * `prefixLength` bytes of `from`.
+   *
+   * `filterPrefix` is the length of the filter prefix of `from`, or 0 to bypass the hash index.
+   * Pass 0 if the filter prefix is longer than `prefixLength`. A matching key may then have a
+   * different filter prefix than `from`, and the hash index would miss that key.
    */
   first(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
     this.#startSearch(from);
@@ -207,8 +210,8 @@ export class Memtable implements Layer {
   }
 
   /**
-   * Returns the next node that does not start with the first `length` bytes of `key`, which is the
-   * key of `node`.
+   * `key` must be the key of `node`. Skips the following nodes that share its first `length` bytes,
+   * and returns the next node after them.
    */
   nextAfter(node: number, key: Uint8Array, length: number): number {
     const oldest = this.#word(node, OLDEST);
@@ -238,6 +241,8 @@ export class Memtable implements Layer {
   #firstAtOrAfter(filterPrefix: number): number {
     if (filterPrefix === 0) return this.#seekAtOrAfter();
     const first = this.#firstOfPrefix(this.#hashOf(filterPrefix), filterPrefix);
+    // The hash index leaves out a prefix that has too many collisions. From then on the index is
+    // incomplete, and a miss requires a search.
     if (first === END) return this.#index.isComplete ? END : this.#seekAtOrAfter();
     return this.#compare(first) <= 0 ? first : this.#seekAtOrAfter();
   }
@@ -448,7 +453,10 @@ export class Memtable implements Layer {
     this.#searchLength = key.length;
   }
 
-  /** Compares the search key with a node's key: by words up to the first difference, then by bytes. */
+  /**
+   * Compares the search key with a node's key: by words up to the first difference, then by bytes.
+   * The result is positive if the search key sorts after the node's key.
+   */
   #compare(node: number): number {
     const chunk = node >>> CHUNK_WORDS_LOG2;
     const words = this.#nodes.words[chunk] as Int32Array;

@@ -73,8 +73,9 @@ export class BlockWriter {
   append(entry: PlacedEntry, sharedWithLast: number): void {
     const { key, keyLength, valueLength } = entry;
     const last = this.#last;
-    // A key ascends if it extends the last key, or is greater at the first byte that differs. Only
-    // the very first key may have no bytes beyond the shared prefix.
+    // A key ascends if it extends the last key, or is greater at the first byte that differs. A key
+    // with no bytes beyond the shared prefix does not ascend, unless it is an empty key that comes
+    // first.
     assert(
       sharedWithLast < keyLength
         ? sharedWithLast >= this.#lastLength ||
@@ -94,6 +95,7 @@ export class BlockWriter {
     }
     at = putVarint(into, at, shared);
     at = putVarint(into, at, keyLength - shared + (entry.isSeparated ? SEPARATED : 0));
+    // A tombstone has a `valueLength` of -1, and is therefore stored as 0.
     at = putVarint(into, at, valueLength + 1);
     for (let i = shared; i < keyLength; i++) into[at++] = key[i] as number;
     for (let i = sharedWithLast; i < keyLength; i++) last[i] = key[i] as number;

@@ -38,6 +38,7 @@ interface Shortcut {
 
 export class Block {
   readonly bytes: Uint8Array;
+  /** The offset at which the entries end and the list of restart offsets begins. */
   readonly #restartsAt: number;
   readonly #restartCount: number;
   /** Cached long skips, keyed by their start offset. */
@@ -191,10 +192,13 @@ export class Block {
   #seek(key: Uint8Array): number {
     const restart = this.#restartBelow(key);
     let offset = this.#restartOffset(restart < 0 ? 0 : restart);
-    // The number of leading bytes that `key` shares with the previous entry, which sorts below
-    // `key`. If `#sharedLength` is smaller, the current entry rises above the previous one within
-    // those bytes, so it is above `key`. If it is larger, the current entry repeats the byte that
-    // put the previous one below `key`.
+    // `matched` is the number of leading bytes that `key` shares with the previous entry, which
+    // sorts below `key`. Bytes need comparing only if the current entry's `#sharedLength` equals
+    // `matched`.
+    //
+    // For example, with the key "abm" and the previous entry "abc", `matched` is 2. An entry that
+    // shares fewer bytes with "abc", such as "ad", must be above the key. An entry that shares
+    // more, such as "abcx", must still be below the key.
     let matched = 0;
     while (offset < this.#restartsAt) {
       this.#decode(offset);

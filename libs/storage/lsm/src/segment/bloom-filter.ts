@@ -1,6 +1,7 @@
 /**
- * A Bloom filter (Bloom 1970) over prefixes of a segment's keys, which the caller chooses, with
- * double hashing (Kirsch & Mitzenmacher 2006). There are no false negatives. With 10 bits per
+ * A Bloom filter (Bloom 1970) over prefixes of a segment's keys. The caller chooses the length of
+ * each prefix. The filter uses double hashing (Kirsch & Mitzenmacher 2006): probe i tests bit
+ * `start + i × step`, modulo the number of bits. There are no false negatives. With 10 bits per
  * prefix and 7 probes, about 0.8 % are false positives.
  *
  * Layout: u8 probes, u32 bits, then the bits, low bit of a byte first.

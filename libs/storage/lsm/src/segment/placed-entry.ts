@@ -5,8 +5,8 @@ const EMPTY_BYTES = new Uint8Array(0);
 
 /**
  * An entry described in place, by offsets into larger buffers. A flush and a merge write millions
- * of entries, and would otherwise create several objects for each. The fields are valid until the
- * next entry.
+ * of entries, and would otherwise create several objects for each. The fields are valid only until
+ * the flush or merge moves on to the next entry.
  */
 export interface PlacedEntry {
   /** A buffer whose first `keyLength` bytes are the key. */

@@ -119,7 +119,8 @@ export class SegmentReader implements Layer {
     try {
       const entry = this.block(block).first(from, prefixLength, firstEntry);
       if (entry === undefined) return undefined;
-      // If the value is in a value file, the entry loads it through `valueOf` of its referrer.
+      // If the value is in a value file, `loadedValue` fetches it by calling
+      // `entry.referrer.valueOf`.
       entry.referrer = this;
       return entry.loadedValue();
     } catch (error) {
@@ -313,7 +314,10 @@ class SegmentCursor implements Cursor {
     else this.#open(this.#segment.blockFrom(end), end);
   }
 
-  /** Moves to the first entry within `bound`, from the block `first` on. */
+  /**
+   * Moves to the next entry in the cursor's direction, starting at block number `first`. If `bound`
+   * is set, the entry's key must be at or after it when ascending, and before it when descending.
+   */
   #open(first: number, bound: Uint8Array | undefined): void {
     const { blocks } = this.#segment.metadata;
     this.#cursor = undefined;

@@ -28,20 +28,22 @@ export interface SegmentStore {
   /** Whether the store has an encryption key, and encrypts the segments whose options allow that. */
   readonly encrypts: boolean;
   /**
-   * Writes a memtable to a segment, and perhaps a value file, in another thread. When it resolves, the files
-   * and their names are durable. They are not live until the manifest lists them; until then the
-   * next open would remove them.
+   * Writes a memtable to a segment, in another thread. Large values may go to a separate value
+   * file. When the promise resolves, the files and their names are durable. The files are not live
+   * until the manifest lists them: unlisted files are removed the next time that the store is
+   * opened.
    *
    * Rejects with `SegmentError` if the process must stop. After other errors it may be called
-   * again, and leftover files do not interfere. The implementation may pause, to leave the
-   * processor to others.
+   * again, and leftover files do not interfere. The implementation may pause, to leave CPU time for
+   * requests.
    */
   write(memtable: SharedMemtable, options: SegmentOptions): Promise<readonly SegmentMetadata[]>;
   /**
    * Merges runs into one segment in another thread. As with `write`, the new segment is durable,
-   * but must be committed before the next open. The inputs must not be removed until this resolves.
-   * A `write` takes priority over a merge that has not started. A compaction may be split by key
-   * range into tasks with different `MergeTask.part` numbers, which may be submitted concurrently.
+   * but survives a reopening of the store only if the manifest lists it. The inputs must not be
+   * removed until this resolves. A `write` takes priority over a merge that has not started. A
+   * compaction may be split by key range into tasks with different `MergeTask.part` numbers, which
+   * may be submitted concurrently.
    *
    * Rejects with `SegmentError` if an input is damaged or the process must stop. After other errors
    * it may be called again.
@@ -49,7 +51,7 @@ export interface SegmentStore {
   merge(task: MergeTask): Promise<MergeResult>;
   /**
    * Deletes the files of segments that the manifest no longer lists and nothing reads. No error if
-   * one is missing. The next open removes what is left.
+   * one is missing. Files that are left behind are removed the next time that the store is opened.
    */
   remove(segments: readonly SegmentMetadata[]): Promise<void>;
   /**

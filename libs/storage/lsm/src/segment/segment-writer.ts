@@ -85,8 +85,12 @@ export class SegmentWriter {
   /** The referenced bytes, by value file id. */
   readonly #valueBytes = new Map<number, number>();
   #lastKeyLength = 0;
-  /** The length of the last prefix added to the filter, and how many of its bytes the last key shares. */
+  /** The length of the last prefix that was added to the filter. */
   #lastPrefixLength = 0;
+  /**
+   * How many leading bytes the last key has in common with the last prefix that was added to the
+   * filter.
+   */
   #lastPrefixShared = 0;
 
   constructor(options: SegmentOptions, history: HistoryRules | undefined, sink: SegmentSink) {
@@ -177,8 +181,9 @@ export class SegmentWriter {
   }
 
   /**
-   * Adds the entry's value to the byte count of its value file, and returns its size. Returns 0 for
-   * a value stored inline. A value file that is being written counts its own values.
+   * Adds the size of the entry's value to the byte count of the value file that holds it, and
+   * returns that size. Returns 0 for a value stored inline. This class also writes value files
+   * (`VALUE_LEVEL`), and then counts every value under the id of the file being written.
    */
   #countValue(entry: PlacedEntry): number {
     const isValueFile = this.#options.level === VALUE_LEVEL;

@@ -1,8 +1,8 @@
 /**
  * Moves large values, and the values of superseded versions, out of a segment into a value file
  * (WiscKey, Lu et al. 2016). The segment keeps a reference in place of each moved value, and merges
- * copy only those references. So the newest versions are close together, and reads at the latest
- * revision do not open blocks of history.
+ * copy only those references. With the old values moved out, the newest versions lie close together
+ * in the segment, so reads at the latest revision do not load blocks full of history.
  *
  * The value file has the format of a segment, and stores each value under its original key. So it
  * can be read, checked and copied like any segment.
@@ -44,7 +44,7 @@ export class ValueSeparator {
     return this.#count;
   }
 
-  /** Size of the values as they are stored, without the last block. */
+  /** The stored size of the value file so far, without the block that is still being filled. */
   get storedBytes(): number {
     return this.#writer?.storedBytes ?? 0;
   }
@@ -64,6 +64,8 @@ export class ValueSeparator {
     // of the value file's filter.
     this.#writer.append(entry, this.#writer.sharedPrefixLength(entry), 0);
     // A reference holds the value's first byte, the id of the value file, and the value's length.
+    // The first byte says whether the version is a deletion, so a merge need not read the value
+    // file to find out.
     writeReference(this.#reference, bytes[valueAt] as number, values.id, valueLength);
     return {
       key,

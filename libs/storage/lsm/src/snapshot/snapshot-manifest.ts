@@ -54,7 +54,7 @@ export interface SnapshotSegment extends SegmentProperties {
   readonly dataKey?: Uint8Array;
 }
 
-/** A state without the names of its files. */
+/** The content of a store's manifest, without the file names of its segments. */
 export interface SnapshotState extends Omit<ManifestState, 'segments'> {
   readonly segments: readonly SnapshotSegment[];
 }

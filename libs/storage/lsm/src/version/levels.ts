@@ -140,6 +140,8 @@ export class RunCursor implements Cursor {
       this.#open(from);
       return;
     }
+    // Keys with the skipped prefix may continue in later segments, so seek past them all. `end` is
+    // undefined if no key can sort after them.
     const end = prefixEnd(this.entry.key, skippedPrefixLength);
     this.#index = end === undefined ? this.#run.length : indexAtOrAfter(this.#run, end);
     this.#open(end ?? from);

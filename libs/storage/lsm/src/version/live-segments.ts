@@ -179,6 +179,8 @@ export class LiveSegments {
     edit: ManifestEdit,
   ): void {
     this.#applyChange(edit, new Set(removed), added);
+    // A segment is in both `removed` and `added` if only its metadata has changed. Its file must
+    // stay.
     const kept = new Set(added);
     this.#holds.retire(removed.filter((segment) => !kept.has(segment)));
     this.onCompacted();

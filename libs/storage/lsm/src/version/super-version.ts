@@ -45,7 +45,10 @@ export class SuperVersion {
     return new SuperVersion(this.active, this.sealed, levels);
   }
 
-  /** `filterPrefixLength` returns how many leading bytes of a key the Bloom filters cover, or 0. */
+  /**
+   * `filterPrefixLength` returns how many leading bytes of a key the Bloom filters cover, or 0 if
+   * the key is in no filter.
+   */
   find(key: Uint8Array, filterPrefixLength: FilterPrefixLength): Stored | undefined {
     const newest = this.active.find(key);
     if (newest !== undefined) return newest;
@@ -79,6 +82,8 @@ export class SuperVersion {
    * `filterPrefix` is how many leading bytes of `from` the Bloom filters cover, or 0.
    */
   newest(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
+    // A match need share only `prefixLength` bytes with `from`. A filter lookup with more bytes
+    // than that could wrongly rule out a match, so the filters are then not used (0).
     const usableFilterPrefix = filterPrefix <= prefixLength ? filterPrefix : 0;
     const active = this.active.first(from, prefixLength, usableFilterPrefix);
     if (active !== undefined) return active;
