@@ -166,7 +166,10 @@ export class SendingLink {
       this.#isSuspect = true;
       this.#reportUnacked();
     }
-    this.#scheduleCheck((this.#isSuspect ? DEAD_MS : ackTimeoutMs) - waitedMs);
+    // A suspect link is checked every `ackTimeoutMs`, not only at `DEAD_MS`: a receipt may clear the
+    // suspicion meanwhile, and the next stall must be noticed in time too.
+    const limitMs = this.#isSuspect ? DEAD_MS : ackTimeoutMs;
+    this.#scheduleCheck(Math.min(limitMs - waitedMs, ackTimeoutMs));
   }
 
   #onClose(): void {
