@@ -36,6 +36,14 @@ test('backups over http are named unless they have a key', () => {
   expect(named(plainToBackups(config(copy)))).toEqual(['copies of backups to far.example']);
 });
 
+test.each(['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'])(
+  'an http endpoint in %s is named',
+  (name) => {
+    const traffic = plainToBackups(config({ backupBucket: 'b' }), { [name]: 'http://s3.example' });
+    expect(named(traffic)).toEqual(['backups to s3.example']);
+  },
+);
+
 test('nats-servers on other machines are named unless they speak TLS', () => {
   const servers = ['nats://127.0.0.1:4222', 'nats://10.0.0.2:4222'];
   const bus = (info: object): NatsBus => ({ connection: { info } }) as NatsBus;

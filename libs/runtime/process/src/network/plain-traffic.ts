@@ -29,13 +29,13 @@ export function plainToAudit(destinations: readonly string[]): readonly PlainTra
   }));
 }
 
-export function plainToBackups(config: Config): readonly PlainTraffic[] {
+export function plainToBackups(config: Config, env = process.env): readonly PlainTraffic[] {
   // With a backup key, backups are encrypted before they are sent.
   if (config.backupKey !== undefined) return [];
   const trafficTo = (
     what: string,
     bucket?: string,
-    endpoint = process.env['AWS_ENDPOINT_URL_S3'],
+    endpoint = env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'],
   ) => (bucket === undefined ? [] : plainOverHttp(what, endpoint));
   return [
     ...trafficTo('backups', config.backupBucket, config.backupEndpoint),
