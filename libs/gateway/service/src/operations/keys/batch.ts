@@ -134,11 +134,13 @@ export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   const reads = new EntryReads(context, new TimeLeft(context.timeoutMs), TOO_LARGE);
   const summary = new BatchSummary();
   let options = readOptionsOf(request);
+  let hasReadStore = false;
   const read = async (key: string) => {
     const { consistency, minRevision } = options;
     const get = { namespace, key: bytesOf(key), consistency, minRevision, atRevision: undefined };
     const found = await reads.get(get);
     if (found === TOO_LARGE) throw new FailureException(TOO_LARGE);
+    hasReadStore ||= !isFailure(found) || found.code === 'KEY_NOT_FOUND';
     if (isFailure(found)) return summary.recordFailure(key, found);
     summary.recordSuccess(found.revision);
     return { ...entryOf(namespace, key, found.entry), status: 'ok' };
@@ -146,6 +148,8 @@ export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   const results: Awaited<ReturnType<typeof read>>[] = [];
   for (let at = 0; at < keys.length; at += READS_AT_ONCE) {
     results.push(...(await Promise.all(keys.slice(at, at + READS_AT_ONCE).map(read))));
+    // If every read has failed, no current revision is known, so the requested consistency stays.
+    if (!hasReadStore) continue;
     const { revision: minRevision } = summary;
     // Later reads need no ReadIndex round: this revision includes every write that completed before
     // the request arrived.
