@@ -1,6 +1,6 @@
 /** Backups as an operator uses them: configured by an option, and made and verified by commands. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
@@ -87,19 +87,19 @@ test('one node backs itself up, encrypted, and continues after a restart', async
   expect(await node.stop()).toBe(0);
 });
 
-longTest()('a target that is gone is told, and backups go on when it is there again', async () => {
+longTest()('a missing destination is reported, and backups resume when it is back', async () => {
   const node = await NodeProcess.start({
     dataDir: directory.path,
     env: { KVSTORE_BACKUP_FOLDER: folder },
   });
   await put(node.rest, 'a', '1');
   expect(backup(node.rest, 'now').status).toBe(0);
-  rmSync(folder, { recursive: true });
+  renameSync(folder, `${folder}.away`);
   const failed = backup(node.rest, 'now');
   expect(failed.status).toBe(1);
   expect(failed.stderr).toContain(folder);
   expect((await fetch(node.url('a'))).status).toBe(200);
-  mkdirSync(folder);
+  renameSync(`${folder}.away`, folder);
   expect(backup(node.rest, 'now').status).toBe(0);
 });
 
@@ -145,7 +145,7 @@ test.each([
   [{ KVSTORE_BACKUP_TYPE: 'folder' }, 'no folder is set'],
   [{ KVSTORE_BACKUP_BUCKET: 'b' }, 'are both set'],
   [{ KVSTORE_BACKUP_ENCRYPTION: 'AES256' }, 'openssl rand -base64 32'],
-  [{ KVSTORE_BACKUP_KEY: 'a key that is a password' }, 'needs 32 in base64'],
+  [{ KVSTORE_BACKUP_KEY: 'a key that is a password' }, 'must have 32 in base64'],
   [{ KVSTORE_BACKUP_COPY_PREFIX: 'kvstore' }, 'has S3 options but no bucket'],
   [{ KVSTORE_BACKUP_SCHEDULE: '61 2 * * *' }, 'the schedule "61 2 * * *" is invalid'],
   [{ KVSTORE_BACKUP_TIME_ZONE: 'Berlin' }, 'Berlin'],
