@@ -8,6 +8,8 @@ export function observeBackups(
   service: BackupService,
   clock: Pick<LogClock, 'toUnixMs'>,
 ): void {
+  // The service's times are in log time, which can be ahead of Unix time after clocks were set
+  // back.
   const unixSeconds = (time: string | number | undefined): number | undefined =>
     time === undefined ? undefined : clock.toUnixMs(new Date(time).getTime()) / 1_000;
   const gauge = (name: string, help: string, read: () => number | undefined): void =>

@@ -30,13 +30,20 @@ const LISTED_BACKUPS_MAX = 1_000;
 /** An empty list for the reply to a restore request, which does not wait for the real list. */
 const EMPTY_LIST: BackupList = { backups: [], unreadable: [] };
 
+/**
+ * Starts the job that the request asks for, if any, and returns the state of the service. The
+ * reply's `trouble` is the first of these that exists: the error of the listing, the service's own
+ * error, or the error of an unreadable backup.
+ */
 export async function answerBackupRequest(
   { service, restores, target, clusterTag }: OpenedService,
   { clusterTag: wantedTag = clusterTag, ...request }: AddressedBackupRequest,
 ): Promise<BackupAnswer> {
   // The tag identifies the founded cluster. A request without a tag is accepted.
   if (wantedTag !== clusterTag) return { kind: 'other-store' };
-  // The rejection is ignored, because the service records the result in its state and in the log.
+  // The rejections of `make` and `verify` are ignored, because the service records their results in
+  // its state and in the log. `verifyAll` handles its errors itself, so a rejection from it is a
+  // bug.
   if (request.kind === 'make') service.make().catch(() => undefined);
   if (request.kind === 'verify') service.verify(request.id).catch(() => undefined);
   if (request.kind === 'verify-all') service.verifyAll().catch(crash);
@@ -48,7 +55,7 @@ export async function answerBackupRequest(
   // the list. So note the running job beforehand, and still report it as running.
   const { running: runningBefore } = service.state;
   const isRestoreRequest = request.kind === 'restore' || request.kind === 'restore-state';
-  const listed = isRestoreRequest ? EMPTY_LIST : await service.list().catch(toErrorReport);
+  const listOrError = isRestoreRequest ? EMPTY_LIST : await service.list().catch(toErrorReport);
   const {
     running = runningBefore,
     nextAtMs,
@@ -61,7 +68,7 @@ export async function answerBackupRequest(
     isVerifyingAll,
   } = service.state;
   // If listing fails, use the last known list. An empty list would claim that there are no backups.
-  const list = 'backups' in listed ? listed : service.lastList;
+  const list = 'backups' in listOrError ? listOrError : service.lastList;
   return {
     kind: 'backups',
     target,
@@ -85,8 +92,8 @@ export async function answerBackupRequest(
       health: copy.health && healthOf(copy.health),
     },
     trouble:
-      'message' in listed
-        ? listed
+      'message' in listOrError
+        ? listOrError
         : ((error && toErrorReport(error)) ??
           (list?.unreadable[0] && toErrorReport(list.unreadable[0]))),
   };

@@ -110,6 +110,7 @@ export async function openService(
   context.shutdown.add('backup feed', async () => feed.close());
   const marked = (): ClusterFeed['mark'] => feed.mark;
   const { pulls, storages } = feed;
+  // Backups are scheduled and dated by the cluster's log time, not by this machine's `clock`.
   const { logClock } = context.client;
   const shared = { pulls, marked, clock: logClock, timers };
   const { sampleRate, schedule, retention } = settings;
@@ -151,6 +152,8 @@ export async function openService(
     }),
     schedule,
     retention,
+    // The retention clock needs the service to list backups. It gets a function, because the
+    // service is still being constructed.
     retentionClock: startRetentionClock(context, () => service),
     copy,
     verify:

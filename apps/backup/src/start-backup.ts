@@ -51,6 +51,10 @@ const ROLE = 'backup';
 const STATUS_TIMEOUT_MS = 1_000;
 const POLL_INTERVAL_MS = 250;
 
+/**
+ * The entry point of a separate backup process: joins the cluster, runs `serveBackup`, and restarts
+ * if the store is replaced.
+ */
 export async function startBackup(start: ServiceStart): Promise<void> {
   const { config, log, shutdown } = start;
   const connection = await joinCluster(start, {
@@ -153,7 +157,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
     tracksLogTime: true,
   });
   const archive = options.archive?.(frames);
-  const open = (): Promise<OpenedService> =>
+  const createService = (): Promise<OpenedService> =>
     openService(settings, {
       ...shared,
       frames,
@@ -172,13 +176,16 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
     });
   const services = { [ROLE]: { name, frames } };
   const transport = new ControlTransport({ bus: lanes.control, subjects, services, log });
-  const app = await ServiceApp.start(BackupModule.register(open, self), transport, log);
+  const app = await ServiceApp.start(BackupModule.register(createService, self), transport, log);
   shutdown.add('control', () => app.close());
+  // The Nest module has called `createService`, and provides the result as `BACKUPS`.
   const { service, restores, target } = app.get<OpenedService>(BACKUPS);
   observeBackups(metrics, service, client.logClock);
   const codecs = [frames, client.frames];
   monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
   await options.opened(service);
+  // Fail if another process has this name. The check comes after the app has started, so that two
+  // processes that start together can find each other.
   await claimName(outside, frames, subjects, self);
   client.start();
   shutdown.add('client', async () => client.stop());
@@ -194,8 +201,8 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
  * Polls the members until one reports the cluster id, which is assigned when the cluster is
  * founded.
  *
- * The founders may all be gone, so the current members are taken from marks (the leader's periodic
- * announcements).
+ * The founders (the initial members) may all have left, so the current members are taken from marks
+ * (the leader's periodic announcements).
  *
  * If the cluster was founded again under the same name, a leftover member of the old cluster may
  * still answer with the old id. `ownTag`, if given, says which cluster is the right one. Otherwise

@@ -55,6 +55,8 @@ export function startArchiver(options: ArchiveOptions): void {
   archiver.start();
   shutdown.add('archiver', () => archiver.stop());
   if (keys === undefined) return;
+  // Let `encryption` include the archive when it reports the keys in use, and when it re-encrypts
+  // the data.
   encryption.archive = { keys, wake: () => archiver.wake() };
   const refreshing = timers.every(KEYS_REFRESH_MS, refreshKeys);
   shutdown.add('archive keys', async () => refreshing.cancel());

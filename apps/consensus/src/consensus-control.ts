@@ -25,6 +25,10 @@ export class ConsensusControl {
   readonly consensus: Consensus;
   readonly #dataPath: string;
   readonly #clock: Clock;
+  /**
+   * The two boards collect what each gateway reports about itself in its status requests, and pass
+   * it on in the replies.
+   */
   readonly #gatewayBoard = new GatewayBoard();
   readonly #protections = new ProtectionBoard(systemClock);
 
@@ -49,7 +53,9 @@ export class ConsensusControl {
   }
 
   /**
-   * Returns the member's status. Optional fields of the request ask for more:
+   * Returns the member's status. The request may also carry the fields below. Of the last five,
+   * only the first that is set is handled, and the reply then omits details such as the host and
+   * the warnings.
    *   - `featureLevel` reports the feature level that a gateway knows.
    *   - `init` is the permission from `kvstore init` to found the cluster.
    *   - `flushTo` makes the storages flush up to that log index.
@@ -69,6 +75,8 @@ export class ConsensusControl {
       return status;
     }
     if (encryption !== undefined) {
+      // A reseal arrives as up to three requests: 'check', optionally 'discard-unarchived', and
+      // then 'reseal'. So 'check' clears the flag that an earlier reseal may have set.
       if (encryption === 'check' || encryption === 'discard-unarchived') {
         this.consensus.sealedData.discardsUnarchived = encryption === 'discard-unarchived';
       }
@@ -101,6 +109,10 @@ export class ConsensusControl {
   }
 }
 
+/**
+ * Creates the object that answers `hello`. The callback gives this member's current identity.
+ * `admitted` maps each member that joined after the founding to the name of its disk.
+ */
 function selfOf(
   { node, directory, keyring }: NodeContext,
   consensus: Consensus,

@@ -10,7 +10,7 @@ import {
 import type { Sequencer } from '@kvstore/sequencer';
 
 /** The buckets range from the latency of an in-memory log to that of a stalled disk. */
-const SYNC_SECONDS = [
+const LATENCY_BUCKETS_SECONDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
@@ -191,13 +191,22 @@ export function observeConsensus(
   return observeDurations(metrics, sequencer, labels);
 }
 
+/**
+ * Records each fsync and commit latency twice: in a histogram for scrapes, and in one of the last
+ * minute for the usage report. Returns the function that makes that report.
+ */
 function observeDurations(
   metrics: MetricRegistry,
   sequencer: Sequencer,
   labels: Labels,
 ): () => ConsensusUsage {
-  const durations = (name: string, help: string) => {
-    const all = metrics.histogram(`kvstore_raft_${name}_seconds`, help, SYNC_SECONDS, labels);
+  const durationRecorder = (name: string, help: string) => {
+    const all = metrics.histogram(
+      `kvstore_raft_${name}_seconds`,
+      help,
+      LATENCY_BUCKETS_SECONDS,
+      labels,
+    );
     const recent = new MinuteHistogram();
     return {
       record: (seconds: number): void => {
@@ -207,11 +216,11 @@ function observeDurations(
       p99Us: () => recent.lastMinute(performance.now()).quantileUs(0.99),
     };
   };
-  const syncs = durations(
+  const syncs = durationRecorder(
     'log_fsync',
     'Time that the disk takes to make a write to the log durable.',
   );
-  const commits = durations(
+  const commits = durationRecorder(
     'commit',
     'Time from the arrival of writes at this node, as leader, until a majority has them on disk.',
   );
@@ -219,6 +228,8 @@ function observeDurations(
   sequencer.commits.onCommitted = commits.record;
   const latencies = () => ({ commitP99Us: commits.p99Us(), syncP99Us: syncs.p99Us() });
   const hour = new HourHistory(Date.now(), latencies);
+  // The window samples the counter periodically. Its timer also drives `hour`, which keeps the
+  // latencies of each minute of the last hour.
   const window = new MinuteWindow(
     () => ({ electionsWon: sequencer.counters.electionsWon }),
     () => hour.tick(Date.now()),

@@ -62,11 +62,19 @@ const TOKEN_BYTES = 8;
  */
 const PINNED_FILES = ['hard-state', 'log/durable-mark'];
 
+/**
+ * The mutable public fields are set from outside this class, by the code that starts the service
+ * and handles its requests.
+ */
 export class Consensus {
   /** Set once the sequencer's metrics are registered. */
   usage: (() => ConsensusUsage) | undefined;
   /** Encryption at rest of the log and its archive. */
   readonly sealedData: LogEncryption;
+  /**
+   * Reports the state of `sealedData`, and runs reseals, which bring that data under the current
+   * master key.
+   */
   readonly encryption: DataEncryption;
   readonly warnings = () => processWarnings(this.#logger, this.#context.keyring);
   /**
@@ -165,7 +173,7 @@ export class Consensus {
       backupHold,
       onNotice: (notice) => this.#logNotice(notice),
       onOtherStore: (sender) => this.onOtherStore?.(sender),
-      onFatal: (cause) => void this.#stop(cause).catch(crash),
+      onFatal: (cause) => void this.#onSequencerFailure(cause).catch(crash),
     });
     this.sealedData.start(this.#sequencer);
     return this.#sequencer;
@@ -187,7 +195,8 @@ export class Consensus {
 
   /**
    * To a removed member, the silence of the others looks like a lost majority. So a lost majority
-   * is logged only after asking whether this member was removed.
+   * is logged only after asking whether this member was removed. The notice that the majority is
+   * back waits for that answer too, so that the two lines stay in order.
    */
   #logNotice(notice: SequencerNotice): void {
     const log = (): void => logSequencerNotice(this.#logger, notice, this.#context);
@@ -203,13 +212,14 @@ export class Consensus {
    * Handles a fatal error of the sequencer. If the error shows that the data directory is an older
    * copy, that fact is saved first, so that the next start repairs the log.
    */
-  async #stop(error: unknown): Promise<void> {
+  async #onSequencerFailure(error: unknown): Promise<void> {
     const { onFatal } = this.#context;
     if (!(error instanceof LogError) || error.code !== 'LOG_OUTDATED') return onFatal(error);
     try {
       await this.#stores.starts.markDoubted();
-    } catch (failed) {
-      onFatal(failed);
+    } catch (saveError) {
+      // `onFatal` ends the process, so the error below is then not reported.
+      onFatal(saveError);
     }
     const what = `the data directory is an older copy, put back: ${error.message}`;
     const remedy = 'Restart the process: it fetches what is missing from the other members.';

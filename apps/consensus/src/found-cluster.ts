@@ -90,8 +90,8 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   for (;;) {
     const decision = await decide(options, clock.monotonicMs() < requireAllUntilMs ? known : nodes);
     // The answers were enough for a decision, for example because a node has reported an existing
-    // cluster. Cancel the time limit, so that this member does not found a second cluster if that
-    // node later stops answering.
+    // cluster. From now on, founding always needs answers from all known nodes, so that this member
+    // does not found a second cluster if that node later stops answering.
     if (decision.kind !== 'wait') {
       options.consensus.isAskingMembers = false;
       requireAllUntilMs = Infinity;
@@ -112,6 +112,8 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
       return directory.identity.clusterId;
     }
     options.consensus.founding = statusOf(decision);
+    // Log the reason for waiting when it changes. A reason that is normal at startup is logged only
+    // once a notice is due.
     const isNoticeDue = clock.monotonicMs() >= noticeAtMs;
     if (isNoticeDue) noticeAtMs += NOTICE_MS;
     const isNormalAtStartup = decision.kind === 'wait' || decision.kind === 'needs-init';
@@ -136,13 +138,17 @@ async function decide(
   if (identity.clusterId === undefined) {
     const asked = new Set([...options.known, ...(options.heard?.nodes ?? [])]);
     const answers = await askOthers(options, [...asked]);
+    // Throw unless this member's master key can read what the other nodes encrypt.
     await requireKeysOf(answers, options.context);
-    const init = runningInit(options);
+    const init = runningInitId(options);
     const mayFound = !options.waitsForInit || init !== undefined;
     const decision = decideFounding(node, identity.disk, nodes, answers, required, mayFound);
     if (decision.kind === 'found') options.consensus.foundedBy = init;
     return decision;
   }
+  // The data directory already belongs to a cluster. First try to decide without any answers. The
+  // other nodes are asked only if this member is a founder, and the configured members differ from
+  // the recorded founders.
   const localDecision = decideRejoin(node, identity, nodes, new Map());
   if (localDecision.kind === 'ours') return localDecision;
   return decideRejoin(node, identity, nodes, await askOthers(options, nodes));
@@ -152,7 +158,7 @@ async function decide(
  * Returns the id of the running `kvstore init` command, or undefined if no such command has sent a
  * request within `INIT_VALID_MS`.
  */
-function runningInit({ consensus: { init }, context }: FoundingOptions): string | undefined {
+function runningInitId({ consensus: { init }, context }: FoundingOptions): string | undefined {
   if (init === undefined) return undefined;
   return context.clock.monotonicMs() - init.atMs < INIT_VALID_MS ? init.id : undefined;
 }

@@ -80,7 +80,7 @@ export class LogEncryption implements SealedData {
    */
   async open(): Promise<void> {
     const { keyring, directory, node, nodes } = this.#context;
-    if (keyring !== undefined && directory.isEncrypted) await this.#encrypt();
+    if (keyring !== undefined && directory.isEncrypted) await this.#startEncrypting();
     else if (nodes.every((other) => other === node)) await this.encryptIfNew();
   }
 
@@ -91,7 +91,7 @@ export class LogEncryption implements SealedData {
    */
   async encryptIfNew(): Promise<void> {
     const { keyring, established } = this.#context;
-    if (keyring !== undefined && !established) await this.#encrypt();
+    if (keyring !== undefined && !established) await this.#startEncrypting();
   }
 
   start(sequencer: Sequencer): void {
@@ -165,8 +165,8 @@ export class LogEncryption implements SealedData {
     // Keep the archive's old JetStream streams while the backup service is behind, because they may
     // hold the only copy of compacted entries. If `deleteStale` is given such a reason to keep the
     // streams, it deletes nothing.
-    const hold = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
-    const archiveObstacle = await this.archive?.keys.deleteStale(hold);
+    const reasonToKeep = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
+    const archiveObstacle = await this.archive?.keys.deleteStale(reasonToKeep);
     // Old log files are not rewritten, but removed by compaction. `staleUpTo` is the index up to
     // which the log must be compacted to remove them all. `staleUpTo` is 'none' if no old file
     // remains, and 'new-segment' if a new file must be started first and there is no space for it.
@@ -181,6 +181,8 @@ export class LogEncryption implements SealedData {
     // `flushTo` asks the leader to have the storages flush these entries, which compaction waits
     // for.
     await this.#requestStatus(SenderRole.consensus, leader, { flushTo: staleUpTo });
+    // Only a later step can see that the old files are gone. The rest of this step chooses the
+    // obstacle to report.
     if (sequencer.awaitsBackup(staleUpTo)) return archiveObstacle ?? NOT_ARCHIVED;
     if (blockingReader === undefined) return `the storages have not flushed entry ${staleUpTo}`;
     const who =
@@ -190,8 +192,11 @@ export class LogEncryption implements SealedData {
     return archiveObstacle ?? `the ${who} still needs entry ${blockingReader.needs}`;
   }
 
-  async #encrypt(): Promise<void> {
+  async #startEncrypting(): Promise<void> {
     const { directory } = this.#context;
+    // `isEncrypted` alone does not prove that the mark is on disk, because an earlier
+    // `markEncrypted` may have failed, or may still be running. So repeat the call until the log is
+    // encrypting.
     if (!this.#log.isEncrypting || !directory.isEncrypted) await directory.markEncrypted();
     await this.#log.encrypt();
   }
@@ -218,9 +223,10 @@ export class LogEncryption implements SealedData {
     const answers = await Promise.all(
       nodes.map((node) => this.#requestStatus<StorageStatus>(SenderRole.storage, node, {})),
     );
+    // 0 stands for no answer. A storage that answers without a level counts as the lowest level, 1.
     const levels = answers.map((status) => (status === undefined ? 0 : (status.featureLevel ?? 1)));
     const level = Math.max(this.#level, ...levels);
-    if (level >= ENCRYPTION_LEVEL && !this.#stopped) await this.#encrypt();
+    if (level >= ENCRYPTION_LEVEL && !this.#stopped) await this.#startEncrypting();
     this.#level = level;
   }
 

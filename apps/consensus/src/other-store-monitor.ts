@@ -66,7 +66,7 @@ export class OtherStoreMonitor {
     if (this.#isChecking || this.#isDecided || !this.#isAlone || !isNodeId(sender)) return;
     if (context.clock.monotonicMs() < this.#nextCheckMs) return;
     this.#isChecking = true;
-    this.#check(sender).then(() => {
+    this.#yieldIfFoundedByMistake(sender).then(() => {
       this.#isChecking = false;
       this.#nextCheckMs = context.clock.monotonicMs() + CHECK_INTERVAL_MS;
     }, context.onFatal);
@@ -78,7 +78,11 @@ export class OtherStoreMonitor {
     return members.length === 1 && members[0] === context.node;
   }
 
-  async #check(other: NodeId): Promise<void> {
+  /**
+   * Asks `other` whether its store knows this node's name, then asks the local storage whether this
+   * store is unused. Yields if both are true.
+   */
+  async #yieldIfFoundedByMistake(other: NodeId): Promise<void> {
     const { context, sequencer, bus, frames, subjects, self, log } = this.#options;
     const { node, directory } = context;
     const helloSubject = subjects.control(SenderRole.consensus, other, ControlOperation.hello);

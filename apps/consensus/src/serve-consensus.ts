@@ -90,6 +90,8 @@ export async function serveConsensus(
   const frames = connection.frames(member.incarnation);
   // Tracks the peers whose direct links are unencrypted, because they run an older version.
   const plainLinks = connection.plainLinks ?? (await PlainLinks.open(config.dataDir, name));
+  // With NATS, open direct links to the other consensus processes for Raft's messages. Without
+  // NATS, the lanes are direct connections already.
   const linked =
     nats === undefined
       ? { lanes, link: undefined }
@@ -137,8 +139,9 @@ export async function serveConsensus(
   await claimName(connection.lanes.control, frames, subjects, self);
   const peerOptions = { bus, frames, subjects, self, log };
   const waitsForInit = config.waitForInit === 'true';
+  // For status reports: the nodes with which this one would found a new cluster, if any.
   consensus.foundsWith = foundsWith(config, name, nodes);
-  const { clusterId: storedId, yieldedTo } = context.directory.identity;
+  const { clusterId: storedClusterId, yieldedTo } = context.directory.identity;
   if (yieldedTo !== undefined) {
     logYielded(log, name, yieldedTo);
     // This member once founded a store by mistake, and gave it up in favour of an older cluster. It
@@ -149,11 +152,14 @@ export async function serveConsensus(
   // On NATS there is no `peers` list. So a node without a cluster collects node names from bus
   // traffic, in order to ask those nodes whether a cluster exists.
   const heard =
-    nats && storedId === undefined ? new HeardNodes({ ...peerOptions, node: name }) : undefined;
+    nats && storedClusterId === undefined
+      ? new HeardNodes({ ...peerOptions, node: name })
+      : undefined;
   // A sole founder has no other founders to ask, and would found a cluster at once. So it first
   // listens for the marks of an existing cluster.
   if (heard !== undefined && nodes.every((each) => each === name)) await pause(MARK_LISTEN_MS);
   const known = [...new Set([...nodes, ...(nats ? (heard?.nodes ?? []) : peerNodes(config))])];
+  // Found a cluster or join one, unless this disk already belongs to a cluster.
   const clusterId = await foundCluster({
     ...peerOptions,
     context,
@@ -163,6 +169,7 @@ export async function serveConsensus(
     consensus,
   });
   heard?.stop();
+  // This alarm is raised if a second store with the same name is detected.
   const alarm = OtherStoreAlarm.of(metrics, log);
   consensus.alarm = alarm;
   const { log: logStore, hardStates, starts } = consensus.stores;
@@ -200,6 +207,8 @@ export async function serveConsensus(
   monitorDisk({ path, probe, writers, metrics, log, shutdown });
   const { cut } = sequencer.log.recovered;
   if (cut !== undefined) logTornTail(log, cut);
+  // The sequencer is stopped only once: at shutdown, or earlier if `OtherStoreMonitor` finds that
+  // this store was founded by mistake.
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopping ??= sequencer.stop());
   const otherStores = new OtherStoreMonitor({ ...peerOptions, context, sequencer, stop, alarm });

@@ -18,11 +18,15 @@ export function App() {
   // 'asking': waiting for the store's first answer. 'locked': the login form is shown. A session's
   // `standing` holds the user's name and permissions.
   const [session, setSession] = useState<Session | 'asking' | 'locked'>('asking');
+  // Split the fragment at its first `?`.
   const [hash = '', query = ''] = useHash().split(/\?(.*)/s);
   const [connectionError, setConnectionError] = useState<unknown>();
   const activeSession = typeof session === 'object' ? session : undefined;
+  // While 'asking', try to open a session without credentials. With a session, reload its
+  // permissions periodically. In both cases, UNAUTHENTICATED leads to the login form.
   useEffect(() => {
     if (session === 'locked') return undefined;
+    // Cleared when `session` changes, so that a late reply cannot undo a logout.
     let isCurrent = true;
     const refreshSession = async (): Promise<void> => {
       try {

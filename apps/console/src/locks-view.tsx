@@ -125,7 +125,7 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
 async function search(kv: KvClient, range: Range) {
   const { namespace } = range;
   const entries: Entry[] = [];
-  let [searched, last] = [0, range.start ?? ''];
+  let [searched, lastSearchedKey] = [0, range.start ?? ''];
   let cursor: string | undefined = '';
   let next: string | undefined;
   for (let pages = 0; pages < PAGES_MAX && cursor !== undefined && !next; pages++) {
@@ -135,12 +135,14 @@ async function search(kv: KvClient, range: Range) {
         next = key;
         break;
       }
-      [searched, last] = [searched + 1, key];
+      [searched, lastSearchedKey] = [searched + 1, key];
       if (json.lease) entries.push(new Entry({ ...json, key }));
     }
     cursor = page.next_cursor;
   }
-  if (cursor !== undefined) next ??= last;
+  // More pages remain. Unless `FOUND_MAX` has already set `next`, continue from the last key that
+  // was searched.
+  if (cursor !== undefined) next ??= lastSearchedKey;
   // Ignore failures: a lease may have expired since the listing, and reading a lease requires write
   // permission.
   const answers = await Promise.allSettled(

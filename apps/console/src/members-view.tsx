@@ -18,13 +18,13 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
   // Also load the status, because `healthy` in the member list covers only a member's log, not its
   // storage.
   const status = useLoaded(() => kv.call('Status', {}, { timeout: '3s' }), [kv], POLL_MS);
-  const states = status.error === undefined ? status.value?.groups?.[0]?.members : undefined;
+  const memberStates = status.error === undefined ? status.value?.groups?.[0]?.members : undefined;
   const action = useAction(list.reload);
   const { leader, members } = list.value?.members ?? {};
   const mayChange = may(standing, 'cluster:write');
   const change = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then(() => notice));
-  const stateOf = (node?: string) => states?.find((each) => each.node === node);
+  const stateOf = (node?: string) => memberStates?.find((each) => each.node === node);
   const checkCanStop = (node: string): void =>
     action.run(async () => {
       const {
@@ -61,6 +61,8 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
             'Leads',
             ({ node, leads_in_seconds: seconds, held_back: why }) => {
               if (node === leader) return 'leader';
+              // A member with a higher priority than the leader is due to take over. Show when it
+              // will, or what prevents it. For other members, neither field is set.
               return typeof seconds === 'number' ? `in ${seconds} s` : why && `not yet: ${why}`;
             },
           ],

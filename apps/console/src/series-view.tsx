@@ -27,11 +27,11 @@ export function SeriesView({
   session: Session;
   query: string;
 }) {
-  // A range of keys, not of time: the first namespace and the shortest prefix that the user's
-  // permissions (`standing`) allow listing.
-  const defaultRange = firstRange(standing);
+  // The first namespace and the shortest prefix that the user's permissions (`standing`) allow
+  // listing.
+  const listableKeys = firstRange(standing);
   const shown: PlotSettings = fieldsOf(query, {
-    namespace: defaultRange.namespace,
+    namespace: listableKeys.namespace,
     name: '',
     aggregate: 'avg',
     ...LAST_HOUR,
@@ -41,7 +41,7 @@ export function SeriesView({
   // other keys.
   const request = {
     namespace,
-    prefix: defaultRange.prefix,
+    prefix: listableKeys.prefix,
     delimiter: SAMPLES_DELIMITER,
     keys_only: true,
     limit: 1_000,
@@ -104,15 +104,18 @@ interface SeriesPlotProps {
 }
 
 /**
- * `isOfUser` gives the plot the axes for a user's series, which may cover any period and any range
- * of values.
+ * Loads and plots the series. The flag `isOfUser` gives `Plot` the axes for a user's series, which
+ * may cover any period and any range of values.
  */
 function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
   // An empty `until` means that the range ends now, so poll for new samples.
   const everyMs = shown.until === '' ? POLL_MS : undefined;
   const { value, error } = useLoaded(() => load(kv, shown), [kv], everyMs);
   if (value === undefined) return <Problem of={error} />;
+  // `data` is the pair [times, values]. These times, `span` and `step` are in seconds, but
+  // `latest.time` is in milliseconds.
   const { data, span, step, latest } = value;
+  // Moves the range so that it ends a second after `lastMs`, and so includes that sample.
   const showUntil = (lastMs: number): void =>
     onRange({ period: shown.period, from: '', until: new Date(lastMs + 1_000).toISOString() });
   return (

@@ -21,10 +21,13 @@ export interface RunningService {
   stop(): Promise<void>;
 }
 
+/**
+ * The backup state of the other nodes. In `BackupDuties`, `isRunning` says whether one of them runs
+ * the service, `node` names that node, and `standby` lists those that are ready to take it over.
+ */
 export interface OtherNodes extends BackupDuties {
   /**
-   * Whether some standby node (one that is ready to take over the backup service) has checked its
-   * destination, and can use it.
+   * Whether some standby node has checked its destination, and can use it.
    */
   readonly hasCheckedStandby: boolean;
 }
@@ -54,7 +57,10 @@ const RESTART_GRACE_MS = 20_000;
  * start the service at once.
  */
 const STAGGER_MS = 4_000;
-/** The delay before restarting a service that has exited on its own, which lets another node go first. */
+/**
+ * The delay before restarting a service that has exited on its own, which lets another node go
+ * first. A blocked node gives the standby nodes the same head start.
+ */
 const RETRY_MS = 60_000;
 /**
  * How long a node with an unusable destination waits before handing over. The wait lets the other
@@ -94,7 +100,7 @@ export class BackupDuty {
     if (this.isRunning && this.#options.isBlocked())
       this.#blockedSinceMs ??= this.#options.clock.monotonicMs();
     else this.#blockedSinceMs = undefined;
-    if (this.#service !== undefined) await this.#reviewRunning(others);
+    if (this.#service !== undefined) await this.#stopServiceIfNeeded(others);
     else if (this.#shouldStart(others)) {
       const { log, startService } = this.#options;
       if (this.#lastRunner !== undefined) {
@@ -109,8 +115,13 @@ export class BackupDuty {
     await this.#stopService();
   }
 
-  async #reviewRunning({
-    node: runner,
+  /**
+   * Gives up this node's service in four cases: the service has exited, this node has left the
+   * cluster, a node whose name sorts earlier also runs the service, or this node is blocked and a
+   * standby can take over.
+   */
+  async #stopServiceIfNeeded({
+    node: otherRunner,
     isRunning,
     standby,
     hasCheckedStandby,
@@ -127,8 +138,10 @@ export class BackupDuty {
         ...(!isRunning && standby.length === 0 && { consequence: 'no backups are made' }),
         nodes: standby,
       });
-    } else if (runner !== undefined && runner < node) {
-      log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
+    } else if (otherRunner !== undefined && otherRunner < node) {
+      log.event('info', 'another node makes the backups, and this one stands by', {
+        node: otherRunner,
+      });
     } else if (hasCheckedStandby && this.#shouldHandOver) {
       this.#earliestHandoverMs = clock.monotonicMs() + HANDOVER_INTERVAL_MS_MIN;
       log.event('warn', 'this node cannot make backups, and hands them over', {
@@ -161,12 +174,14 @@ export class BackupDuty {
   }
 
   #shouldStart(others: BackupDuties): boolean {
-    const { node: runner, isRunning } = others;
+    const { node: otherRunner, isRunning } = others;
     const { node, named, cluster, clock, log } = this.#options;
     const isMember = (name?: string): boolean => cluster.members().some((each) => each === name);
-    if (runner !== undefined && runner !== this.#lastRunner && isMember(node)) {
-      log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
-      this.#lastRunner = runner;
+    if (otherRunner !== undefined && otherRunner !== this.#lastRunner && isMember(node)) {
+      log.event('info', 'another node makes the backups, and this one stands by', {
+        node: otherRunner,
+      });
+      this.#lastRunner = otherRunner;
     }
     const isReservedForOtherNode = named !== node && isMember(named);
     if (isRunning || isReservedForOtherNode || !isMember(node) || !cluster.isReady()) {

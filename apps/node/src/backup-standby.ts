@@ -41,8 +41,8 @@ export class BackupStandby {
   readonly #options: BackupStandbyOptions;
   #probes: Probes | undefined;
   /** When the next check is due, on the monotonic clock. Infinite while a check runs. */
-  #checkAtMs = -Infinity;
-  #writeAtMs = -Infinity;
+  #nextCheckAtMs = -Infinity;
+  #nextTestWriteAtMs = -Infinity;
 
   constructor(options: BackupStandbyOptions) {
     this.#options = options;
@@ -57,21 +57,23 @@ export class BackupStandby {
       context: { clock },
       onResult,
     } = this.#options;
-    if (clock.monotonicMs() < this.#checkAtMs) return;
-    this.#checkAtMs = Infinity;
+    if (clock.monotonicMs() < this.#nextCheckAtMs) return;
+    this.#nextCheckAtMs = Infinity;
     this.#probes ??= await this.#openProbes();
     const expectation = await this.#probes?.readExpectation();
     if (this.#probes && expectation) {
       const { first, copy } = this.#probes;
-      const includesWrite = isSuspect || clock.monotonicMs() >= this.#writeAtMs;
+      const includesWrite = isSuspect || clock.monotonicMs() >= this.#nextTestWriteAtMs;
+      // The test write stays due while the running service's destination is unknown, because a
+      // probe only lists a destination of which it has no record.
       if (includesWrite && expectation.inUse)
-        this.#writeAtMs = clock.monotonicMs() + WRITE_INTERVAL_MS;
+        this.#nextTestWriteAtMs = clock.monotonicMs() + WRITE_INTERVAL_MS;
       const trouble =
         (await this.#reportIfLate('first', first.check(expectation, includesWrite))) ??
         (await this.#reportIfLate('second', copy.check(expectation, includesWrite)));
       onResult(trouble ?? 'none');
     }
-    this.#checkAtMs = clock.monotonicMs() + CHECK_INTERVAL_MS;
+    this.#nextCheckAtMs = clock.monotonicMs() + CHECK_INTERVAL_MS;
   }
 
   async close(): Promise<void> {
@@ -98,6 +100,7 @@ export class BackupStandby {
     };
   }
 
+  /** Reports trouble if `check` takes longer than `CHECK_TIMEOUT_MS`, but still waits for its result. */
   #reportIfLate<Result>(which: 'first' | 'second', check: Promise<Result>): Promise<Result> {
     const { context, onResult } = this.#options;
     const timer = context.timers.after(CHECK_TIMEOUT_MS, () =>

@@ -125,6 +125,7 @@ export class ConsensusProcess {
     return (entries as readonly LogEntry[] | undefined) ?? [];
   }
 
+  /** Handles a ping, or the thread's report that it has joined the bus. */
   #onMessage(message: FromThread): void {
     if (message.kind === 'ping') this.#pong().catch(crash);
     else {

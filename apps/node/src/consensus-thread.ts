@@ -31,8 +31,8 @@ const GROUP = 'g0';
 const THREAD = 'consensus';
 
 assert(parentPort !== null, 'this module must run in a worker thread');
-const main = parentPort;
-const post = (message: FromThread | ThreadAnswer): void => main.postMessage(message, []);
+const mainThreadPort = parentPort;
+const post = (message: FromThread | ThreadAnswer): void => mainThreadPort.postMessage(message, []);
 
 await runMain(async () => {
   const threadData = workerData as ConsensusThreadData;
@@ -42,9 +42,9 @@ await runMain(async () => {
   // `pauseAboveBytes` stays undefined to turn off the low-memory mode, whose garbage collections
   // would pause the heartbeats.
   limitGarbage({ garbageBytes: start.memory.garbageBytes, pauseAboveBytes: undefined });
-  const servers: PortServer[] = [];
+  const portServers: PortServer[] = [];
   const onStatus = (): void => {
-    for (const each of servers) each.publishStatus();
+    for (const each of portServers) each.publishStatus();
   };
   const { connection, lanes, nats, followMembership, knownNodes, moved } = await joinNodes(start, {
     group: GROUP,
@@ -58,14 +58,14 @@ await runMain(async () => {
   const near = new MemoryBus();
   // A subject is shared if several processes subscribe to it.
   const isShared = (subject: string): boolean => subjects.isShared(subject);
-  const joinLanes = (side: MemoryBus): Lanes => ({
-    data: new JoinedBus(side, lanes.data, isShared),
-    control: new JoinedBus(side, lanes.control, isShared),
+  const joinLanes = (localBus: MemoryBus): Lanes => ({
+    data: new JoinedBus(localBus, lanes.data, isShared),
+    control: new JoinedBus(localBus, lanes.control, isShared),
   });
   // The lanes that the main thread uses through its message ports. `withoutEcho` keeps the main
   // thread from receiving the messages that it has published itself.
   const mainThreadLanes = joinLanes(near.withoutEcho());
-  servers.push(
+  portServers.push(
     new PortServer(ports.data, mainThreadLanes.data),
     new PortServer(ports.control, mainThreadLanes.control),
   );
@@ -76,6 +76,8 @@ await runMain(async () => {
       connection: nats.data.connection,
       cluster: config.cluster,
       group: GROUP,
+      // The argument is the incarnation of this process, which is not known until consensus has
+      // started. 0 is a placeholder.
       frames: connection.frames(0),
       keyring: start.keyring,
     });
@@ -91,7 +93,7 @@ await runMain(async () => {
       process.kill(process.pid, 'SIGKILL');
     },
   });
-  main.on('message', (message: ToThread | ToEveryThread) => {
+  mainThreadPort.on('message', (message: ToThread | ToEveryThread) => {
     switch (message.kind) {
       case 'pong':
         watchdog.recordPong();

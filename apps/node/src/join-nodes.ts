@@ -61,6 +61,7 @@ export async function joinNodes(
   const node = nodeIdOf(config);
   if (config.peers !== undefined) {
     const connection = await connectToMesh(start, { group, node, localTag, onStatus });
+    // The sequencer, as the source of the membership. Undefined until `followMembership` is called.
     let members: Members | undefined;
     const follow = (sequencer: Members): void => {
       members = sequencer;
@@ -101,6 +102,7 @@ function knownNodes(
 ): KnownNodes {
   const endpoints = [[peers.own, endpoint] as const, ...peers.endpoints];
   const { voters = [], outgoing = [], removed = [] } = members?.committedConfiguration ?? {};
+  // If this node listens on all interfaces, show the host at which another node has reported it.
   const ownHost = reachableHost(endpoint.host, peers.ownReportedEndpoint?.host ?? endpoint.host);
   return {
     addresses: new Map(

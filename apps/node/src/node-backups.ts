@@ -93,6 +93,8 @@ export class NodeBackups {
     const { start, context, client, outside, frames } = this.#options;
     const { config, log, shutdown } = start;
     if (!hasBackups(config)) return;
+    // The latest answers of the other members. `duty.review()` updates them through
+    // `fetchOtherNodes`.
     let others: OtherNodes | undefined;
     const duty = new BackupDuty({
       log,
@@ -113,7 +115,7 @@ export class NodeBackups {
     this.#duty = duty;
     const standby = new BackupStandby({
       ...this.#options,
-      onResult: (result) => this.#onChecked(result),
+      onResult: (result) => this.#onStandbyChecked(result),
     });
     this.#standbyMetrics.gauge(
       'kvstore_backup_archive_failing',
@@ -133,9 +135,11 @@ export class NodeBackups {
       subscription.unsubscribe();
       await standby.close();
     });
+    // Runs one review, and schedules the next. `duty` first starts or stops the service. Then a
+    // running service is asked for its health, or a standby checks its destinations.
     const review = async (): Promise<void> => {
       await duty.review();
-      await this.#askService();
+      await this.#pollServiceHealth();
       if (!duty.isRunning && client.notReady === undefined && !isStopped) {
         // A standby checks its destinations periodically. Force that check to include a test write
         // if this node has a problem, or if the node that runs the service (`others.node`) has one.
@@ -174,23 +178,23 @@ export class NodeBackups {
     return this.#silentReviews >= SILENT_REVIEWS_MAX ? SILENT_SERVICE : this.#reportedTrouble;
   }
 
-  async #askService(): Promise<void> {
+  async #pollServiceHealth(): Promise<void> {
     const thread = this.#duty?.isRunning === true ? this.#thread : undefined;
     const answer = await thread?.trouble();
     this.#reportedTrouble = answer ?? this.#reportedTrouble;
     this.#silentReviews = thread && answer === undefined ? this.#silentReviews + 1 : 0;
   }
 
-  #onChecked(result: DestinationTrouble | 'none'): void {
+  #onStandbyChecked(result: DestinationTrouble | 'none'): void {
     if (this.#duty?.isRunning === true) return;
     const { log } = this.#options.start;
-    const before =
+    const previousTroubleCode =
       typeof this.#reportedTrouble === 'object' ? this.#reportedTrouble.code : undefined;
     this.#reportedTrouble = result;
     if (result === 'none') {
-      if (before !== undefined)
+      if (previousTroubleCode !== undefined)
         log.event('info', 'this node can use its backup destinations again');
-    } else if (result.code !== before) {
+    } else if (result.code !== previousTroubleCode) {
       log.event('warn', 'this standby node cannot use a backup destination', {
         cause: result.message,
         code: result.code,

@@ -25,7 +25,10 @@ export interface Replacement {
    * to have this node's address.
    */
   readonly lost: string | undefined;
-  /** `joined` if this node became a voter during this run, and `member` if it already was one. */
+  /**
+   * `joined` if this node became a voter during this run, `member` if it already was one, and
+   * `refused` if it was not admitted.
+   */
   readonly membership: Membership;
   /**
    * Returns the names, other than this node's, that members have tried to reach at this node's
@@ -57,7 +60,7 @@ export async function replaceMember(options: Replacement): Promise<void> {
   if (lost === undefined || membership === 'refused') return;
   if (lost === AUTO && membership !== 'joined') return;
   for (const member of lost === AUTO ? await formerMembers(options) : [lost]) {
-    await remove(member as NodeId, options);
+    await removeLostMember(member as NodeId, options);
   }
 }
 
@@ -72,7 +75,12 @@ async function formerMembers({
   }
 }
 
-async function remove(lost: NodeId, options: Replacement): Promise<void> {
+/**
+ * Removes the member `lost`, and retries failed requests. Logs an error instead if this node joined
+ * at an earlier start, if the member stays healthy, or if the attempts run out. Unlike
+ * `options.lost`, which may be `auto`, `lost` is always a node name.
+ */
+async function removeLostMember(lost: NodeId, options: Replacement): Promise<void> {
   const { client, node, membership, log, wait = waitUnref } = options;
   const logNotReplaced = (cause: string): void =>
     log.event('error', `${lost} is not replaced`, {

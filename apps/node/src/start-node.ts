@@ -46,7 +46,13 @@ const GROUP = 'g0';
 const NO_STORE =
   'this node has no store yet: run kvstore init to create a new one, or kvstore member add if a cluster exists';
 
-/** Resolves when all parts run. Throws `StartError`. `program` is the entry point of the consensus thread. */
+/**
+ * Starts the consensus thread, builds the gateway and the storage, and sets up health checks and
+ * metrics. Once the bus is connected, claims this node's names and starts serving. Becoming a
+ * member continues in the background.
+ *
+ * Resolves when all parts run. Throws `StartError`. `program` is the entry point of the consensus thread.
+ */
 export async function startNode(
   start: ServiceStart<FeatureConfig>,
   program: URL,
@@ -78,7 +84,8 @@ export async function startNode(
   });
   const metrics = new MetricRegistry();
   observeProcess(metrics, log, { node, gateway: gatewayName });
-  // The time serves as the incarnation, because a stateless gateway cannot count its starts.
+  // The time serves as the gateway's incarnation, because a stateless gateway cannot count its
+  // starts. The storage has its own, `context.incarnation`.
   const incarnation = Date.now();
   const framesOf = (role: SenderRole, incarnation: number): FrameCodec =>
     new FrameCodec({ cluster, group: GROUP, secret, sender: { role, name: node, incarnation } });
@@ -102,6 +109,7 @@ export async function startNode(
         nats: () => consensus.nats,
         ...(hasPeers && {
           addresses: async () => (await consensus.nodes())?.addresses ?? new Map<string, string>(),
+          // `backups` is created below, because it needs the client that `openGateway` returns.
           backups: (): Promise<BackupDuties> => backups.duties(),
         }),
         // An invitation assigns a name to a joining node. Only nodes launched by `kvstore start`
@@ -141,22 +149,24 @@ export async function startNode(
   const catchUp = new CatchUp(node, client, context.clock);
   // Report a removed node as not ready, even if it still reaches the others, because the Helm chart
   // only drops pods that are not ready.
-  const removal = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
-  health.setCatchUpCheck(async () => (await catchUp.whyNotCaughtUp()) ?? removal());
+  const whyNotMember = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
+  health.setCatchUpCheck(async () => (await catchUp.whyNotCaughtUp()) ?? whyNotMember());
   const writers = [() => replica.status().flushError];
   const { dataPath: path, probe } = context;
   monitorDisk({ path, probe, writers, metrics, health, log, shutdown });
   const codecs = [replica.frames, storageFrames];
   monitorFrames({ codecs, metrics, part: 'storage', labels: { group: GROUP }, log, shutdown });
-  const source = {
+  const metricSource = {
     families: async () => {
       const others = await Promise.all([consensus.families(), backups.families()]);
       return others.reduce(joinMetrics, await allMetrics.families());
     },
   };
-  const metricsPort = await serveMetrics(source, config, shutdown, health);
+  const metricsPort = await serveMetrics(metricSource, config, shutdown, health);
 
+  // Wait until the consensus thread has joined the bus. The node need not be a member yet.
   await consensus.untilJoined();
+  // Fail the start if another process runs under the name of this storage or gateway.
   await Promise.all([
     claimName(outside.control, storageFrames, subjects, gateway.http.get<Self>(STORAGE_SELF)),
     claimGatewayName(outside.control),

@@ -40,9 +40,9 @@ export class ChartResources implements Resources {
 
   async readRoster(): Promise<StoredRoster> {
     const name = `${this.#name}-members`;
-    const map = await this.#api.get<ConfigMap>('configmaps', name);
-    const { seed, roster: text, 'cluster-id': clusterId, peers, nodes } = map?.data ?? {};
-    if (map === undefined || seed === undefined)
+    const configMap = await this.#api.get<ConfigMap>('configmaps', name);
+    const { seed, roster: text, 'cluster-id': clusterId, peers, nodes } = configMap?.data ?? {};
+    if (configMap === undefined || seed === undefined)
       throw new Error(`The chart's ConfigMap ${name} is missing. ${REMEDY}`);
     // Until the operator has written a roster, use `seed`, the chart's list of initial node names.
     const roster = text === undefined ? firstRoster(seed.split(' ')) : parseRoster(text);
@@ -53,7 +53,7 @@ export class ChartResources implements Resources {
     const expected = this.#dataOf(roster);
     return {
       roster: { ...roster, clusterId },
-      resourceVersion: stateOf(map).resourceVersion,
+      resourceVersion: stateOf(configMap).resourceVersion,
       isPublished: text !== undefined && peers === expected.peers && nodes === expected.nodes,
     };
   }
@@ -65,9 +65,9 @@ export class ChartResources implements Resources {
   }
 
   async readWorkload(count: number): Promise<Workload | Waiting> {
-    const set = await this.#api.get<StatefulSet>('statefulsets', this.#name);
-    if (set?.spec?.updateStrategy?.type !== 'OnDelete') {
-      const cause = set ? 'does not have the update strategy OnDelete' : 'does not exist';
+    const statefulSet = await this.#api.get<StatefulSet>('statefulsets', this.#name);
+    if (statefulSet?.spec?.updateStrategy?.type !== 'OnDelete') {
+      const cause = statefulSet ? 'does not have the update strategy OnDelete' : 'does not exist';
       return waiting('InvalidSpec', `The StatefulSet ${this.#name} ${cause}. ${REMEDY}`);
     }
     const names = Array.from({ length: count }, (_, ordinal) => `${this.#name}-${ordinal}`);
@@ -78,10 +78,10 @@ export class ChartResources implements Resources {
       ),
     );
     return {
-      replicas: set.spec.replicas ?? 1,
-      resourceVersion: stateOf(set).resourceVersion,
-      isSynced: set.status?.observedGeneration === set.metadata?.generation,
-      pods: pods.map((pod) => pod && podStateOf(pod, set)),
+      replicas: statefulSet.spec.replicas ?? 1,
+      resourceVersion: stateOf(statefulSet).resourceVersion,
+      isSynced: statefulSet.status?.observedGeneration === statefulSet.metadata?.generation,
+      pods: pods.map((pod) => pod && podStateOf(pod, statefulSet)),
       claims: claims.map((claim) => claim && stateOf(claim)),
     };
   }
@@ -106,6 +106,11 @@ export class ChartResources implements Resources {
     return this.#api.delete('persistentvolumeclaims', claim);
   }
 
+  /**
+   * Returns the ConfigMap's data for a roster. The roster has one slot per pod, in the order of the
+   * pods' ordinals. A 'retiring' slot is being removed, because the cluster shrinks. A 'clearing'
+   * slot is being emptied for a new node.
+   */
   #dataOf({ clusterId, ...roster }: Roster) {
     const slots = roster.slots.filter(({ phase }) => phase !== 'retiring');
     const peers = slots.map(

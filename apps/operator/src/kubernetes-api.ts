@@ -108,6 +108,7 @@ export class KubernetesApi {
     } catch (error) {
       const status = error instanceof StatusError ? error.status : undefined;
       if (status === 403) return 'forbidden';
+      // Kubernetes answers 429 if the disruption budget forbids the eviction.
       if (status !== 429) throw error;
       throw new BudgetError(`Waiting until the disruption budget allows a restart of ${name}.`);
     }

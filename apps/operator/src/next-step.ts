@@ -5,7 +5,7 @@
  * runs, the phase of any change in progress, and the uid of its volume claim. A replaced node goes
  * through the phases `leaving` (removed from the cluster), `clearing` (the slot gets a new node
  * name, and its claim is deleted), `starting`, `joining` and `member`. A surplus node goes from
- * `leaving` to `retiring`.
+ * `leaving` to `retiring`. An upgraded node goes from `member` to `restarting` and back.
  *
  * Invariants
  *   1. A member is removed before its pod, and its volume claim is deleted last.
@@ -59,9 +59,15 @@ interface Cluster {
 }
 
 export function nextStep({ spec, roster, workload, store }: Observation): Step {
-  const pods = roster.slots.filter(({ phase }) => phase !== 'retiring').length;
-  const scale: Step = { kind: 'scale', replicas: pods, resourceVersion: workload.resourceVersion };
-  if (workload.replicas < pods) return scale;
+  const podsNeeded = roster.slots.filter(({ phase }) => phase !== 'retiring').length;
+  const scale: Step = {
+    kind: 'scale',
+    replicas: podsNeeded,
+    resourceVersion: workload.resourceVersion,
+  };
+  // Scale up even if the cluster does not answer (invariant 3). Scaling down comes further below,
+  // after the membership has been checked.
+  if (workload.replicas < podsNeeded) return scale;
   // `store` is the membership that the cluster reports, or a `wait` step if that is not available.
   if (store.kind === 'wait') return store;
   const { clusterId, leader, members } = store;
@@ -80,7 +86,7 @@ export function nextStep({ spec, roster, workload, store }: Observation): Step {
   }
   if (roster.clusterId === undefined)
     return record({ ...roster, clusterId }, `the cluster is ${clusterId}`);
-  if (workload.replicas > pods) return scale;
+  if (workload.replicas > podsNeeded) return scale;
   if (!workload.isSynced) return waiting('Progressing', 'Waiting for the StatefulSet controller.');
 
   const replicas = roster.slots.map((slot, ordinal) => ({
@@ -91,12 +97,13 @@ export function nextStep({ spec, roster, workload, store }: Observation): Step {
     member: members.find(({ node }) => node === slot.node),
   }));
   const cluster = { spec, roster, leader, replicas };
-  // Several replicas may have a next step. Steps that wait or add a node come last, because they
-  // may be blocked until another node is repaired.
+  // Several replicas may have a next step. Steps that add a node or wait have the lowest priority,
+  // because they may be blocked until another node is repaired. A new change begins only if there
+  // is no other step.
   const steps = replicas.flatMap((replica) => advance(cluster, replica) ?? []);
   return (
     steps.find(({ kind }) => kind !== 'wait' && kind !== 'add') ??
-    updateFailedPod(cluster) ??
+    restartFailedPod(cluster) ??
     steps.find(({ kind }) => kind === 'add') ??
     steps[0] ??
     beginChange(cluster)
@@ -128,9 +135,9 @@ function advance(cluster: Cluster, replica: Replica): Step | undefined {
 function start(cluster: Cluster, replica: Replica): Step {
   const { pod, claim, member } = replica;
   if (isSurplus(cluster, replica))
-    return update(cluster, replica, { phase: member ? 'leaving' : 'retiring' });
+    return updateSlot(cluster, replica, { phase: member ? 'leaving' : 'retiring' });
   if (pod?.isStarted && claim)
-    return update(cluster, replica, { phase: 'joining', claim: claim.uid });
+    return updateSlot(cluster, replica, { phase: 'joining', claim: claim.uid });
   return waitForPod(cluster, replica, 'start');
 }
 
@@ -145,8 +152,8 @@ function join(cluster: Cluster, replica: Replica): Step {
     const ifRefused = withSlot(cluster.roster, ordinal, { ...slot, phase: 'leaving' });
     return { kind: 'add', node: slot.node, ifRefused };
   }
-  if (member.isVoter) return update(cluster, replica, { phase: 'member' });
-  if (needsReplacement(cluster, replica)) return update(cluster, replica, { phase: 'leaving' });
+  if (member.isVoter) return updateSlot(cluster, replica, { phase: 'member' });
+  if (needsReplacement(cluster, replica)) return updateSlot(cluster, replica, { phase: 'leaving' });
   return waitForPod(cluster, replica, 'catch up');
 }
 
@@ -155,19 +162,19 @@ function repair(cluster: Cluster, replica: Replica): Step | undefined {
   // Record the pod's claim if none is recorded yet. Also accept a different claim if the member is
   // healthy, which means that its volume was moved or restored.
   if (claim && claim.uid !== slot.claim && (slot.claim === undefined || isHealthy(replica))) {
-    return update(cluster, replica, { claim: claim.uid });
+    return updateSlot(cluster, replica, { claim: claim.uid });
   }
   const mustLeave =
     member === undefined ||
     (!member.isUp && (needsReplacement(cluster, replica) || isSurplus(cluster, replica)));
-  return mustLeave ? update(cluster, replica, { phase: 'leaving' }) : undefined;
+  return mustLeave ? updateSlot(cluster, replica, { phase: 'leaving' }) : undefined;
 }
 
 function restart(cluster: Cluster, replica: Replica): Step {
   const { slot, pod, member } = replica;
   // `slot.pod` is the uid of the pod to restart. The phase ends once that pod is gone.
   if (pod === undefined || pod.uid !== slot.pod)
-    return update(cluster, replica, { phase: 'member', pod: undefined });
+    return updateSlot(cluster, replica, { phase: 'member', pod: undefined });
   if (pod.isDeleting) return waitForPod(cluster, replica, 'stop');
   // Delete instead of evicting: with two nodes down, the disruption budget would refuse the restart
   // that repairs one.
@@ -178,10 +185,11 @@ function restart(cluster: Cluster, replica: Replica): Step {
 function leave(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, member } = replica;
   if (member !== undefined) {
-    if (cluster.replicas.length === 1) return update(cluster, replica, { phase: 'member' });
+    // The only node has the only copy of the data, so its removal is cancelled.
+    if (cluster.replicas.length === 1) return updateSlot(cluster, replica, { phase: 'member' });
     return beforeDisruption(cluster, replica) ?? { kind: 'remove', node: slot.node };
   }
-  if (isSurplus(cluster, replica)) return update(cluster, replica, { phase: 'retiring' });
+  if (isSurplus(cluster, replica)) return updateSlot(cluster, replica, { phase: 'retiring' });
   return assignNode(cluster, ordinal, 'clearing');
 }
 
@@ -194,11 +202,11 @@ function clear(cluster: Cluster, replica: Replica): Step {
   // The slot has just received its new node name, and has no recorded claim. The current claim may
   // hold the old node's data, so record it as the claim to delete. A claim that is created later
   // must be kept, because its pod already runs under the new name.
-  if (claim && slot.claim === undefined) return update(cluster, replica, { claim: claim.uid });
+  if (claim && slot.claim === undefined) return updateSlot(cluster, replica, { claim: claim.uid });
   // Clearing is done when a new claim has replaced the old one, or when both claim and pod are
   // gone.
   if (claim ? claim.uid !== slot.claim : pod === undefined)
-    return update(cluster, replica, { phase: 'starting', claim: undefined });
+    return updateSlot(cluster, replica, { phase: 'starting', claim: undefined });
   if (claim && !claim.isDeleting) return { kind: 'delete-claim', target: claim };
   if (pod && !pod.isDeleting) return { kind: 'delete-pod', target: pod };
   return waitForPod(cluster, replica, 'release its claim');
@@ -208,6 +216,7 @@ function retire(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, pod, claim } = replica;
   if (pod || claim?.isDeleting) return waitForPod(cluster, replica, 'release its claim');
   if (claim) return { kind: 'delete-claim', target: claim };
+  // Called without a slot, `withSlot` removes the slot at `ordinal`.
   return record(withSlot(cluster.roster, ordinal), `${slot.node} is gone`);
 }
 
@@ -216,7 +225,7 @@ function retire(cluster: Cluster, replica: Replica): Step {
  * option. Does nothing if an up-to-date pod has failed too, because the new template may then be
  * broken.
  */
-function updateFailedPod({ replicas }: Cluster): Step | undefined {
+function restartFailedPod({ replicas }: Cluster): Step | undefined {
   const failed = replicas.flatMap(({ pod, member }) =>
     pod && !pod.isAvailable && !member?.isUp ? [pod] : [],
   );
@@ -252,8 +261,10 @@ function beginChange(cluster: Cluster): Step {
         `${leaving.slot.node} has the only copy of the data, so it cannot be replaced. Raise spec.replicas first.`,
       );
     }
-    return waitForOthers(cluster, leaving) ?? update(cluster, leaving, { phase: 'leaving' });
+    return waitForOthers(cluster, leaving) ?? updateSlot(cluster, leaving, { phase: 'leaving' });
   }
+  // Upgrade unhealthy pods first, then the followers from the highest ordinal down, and the leader
+  // last.
   const outdated = replicas.filter(({ pod }) => pod?.isOutdated);
   const next =
     outdated.find((each) => !isHealthy(each)) ??
@@ -262,7 +273,7 @@ function beginChange(cluster: Cluster): Step {
   if (next === undefined) return waitForOthers(cluster) ?? { kind: 'done' };
   return (
     waitForOthers(cluster, next) ??
-    update(cluster, next, { phase: 'restarting', pod: next.pod?.uid })
+    updateSlot(cluster, next, { phase: 'restarting', pod: next.pod?.uid })
   );
 }
 
@@ -304,7 +315,10 @@ function isHealthy({ pod, member }: Replica): boolean {
   );
 }
 
-/** A StatefulSet can only drop its last pod. */
+/**
+ * Whether the replica is the next to go in a scale-down. Only the last replica qualifies, because a
+ * StatefulSet can only drop its last pod.
+ */
 function isSurplus({ spec, replicas }: Cluster, { ordinal }: Replica): boolean {
   return ordinal === replicas.length - 1 && ordinal >= spec.replicas;
 }
@@ -321,7 +335,7 @@ function assignNode({ spec, roster }: Cluster, ordinal: number, phase: Slot['pha
   return record(next, `pod ${spec.statefulSet}-${ordinal} will run ${next.slots[ordinal]?.node}`);
 }
 
-function update(cluster: Cluster, replica: Replica, change: Partial<Slot>): Step {
+function updateSlot(cluster: Cluster, replica: Replica, change: Partial<Slot>): Step {
   const roster = withSlot(cluster.roster, replica.ordinal, { ...replica.slot, ...change });
   const what = change.phase ? `enters the phase ${change.phase}` : `has the claim ${change.claim}`;
   return record(roster, `${nameOf(cluster, replica)} ${what}`);

@@ -67,7 +67,10 @@ export interface Round {
   readonly seen?: Observation | undefined;
 }
 
-/** Returns undefined without acting if something has changed during the round. */
+/**
+ * Runs one round. Returns undefined without acting if something has changed during the round. Any
+ * other error is returned as a `wait` step.
+ */
 export async function reconcile(
   spec: Spec,
   resources: Resources,
@@ -83,6 +86,8 @@ export async function reconcile(
     // Another operator instance may have changed the roster meanwhile. Start over, because a stale
     // roster could make a new pod or claim look like the one to delete.
     if ((await resources.readRoster()).resourceVersion !== resourceVersion) return undefined;
+    // An unpublished roster is written before any other step, because pods read their node names
+    // from it.
     const step: Step = isPublished
       ? nextStep(seen)
       : { kind: 'record', roster, change: 'the pods have their node names' };
@@ -102,7 +107,7 @@ export async function reconcile(
  * A cluster with fewer voters than this skips the can-stop check. Stopping any voter costs such a
  * cluster its majority, so the check would block every upgrade.
  */
-const VOTERS_MIN = 3;
+const CAN_STOP_VOTERS_MIN = 3;
 
 async function checkCanStop(
   node: string,
@@ -110,7 +115,7 @@ async function checkCanStop(
   store: Store,
 ): Promise<Waiting | undefined> {
   const members = seen.store.kind === 'members' ? seen.store.members : [];
-  if (members.filter(({ isVoter }) => isVoter).length < VOTERS_MIN) return undefined;
+  if (members.filter(({ isVoter }) => isVoter).length < CAN_STOP_VOTERS_MIN) return undefined;
   const reasons = await store.reasonsNotToStop(node);
   if (reasons.length === 0) return undefined;
   return waiting('Progressing', `Waiting until ${node} may be stopped. ${reasons.join(' ')}`);
@@ -129,6 +134,8 @@ async function execute(
       return resources.scale(action.replicas, action.resourceVersion);
     case 'add':
       if (await store.add(action.node)) return;
+      // The cluster refuses this node for good. The roster `ifRefused` starts its replacement, and
+      // the error reports the cause.
       await resources.writeRoster(action.ifRefused, rosterVersion);
       throw new Error(`${action.node} has been a member before. Its pod gets another name.`);
     case 'remove':

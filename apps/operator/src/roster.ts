@@ -16,7 +16,10 @@ export interface Roster {
   readonly slots: readonly Slot[];
   /** The number in the next node's name. */
   readonly nextNumber: number;
-  /** The most recently retired node names. */
+  /**
+   * The most recently retired node names. With this list, the operator can tell whether a name in
+   * `spec.replace` was already replaced or is unknown.
+   */
   readonly former: readonly string[];
   /**
    * The id that the cluster reported in its first answer, and undefined until then. It is stored
@@ -56,6 +59,10 @@ const PHASES = [
 ] as const;
 const FORMER_MAX = 256;
 
+/**
+ * Returns the roster of a cluster whose `nodes` are all members. New names continue after the
+ * highest `node-N` among them.
+ */
 export function firstRoster(nodes: readonly string[]): Roster {
   const numbers = nodes.map((node) => Number(/^node-(\d{1,9})$/.exec(node)?.[1] ?? 0));
   const slots = nodes.map((node): Slot => ({ node, phase: 'member' }));
@@ -82,12 +89,13 @@ export function parseRoster(text: string): Roster | undefined {
  * removed, and must be the last one.
  */
 export function withSlot(roster: Roster, ordinal: number, slot?: Slot): Roster {
-  const before = roster.slots[ordinal]?.node;
-  const gone = before === undefined || before === slot?.node ? [] : [before];
+  const previousNode = roster.slots[ordinal]?.node;
+  const retiredNodes =
+    previousNode === undefined || previousNode === slot?.node ? [] : [previousNode];
   return {
     ...roster,
     slots: roster.slots.toSpliced(ordinal, 1, ...(slot ? [slot] : [])),
-    former: [...roster.former, ...gone].slice(-FORMER_MAX),
+    former: [...roster.former, ...retiredNodes].slice(-FORMER_MAX),
   };
 }
 

@@ -47,16 +47,16 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
     const root = join(dataDir, UNFINISHED);
     rmSync(root, { recursive: true, force: true });
     try {
-      const found = await build(root, survivor, options);
-      if (!isConfirmed) return findingsText(options, found);
+      const findings = await build(root, survivor, options);
+      if (!isConfirmed) return findingsText(options, findings);
       const { cluster, node } = survivor;
       // A cluster member keeps one `identity.json` for consensus and another for storage.
       if (isMember) await splitIdentity(root);
       copyOwnership(join(dataDir, survivor.folder), root);
       const folder = isMember ? node : STANDALONE;
-      const note = { cluster, node, cluster_id: found.newClusterId, folder };
+      const note = { cluster, node, cluster_id: findings.newClusterId, folder };
       return (
-        findingsText(options, found) + doneText(dataDir, await putInPlace(dataDir, note, move))
+        findingsText(options, findings) + doneText(dataDir, await putInPlace(dataDir, note, move))
       );
     } finally {
       rmSync(root, { recursive: true, force: true });
@@ -68,7 +68,10 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
   }
 }
 
-/** Builds the new data directory in `root`. */
+/**
+ * Builds the new data directory in `root`: copies the survivor's storage and log, applies the rest
+ * of the log to the storage, and founds a new cluster at the resulting position.
+ */
 async function build(
   root: string,
   survivor: Survivor,
@@ -84,36 +87,40 @@ async function build(
     if (survivor.hasLog && !withoutLog) {
       log = await openCopiedLog(path, root, folder, label, keyring);
     }
-    const found = await withCopiedStore({ root, label, folder: path, keyring }, async (store) => {
-      const machine = new StateMachine(store, APPLY_FEATURES);
-      const stored = { revision: machine.revision, logTime: machine.logTime };
-      // `rest` describes the replay of the entries that the storage had not applied yet. It is
-      // undefined without a log.
-      const rest = log && (await applyRemainingLog(log, store, machine));
-      if (store.applied.index === 0) throw neverServed(path);
-      const end = { revision: machine.revision, logTime: machine.logTime };
-      const voters = log === undefined ? founders : votersOf(log, survivor);
-      const others = voters.filter((other) => other !== node).toSorted();
-      // `isWhole` means that no write can be missing: the data is current, the log was replayed,
-      // and this node was the only voter. The voters are known for certain only if the data
-      // directory records `founders`, the nodes that founded the cluster.
-      const isWhole =
-        !isOlderCopy && rest !== undefined && others.length === 0 && founders.length > 0;
-      // Skip revisions and ids that the lost writes may have used, because clients may still hold
-      // them.
-      if (!isWhole) skipLostRevisions(store, machine);
-      const { applied: position } = store;
-      return { survivor, stored, rest, ...end, position, others, isWhole };
-    });
+    const findings = await withCopiedStore(
+      { root, label, folder: path, keyring },
+      async (store) => {
+        const machine = new StateMachine(store, APPLY_FEATURES);
+        const stored = { revision: machine.revision, logTime: machine.logTime };
+        // `rest` describes the replay of the entries that the storage had not applied yet. It is
+        // undefined without a log.
+        const rest = log && (await applyRemainingLog(log, store, machine));
+        if (store.applied.index === 0) throw neverServed(path);
+        const end = { revision: machine.revision, logTime: machine.logTime };
+        const voters = log === undefined ? founders : votersOf(log, survivor);
+        const others = voters.filter((other) => other !== node).toSorted();
+        // `isWhole` means that no write can be missing: the data is current, the log was replayed,
+        // and this node was the only voter. The voters are known for certain only if the data
+        // directory records `founders`, the nodes that founded the cluster.
+        const isWhole =
+          !isOlderCopy && rest !== undefined && others.length === 0 && founders.length > 0;
+        // Skip revisions and ids that the lost writes may have used, because clients may still hold
+        // them.
+        if (!isWhole) skipLostRevisions(store, machine);
+        const { applied: position } = store;
+        return { survivor, stored, rest, ...end, position, others, isWhole };
+      },
+    );
     await log?.close();
+    // Remove the copy of the old log, which was needed only for the replay.
     rmSync(join(root, folder), { recursive: true, force: true });
-    const { position, logTime, rest } = found;
+    const { position, logTime, rest } = findings;
     const end = { position, logTime, epoch: rest?.epoch ?? 0 };
     const newClusterId = await foundCluster(root, survivor, end, keyring);
     for (const directory of ['storage/g0/segments', 'storage/g0', 'storage', 'consensus', '']) {
       await new NodeDisk(root).syncDirectory(directory);
     }
-    return { ...found, newClusterId };
+    return { ...findings, newClusterId };
   } catch (error) {
     throw explainError(error, path);
   } finally {

@@ -76,13 +76,14 @@ export function doneText(dataDir: string, note: RecoveryNote): string {
 function startLines(dataDir: string, { cluster, node, folder }: RecoveryNote): readonly string[] {
   if (isComposeMember({ cluster, folder })) return COMPOSE_START_LINES;
   if (folder !== STANDALONE) return [`  start it        with initial_cluster ${node}`];
-  const names = [
+  // `dev` and `node-1` are the default names, which need no flags.
+  const nameFlags = [
     ...(cluster === 'dev' ? [] : ['--cluster', cluster]),
     ...(node === 'node-1' ? [] : ['--node-id', node]),
   ];
   const dataDirFlag = `--data-dir ${shellWord(dataDir)}`;
   return [
-    `  start it        ${['kvstore start', dataDirFlag, ...names].join(' ')}`,
+    `  start it        ${['kvstore start', dataDirFlag, ...nameFlags].join(' ')}`,
     `  or add members  ${programLine(process.env, 'cluster', 'adopt', dataDirFlag)}`,
     '  before that     unless it has wait_for_init, remove `join` (--join, KVSTORE_JOIN) from its command, unit and kvstore.yaml: it names the lost cluster',
   ];
@@ -108,10 +109,10 @@ function logText(found: Found, rest: Applied | undefined): string {
 
 function missingText({ others, logTime, survivor, isWhole }: Found): string {
   if (isWhole) return 'nothing';
-  // An empty `others` proves that this node was the only voter only if its data records `founders`,
-  // the nodes that founded the cluster. Otherwise there may be unknown voters.
-  const isAlone = others.length === 0 && survivor.founders.length > 0;
-  if (isAlone) return `writes after ${timeText(logTime)}`;
+  // `founders` lists the nodes that founded the cluster. If the data records none, there may be
+  // unknown voters even though `others` is empty.
+  const wasOnlyVoter = others.length === 0 && survivor.founders.length > 0;
+  if (wasOnlyVoter) return `writes after ${timeText(logTime)}`;
   const who = others.length === 0 ? 'the other nodes' : others.join(', ');
   return `writes after ${timeText(logTime)} that ${who} acknowledged without this node`;
 }

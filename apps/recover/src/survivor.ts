@@ -97,6 +97,10 @@ export function lockedFolders(dataDir: string): readonly string[] {
   return existsSync(supervisor) ? [...folders, supervisor] : folders;
 }
 
+/**
+ * Returns the folders in which a node keeps an `identity.json` (which `ownerOf` reads) and a lock.
+ * A standalone node has one such folder, and a member has one for each of `PARTS`.
+ */
 function identityFolders(dataDir: string, folder: string): readonly string[] {
   const path = join(dataDir, folder);
   if (folder === STANDALONE) return [path];

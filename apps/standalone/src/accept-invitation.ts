@@ -19,6 +19,7 @@ interface Invitation {
   readonly node: string;
   readonly cluster: string;
   readonly inviter: string;
+  /** The link address of each node, as `name=host:port`. */
   readonly peers: readonly string[];
   readonly sealed_secret: string;
 }
@@ -27,13 +28,13 @@ export type Joining = Pick<ServiceStart, 'config' | 'log' | 'keyring'>;
 
 const ROUTE = '/api/v1/admin/invitations';
 const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
-const FIRST_ANSWER_MS = 60_000;
+const FIRST_ANSWER_TIMEOUT_MS = 60_000;
 /**
  * The timeout for the invitation, counted from the first response. The timeout is long because a
  * standalone node must restart as a cluster member and raise its feature level before it can
  * invite. A session left by a stopped gateway can delay that rise by a minute.
  */
-const INVITATION_MS = 180_000;
+const INVITATION_TIMEOUT_MS = 180_000;
 const PAUSE_MS = 500;
 /** The statuses that are retried: no answer, unavailable and timed out. */
 const RETRYABLE_STATUSES = new Set([0, 503, 504]);
@@ -59,14 +60,14 @@ export async function acceptInvitation(
   const { config, log } = start;
   log.event('info', `asking ${addresses.join(', ')} to let this node in`);
   const beganMs = performance.now();
-  let answeredMs: number | undefined;
+  let firstAnswerAtMs: number | undefined;
   const warnedAddresses = new Set<string>();
   for (;;) {
     for (const address of addresses) {
       const pending = await tryToJoin(start, address, () => ownEndpoint(config));
       if (pending === undefined) return;
       const nowMs = performance.now();
-      if (!pending.isSilent) answeredMs ??= nowMs;
+      if (!pending.isSilent) firstAnswerAtMs ??= nowMs;
       if (pending.isSilent && nowMs - beganMs > WARN_AFTER_MS && !warnedAddresses.has(address)) {
         warnedAddresses.add(address);
         log.event('warn', `no answer from ${address} yet: ${pending.problem}`, {
@@ -74,7 +75,9 @@ export async function acceptInvitation(
         });
       }
       const untilMs =
-        answeredMs === undefined ? beganMs + FIRST_ANSWER_MS : answeredMs + INVITATION_MS;
+        firstAnswerAtMs === undefined
+          ? beganMs + FIRST_ANSWER_TIMEOUT_MS
+          : firstAnswerAtMs + INVITATION_TIMEOUT_MS;
       if (nowMs > untilMs) {
         throw joinRefusedError(
           address,
@@ -141,6 +144,10 @@ export function checkJoin(config: Config): void {
   for (const address of config.join) refuseLoopback(config, address);
 }
 
+/**
+ * Throws `StartError` if the directory belongs to a standalone store, or to a local cluster run by
+ * the supervisor.
+ */
 function refuseOtherData(dataDir: string): void {
   const markerPaths = [join(dataDir, STANDALONE, 'identity.json'), join(dataDir, 'cluster')];
   if (!markerPaths.some((path) => existsSync(path))) return;

@@ -13,7 +13,10 @@ import { type NodeData, nodeDataIn } from './node-data.ts';
 import { GROW_VARIABLE, execApp, restartAtExit, commandLineArgs } from './replace-process.ts';
 import { withOptions } from './with-options.ts';
 
-/** Returns only if this node is standalone. Throws `StartError`. */
+/**
+ * Replaces this process with the `node` program if the node is or becomes a member. Returns only if
+ * the node is standalone. Throws `StartError`.
+ */
 export async function runMember(start: ServiceStart): Promise<StandaloneStart> {
   const { config, log } = start;
   const dataDir = resolve(config.dataDir);
@@ -90,27 +93,30 @@ export function growAtExit({ http, grpc, etcd, metrics }: Ports): void {
   );
 }
 
+/** Returns the environment variables that give the `node` program its identity and its peers. */
 function variablesOf(
   { node, cluster, founders, peers }: NodeData,
-  { linkHost, host, peers: given = [] }: Config,
+  { linkHost, host, peers: configuredPeers = [] }: Config,
 ): Readonly<Record<string, string>> {
-  const others = peers.map(nameOf).filter((name) => name !== node);
-  const kept = peers.filter((each) => !given.map(nameOf).includes(nameOf(each)));
+  const otherNodes = peers.map(nameOf).filter((name) => name !== node);
+  const storedOnlyPeers = peers.filter(
+    (each) => !configuredPeers.map(nameOf).includes(nameOf(each)),
+  );
   return {
     ...STARTED_VARIABLES,
     KVSTORE_NODE_ID: node,
     KVSTORE_GATEWAY_NAME: gatewayNameOf(node),
     ...(cluster !== undefined && { KVSTORE_CLUSTER: cluster }),
-    // Configured addresses (`given`) override the stored ones. In this node's own stored address,
+    // Configured addresses (`configuredPeers`) override the stored ones. In this node's own stored address,
     // the host is replaced by the one that is configured now, because the node announces that
     // address to the others.
     KVSTORE_PEERS: [
-      ...kept.map((each) => withOwnHost(each, node, linkHost ?? host)),
-      ...given,
+      ...storedOnlyPeers.map((each) => withOwnHost(each, node, linkHost ?? host)),
+      ...configuredPeers,
     ].join(','),
     // A founding member needs the original list of founders. A node that joined later lists the
     // other nodes, through which it finds the cluster.
-    KVSTORE_INITIAL_CLUSTER: (founders.includes(node) ? founders : others).join(','),
+    KVSTORE_INITIAL_CLUSTER: (founders.includes(node) ? founders : otherNodes).join(','),
   };
 }
 

@@ -88,7 +88,11 @@ export async function startStandalone(
   const metrics = new MetricRegistry();
   observeProcess(metrics, log, { node: context.node });
   const backups = await openBackups(start, context);
+  // Set once the gateway listens. The join handler needs the ports in order to restart the node on
+  // the same ones.
   let ports: Ports | undefined;
+  // Opening the gateway also opens consensus and storage, as modules of its Nest application.
+  // `threads` are the additional gateway threads, if there are any.
   const { gateway, client, health, allMetrics, hasTls, threads } = await openGateway(start, {
     cluster: { ...context, gateway: GATEWAY, home: context.node, isAlone: true },
     identity: {
@@ -118,12 +122,14 @@ export async function startStandalone(
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   consensus.encryption.registerMetrics(metrics);
   observeStorage(metrics, replica, GROUP);
+  // For each part that writes to the disk, a function that returns its current write error.
   const writers = [() => sequencer.log.spaceError, () => replica.status().flushError];
   const { dataPath: path, probe } = context;
   monitorDisk({ path, probe, writers, metrics, health, log, shutdown });
   for (const [part, { frames }] of Object.entries({ consensus: sequencer, storage: replica })) {
     monitorFrames({ codecs: [frames], metrics, part, labels: { group: GROUP }, log, shutdown });
   }
+  // The alarm reports traffic from another store with the same cluster name.
   const alarm = OtherStoreAlarm.of(metrics, log);
   consensus.alarm = alarm;
   guard?.watchForCalls(() => useOf(sequencer, replica), alarm);
@@ -138,17 +144,18 @@ export async function startStandalone(
   await standalone.onFounded?.();
   await gateway.listen();
   shutdown.add('gateway', () => gateway.close().finally(() => consensus.close()));
-  const source = {
+  const metricSource = {
     families: async () =>
       joinMetrics(await allMetrics.families(), (await backups?.families()) ?? []),
   };
-  const metricsPort = await serveMetrics(source, config, shutdown, health);
+  const metricsPort = await serveMetrics(metricSource, config, shutdown, health);
   ports = {
     http: gateway.httpPort,
     grpc: gateway.grpcPort,
     etcd: gateway.etcdPort,
     metrics: metricsPort,
   };
+  // Wait until the node is ready, but for at most `READY_WAIT_MS`.
   await Promise.race([untilReady(client, threads), warnIfNotReady(client, log)]);
   // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
   // level until a request needs a higher one. Two cases raise it now: a new store, which has
@@ -195,6 +202,10 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
   return context;
 }
 
+/**
+ * Whether the store has been used. 'replaying' means that it looks unused so far, but the storage
+ * has not applied the whole recovered log yet.
+ */
 function useOf(sequencer: Sequencer, replica: Replica): StoreUse {
   const status = replica.status();
   if (!isUnusedStore(status)) return 'used';
@@ -255,6 +266,7 @@ interface Services {
   readonly client: ClusterClient;
 }
 
+/** Checks that the log and the storage's data fit together, and then starts the services. */
 async function startServices(
   { directory }: NodeContext,
   { sequencer, replica, client }: Services,
@@ -272,11 +284,11 @@ async function startServices(
       'Keep this data directory: it may be the last copy. Restore the log from a copy, or restore a backup into another data_dir.',
     );
   }
-  const begin = base?.position.index ?? 0;
-  if (appliedIndex < begin) {
+  const baseIndex = base?.position.index ?? 0;
+  if (appliedIndex < baseIndex) {
     throw new StartError(
       'DATA_DIR_DAMAGED',
-      `the log begins after entry ${begin}, but storage has applied entry ${appliedIndex} only: ` +
+      `the log begins after entry ${baseIndex}, but storage has applied entry ${appliedIndex} only: ` +
         'earlier writes are missing from storage',
       'Keep this data directory: only it has the newest writes. Restore another data_dir from a copy or a backup.',
     );

@@ -118,8 +118,10 @@ async function openReplica(
   }
   // Each node seals a memtable (closes it for writes) at a different fraction of the configured
   // size, so that the nodes do not all flush at once.
-  const share = sealShare(node, nodes);
+  const memtableFraction = sealShare(node, nodes);
   let replica: Replica | undefined;
+  // The store is opened before the replica exists, and a failure in between is fatal. Afterwards
+  // the replica decides whether it can be rebuilt from other nodes.
   const onStoreFailure = (error: Error): void => {
     if (replica === undefined) context.onFatal(error);
     else replica.failed(error);
@@ -140,8 +142,8 @@ async function openReplica(
       keys: KEY_RULES,
       keyring,
       config: {
-        memtableBytes: Math.ceil(memory.memtableBytes * share),
-        memtableLogBytes: Math.ceil(memory.memtableLogBytes * share),
+        memtableBytes: Math.ceil(memory.memtableBytes * memtableFraction),
+        memtableLogBytes: Math.ceil(memory.memtableLogBytes * memtableFraction),
         numMemtables: memory.numMemtables,
         blockCacheBytes: memory.blockCacheBytes,
         poolBytes: memory.poolBytes,
@@ -171,6 +173,8 @@ async function openReplica(
         store,
         entryMonitor,
         aheadBytesMax: memory.aheadBytes,
+        // A notice may mean that the feature level has risen, so `lockOutFirstRelease` checks the
+        // level after each one.
         onNotice: (notice) => {
           handleNotice(context, log, notice);
           lockOutFirstRelease(context, replica);
@@ -183,6 +187,8 @@ async function openReplica(
     // From now on, the check of the data directory reports a fault if the manifest is missing while
     // the replica is readable.
     context.directoryCheck?.require(manifest, () => replica?.isReadable === true);
+    // `leftoversOf` lists the folders of old data that have been set aside, for example by a
+    // rebuild.
     return { replica, sealed: new SealedStore(store, keyring, () => leftoversOf(context)) };
   } catch (error) {
     if (error instanceof KeyUnavailableError) {

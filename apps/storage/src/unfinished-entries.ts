@@ -47,8 +47,8 @@ export class UnfinishedEntries implements EntryMonitor {
   readonly #log: EventLog;
   readonly #entries: Map<number, Unfinished>;
   /** The entry that is being applied, and whether this attempt is counted yet. */
-  #index = 0;
-  #isCounted = false;
+  #currentIndex = 0;
+  #isAttemptCounted = false;
 
   constructor(directory: string, memoryBytes: number, log: EventLog) {
     this.threshold = workLimitFor(memoryBytes) / 2;
@@ -77,8 +77,8 @@ export class UnfinishedEntries implements EntryMonitor {
    * that the estimate is saved even if this process is killed too.
    */
   beforeApply(index: number): boolean {
-    this.#index = index;
-    this.#isCounted = false;
+    this.#currentIndex = index;
+    this.#isAttemptCounted = false;
     const earlier = this.#entries.get(index);
     return earlier !== undefined && earlier.error === undefined;
   }
@@ -88,6 +88,7 @@ export class UnfinishedEntries implements EntryMonitor {
   }
 
   onApplyFailed(error: unknown): void {
+    // The 0 leaves the recorded work as it is, because `#record` keeps the maximum.
     this.#record(0, String(error));
   }
 
@@ -104,15 +105,15 @@ export class UnfinishedEntries implements EntryMonitor {
   }
 
   #record(work: number, error: string | undefined): void {
-    const earlier = this.#entries.get(this.#index);
-    this.#entries.set(this.#index, {
-      index: this.#index,
-      attempts: (earlier?.attempts ?? 0) + (this.#isCounted ? 0 : 1),
+    const earlier = this.#entries.get(this.#currentIndex);
+    this.#entries.set(this.#currentIndex, {
+      index: this.#currentIndex,
+      attempts: (earlier?.attempts ?? 0) + (this.#isAttemptCounted ? 0 : 1),
       work: Math.max(work, earlier?.work ?? 0),
       memoryBytes: this.#memoryBytes,
       error,
     });
-    this.#isCounted = true;
+    this.#isAttemptCounted = true;
     this.#save();
   }
 
@@ -134,6 +135,7 @@ export class UnfinishedEntries implements EntryMonitor {
  * current process.
  */
 function diagnosisOf({ work, memoryBytes, error }: Unfinished, presentBytes: number) {
+  // The entry threw without ever being reported as heavy, so memory is not the cause.
   if (error !== undefined && work === 0) {
     return {
       cause: error,

@@ -177,6 +177,7 @@ type Overtaken = Extract<SequencerNotice, { kind: 'overtaken' }>;
 function readerOf({ reader, node }: Overtaken): string {
   if (reader === 'archive') return 'the archive';
   if (reader === 'backup') return 'the backup service';
+  // 'snapshot' means a storage that is receiving a snapshot.
   return reader === 'snapshot' ? `the storage of ${node}` : `the ${reader} of ${node}`;
 }
 

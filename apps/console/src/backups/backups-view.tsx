@@ -15,8 +15,8 @@ const POLL_MS = 2_000;
 export function BackupsView({ session }: { session: Session }) {
   // `standing` is the store's `WhoAmI` reply, against which `may` checks the user's permissions.
   const { kv, standing } = session;
-  // Stop polling if there is no backup service, because each request would add an error to the
-  // gateway's log and metrics.
+  // Polls the list of backups. Polling stops if there is no backup service (`isNotSetUp`), because
+  // each request would add an error to the gateway's log and metrics.
   const list = useLoaded(
     () => kv.call('BackupList', {}, { retry: false }),
     [kv],
@@ -62,8 +62,8 @@ export function BackupsView({ session }: { session: Session }) {
         {next && `The next one is due at ${time(next)}.`}{' '}
         {typeof lagMs === 'number' && `The archived log is ${rounded(lagMs / 1_000)} s behind.`}
       </p>
-      {health && <Restorable name="This destination" of={health} />}
-      <Ranges of={restorable} />
+      {health && <HealthSummary name="This destination" of={health} />}
+      <RestorableRanges of={restorable} />
       {copy && (
         <p class={copy.trouble && 'notice critical'}>
           Backups are copied to <code>{copy.target}</code>.{' '}
@@ -73,8 +73,8 @@ export function BackupsView({ session }: { session: Session }) {
           {copy.trouble && `Copying is failing: ${copy.trouble.message}. ${copy.trouble.remedy}`}
         </p>
       )}
-      {copy?.health && <Restorable name="The copy" of={copy.health} />}
-      <Ranges of={copy?.restorable} />
+      {copy?.health && <HealthSummary name="The copy" of={copy.health} />}
+      <RestorableRanges of={copy?.restorable} />
       {running && (
         <p>
           Running since {time(running.since)}: {running.job}.
@@ -129,7 +129,7 @@ export function BackupsView({ session }: { session: Session }) {
   );
 }
 
-function Restorable({ name, of }: { name: string; of: Health }) {
+function HealthSummary({ name, of }: { name: string; of: Health }) {
   const { restorable_to: point, trouble } = of;
   return (
     <p class={trouble && 'notice critical'}>
@@ -141,7 +141,7 @@ function Restorable({ name, of }: { name: string; of: Health }) {
   );
 }
 
-function Ranges({ of }: { of: Backups['restorable'] }) {
+function RestorableRanges({ of }: { of: Backups['restorable'] }) {
   return (
     <>
       {of?.ranges?.map(({ from, to }) => (

@@ -18,6 +18,7 @@ interface RestoreProps {
 export function RestoreForm({ session: { kv }, backups = [], onStarted }: RestoreProps) {
   // The restore point: '' for the latest state, 'time' for an entered time, or a backup id.
   const [point, setPoint] = useState('');
+  // The request that is waiting for the user's confirmation, if any.
   const [request, setRequest] = useState<Request>();
   const action = useAction(onStarted);
   const askToConfirm = ({
@@ -28,6 +29,8 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
     existing,
   }: Readonly<Record<string, string>>) =>
     setRequest({
+      // The field `at` exists only if `point` is 'time'. Otherwise a non-empty `point` is a backup
+      // id.
       ...(at ? { time: new Date(at).toISOString() } : point && { backup: point }),
       ...(namespace && { only_namespace: namespace }),
       ...(prefix && { prefix }),

@@ -52,7 +52,7 @@ export function ClusterView({ session: { kv }, query }: { session: Session; quer
     [kv],
     POLL_MS,
   );
-  const { value: atRest } = useLoaded(
+  const { value: encryptionStatus } = useLoaded(
     () => kv.call('EncryptionStatus', {}, CALL_OPTIONS),
     [kv],
     ENCRYPTION_POLL_MS,
@@ -68,7 +68,7 @@ export function ClusterView({ session: { kv }, query }: { session: Session; quer
             <p class={`notice ${level}`}>{text}</p>
           ))}
         </div>
-        <Summary status={status} metrics={metrics} encryption={atRest?.encryption} />
+        <Summary status={status} metrics={metrics} encryption={encryptionStatus?.encryption} />
         <Nodes status={status} metrics={metrics} />
         <History metrics={metrics} range={fieldsOf(query, LAST_HOUR)} />
         <Requests metrics={metrics} />
@@ -118,6 +118,10 @@ function mirrorFacts({ state, lag, age_ms: ageMs }: NonNullable<Status['mirror']
   return { Mirror: state, 'Lag in revisions': count(lag), Age: age };
 }
 
+/**
+ * The table of members. In all tables, a `#` before a column's title marks the column as numeric,
+ * and is not shown.
+ */
 function Nodes({ status, metrics }: { status: Status; metrics: Metrics }) {
   const rows = byNode(status.groups?.[0]?.members)?.map((member) => ({
     member,
@@ -161,12 +165,16 @@ function History({ metrics, range }: { metrics: Metrics; range: TimeRange }) {
         Drag over a plot of the cluster to zoom in. Nodes keep the last hour: use Prometheus for
         more.
       </p>
-      {!(span instanceof Error) && <Minutes metrics={metrics} span={span} />}
+      {!(span instanceof Error) && <MinutePlots metrics={metrics} span={span} />}
     </section>
   );
 }
 
-function Minutes({ metrics, span }: { metrics: Metrics; span: Span }) {
+/**
+ * Plots the per-minute metrics that overlap `span`, whose ends are in seconds since 1970. Counts
+ * per minute are scaled to rates per second, and microseconds to milliseconds.
+ */
+function MinutePlots({ metrics, span }: { metrics: Metrics; span: Span }) {
   const [from, until] = span;
   const minutes = (metrics.minutes ?? [])
     .map((minute) => ({ ...minute, second: Date.parse(minute.at ?? '') / 1_000 }))
@@ -264,6 +272,10 @@ function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
   );
 }
 
+/**
+ * The table of quotas. To reuse `Meter`, each quota is presented as a `Capacity`, with its
+ * namespace in place of the node.
+ */
 function Quotas({ rows }: { rows: NonNullable<Status['quotas']> }) {
   const of = (used: string | undefined, limit: string | undefined) =>
     limit === undefined ? used : `${used} of ${limit}`;

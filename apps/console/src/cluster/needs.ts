@@ -32,7 +32,7 @@ export function alertsOf({
   groups,
   capacity = [],
   upgrade_pending: pending = [],
-  open_gateways: open = [],
+  open_gateways: openGateways = [],
   warnings = [],
   quotas = [],
   mirror,
@@ -48,10 +48,10 @@ export function alertsOf({
       text: 'There is no leader, so writes are unavailable. A majority of the voters must be running.',
     });
   }
-  if (open.length > 0) {
+  if (openGateways.length > 0) {
     alerts.push({
       level: 'critical',
-      text: `Anyone may use the store through ${open.join(', ')}. Give every gateway the same token file and TLS settings.`,
+      text: `Anyone may use the store through ${openGateways.join(', ')}. Give every gateway the same token file and TLS settings.`,
     });
   }
   for (const text of warnings) alerts.push({ level: 'warning', text });
@@ -59,6 +59,8 @@ export function alertsOf({
     const level = mirror.state === 'failing' || mirror.role === 'demoted' ? 'critical' : 'warning';
     alerts.push({ level, text: `Role ${mirror.role}: ${mirror.detail}` });
   }
+  // `failover` is a one-line summary, which ends with the state of the other region and of the
+  // witness: `ok`, or the problem.
   if (failover && !failover.endsWith('peer: ok; witness: ok')) {
     alerts.push({ level: 'warning', text: `Failover: ${failover}` });
   }

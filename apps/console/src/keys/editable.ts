@@ -33,7 +33,7 @@ export interface Changes {
   readonly tags?: readonly Tag[];
 }
 
-const NEW: Text = {
+const EMPTY_TEXT: Text = {
   kind: 'text',
   stored: '',
   text: '',
@@ -44,7 +44,7 @@ const NEW: Text = {
 const PREVIEW_MAX = 200;
 
 export function editableOf(entry: Entry | undefined): Editable {
-  if (entry === undefined) return NEW;
+  if (entry === undefined) return EMPTY_TEXT;
   if (!entry.hasValue) return { kind: 'fixed', why: 'Too large to display.' };
   if (entry.contentEncoding !== undefined) {
     return { kind: 'fixed', why: `Compressed with ${entry.contentEncoding}.` };
@@ -54,6 +54,7 @@ export function editableOf(entry: Entry | undefined): Editable {
   if (!/^utf-?8$/i.test(charset)) return { kind: 'fixed', why: `Text encoded as ${charset}.` };
   const stored = entry.text();
   const text = stored.replaceAll(/\r\n?/g, '\n');
+  // Find the line ending with which the stored text can be reproduced exactly.
   const lineEnd = ['\n', '\r\n', '\r'].find((end) => text.replaceAll('\n', end) === stored);
   if (lineEnd === undefined) return { kind: 'fixed', why: 'Mixed line endings.' };
   const isYaml = languageOf(entry.contentType, entry.key) === 'YAML';
@@ -112,8 +113,11 @@ export interface Edit {
 }
 
 /**
- * Returns the options for a write that replaces exactly `base`, and keeps its tags. An empty `ttl`
- * keeps its expiry, too.
+ * Returns the options for a write that replaces exactly `base`, and keeps its tags. Without a
+ * `base`, the key must not exist (revision 0), and gets the tags of `opened`.
+ *
+ * `ttl` is the user's input: 'none' for no expiry, a number of seconds or a duration for a new one,
+ * or empty to keep the expiry or lease of `base`.
  */
 export function replaceOptions({ opened, base }: Edit, ttl: string): PutOptions {
   const tags = (base ?? opened)?.tags;

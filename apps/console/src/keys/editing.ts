@@ -44,13 +44,13 @@ export async function read({ kv, standing }: Session, { namespace, key }: Place)
   return { entry: await kv.namespace(namespace).get(key, { omitLarge: true }) };
 }
 
-export function useEditing({ session, place, onChanged }: KeyProps, first: Seen) {
+export function useEditing({ session, place, onChanged }: KeyProps, initial: Seen) {
   const kv = session.kv.namespace(place.namespace);
   const drafts = useDrafts(session);
   const draft = drafts.at(place);
   // `entry` is the version that the user opened. `round` counts its reloads, so that dependent
   // views can reload too.
-  const [{ entry, round }, setSeen] = useState({ ...first, round: 0 });
+  const [{ entry, round }, setSeen] = useState({ ...initial, round: 0 });
   // The key as it was read again after a conflict. Undefined while there is no conflict.
   const [conflict, setConflict] = useState<Seen>();
   const action = useAction();
@@ -58,7 +58,9 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
   // The version that a write would replace: the opened one, or after a conflict the newer one.
   const base = conflict === undefined ? entry : conflict.entry;
   const openedText = editable.kind === 'text' ? editable.text : '';
-  // The form's values without any edits. An empty `ttl` keeps the key's expiry.
+  // The form's values without any edits. An empty `ttl` keeps the key's expiry. If the key was
+  // deleted meanwhile, `base` is undefined, and the opened `entry` supplies the content type and
+  // the tags.
   const unchanged: Required<Changes> = {
     text: openedText,
     contentType: (base ?? entry)?.contentType ?? proposedType(place.key, draft?.changes.text ?? ''),
@@ -67,6 +69,8 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
   };
   const fields = { ...unchanged, ...draft?.changes };
 
+  // Merges changes into the draft. The draft keeps only the fields that differ from `unchanged`,
+  // and is dropped if none do.
   const edit = (newChanges: Changes): void => {
     const changed = Object.entries({ ...drafts.at(place)?.changes, ...newChanges }).filter(
       ([name, value]) => JSON.stringify(value) !== JSON.stringify(unchanged[name as keyof Changes]),
@@ -82,6 +86,8 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
     setSeen({ ...seen, round: round + 1 });
     setConflict(undefined);
   };
+  // Runs a write, which resolves with a notice for the user, and reloads the key. If the write's
+  // condition fails, records the conflict instead.
   const runWrite = (work: () => Promise<string>): void =>
     action.run(async () => {
       try {
@@ -101,10 +107,12 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
     if (ttl === '' && needsTtl(versions)) {
       throw new Error('The time to live of this key cannot be kept. Enter one, or "none".');
     }
-    const all = { ...replaceOptions(versions, ttl), ...options };
-    const { version, revision } = await kv.putStream(place.key, value, all);
+    const putOptions = { ...replaceOptions(versions, ttl), ...options };
+    const { version, revision } = await kv.putStream(place.key, value, putOptions);
     return `Saved as version ${version}, at revision ${revision}.`;
   };
+  // Saves the form. A value that cannot be edited as text is written back unchanged. `entry` exists
+  // in that case, because a new key is always editable.
   const save = async (): Promise<string> => {
     const value =
       editable.kind === 'text'

@@ -22,28 +22,35 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   /** The number of keys to delete, set while the confirmation dialog is open. */
   const [deleteCount, setDeleteCount] = useState<number>();
   const mayWrite = may(session.standing, 'kvstore:write');
-  const parent = folderOf(prefix, separator);
-  // `folder` is the prefix for new keys. If the page lists the prefix `app/user-`, new keys
-  // normally go into its folder `app/` (`parent`). For a user who may not write to that whole
-  // folder, they begin with `app/user-` instead.
-  const folder = may(session.standing, 'kvstore:write', parent) ? parent : prefix;
+  // The prefix up to and including its last separator. Equal to `prefix` if the page lists a whole
+  // folder.
+  const listedFolder = folderOf(prefix, separator);
+  // If the page lists the prefix `app/user-`, new keys normally go into its folder `app/`
+  // (`listedFolder`). For a user who may not write to that whole folder, they begin with `app/user-`
+  // instead.
+  const newKeyPrefix = may(session.standing, 'kvstore:write', listedFolder) ? listedFolder : prefix;
   const runAndRefresh = (work: () => Promise<string>): void =>
     action.run(() => work().finally(onChanged));
   const upload = async (files: readonly File[]): Promise<string> => {
-    for (const [done, file] of files.entries()) {
-      await kv.putStream(folder + file.name, file, { ifRevision: 0 }).catch((error: Error) => {
-        const why = KvError.is(error, 'CONDITION_FAILED')
-          ? 'the key exists. To overwrite it, open it and choose "Replace with file".'
-          : error.message;
-        throw new Error(`Uploaded ${done} of ${files.length}. Stopped at ${file.name}: ${why}`);
-      });
+    for (const [uploadedCount, file] of files.entries()) {
+      // `ifRevision: 0` writes only if the key does not exist.
+      await kv
+        .putStream(newKeyPrefix + file.name, file, { ifRevision: 0 })
+        .catch((error: Error) => {
+          const why = KvError.is(error, 'CONDITION_FAILED')
+            ? 'the key exists. To overwrite it, open it and choose "Replace with file".'
+            : error.message;
+          throw new Error(
+            `Uploaded ${uploadedCount} of ${files.length}. Stopped at ${file.name}: ${why}`,
+          );
+        });
     }
     return `Uploaded ${plural(files.length, 'file')}.`;
   };
   const remove = async (): Promise<string> =>
     `Deleted ${plural(await kv.deleteRange(prefix, { timeout: '60s' }), 'key')}.`;
   const open = (key: string): void => {
-    const isListed = key.startsWith(prefix) && folderOf(key, separator) === parent;
+    const isListed = key.startsWith(prefix) && folderOf(key, separator) === listedFolder;
     location.hash = linkTo({
       ...address,
       key,
@@ -61,7 +68,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
         {mayWrite && (
           <FileButton label="Upload" multiple onFiles={(it) => runAndRefresh(() => upload(it))} />
         )}
-        {mayWrite && prefix !== '' && prefix === parent && (
+        {mayWrite && prefix !== '' && prefix === listedFolder && (
           <button
             class="destructive apart"
             onClick={() =>
@@ -76,7 +83,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
       {isNaming && (
         <Modal title={title} onClose={() => setNaming(false)}>
           <Form stacked onSubmit={({ key = '' }) => open(key)}>
-            <Field label="Name" name="key" defaultValue={folder} required />
+            <Field label="Name" name="key" defaultValue={newKeyPrefix} required />
             {mayWrite && <p class="faint">If the key exists, it is opened.</p>}
             <div class="row">
               <button type="button" onClick={() => setNaming(false)}>

@@ -31,6 +31,8 @@ export function KeyEditor(props: KeyProps) {
   const { session, place } = props;
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => heading.current?.focus(), []);
+  // A draft holds unsaved edits of this key. If there is one, editing resumes from the entry that
+  // the draft was made from, and the key is not read again.
   const draft = useDrafts(session).at(place);
   const { value, error, reload } = useLoaded(
     () => Promise.all([draft ? { entry: draft.opened } : read(session, place), loadEditor()]),
@@ -50,9 +52,15 @@ export function KeyEditor(props: KeyProps) {
 
 type Confirmation = Omit<Parameters<typeof Question>[0], 'onClose'>;
 
+/**
+ * The form for a loaded key. `first` holds the entry with which editing starts, and `module` is the
+ * lazily loaded code editor. Syntax and schema errors are hidden while a new key's text is still
+ * empty.
+ */
 function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: EditorModule }) {
   const { session, place } = props;
-  // `editing.round` counts the reloads of the entry, so that the history reloads too.
+  // The form's state and actions. `editing.round` counts the reloads of the entry. `History` below
+  // has it as its `key`, so that the history reloads too.
   const editing = useEditing(props, first);
   // `entry` is the version that the user opened, and `base` is the version that a save would
   // replace. They differ after a conflict with another writer.
@@ -62,13 +70,16 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
   // `standing` is the store's `WhoAmI` reply, against which `may` checks the user's permissions.
   const mayWrite = may(session.standing, 'kvstore:write', place.key);
   // The stored value as text, or undefined if the value cannot be edited as text.
-  const stored = editable.kind === 'text' ? editable : undefined;
-  const { hasSchema, violation } = useSchemaCheck(props, stored && mayWrite ? text : undefined);
+  const storedAsText = editable.kind === 'text' ? editable : undefined;
+  const { hasSchema, violation } = useSchemaCheck(
+    props,
+    storedAsText && mayWrite ? text : undefined,
+  );
   const language = hasSchema
     ? 'JSON'
-    : (languageOf(contentType, place.key) ?? (stored?.isJson ? 'JSON' : undefined));
+    : (languageOf(contentType, place.key) ?? (storedAsText?.isJson ? 'JSON' : undefined));
   const syntaxProblem = useMemo(
-    () => stored && syntaxError(module, language, text),
+    () => storedAsText && syntaxError(module, language, text),
     [language, text],
   );
   // The user must enter a TTL if a save cannot keep the key's expiry, for example because the key
@@ -145,7 +156,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
             <Tags tags={tags} onChange={(tags) => edit({ tags })} />
           </fieldset>
         )}
-        {conflict && <Conflict with={conflict.entry} text={stored && text} />}
+        {conflict && <Conflict with={conflict.entry} text={storedAsText && text} />}
         <div class="row">
           {mayWrite && <button class="primary">{conflict ? 'Overwrite' : 'Save'}</button>}
           {isChanged ? (
@@ -174,10 +185,10 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
       </Form>
       {confirmation && <Question {...confirmation} onClose={() => setConfirmation(undefined)} />}
       <Outcome of={action} />
-      {entry && stored && !conflict && text !== stored.text && (
+      {entry && storedAsText && !conflict && text !== storedAsText.text && (
         <section aria-label="Unsaved changes">
           <h2>Unsaved changes</h2>
-          <Difference from={stored.text} to={text} />
+          <Difference from={storedAsText.text} to={text} />
         </section>
       )}
       {may(session.standing, 'kvstore:read', place.key) && (

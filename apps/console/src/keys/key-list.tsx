@@ -44,6 +44,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
   const { selected, select, toggle } = useSelection(listing.value?.entries ?? []);
   useEffect(() => select([]), [pageStarts]);
   const list = useRef<HTMLDivElement>(null);
+  // Scroll when another key is opened, and when the listing first appears.
   useEffect(() => scrollToOpenKey(list.current), [address.key, listing.value === undefined]);
   if (listing.error !== undefined) return <Problem of={listing.error} />;
   if (listing.value === undefined) return <p class="faint">Loading.</p>;
@@ -56,6 +57,8 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
     select([]);
     listing.reload();
   };
+  // Renders a name as a link. `aria-current` marks the open key. The default '' keeps folders,
+  // whose `key` is undefined, from being marked when no key is open.
   const nameCell = (icon: keyof typeof ICONS, fullName: string, to: Partial<Address>) => (
     <td class="name">
       <a
@@ -160,13 +163,17 @@ function scrollToOpenKey(list: HTMLElement | null): void {
 }
 
 function Details({ of: { size, contentType, lease, expiresAt } }: { of: Entry }) {
+  // Strip the main type, an `x-` prefix, a `+` suffix and parameters: `image/svg+xml` becomes
+  // `svg`.
   const subtype = contentType.replace(/^[^/]*\/(x-)?|[;+].*/g, '');
-  const short = { plain: 'text', 'octet-stream': 'bytes', 'www-form-urlencoded': 'form' };
+  const shortNames = { plain: 'text', 'octet-stream': 'bytes', 'www-form-urlencoded': 'form' };
   return (
     <>
       <td class="number">{bytes(size)}</td>
       <td class="type" title={contentType}>
-        {Object.hasOwn(short, subtype) ? short[subtype as keyof typeof short] : subtype}
+        {Object.hasOwn(shortNames, subtype)
+          ? shortNames[subtype as keyof typeof shortNames]
+          : subtype}
       </td>
       <td class="number">{lease ? 'lease' : timeLeft(expiresAt)}</td>
     </>

@@ -27,11 +27,11 @@ export function useSelection(entries: readonly Entry[]) {
    */
   const toggle = (entry: Entry, isRange: boolean): void => {
     const at = entries.indexOf(entry);
-    const before = entries.findIndex(({ key }) => key === lastClicked.current);
-    const other = isRange && before >= 0 ? before : at;
-    const range = entries.slice(Math.min(at, other), Math.max(at, other) + 1);
-    const others = selected.filter((each) => !range.includes(each));
-    select(keys.has(entry.key) ? others : [...others, ...range]);
+    const lastClickedAt = entries.findIndex(({ key }) => key === lastClicked.current);
+    const rangeAnchor = isRange && lastClickedAt >= 0 ? lastClickedAt : at;
+    const range = entries.slice(Math.min(at, rangeAnchor), Math.max(at, rangeAnchor) + 1);
+    const selectedOutsideRange = selected.filter((each) => !range.includes(each));
+    select(keys.has(entry.key) ? selectedOutsideRange : [...selectedOutsideRange, ...range]);
     lastClicked.current = entry.key;
   };
   return { selected, select, toggle };
@@ -60,6 +60,7 @@ export function SelectionActions({
   // permissions.
   const isAllowed = (needed: string): boolean =>
     keys.length > 0 && keys.every((key) => may(session.standing, needed, key));
+  // Deleting also needs the read permission, because the transaction compares the keys' revisions.
   const remove = async (): Promise<string> => {
     const transaction = kv
       .atomic()

@@ -63,14 +63,14 @@ interface FieldProps {
 
 export function Field({ label, choices, onText, ...input }: FieldProps) {
   const list = choices && `${input.name}-choices`;
-  const more: object = { ...input, list };
+  const inputAttributes: object = { ...input, list };
   return (
     <label>
       {label}
       <input
         autocomplete="off"
         spellcheck={false}
-        {...more}
+        {...inputAttributes}
         onInput={({ currentTarget }) => onText?.(currentTarget.value)}
       />
       {choices && (
@@ -109,6 +109,10 @@ interface SelectProps {
   readonly onChoice?: (value: string) => void;
 }
 
+/**
+ * A drop-down list. `chosen` is applied only at first and when it changes, so that other renders
+ * keep the user's selection.
+ */
 export function Select({ label, name, choices, chosen, onChoice }: SelectProps) {
   const select = useRef<HTMLSelectElement>(null);
   useLayoutEffect(() => {
@@ -173,6 +177,7 @@ export function Modal({ title, onClose, children }: ModalProps) {
     const element = dialog.current as HTMLDialogElement;
     element.showModal();
     const input = element.querySelector('input');
+    // Put the caret at the end of any prefilled text.
     input?.setSelectionRange(input.value.length, input.value.length);
     // Closing returns the focus to where it was.
     return () => element.close();

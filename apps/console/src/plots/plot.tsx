@@ -57,6 +57,7 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
     const size = () => ({ width: element.clientWidth, height: isOfUser ? 2 * HEIGHT : HEIGHT });
     const zoom = (chart: UPlot): void => {
       const { left, width } = chart.select;
+      // Clear the selection. `false` keeps uPlot from calling this hook again.
       chart.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
       if (width < DRAG_PIXELS_MIN) return;
       latest.current.onZoom?.([chart.posToVal(left, 'x'), chart.posToVal(left + width, 'x')]);
@@ -95,6 +96,7 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
   }, [Chart]);
   useEffect(() => {
     plot.current?.setData(data as UPlot.AlignedData);
+    // Redraw the legend, so that it shows the newest values.
     plot.current?.setLegend({});
   }, [data]);
   return (
@@ -106,11 +108,15 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
   );
 }
 
-function newestIndex([times, first]: UPlot.AlignedData): number {
-  const at = Array.from(first ?? []).findLastIndex((value) => value !== null);
+function newestIndex([times, firstLine]: UPlot.AlignedData): number {
+  const at = Array.from(firstLine ?? []).findLastIndex((value) => value !== null);
   return at < 0 ? times.length - 1 : at;
 }
 
+/**
+ * Returns uPlot's callback for one value of the legend. `at` is the index of the point under the
+ * pointer. Without such a point, the newest value is shown.
+ */
 function legendFormatter(format: (value: number) => string): UPlot.Series.Value {
   return ({ data }, hovered: number | null, line, at) => {
     const value = typeof at === 'number' ? hovered : data[line]?.[newestIndex(data)];

@@ -167,6 +167,8 @@ function HotKeys({ kv }: { kv: KvClient }) {
   const hot = useLoaded(() => kv.call('HotKeys', {}, { timeout: '3s' }), [kv], HOT_KEYS_POLL_MS);
   const { keys, gateway, seconds } = hot.value ?? {};
   const maxAccesses = (keys?.[0]?.reads ?? 0) + (keys?.[0]?.writes ?? 0);
+  // Draws a bar relative to the hottest key, which is first in the list. `level` is a CSS class,
+  // used here only for its colour.
   const bar = (level: string, amount = 0) => (
     <i class={level} style={{ width: `${(100 * amount) / maxAccesses}%` }} />
   );

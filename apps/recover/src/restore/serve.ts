@@ -20,6 +20,8 @@ await runMain(async () => {
   try {
     const options = parseOptions(process.argv.slice(2));
     if (options === 'help') return void process.stdout.write(HELP);
+    // `nodeFlags` are the flags that configure the new node. The other flags choose the point to
+    // restore.
     const outcome = await loadConfig(FEATURE_OPTIONS, {
       ...processSources(),
       argv: options.nodeFlags,

@@ -58,6 +58,8 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   // If this node receives `kvstore init`, it starts as a standalone node, which rejects
   // cluster-only flags. Reject them now, so that the init cannot fail on them.
   refuseClusterFlags(process.argv);
+  // `onFounded` is set if `kvstore init` has asked this node to create the store, and undefined if
+  // the node has joined a cluster instead.
   const onFounded = await waitForStore(start, calls);
   return onFounded && { calls, onFounded };
 }

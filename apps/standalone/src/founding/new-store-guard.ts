@@ -38,7 +38,7 @@ export class NewStoreGuard {
   readonly #calls: ClusterCalls;
   #storeUse: () => StoreUse = () => 'replaying';
   #isYielding = false;
-  #isUnusedAtStop = false;
+  #shouldSetAside = false;
 
   /**
    * Create the guard before the store is opened. Shutdown steps run in reverse order of
@@ -48,7 +48,7 @@ export class NewStoreGuard {
     this.#start = start;
     this.#calls = calls;
     start.shutdown.add('unused store', async () => {
-      if (this.#isUnusedAtStop) await setStoreAside(resolve(start.config.dataDir));
+      if (this.#shouldSetAside) await setStoreAside(resolve(start.config.dataDir));
     });
     // `isOnLaptop` means that the node listens only on loopback, with the default link port.
     if (calls.isOnLaptop)
@@ -61,7 +61,7 @@ export class NewStoreGuard {
     // Check that the store is still unused at shutdown, because writes can be acknowledged until
     // the gateway is closed.
     this.#start.shutdown.add('use of the store', async () => {
-      this.#isUnusedAtStop = this.#isYielding && storeUse() === 'unused';
+      this.#shouldSetAside = this.#isYielding && storeUse() === 'unused';
     });
     this.#calls.onCall = (call) => {
       // The handshake of a call is refused. If `hasStore` is set, the refusal tells the caller that
@@ -96,6 +96,10 @@ export class NewStoreGuard {
     if (this.#start.shutdown.hasBegun) await new Promise(() => undefined);
   }
 
+  /**
+   * Begins the shutdown, whose steps (registered above) set the store aside. The process then
+   * restarts itself, or exits with code 1 on a system where it cannot.
+   */
   #yieldToCluster(call: Call): void {
     const { shutdown } = this.#start;
     if (shutdown.hasBegun) return;

@@ -76,10 +76,11 @@ class StoreWait {
     });
     let loggedRemedy: string | undefined;
     for (;;) {
-      if (await this.#tryToJoin()) {
+      if (await this.#tryToJoinAnyStore()) {
         await Promise.all([server.close(), this.#calls?.close()]);
         return undefined;
       }
+      // Pause before the next poll, and leave the loop as soon as `kvstore init` is approved.
       if (await Promise.race([this.#initApproved.promise, pause(PAUSE_MS, false)])) break;
       const { cause, remedy } = this.#waitingReason(this.#lateData.check());
       // Log only when the remedy changes. The cause can change at every poll, because it names the
@@ -102,7 +103,12 @@ class StoreWait {
     };
   }
 
-  async #tryToJoin(): Promise<boolean> {
+  /**
+   * Polls the nodes listed in `join`, and asks those that have a store to admit this node. Returns
+   * true once it has joined. Asks none if they belong to different stores, if data has arrived in
+   * the directory, or while `kvstore init` is in progress.
+   */
+  async #tryToJoinAnyStore(): Promise<boolean> {
     const { config } = this.#start;
     const linkEndpoint = async () => this.#calls?.endpoint ?? ownEndpoint(config);
     this.#nodes = await survey(config);
@@ -131,6 +137,7 @@ class StoreWait {
     try {
       const nodes = await survey(this.#start.config);
       const waiting = nodes.flatMap((each) => (each.kind === 'waiting' ? each.node.process : []));
+      // Count distinct processes, because `join` may list this node too.
       const { size } = new Set([this.#processId, ...waiting]);
       this.#waitingNodeCount = size > 1 ? size : undefined;
       return decideInit({
@@ -166,6 +173,10 @@ class StoreWait {
     return failure('UNAVAILABLE', detail, { extra: { waiting_node: node } });
   }
 
+  /**
+   * Explains why the node is waiting, and what the operator can do. The first reason that applies
+   * is returned.
+   */
   #waitingReason(lateData: Reason | undefined): Reason {
     const { join, waitForInit } = this.#start.config;
     const hasStore = this.#nodes.some(({ kind }) => kind === 'store');
@@ -204,6 +215,7 @@ class StoreWait {
       return { cause: 'it is waiting for kvstore init', remedy };
     }
     return {
+      // No option tells this node to wait, so it waits because of a call that is no longer recent.
       cause: 'a cluster has tried to reach one of its members at this address',
       remedy: `${this.#howToRejoin('auto')}; if that cluster is gone for good, kvstore init creates a new, empty store`,
     };

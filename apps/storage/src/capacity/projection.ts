@@ -58,8 +58,9 @@ export function storageCapacity(usage: Usage, plan: GrowthPlan): Capacity {
 
 export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   const today = Math.floor(usage.nowMs / DAY_MS);
-  // Exclude today, whose busiest minute may be still to come, and idle days, because 0 has no
-  // logarithm.
+  // Requests grow by a percentage, so the trend is fitted to the logarithm of the daily peaks.
+  // Exclude idle days, because 0 has no logarithm, and today, whose busiest minute may be still to
+  // come.
   const days = recentDays(usage, REQUEST_DAYS.max).filter(
     ({ atMs, peakRate }) => peakRate > 0 && Math.floor(atMs / DAY_MS) < today,
   );
@@ -71,6 +72,8 @@ export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   const curve = (growth: number): Curve => ({
     growth,
     start,
+    // A start of 0 stays 0. Without the check, a power that overflows would give 0 × Infinity,
+    // which is NaN.
     valueAfter: (days) => start && start * (1 + growth) ** (days / QUARTER_DAYS),
     daysUntil: (value) => (Math.log(value / start) / Math.log1p(growth)) * QUARTER_DAYS,
   });
@@ -99,6 +102,7 @@ function capacityOf(
   const present = { resource, used, limit, level, warning, critical } as const;
   if (curve === undefined) return { ...present, horizonDays: Math.round(horizonDays) };
   const atHorizon = curve.valueAfter(horizonDays);
+  // Returns 0 if `value` is reached already, and undefined if it is not reached within the horizon.
   const daysUntil = (value: number): number | undefined => {
     if (curve.start >= value) return 0;
     return atHorizon >= value ? Math.floor(curve.daysUntil(value)) : undefined;

@@ -25,9 +25,11 @@ const SAVE_MS = 3_600_000;
 
 export class UsageMonitor {
   readonly #options: UsageMonitorOptions;
-  readonly #history: UsageHistory;
-  readonly #window: MinuteWindow<'writes' | 'reads' | 'hits' | 'misses' | 'compactions' | 'cpuUs'>;
-  readonly #hour: HourHistory<Pick<StorageUsage, 'reads' | 'writes'>>;
+  readonly #dailyHistory: UsageHistory;
+  readonly #lastMinute: MinuteWindow<
+    'writes' | 'reads' | 'hits' | 'misses' | 'compactions' | 'cpuUs'
+  >;
+  readonly #lastHour: HourHistory<Pick<StorageUsage, 'reads' | 'writes'>>;
   /** Disk usage as `df` counts it. Undefined if unavailable. */
   #disk: { readonly used: number; readonly limit: number } | undefined;
   #isMeasuring = false;
@@ -36,7 +38,7 @@ export class UsageMonitor {
   private constructor(options: UsageMonitorOptions, history: UsageHistory) {
     const { replica } = options;
     this.#options = options;
-    this.#history = history;
+    this.#dailyHistory = history;
     // Returns running totals. `recentCommands` counts the commands that were applied within a
     // minute of their timestamp, so a replay of the log does not count as load.
     const counters = () => {
@@ -52,27 +54,30 @@ export class UsageMonitor {
       };
     };
     let latestCounters = counters();
-    this.#hour = new HourHistory(Date.now(), () => {
+    // The callback runs at the end of each minute, and returns the reads and writes of that minute.
+    this.#lastHour = new HourHistory(Date.now(), () => {
       const { reads, writes } = latestCounters;
       latestCounters = counters();
       return { reads: latestCounters.reads - reads, writes: latestCounters.writes - writes };
     });
-    this.#window = new MinuteWindow(counters, () => {
-      this.#hour.tick(Date.now());
-      this.#measure().catch(crash);
+    // The window samples the counters on a timer. The callback runs after each sample, so the other
+    // measurements need no timer of their own.
+    this.#lastMinute = new MinuteWindow(counters, () => {
+      this.#lastHour.tick(Date.now());
+      this.#measureDisk().catch(crash);
     });
   }
 
   static async open(options: UsageMonitorOptions): Promise<UsageMonitor> {
     const history = await UsageHistory.open(join(options.directory, 'capacity.json'), options.log);
     const monitor = new UsageMonitor(options, history);
-    await monitor.#measure();
+    await monitor.#measureDisk();
     return monitor;
   }
 
   usage(): StorageUsage {
     // `of` holds the increase of each counter over the last minute.
-    const { of, process } = this.#window.growth();
+    const { of, process } = this.#lastMinute.growth();
     const { writes, reads, hits, misses, compactions, cpuUs } = of;
     const cacheHitPercent =
       hits + misses === 0 ? undefined : Math.round((100 * hits) / (hits + misses));
@@ -84,13 +89,13 @@ export class UsageMonitor {
       cacheMisses: misses,
       compactions,
       threadCpuPercent: Math.round((100 * cpuUs) / 1e6 / MINUTE_SECONDS),
-      minutes: this.#hour.minutes,
+      minutes: this.#lastHour.minutes,
     };
   }
 
   capacity(): readonly Capacity[] {
     const { capacityMetrics: plan, capacityRequests: limit } = this.#options.config;
-    const past = { days: this.#history.days, nowMs: Date.now() };
+    const past = { days: this.#dailyHistory.days, nowMs: Date.now() };
     const requests = requestCapacity(
       { ...past, used: this.#requestsPerSecond(), limit },
       plan.requests,
@@ -100,7 +105,7 @@ export class UsageMonitor {
   }
 
   #requestsPerSecond(): number {
-    const { writes, reads } = this.#window.growth().of;
+    const { writes, reads } = this.#lastMinute.growth().of;
     return Math.ceil((writes + reads) / MINUTE_SECONDS);
   }
 
@@ -108,21 +113,21 @@ export class UsageMonitor {
    * Measures the disk, and records the day's usage. Status requests read the cached result, so that
    * a stalled disk does not block them.
    */
-  async #measure(): Promise<void> {
+  async #measureDisk(): Promise<void> {
     if (this.#isMeasuring) return;
     this.#isMeasuring = true;
     try {
       const { blocks, bfree, bavail, bsize } = await statfs(this.#options.directory);
       const used = (blocks - bfree) * bsize;
       if (blocks > 0) this.#disk = { used, limit: used + bavail * bsize };
-      this.#history.record({
+      this.#dailyHistory.record({
         atMs: Date.now(),
         diskBytes: used,
         peakRate: this.#requestsPerSecond(),
       });
       if (performance.now() - this.#savedAtMs < SAVE_MS) return;
       this.#savedAtMs = performance.now();
-      await this.#history.save();
+      await this.#dailyHistory.save();
     } catch {
       // Ignore the error, because the store's next write reports disk problems.
     } finally {
