@@ -12,6 +12,11 @@ import { type Command, dispatch } from './dispatch.ts';
 import { exitOnOutputError } from './output-errors.ts';
 import { escapeControls, notice } from './terminal.ts';
 
+/**
+ * Runs a client command, such as `get` or `member add`, directly. Everything else goes to
+ * `dispatch`: the commands that run a service (`services`), `completion`, and a group such as
+ * `member` without a valid subcommand.
+ */
 export async function runCommandLine(
   line: readonly string[],
   services: readonly Command[],
@@ -63,6 +68,7 @@ function leadingOptions(line: readonly string[]): readonly [readonly string[], r
       ([name, { short }]) => word.split('=')[0] === `--${name}` || word === `-${short}`,
     );
     if (!isOption) return [line.slice(0, at), line.slice(at)];
+    // Each of these options takes a value: after `=`, or as the next word.
     at += word.includes('=') ? 1 : 2;
   }
 }
@@ -112,6 +118,10 @@ function showGroup(
   process.exitCode = ExitCode.usage;
 }
 
+/**
+ * Looks for `--output json` in the raw words, because an error may occur before they are parsed.
+ * Words after `--` are not options.
+ */
 function wantsJson(line: readonly string[]): boolean {
   const end = line.indexOf('--');
   const own = end === -1 ? line : line.slice(0, end);

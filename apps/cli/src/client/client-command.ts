@@ -67,6 +67,10 @@ export function takesNamespace(operation: ApiOperation): boolean {
   return fields.some(({ name }) => name === 'namespace' || name === 'only_namespace');
 }
 
+/**
+ * Builds the help text: the usage line, the description and the options. In the usage line,
+ * `[options]` is moved before a `--`, because all words after that belong to the child program.
+ */
 export function helpOf(command: ClientCommand): string {
   const { name, usage, options = {}, summary, details, operations } = command;
   const comment = summary === undefined ? commentOf(operations[0]) : `${summary}.`;
@@ -103,6 +107,7 @@ export async function runClientCommand(
     process.stdout.write(helpOf(command));
     return;
   }
+  // A `--` in the usage means that the command accepts a child program to start.
   const given = readArguments(line, options, usage.includes('-- '));
   checkWords(usage, given.words, command.wordsAllowedEmpty?.(given));
   if (given.has('namespace') && !hasNamespace(command)) {
@@ -114,6 +119,7 @@ export async function runClientCommand(
   if (given.text('output') === 'table' && (command.printsTables === false || given.program[0])) {
     throw new UsageError(`-o table has no effect: ${command.name} prints no table here`);
   }
+  // The program is required unless the usage has it in brackets.
   if (usage.includes(' -- ') && !usage.includes('[--') && given.program.length === 0) {
     throw new UsageError('the program to start is missing: name it after --');
   }

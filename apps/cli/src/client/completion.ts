@@ -73,6 +73,13 @@ export async function completion(
 /**
  * Returns the candidates for the last word of `line`, which is still being typed. `names` lists all
  * commands. A name is one word, or a group and a verb, such as `backup list`.
+ *
+ * The first case that applies gives the candidates:
+ *   1. For the first word: commands and groups.
+ *   2. After a group: its verbs. If the group's name is also a command, its verbs are offered only
+ *      once the user has typed the beginning of one.
+ *   3. For a word that begins with `-`: the command's options.
+ *   4. If the command's first argument is a KEY, PREFIX or NAME: keys from the store.
  */
 async function wordsFor(
   line: readonly string[],
@@ -101,6 +108,10 @@ async function wordsFor(
 const TIMEOUT_MS = 500;
 const KEYS_MAX = 200;
 
+/**
+ * Lists the keys and subfolders that begin with `prefix`. Connects with the options that are
+ * already typed in `line`. Returns no candidates if the request fails.
+ */
 async function keysFor(prefix: string, line: readonly string[]): Promise<readonly string[]> {
   const optionValue = (option: string): string | undefined => {
     const at = line.lastIndexOf(option);

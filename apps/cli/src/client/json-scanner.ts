@@ -49,6 +49,7 @@ export class JsonScanner {
 
   /** Skips white space. Returns the next character, or '' at the end. */
   peek(): string {
+    // At the end of the text, '.' stops the loop, as any character other than white space would.
     while (' \t\r\n'.includes(this.#text[this.at] ?? '.')) this.at++;
     return this.#text[this.at] ?? '';
   }
@@ -82,16 +83,16 @@ export class JsonScanner {
 
   #scanObject(depth: number): void {
     const names = new Set<string>();
-    const isExact = this.#isExact;
+    const wasExact = this.#isExact;
     for (const _ of this.#elements('}')) {
       this.peek();
       const start = this.at;
       const name = this.#readMemberName();
       if (names.has(name)) throw new JsonError(start, `${quoted(name)} is given twice`);
       if (this.#refusesLoss) names.add(name);
-      this.#isExact = isExact || name === 'json';
+      this.#isExact = wasExact || name === 'json';
       this.value(depth + 1);
-      this.#isExact = isExact;
+      this.#isExact = wasExact;
     }
   }
 
@@ -146,9 +147,13 @@ function endOfMatch(pattern: RegExp, text: string, at: number): number {
 
 /** Whether parsing the number changes its significant digits. */
 export function isRounded(source: string): boolean {
-  const digitsOf = (number: string): string =>
+  // Drops the sign, the decimal point, the exponent, and leading and trailing zeros: `-0.0120e5`
+  // gives `12`.
+  const significantDigits = (number: string): string =>
     /[1-9](?:\d*[1-9])?/.exec(number.split(/e/i)[0]?.replace('.', '') ?? '')?.[0] ?? '';
-  return /\d/.test(source) && digitsOf(source) !== digitsOf(String(Number(source)));
+  return (
+    /\d/.test(source) && significantDigits(source) !== significantDigits(String(Number(source)))
+  );
 }
 
 /** Removes the white space between the tokens of valid JSON. */
@@ -175,6 +180,8 @@ export interface Position {
 
 /** Returns the line and column at the end of a text that begins at `start`. */
 export function positionAfter(text: string, start: Position = { line: 1, column: 1 }): Position {
+  // `lineStart` is the index at which the current line begins. That index is negative if the line
+  // began before `text`.
   let [line, lineStart] = [start.line, 1 - start.column];
   for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) {
     line++;

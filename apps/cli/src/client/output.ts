@@ -134,8 +134,13 @@ export class Output {
     }
   }
 
+  /**
+   * Prints a list under its name, as one table. If the items contain tables themselves, each item
+   * is printed as a document instead.
+   */
   async #table(name: string, items: readonly Row[]): Promise<void> {
     await this.write(`\n${name}\n`);
+    // Forget the previous table, so that `rows` prints a header even if the columns are the same.
     this.#columns = [];
     const rows = items.map(flattened);
     const hasTables = rows.some((row) => Object.values(row).some(isTable));

@@ -140,7 +140,10 @@ const NO_SERVER = /^(ECONNREFUSED|ENOTFOUND|EHOSTUNREACH|ENETUNREACH)$/;
 const UNKNOWN_AUTHORITY = /SELF_SIGNED|^UNABLE_TO_(GET_ISSUER|VERIFY)/;
 const BAD_CERTIFICATE = /^(CERT_|ERR_TLS_CERT_)/;
 
-/** Gives up when no address can be used and none has ever answered. */
+/**
+ * Wraps `fetch`, and calls `giveUp` once every address has failed with one of the errors above,
+ * unless any has ever answered. `endpoints` is the number of addresses.
+ */
 function failFast(fetch: Fetch, endpoints: number, giveUp: (reason: CommandError) => void): Fetch {
   const failed = new Map<string, NodeJS.ErrnoException>();
   let hasAnswered = false;
@@ -164,9 +167,9 @@ function failFast(fetch: Fetch, endpoints: number, giveUp: (reason: CommandError
 function noServerError(
   failed: readonly (readonly [string, NodeJS.ErrnoException])[],
 ): CommandError {
-  const refused = failed.find(([, { code = '' }]) => !NO_SERVER.test(code));
-  if (refused !== undefined) {
-    const [where, { code = '', message }] = refused;
+  const certificateFailure = failed.find(([, { code = '' }]) => !NO_SERVER.test(code));
+  if (certificateFailure !== undefined) {
+    const [where, { code = '', message }] = certificateFailure;
     const remedy = UNKNOWN_AUTHORITY.test(code)
       ? '. Pass the authority that signed it with --ca-file or KVSTORE_CA_FILE'
       : '';

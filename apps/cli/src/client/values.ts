@@ -15,13 +15,13 @@ const TOO_LARGE_SUFFIX = `is larger than ${Limits.valueBytesMax} bytes`;
 
 /** `what` names the value in the error if it is too large. */
 export async function readValue(word: string, what = 'the value'): Promise<string | Uint8Array> {
-  const tooLong = `${what} ${TOO_LARGE_SUFFIX}`;
-  if (word === '-') return readWhole(process.stdin, tooLong);
+  const tooLargeMessage = `${what} ${TOO_LARGE_SUFFIX}`;
+  if (word === '-') return readWhole(process.stdin, tooLargeMessage);
   if (word.startsWith('@@') || !word.startsWith('@')) return word.replace(/^@@/, '@');
   const path = word.slice(1);
   if (path === '') throw new UsageError('@ names no file: write @@ for a literal @');
   try {
-    return await readWhole(createReadStream(path), tooLong);
+    return await readWhole(createReadStream(path), tooLargeMessage);
   } catch (error) {
     if (error instanceof CommandError) throw error;
     throw new CommandError(`cannot read ${path} (${(error as NodeJS.ErrnoException).code})`);
@@ -31,7 +31,7 @@ export async function readValue(word: string, what = 'the value'): Promise<strin
 /** Stops reading at the size limit, because a pipe may never end. */
 async function readWhole(
   stream: AsyncIterable<Buffer>,
-  tooLong = `the value ${TOO_LARGE_SUFFIX}`,
+  tooLargeMessage = `the value ${TOO_LARGE_SUFFIX}`,
 ): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -39,7 +39,7 @@ async function readWhole(
     chunks.push(chunk);
     bytes += chunk.length;
     if (bytes <= Limits.valueBytesMax) continue;
-    throw new CommandError(tooLong, ExitCode.usage, 'VALUE_TOO_LARGE');
+    throw new CommandError(tooLargeMessage, ExitCode.usage, 'VALUE_TOO_LARGE');
   }
   return Buffer.concat(chunks);
 }
@@ -49,6 +49,7 @@ async function readWhole(
  * byte-order mark.
  */
 export async function readObject(word: string, what: string): Promise<object> {
+  // `refusesLoss` rejects duplicate member names, and numbers that parsing would round.
   const source = validatedJson(await readValue(word, what), what, { refusesLoss: true });
   if (source.startsWith('{')) return parseExactJson(source, 'json') as object;
   throw new UsageError(`${what} must be a JSON object: {…}`);
@@ -86,7 +87,7 @@ export async function plainBytes(entry: Entry): Promise<Uint8Array> {
   const stored = entry.bytes();
   if (entry.contentEncoding === undefined) return stored;
   const plain = await joinUpTo(decompressed(entry, entry.contentEncoding, stored), PLAIN_BYTES_MAX);
-  if (plain === undefined) throw tooLarge(entry);
+  if (plain === undefined) throw decompressedTooLarge(entry);
   return plain;
 }
 
@@ -120,7 +121,7 @@ function undecodable({ key, contentEncoding }: Entry, error: unknown): CommandEr
   );
 }
 
-function tooLarge({ key }: Entry): CommandError {
+function decompressedTooLarge({ key }: Entry): CommandError {
   return new CommandError(
     `the value of ${key} decompresses to more than ${PLAIN_BYTES_MAX} bytes: kvstore get prints it`,
     ExitCode.failed,

@@ -98,7 +98,9 @@ export function configure(words: readonly string[]): string {
   if (asksForHelp(words, OPTIONS)) return HELP;
   const given = readArguments(words, OPTIONS);
   const outputDir = given.text('to') ?? 'machines';
-  const previous = readMachines(outputDir);
+  const previous = readPreviousRun(outputDir);
+  // On the first run, `--secure` chooses a cluster without NATS. Later runs keep the kind of
+  // cluster that the folder already has.
   if (previous !== undefined && 'secure' in previous)
     return configureSecure(given, outputDir, previous);
   if (!given.has('secure')) return configureOnNats(given, outputDir, previous);
@@ -109,19 +111,19 @@ export function configure(words: readonly string[]): string {
 }
 
 function configureSecure(given: Arguments, outputDir: string, previous?: SecurePlan): string {
-  const unused = given.options.find((name) => name in NATS_OPTIONS);
-  if (unused !== undefined) {
+  const misplacedOption = given.options.find((name) => name in NATS_OPTIONS);
+  if (misplacedOption !== undefined) {
     throw new UsageError(
-      `--${unused} is for a cluster on NATS, not for --secure: remove the option`,
+      `--${misplacedOption} is for a cluster on NATS, not for --secure: remove the option`,
     );
   }
-  const plan = planOf(given, clusterOf(given, outputDir, previous?.cluster), previous);
+  const plan = planOf(given, clusterNameOf(given, outputDir, previous?.cluster), previous);
   return writeFolders(outputDir, plan, previous === undefined);
 }
 
 function configureOnNats(given: Arguments, outputDir: string, previous?: Machines): string {
-  const unused = STORAGE_OPTIONS.find((name) => given.has(name));
-  if (unused !== undefined) throw new UsageError(`--${unused} needs --secure`);
+  const misplacedOption = STORAGE_OPTIONS.find((name) => given.has(name));
+  if (misplacedOption !== undefined) throw new UsageError(`--${misplacedOption} needs --secure`);
   if (previous === undefined && given.words.length === 0) {
     throw new UsageError(
       'list the initial nodes of the cluster, as in `kvstore configure node-1=10.0.0.1 node-2=10.0.0.2 node-3=10.0.0.3`',
@@ -135,7 +137,7 @@ function configureOnNats(given: Arguments, outputDir: string, previous?: Machine
     withoutMachines(
       {
         ...(previous ?? empty),
-        cluster: clusterOf(given, outputDir, previous?.cluster),
+        cluster: clusterNameOf(given, outputDir, previous?.cluster),
         natsPort: portOf(given.text('nats-port'), natsPort),
         routePort: portOf(given.text('route-port'), routePort),
         ...(newLayout !== undefined && { layout: layoutOf(newLayout) }),
@@ -154,7 +156,7 @@ function configureOnNats(given: Arguments, outputDir: string, previous?: Machine
   );
 }
 
-function clusterOf(given: Arguments, outputDir: string, cluster: string | undefined): string {
+function clusterNameOf(given: Arguments, outputDir: string, cluster: string | undefined): string {
   const named = given.text('cluster') ?? cluster ?? 'kvstore';
   if (cluster !== undefined && named !== cluster) {
     throw new UsageError(
@@ -182,7 +184,7 @@ function portOf(value: string | undefined, fallback: number): number {
   throw new UsageError(`"${value}" is not a port`);
 }
 
-function readMachines(outputDir: string): Machines | SecurePlan | undefined {
+function readPreviousRun(outputDir: string): Machines | SecurePlan | undefined {
   const path = join(outputDir, 'cluster.json');
   const text = contentOf(path);
   if (text === undefined) return undefined;
@@ -193,6 +195,10 @@ function readMachines(outputDir: string): Machines | SecurePlan | undefined {
   }
 }
 
+/**
+ * Writes the files of a cluster on NATS, and returns one line to print for each machine. `secret`
+ * reads a secret from its file, or generates and stores it if the file is missing.
+ */
 function writeMachineFolders(outputDir: string, machines: Machines): string {
   const secrets = join(outputDir, 'secrets');
   const clusterSecret = secret(join(secrets, 'cluster-secret'));

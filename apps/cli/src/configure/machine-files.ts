@@ -53,15 +53,15 @@ export function filesOf(
 }
 
 function processesOf({ node, gateway, backup }: Machine, { layout }: Machines): readonly Process[] {
-  const others: readonly Process[] =
+  const backupProcesses: readonly Process[] =
     backup === undefined ? [] : [{ role: SenderRole.backup, name: backup }];
-  if (node === undefined) return [{ role: SenderRole.gateway, name: gateway }, ...others];
-  if (layout === 'nodes') return [{ role: 'node', name: node, gateway }, ...others];
+  if (node === undefined) return [{ role: SenderRole.gateway, name: gateway }, ...backupProcesses];
+  if (layout === 'nodes') return [{ role: 'node', name: node, gateway }, ...backupProcesses];
   return [
     { role: SenderRole.consensus, name: node },
     { role: SenderRole.storage, name: node },
     { role: SenderRole.gateway, name: gateway },
-    ...others,
+    ...backupProcesses,
   ];
 }
 
@@ -153,6 +153,7 @@ const NATS_TLS = {
 
 function natsConfigOf(node: string, machines: Machines, secrets: Secrets): string {
   const { cluster, nodes, founders, natsPort, routePort } = machines;
+  // A cluster that was founded with one node, and still has only one, needs no routes.
   const isAlone = founders.length === 1 && Object.keys(nodes).length === 1;
   const servers = Object.entries(nodes).map(([name, host]) => ({
     name: name.replace('node', 'nats'),
@@ -163,7 +164,7 @@ function natsConfigOf(node: string, machines: Machines, secrets: Secrets): strin
     storeDir: 'nats',
     tls: machines.tls === true ? NATS_TLS : undefined,
   }));
-  const all: NatsClusterConfig = {
+  const clusterConfig: NatsClusterConfig = {
     writtenBy: WRITTEN_BY,
     cluster,
     servers,
@@ -176,8 +177,9 @@ function natsConfigOf(node: string, machines: Machines, secrets: Secrets): strin
         password: quote(secrets.password(natsUserName(process))),
       })),
     fileStoreBytes: FILE_STORE_BYTES,
+    // Unlike the users' passwords, this one is quoted by `natsConfig`.
     routePassword: secrets.password(ROUTE_USER),
   };
-  const own = servers[Object.keys(nodes).indexOf(node)] as (typeof servers)[number];
-  return natsConfig(own, all);
+  const ownServer = servers[Object.keys(nodes).indexOf(node)] as (typeof servers)[number];
+  return natsConfig(ownServer, clusterConfig);
 }

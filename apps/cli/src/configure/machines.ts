@@ -9,6 +9,7 @@ import { UsageError } from '@kvstore/config';
 export const LAYOUTS = ['services', 'nodes'] as const;
 export type Layout = (typeof LAYOUTS)[number];
 
+/** The plan of a whole cluster. `machinesOf` derives the individual machines from it. */
 export interface Machines {
   readonly cluster: string;
   /** The client port of each nats-server. */
@@ -103,6 +104,7 @@ export function machinesOf({ nodes, gateways, backup }: Machines): readonly Mach
     ...Object.entries(nodes).map(([node, address]) => ({
       address,
       node,
+      // A node's gateway is named after it: `node-1` has `gateway-1`.
       gateway: node.replace('node', 'gateway'),
     })),
     ...Object.entries(gateways).map(([gateway, address]) => ({
@@ -128,6 +130,7 @@ function validated(machines: Machines): Machines {
   }
   for (const [index, { address, node, gateway }] of all.entries()) {
     const other = all.slice(0, index).find((each) => each.address === address);
+    // A machine goes by the name of its node, or of its gateway if it has no node.
     const names = [other, { node, gateway }].map((each) => each?.node ?? each?.gateway);
     if (other !== undefined) {
       throw new UsageError(

@@ -63,9 +63,11 @@ const aggregate: ClientCommand = {
       revision: given.number('revision', 1) ?? 0,
     });
     if (output.isJson) return output.json(answer);
-    const { groups, skipped, revision: _, ...all } = answer;
+    const { groups, skipped, revision: _, ...totals } = answer;
     const rows = groups.map((each) => ({ ...each, group: JSON.stringify(each.group) }));
-    await output.rows(given.has('group-by') ? [...rows, { group: '(total)', ...all }] : [all]);
+    await output.rows(
+      given.has('group-by') ? [...rows, { group: '(total)', ...totals }] : [totals],
+    );
     for (const { reason, keys, firstKey } of skipped) {
       notice(`skipped ${keys} as ${reason}, the first is ${JSON.stringify(firstKey)}`);
     }

@@ -44,9 +44,11 @@ export const auditVerify: ClientCommand = {
   },
   async run(session, given) {
     const keyPaths = keyFilesOf(given);
-    const former = keyPaths.flatMap(formerSecretsOf).filter((path) => !keyPaths.includes(path));
-    const secrets = [...keyPaths, ...former].map(readSecret);
-    for (const path of former)
+    const formerSecretPaths = keyPaths
+      .flatMap(formerSecretsOf)
+      .filter((path) => !keyPaths.includes(path));
+    const secrets = [...keyPaths, ...formerSecretPaths].map(readSecret);
+    for (const path of formerSecretPaths)
       notice(`${path}, the secret from before a recovery, is also used as a key`);
     const { AuditKey, verifyFiles } = await import('@kvstore/audit');
     // Fetch the anchors before reading the files. The files then contain every anchored record,
@@ -124,6 +126,10 @@ async function anchorsOf({ kv }: Session): Promise<readonly Anchor[]> {
   );
 }
 
+/**
+ * Yields the lines of a file. Valid records are ASCII, and latin1 keeps every byte as one
+ * character, so the bytes are verified exactly as stored.
+ */
 async function* linesOf(name: string, file: FileHandle): AsyncGenerator<string> {
   let rest = '';
   try {
@@ -142,6 +148,10 @@ async function* linesOf(name: string, file: FileHandle): AsyncGenerator<string> 
   yield rest;
 }
 
+/**
+ * Turns a decoding or file system error into a `CommandError` that names the file. Any other error
+ * is rethrown unchanged.
+ */
 function throwReadError(path: string, error: unknown): never {
   if (error instanceof DecodeError) throw new CommandError(`${path}: ${error.message}`);
   const code = error instanceof CommandError ? undefined : systemCodeOf(error);

@@ -124,18 +124,21 @@ async function listRanges({ output }: Session, backups: Backups): Promise<void> 
     if (each?.restorable && !each.restorable.ranges?.length)
       notice(`${each.target}: nothing can be restored`);
   }
-  const unknown = [backups, backups.copy].find((each) => each && !each.restorable);
-  if (!unknown) return;
+  const withUnknownRanges = [backups, backups.copy].find((each) => each && !each.restorable);
+  if (!withUnknownRanges) return;
   throw errorOf(
-    unknown.trouble ?? {
+    withUnknownRanges.trouble ?? {
       code: 'UNAVAILABLE',
-      message: `the ranges of ${unknown.target} are not known yet`,
+      message: `the ranges of ${withUnknownRanges.target} are not known yet`,
       remedy: 'Retry in a minute, and upgrade the backup service if it is older than this command',
     },
   );
 }
 
-/** The ranges of each destination, each followed by its gap. */
+/**
+ * The restorable time ranges of each destination. Each range is followed by the gap that begins at
+ * its end, if there is one.
+ */
 function periodsOf(backups: Backups): Period[] {
   return [backups, backups.copy].flatMap((each) => {
     const { ranges = [], gaps = [] } = each?.restorable ?? {};
@@ -188,12 +191,14 @@ async function verifyAll(session: Session): Promise<void> {
   for (const each of periodsOf(backups)) {
     if (each.state === 'gap') notice(`warning: ${formatPeriod(each)}`);
   }
+  // Compare each destination with its state before the request. A new `repaired_at` means that
+  // damage was repaired, and an unchanged `verified_at` that no verification has completed.
   for (const [index, old] of before.entries()) {
-    const found = destinations[index] ?? old;
-    if (found.repaired_at !== old.repaired_at)
-      notice(`${found.target} was repaired: ${found.repaired}`);
-    if (found.trouble) throw errorOf(found.trouble);
-    if (found.verified_at === old.verified_at) throw errorOf(backups.trouble ?? UNKNOWN_FAILURE);
+    const current = destinations[index] ?? old;
+    if (current.repaired_at !== old.repaired_at)
+      notice(`${current.target} was repaired: ${current.repaired}`);
+    if (current.trouble) throw errorOf(current.trouble);
+    if (current.verified_at === old.verified_at) throw errorOf(backups.trouble ?? UNKNOWN_FAILURE);
   }
   const trouble = backups.trouble ?? backups.copy?.trouble;
   if (trouble) notice(`warning: ${trouble.message}. ${trouble.remedy}`);
@@ -211,6 +216,10 @@ function repairSince(before: Backups['health'], after: Backups['health']): Backu
   return { code: 'DAMAGED', message: after.repaired, remedy };
 }
 
+/**
+ * Returns the verification results (`health`) of each destination. A destination that the service
+ * does not verify is left out.
+ */
 function destinationsOf(backups: Backups) {
   return [backups, backups.copy].flatMap((each) =>
     each?.health ? [{ target: each.target, ...each.health }] : [],

@@ -48,6 +48,7 @@ const call: ClientCommand = {
     }
     const request = await readObject(text, 'the request');
     checkRequest(name, request, line);
+    // `Watch` streams events, and is handled after this block. Every other operation has one reply.
     if (name !== 'Watch') {
       const reply = await kv.call(name, request);
       if (name === 'Transaction' || name === 'BatchPut') warnOfEmptyPuts(request);
@@ -66,6 +67,7 @@ const call: ClientCommand = {
     if (range.progress_ms)
       throw new UsageError('progress_ms has no effect: only changes are printed');
     const store = namespace ? kv.namespace(namespace) : kv;
+    // Appending NUL gives the next possible key, so this range contains only `key`.
     const keys = key ? { start: key, end: `${key}\0` } : range;
     const events = store.watch(keys, {
       previous,
@@ -91,6 +93,8 @@ const call: ClientCommand = {
  * because the store has already accepted the request.
  */
 function warnOfEmptyPuts(request: object): void {
+  // The lists of operations may be at the top of the request, or nested in its `transaction` field.
+  // The `entries` of a `BatchPut` have no `type`, and are all puts.
   const lists = {
     ...request,
     ...(request as { readonly transaction?: object }).transaction,

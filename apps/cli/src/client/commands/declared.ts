@@ -22,9 +22,9 @@ const NAMES: Partial<Record<ApiOperation, string>> = {
 
 /** The last word of the operation is the verb: `ApiKeyCreate` is `api-key create`. */
 export function nameOf(operation: ApiOperation): string {
-  const words = operation.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
-  const verb = words.length > 1 ? words.pop() : undefined;
-  return NAMES[operation] ?? [words.join('-'), verb].filter(Boolean).join(' ');
+  const positionalFields = operation.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
+  const verb = positionalFields.length > 1 ? positionalFields.pop() : undefined;
+  return NAMES[operation] ?? [positionalFields.join('-'), verb].filter(Boolean).join(' ');
 }
 
 /** Fields that the client sets itself. */
@@ -36,12 +36,12 @@ export function declaredCommand(name: OperationName): ClientCommand {
   const fields = request.fields.filter((field) => !CLIENT_SET_FIELDS.includes(field.name));
   const inPath = (field: FieldSchema): boolean => new RegExp(`\\{${field.name}\\W`).test(path);
   const isPositional = (field: FieldSchema): boolean => inPath(field) || field.rule === 'required';
-  const words = [
+  const positionalFields = [
     ...fields.filter(inPath),
     ...fields.filter((each) => !inPath(each) && isPositional(each)),
   ];
   const optionFields = fields.filter((field) => !isPositional(field));
-  const documented = words.map((field) => ({
+  const documented = positionalFields.map((field) => ({
     field,
     text: commentOf(`${request.name}.${field.name}`),
   }));
@@ -50,7 +50,7 @@ export function declaredCommand(name: OperationName): ClientCommand {
   );
   return {
     name: nameOf(name),
-    usage: words.map(placeholderOf).join(' '),
+    usage: positionalFields.map(placeholderOf).join(' '),
     operations: [name],
     ...(details.length > 0 && { details: details.join('\n') }),
     options: Object.fromEntries(
@@ -60,11 +60,13 @@ export function declaredCommand(name: OperationName): ClientCommand {
       ]),
     ),
     async run(session, given) {
+      // `--namespace` was already rejected unless the request has the field `namespace` or
+      // `only_namespace`. So a request without the former has the latter.
       if (given.has('namespace') && !request.byName.has('namespace')) {
         throw new UsageError('--namespace has no effect here: use --only-namespace');
       }
       const requestFields: Record<string, unknown> = {};
-      for (const [i, field] of words.entries()) {
+      for (const [i, field] of positionalFields.entries()) {
         Object.assign(requestFields, await fieldsOf(field, [given.words[i] ?? '']));
       }
       for (const field of optionFields) {
@@ -104,7 +106,11 @@ function optionOf(field: FieldSchema, text: string): Option {
   };
 }
 
-/** Converts the command-line values of a field to the JSON form of the API. */
+/**
+ * Converts the command-line values of a field to the JSON form of the API. Returns an object to
+ * merge into the request, because binary data also sets `encoding`. A list of texts takes all
+ * values, and any other field takes the last.
+ */
 async function fieldsOf(field: FieldSchema, texts: readonly string[]): Promise<Row> {
   const { name, type, rule } = field;
   const [text = ''] = texts.slice(-1);

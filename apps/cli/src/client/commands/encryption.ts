@@ -67,6 +67,8 @@ export const encryptionCommands: readonly ClientCommand[] = [status, reseal];
 
 async function show({ output }: Session, state: Encryption): Promise<void> {
   if (output.isJson) return output.json(state);
+  // One row per process, where `part` is consensus or storage. A process without `plaintext_bytes`
+  // did not answer, so its master key is unknown.
   await output.rows(
     state.processes.map(({ node, part, master_key, plaintext_bytes, encrypted = [], ...more }) => ({
       node,
@@ -79,8 +81,10 @@ async function show({ output }: Session, state: Encryption): Promise<void> {
       reseal: more.resealing === true ? 'running' : more.reseal_error,
     })),
   );
-  const never = state.never_encrypted.map((what) => `  ${what}\n`).join('');
-  await output.write(`\n${verdictOf(state)}\n${never && `Never encrypted:\n${never}`}`);
+  const neverEncryptedLines = state.never_encrypted.map((what) => `  ${what}\n`).join('');
+  await output.write(
+    `\n${verdictOf(state)}\n${neverEncryptedLines && `Never encrypted:\n${neverEncryptedLines}`}`,
+  );
   for (const warning of state.warnings) notice(warning);
 }
 

@@ -170,6 +170,7 @@ async function build(
   name: string,
   settings: IndexOptions,
 ): Promise<ReplyOf<'IndexGet'>> {
+  // With `false`, the progress is shown only on a terminal.
   const progress = new Progress('keys indexed', false);
   try {
     await kv.addIndex(name, {

@@ -47,6 +47,7 @@ const get: ClientCommand = {
   },
   wordsAllowedEmpty: (given) => (given.has('prefix') ? ['KEY'] : []),
   async run({ kv, output }, given) {
+    // The second argument of `number` is the smallest value allowed, not a default.
     const revision = given.number('revision', 1);
     const options = {
       ...(revision !== undefined && { revision }),
@@ -81,6 +82,7 @@ export function rowOf(entry: Entry, { isJson }: { readonly isJson: boolean }): R
   return isJson ? { ...entry.toJSON() } : { key: entry.key, value: shownValue(entry) };
 }
 
+/** The value as a table shows it: its text, or only its size if it is binary or the reply omitted it. */
 export function shownValue(entry: Entry): string {
   const isShown = entry.hasValue && entry.toJSON().encoding !== 'base64';
   return isShown ? entry.text() : `(${entry.size} bytes)`;
@@ -135,13 +137,15 @@ const put: ClientCommand = {
         return given.has('json') ? validatedJson(value, `the value of ${key}`) : value;
       }),
     );
+    // The keys whose values look like JSON but were written without a content type. The writes
+    // below collect them, so that the hint is printed only once.
     const jsonLikeKeys: string[] = [];
     const written = await Promise.allSettled(
       keys.map(async (key, i): Promise<Row> => {
         const value = values[i] as string | Uint8Array;
         // Send bytes, because a string with a JSON content type would be encoded as a JSON string.
-        const isTyped = type !== undefined && typeof value === 'string';
-        const result = await kv.put(key, isTyped ? Buffer.from(value) : value, options);
+        const isTextWithType = type !== undefined && typeof value === 'string';
+        const result = await kv.put(key, isTextWithType ? Buffer.from(value) : value, options);
         const storedType =
           type ?? (typeof value === 'string' ? 'text/plain' : 'application/octet-stream');
         const hasWarned = await warnOfNewType(kv, key, storedType, result);
@@ -154,6 +158,7 @@ const put: ClientCommand = {
         `hint: ${jsonLikeKeys[0]} looks like JSON, but programs will read it as text or bytes. Write JSON with --json, and text with --content-type text/plain`,
       );
     }
+    // The writes are independent, so print those that succeeded before throwing the first failure.
     const done = written.filter((each) => each.status === 'fulfilled');
     await output.rows(done.map(({ value }) => value));
     for (const each of written) if (each.status === 'rejected') throw each.reason;

@@ -58,6 +58,8 @@ const ls: ClientCommand = {
       const count = await kv.count(range, revision === undefined ? {} : { revision });
       await (output.isJson ? output.json({ count }) : output.write(`${count}\n`));
     } else if (given.has('folders')) {
+      // `omitLarge` (do not read large values) is an option of the client library. `folder` sends a
+      // raw `List` request, which has no such field.
       const { omitLarge: _, ...fields } = options;
       const names = folder(kv, { ...range, ...fields });
       await (output.isJson

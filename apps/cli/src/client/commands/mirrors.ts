@@ -163,6 +163,10 @@ async function retryDuringIndexBuilds<Reply>(call: () => Promise<Reply>): Promis
   }
 }
 
+/**
+ * Lists the users and definitions that differ from those of the other region. A dry run of
+ * `MirrorFollow` makes that comparison, and changes nothing.
+ */
 async function reportDifferingSettings({ kv }: Session): Promise<void> {
   try {
     const { mirror } = await kv.call('MirrorFollow', { dry_run: true });
@@ -195,6 +199,7 @@ function explainLostLogin(error: unknown): never {
   );
 }
 
+/** Prints the mirror's status. For a dry run, the reply has a `plan`, which a table shows instead. */
 async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'>): Promise<void> {
   const { detail, plan } = mirror;
   const shown = plan

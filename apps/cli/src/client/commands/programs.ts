@@ -36,11 +36,13 @@ const env: ClientCommand = {
     try {
       process.exitCode = (await runProgram(program, { env: variables })).exitCode;
     } catch (error) {
-      const path = entries.find(({ key }) => variableOf(key.slice(prefix.length)) === 'PATH');
+      // If the program was not found, the cause may be a key that has replaced PATH. That cannot be
+      // the cause for a program name with a slash, which is not looked up in PATH.
+      const pathEntry = entries.find(({ key }) => variableOf(key.slice(prefix.length)) === 'PATH');
       const isMissing = error instanceof CommandError && error.exitCode === ExitCode.noProgram;
-      if (!isMissing || path === undefined || program[0]?.includes('/')) throw error;
+      if (!isMissing || pathEntry === undefined || program[0]?.includes('/')) throw error;
       throw new CommandError(
-        `${error.message} in PATH, which the key ${path.key} has replaced: rename the key, or give the full path of the program`,
+        `${error.message} in PATH, which the key ${pathEntry.key} has replaced: rename the key, or give the full path of the program`,
         ExitCode.noProgram,
       );
     }
@@ -65,7 +67,9 @@ export function warningsOf(prefix: string, entries: readonly Entry[]): readonly 
   }
   const hasFolder = suffixes.some((suffix) => suffix.startsWith('/'));
   // A neighbour is a key that probably matches by accident: the prefix `app` is meant for
-  // `app/url`, but also matches `apple`.
+  // `app/url`, but also matches `apple`. If any key lies in the folder `app/`, every key outside it
+  // is a neighbour. Otherwise only keys that continue with a letter or digit are. A prefix that
+  // ends with a separator gets no warning.
   const neighbour = suffixes.find((suffix) =>
     (hasFolder ? /^[^/]/ : /^[\p{L}\p{N}]/u).test(suffix),
   );
@@ -84,16 +88,16 @@ export async function variablesOf(
   prefix: string,
   entries: readonly Entry[],
 ): Promise<Record<string, string>> {
-  const keys = new Map<string, string>();
+  const keyByVariable = new Map<string, string>();
   const variables: Record<string, string> = {};
   for (const entry of entries) {
     const name = variableOf(entry.key.slice(prefix.length));
     if (name === '') continue;
-    const other = keys.get(name);
+    const other = keyByVariable.get(name);
     if (other !== undefined) {
       throw new CommandError(`${other} and ${entry.key} would both be the variable ${name}`);
     }
-    keys.set(name, entry.key);
+    keyByVariable.set(name, entry.key);
     if (!entry.hasValue) {
       throw new CommandError(`${entry.key} has ${entry.size} bytes, which no variable can hold`);
     }

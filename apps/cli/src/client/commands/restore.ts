@@ -79,11 +79,11 @@ function rethrowRefusal(error: unknown): never {
 
 function requestOf(given: Arguments) {
   const prefix = given.text('prefix') ?? '';
-  const variable = process.env['KVSTORE_NAMESPACE'] ?? '';
+  const environmentNamespace = process.env['KVSTORE_NAMESPACE'] ?? '';
   // KVSTORE_NAMESPACE is used only together with --prefix. Otherwise a variable left in the
   // environment would silently reduce a full restore to one namespace.
-  const defaultNamespace = prefix === '' ? '' : variable;
-  if (variable !== defaultNamespace && !given.has('namespace')) {
+  const defaultNamespace = prefix === '' ? '' : environmentNamespace;
+  if (environmentNamespace !== defaultNamespace && !given.has('namespace')) {
     warn(
       'all namespaces are restored, regardless of KVSTORE_NAMESPACE: use --namespace to restore only one',
     );
@@ -112,7 +112,8 @@ async function waitForRestore(
   let lastReplyMs = performance.now();
   let phase = { name: '', sinceMs: 0 };
   for (;;) {
-    // A restore is identified by its start time, `since`.
+    // A restore is identified by its start time, `since`. A poll that finds no restore gives an
+    // empty state, which fails this check too.
     if (state.since !== initialState.since) {
       throw new CommandError(
         'the backup service does not know this restore any more, or has started another restore',
@@ -122,9 +123,9 @@ async function waitForRestore(
     }
     if (state.phase === 'done' || state.phase === 'failed') break;
     if (phase.name !== state.phase) phase = { name: state.phase ?? '', sinceMs: performance.now() };
-    const left = timeLeft(state, performance.now() - phase.sinceMs);
+    const timeLeftText = timeLeft(state, performance.now() - phase.sinceMs);
     const shown = state;
-    progress.report(() => `${formatProgress(shown)}${left}`);
+    progress.report(() => `${formatProgress(shown)}${timeLeftText}`);
     await sleep(POLL_MS);
     try {
       state = (await kv.call('BackupList', pollRequest)).backups?.restore ?? {};
@@ -160,7 +161,10 @@ const UNITS: Readonly<Record<string, string>> = {
   replaying: 'entries of the log',
 };
 
-/** Formats progress, such as `copying, 1,200 of 5,000 keys`. */
+/**
+ * Formats progress, such as `copying, 1,200 of 5,000 keys`. The field `of` is the total for the
+ * current phase.
+ */
 export function formatProgress({ phase = '', done = 0, of }: State): string {
   if (of === undefined) return phase;
   const [now, all] = [done, of].map((number) => number.toLocaleString('en'));

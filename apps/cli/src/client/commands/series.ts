@@ -200,6 +200,8 @@ const remove: ClientCommand = {
   options: { ...RANGE, ...TIME_OPTIONS },
   async run({ kv, output }, given) {
     const series = kv.series(given.words[0] ?? '');
+    // A time with a doubtful unit is an error here, not a warning, because it could delete the
+    // wrong samples.
     const [from, to] = parseTimes(given, ['from', 'to'], refuse);
     if (from === undefined && to === undefined)
       await output.document({ existed: await series.delete() });
@@ -210,6 +212,7 @@ const remove: ClientCommand = {
 
 export const seriesCommands: readonly ClientCommand[] = [append, importFile, get, list, remove];
 
+/** The dry run of `series import`: prints the first `SHOWN_MAX` samples, and counts all of them. */
 async function showFirst(appends: AsyncIterable<Append>, output: Output): Promise<void> {
   const shown: Row[] = [];
   const names = new Set<string>();

@@ -103,6 +103,7 @@ const changes: ClientCommand = {
     const [wait, sink] = [given.text('wait'), given.text('sink')];
     const seconds = wait === undefined ? 0 : secondsOf(wait, '--wait');
     const request = {
+      // A sink has its own range, so with `--sink` a range is sent only if the user gave one.
       ...(sink === undefined || given.has('namespace') || given.has('prefix')
         ? rangeOf(session, given)
         : {}),

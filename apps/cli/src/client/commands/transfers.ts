@@ -44,6 +44,7 @@ const exportKeys: ClientCommand = {
   wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, given) {
     const [prefix = ''] = given.words;
+    // The 1 is the minimum. Without the option, the revision is undefined.
     const revision = given.number('revision', 1);
     const progress = new Progress('keys', given.has('progress'));
     let leased = 0;
@@ -55,7 +56,7 @@ const exportKeys: ClientCommand = {
     // but a valid key may contain that character too. To tell the two apart, read the key by its
     // listed name: only a valid key is found. A name that is listed twice fails too, because at
     // most one of the two keys can really have that name.
-    const checkName = async (key: string): Promise<void> => {
+    const checkKeyIsUtf8 = async (key: string): Promise<void> => {
       if (checkedKeys.has(key) || (await kv.get(key, readOptions)) === undefined)
         throw invalidUtf8Error(key);
       checkedKeys.add(key);
@@ -67,7 +68,7 @@ const exportKeys: ClientCommand = {
           leased++;
           continue;
         }
-        if (entry.key.includes('\uFFFD')) await checkName(entry.key);
+        if (entry.key.includes('\uFFFD')) await checkKeyIsUtf8(entry.key);
         const remainingMs = entry.expiresAt && (await clock.msUntil(entry.expiresAt.getTime()));
         hasExpiredKey ||= (remainingMs ?? 0) < -CLOCK_TOLERANCE_MS;
         yield lineOf(entry, remainingMs);
@@ -76,8 +77,9 @@ const exportKeys: ClientCommand = {
     await output.jsonLines(exportLines(), (line) => line);
     progress.end();
     if (leased > 0) notice(`left out ${leased} keys with a lease`);
-    // The store never lists expired keys. If a listed key looks expired here, this machine's clock
-    // is wrong.
+    // `isLocal` means that this machine's clock had to stand in for the store's. The store lists no
+    // expired keys at its current revision, so if one looks expired here, this machine's clock is
+    // ahead.
     if (hasExpiredKey && clock.isLocal && revision === undefined) notice(CLOCK_AHEAD);
   },
 };
@@ -97,6 +99,7 @@ function lineOf(entry: Entry, remainingMs: number | undefined): Row {
     content_type,
     ...(content_encoding && { content_encoding }),
     ...(tags && Object.keys(tags).length > 0 && { tags }),
+    // At least one second, because an import reads 0 as "never expires".
     ...(remainingMs !== undefined && { ttl_seconds: Math.max(Math.ceil(remainingMs / 1_000), 1) }),
   };
 }
@@ -169,8 +172,8 @@ const importKeys: ClientCommand = {
     };
     const readInto = (destination: Destination): Promise<void> =>
       records === undefined
-        ? addKeys(path, format, target, destination)
-        : addRecords(path, records, target, destination);
+        ? addFromDump(path, format, target, destination)
+        : addByKeyColumn(path, records, target, destination);
     if (given.has('dry-run')) {
       const dryRun = new DryRun();
       await readInto(dryRun);
@@ -198,7 +201,7 @@ const importKeys: ClientCommand = {
   },
 };
 
-async function addKeys(
+async function addFromDump(
   path: string,
   format: Format | undefined,
   target: Target,
@@ -220,7 +223,7 @@ async function addKeys(
   }
 }
 
-function addRecords(
+function addByKeyColumn(
   path: string,
   options: RecordOptions,
   target: Target,
@@ -234,6 +237,10 @@ function addRecords(
   });
 }
 
+/**
+ * Returns the options for importing CSV rows or JSON objects by `--key-column`. Without that
+ * option, returns undefined: the file then lists keys with their values.
+ */
 function recordOptionsOf(given: Arguments): RecordOptions | undefined {
   const keyColumn = given.text('key-column');
   const csvOption = Object.keys(CSV_RECORD_OPTIONS).find((option) => given.has(option));

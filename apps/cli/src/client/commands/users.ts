@@ -35,6 +35,7 @@ const setLimit: ClientCommand = {
     const namespace = namespaceArgument(session, given);
     const reply = await kv.call('LimitSet', {
       namespace,
+      // Here and in `user set`, 0 means no limit.
       requests_per_second: given.number('requests-per-second') ?? 0,
       bytes_per_second: given.number('bytes-per-second') ?? 0,
     });

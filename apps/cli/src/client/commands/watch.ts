@@ -54,12 +54,13 @@ export function deliveryOf(
   given: Arguments,
 ): (range: KeyRange, options: WatchOptions) => Promise<void> {
   const { program } = given;
+  // The 1 is the lowest value that `--count` accepts.
   let remaining = given.number('count', 1) ?? Infinity;
   return async (range, options) => {
     const events = kv.watch(range, { ...options, omitLarge: program.length === 0 });
     for await (const event of given.has('latest') ? latestPerKey(events) : events) {
       if (program.length === 0) await output.rows([rowOf(event, output.isJson)], COLUMNS);
-      else if (await runFor(event, program)) break;
+      else if (await runProgramFor(event, program)) break;
       if (--remaining <= 0) break;
     }
   };
@@ -92,12 +93,13 @@ const VARIABLE_MAX = 65_536;
  * Runs the program for one event. Returns true if this process received a signal to stop meanwhile,
  * which ends the watch.
  */
-async function runFor(event: WatchEvent, program: readonly string[]): Promise<boolean> {
+async function runProgramFor(event: WatchEvent, program: readonly string[]): Promise<boolean> {
   const { key, type, revision } = event;
   const input = event.type === 'put' ? await plainBytes(event.entry) : new Uint8Array();
   const text =
     event.type === 'put' && input.length <= VARIABLE_MAX ? decodeValue(input) : undefined;
   const env = {
+    // An environment variable cannot contain NUL.
     KVSTORE_KEY: key.replaceAll('\0', ''),
     KVSTORE_TYPE: type,
     KVSTORE_REVISION: String(revision),
@@ -117,8 +119,11 @@ async function* latestPerKey(events: ReturnType<KvClient['watch']>): AsyncGenera
   const waiting = new Map<string, WatchEvent>();
   let wake: (() => void) | undefined;
   let ended: { readonly error?: unknown } | undefined;
+  // Fills `waiting` in the background. The loop below empties it, and then sleeps until `wake` is
+  // called for a new event or for the end of the watch.
   const collect = async (): Promise<void> => {
     for await (const event of events) {
+      // Delete first, so that the key moves to the end of the map and the events stay in order.
       waiting.delete(event.key);
       waiting.set(event.key, event);
       wake?.();

@@ -61,6 +61,7 @@ export class Column {
   #type: ColumnType | undefined;
   /** A column has one unit: 5 g and 5 kg must not become the same number. */
   #unit: string | undefined;
+  /** Whether some cell looks like a number, perhaps with a unit, even if the column is text. */
   #hasNumbers = false;
   /**
    * Whether some unquoted cell holds text, as opposed to a number or a marker for a missing value.
@@ -87,7 +88,11 @@ export class Column {
     this.#type = type;
   }
 
-  /** Examines a row during the first pass over the file. */
+  /**
+   * Examines this column's cell of a row, during the first pass over the file. `isQuoted` says
+   * whether the cell was in quotes. Detects the column's unit, decimal mark and type, and keeps the
+   * first example of each kind of suspicious cell (`#first…`) for the warnings below.
+   */
   examineRow(row: Row, isQuoted: boolean): void {
     const { line } = row;
     const rawCell = this.#cellOf(row);
@@ -106,6 +111,7 @@ export class Column {
     // `cell` differs from `rawCell` only if a unit was stripped, and such a cell counts as a
     // number.
     const type = cell === rawCell ? typeOf(cell) : 'number';
+    // The first cell sets the type. A later cell of another type makes the column text.
     this.#type = (this.#type ?? type) === type ? type : 'text';
     this.#hasNumbers ||= isNumber(cell) || (UNIT_SIGN.test(cell) && unitOf(cell) !== undefined);
     if (type !== 'number') this.#firstText ??= { cell, line };
@@ -254,6 +260,7 @@ export function remedyForText(cell: string, unitInUse: string | undefined): stri
       ? `drop the unit with ${formatOption('unit', unit)}`
       : `convert it to ${quoted(unitInUse)}`;
   }
+  // A short text without control characters or the digits 1 to 9 may stand for a missing value.
   const isMarker = cell.length <= MARKER_CHARS_MAX && !/[1-9\p{Cc}]/u.test(cell) && !isNumber(cell);
   return isMarker ? `leave out such values with ${formatOption('missing', cell)}` : undefined;
 }
@@ -266,7 +273,10 @@ function describeCell({ cell, line }: Example): string {
   return `${quoted(cell)} in line ${line}`;
 }
 
-/** Spreadsheets save an integer of twelve or more digits as `1.23457E+15`. */
+/**
+ * Whether the cell looks like a long id that has lost digits. Spreadsheets save an integer of
+ * twelve or more digits as `1.23457E+15`.
+ */
 export function isRoundedCode(cell: string): boolean {
   return /^\d(?:[.,]\d+)?E\+(?:1[1-9]|2\d)$/.test(cell);
 }

@@ -70,7 +70,7 @@ export class CsvFile {
     const previews: Preview[] = [];
     for (const separator of given === undefined ? SEPARATORS : [given]) {
       const rows: Row[] = [];
-      let size = 0;
+      let previewChars = 0;
       try {
         const lenient = { relax_quotes: true };
         for await (const part of this.#parse(separator, skipLines + 1, lenient)) {
@@ -83,11 +83,12 @@ export class CsvFile {
             rows.length > 0
           )
             break;
+          // Add rows until the preview is full. `push` returns the new length.
           if (rows.push(...part.slice(0, PREVIEW_ROWS - rows.length)) === PREVIEW_ROWS) break;
           for (const { cells } of part)
-            size += cells.reduce((sum, cell) => sum + 1 + cell.length, 0);
+            previewChars += cells.reduce((sum, cell) => sum + 1 + cell.length, 0);
           // A preview of very long rows ends early.
-          if (size > cellsMax && rows.length > 1) break;
+          if (previewChars > cellsMax && rows.length > 1) break;
         }
       } catch (error) {
         // Ignore parse errors in a preview. If this separator is chosen anyway, `rows()` hits the
@@ -112,6 +113,10 @@ export class CsvFile {
     return this.#parse(separator, firstLine, {}, tracker);
   }
 
+  /**
+   * Feeds the file to the parser piece by piece, from `firstLine` on. The parser's `on_record`
+   * callback collects the parsed rows in `rows`, and they are yielded after each piece.
+   */
   async *#parse(
     separator: string,
     firstLine: number,
@@ -138,10 +143,14 @@ export class CsvFile {
       ignore_last_delimiters: cellsMax + 1,
       on_record(cells) {
         const quotes = tracker?.takeRow();
+        // Remove the extra cell. The row is too wide unless that cell has only separators and
+        // spaces.
         if (cells.length > cellsMax && !isPadding(cells.pop() ?? '', separator))
           throw tooWide(line, cellsMax);
         if (cells.some((cell) => cell !== ''))
           rows.push({ line, cells: quote === 'escapes' ? cells.map(unescaped) : cells, quotes });
+        // Count the line breaks within quoted cells. `LINE_BREAK` is global, so each `test`
+        // continues after the previous match.
         for (const cell of cells) while (LINE_BREAK.test(cell)) line += 1;
         line += 1;
         return undefined;
@@ -322,6 +331,10 @@ export function formatCells({ cells }: Row): string {
   return `${cells.slice(0, 20).map(quoted).join(', ')}${cells.length > 20 ? ', …' : ''}`;
 }
 
+/**
+ * Warns if rows above `first`, the table's first row, are left out as a title. Table borders do not
+ * count.
+ */
 export function warnOfTitle({ rows }: Preview, first: Row, { warn }: CsvOptions): void {
   if (rows.find((row) => !isBorder(row))?.line === first.line) return;
   warn(

@@ -65,17 +65,22 @@ export function findHeader(previews: readonly Preview[], options: HeaderOptions)
   return { separator: preview.separator, header, written, firstLine: written.line };
 }
 
+/**
+ * Builds the heading from the names in `--header`. Chooses the first separator that gives every row
+ * one cell for each name. If there is none, chooses the separator that splits the first row into
+ * the most cells.
+ */
 function givenHeader(
   previews: readonly Preview[],
   cells: readonly string[],
   { skipLines = 0, warn }: HeaderOptions,
 ): Heading {
-  const widthIn = ({ rows }: Preview): number => rows[0]?.cells.length ?? 0;
+  const firstRowWidth = ({ rows }: Preview): number => rows[0]?.cells.length ?? 0;
   const fitting = previews.filter(
     ({ rows }) => rows.length > 0 && rows.every((row) => row.cells.length === cells.length),
   );
   const { separator = ',' } =
-    fitting[0] ?? previews.toSorted((a, b) => widthIn(a) - widthIn(b)).at(-1) ?? {};
+    fitting[0] ?? previews.toSorted((a, b) => firstRowWidth(a) - firstRowWidth(b)).at(-1) ?? {};
   if (cells.length > 1 && fitting[1] !== undefined) {
     warn(
       `the cells are split at ${quoted(separator)}: --separator '${fitting[1].separator}' fits too`,
@@ -90,6 +95,7 @@ function givenHeader(
  * its row names.
  */
 function isMissingFirstCell(header: Row, { rows }: Preview): boolean {
+  // `isHeader` also matches repeats of the header, and table borders.
   const body = rows.filter((row) => row.line > header.line && !isHeader(row, header));
   const width = header.cells.length + 1;
   // A cell with a backslash-escaped quote may have been split in two, so the extra cell proves
@@ -101,6 +107,7 @@ function isMissingFirstCell(header: Row, { rows }: Preview): boolean {
   );
 }
 
+/** Applies `--first-column`: puts `name` in place of the header's missing or empty first cell. */
 function withFirstColumn(written: Row, preview: Preview, name: string | undefined): Row {
   const { line, cells } = written;
   if (isMissingFirstCell(written, preview)) {
@@ -119,7 +126,9 @@ function withFirstColumn(written: Row, preview: Preview, name: string | undefine
 
 /**
  * The header is found by the key column's name, but a data row may contain the same text: `id` is
- * also the country code of Indonesia. This function warns if the chosen row may be such a data row.
+ * also the country code of Indonesia. This function warns if the chosen row may be such a data row:
+ * if an earlier row is at least as wide, or if one of its cells looks like a value or recurs in the
+ * next row.
  */
 function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOptions): void {
   const { line, cells } = header;
@@ -137,16 +146,20 @@ function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOpt
   }
   warnOfTitle(preview, header, options);
   const next = preview.rows.find((row) => row.line > line && !isHeader(row, header));
-  const value = cells.find(
+  const valueLikeCell = cells.find(
     (cell, i) =>
       isNumber(cell) || DATE_OR_ADDRESS.test(cell) || (cell !== '' && cell === next?.cells[i]),
   );
-  if (value !== undefined)
+  if (valueLikeCell !== undefined)
     warn(
-      `${headerNotice}, but ${quoted(value)} looks like a value: ${NO_HEADER_HINT}; ${confirmation}`,
+      `${headerNotice}, but ${quoted(valueLikeCell)} looks like a value: ${NO_HEADER_HINT}; ${confirmation}`,
     );
 }
 
+/**
+ * Explains why no row names the key column. The causes are tried in order: the file is JSON, spaces
+ * separate its cells, no row could be parsed, or the column is unnamed or absent.
+ */
 function noHeaderError(previews: readonly Preview[], keyColumn: string): Unreadable {
   const json = previews[0]?.rows.find(({ cells }) => /^(?:\[$|\[?\s*[{])/.test(cells[0] ?? ''));
   if (json !== undefined)

@@ -26,6 +26,7 @@ export function numberText(cell: string, decimal: Decimal): string | undefined {
   const [, sign, whole, fraction, exponent = ''] = NUMBER_PATTERNS[decimal].exec(cell.trim()) ?? [];
   if (whole === undefined) return undefined;
   const minus = sign === '' || sign === '+' ? '' : '-';
+  // Remove leading zeros and thousands separators.
   const digits = whole.replaceAll(/^0+|\D/g, '') || '0';
   const text = `${minus}${digits}${fraction ? `.${fraction}` : ''}${exponent}`;
   return Number.isFinite(Number(text)) ? text : undefined;
@@ -76,6 +77,7 @@ function isSameNumber(a: string, b: string | undefined): boolean {
   );
 }
 
+/** Returns the digits before any exponent, without leading and trailing zeros. */
 function significantDigits(text: string): string {
   return /[1-9](?:\d*[1-9])?/.exec(text.replaceAll(/e.*|\D/gi, ''))?.[0] ?? '';
 }
@@ -87,6 +89,8 @@ const UNIT = /^[−-]?(\p{Sc})|\d\s?([\p{L}\p{Sc}°%‰℃℉][\p{L}/²³]{0,9})
 export function unitOf(cell: string): string | undefined {
   const [, before, after] = UNIT.exec(cell) ?? [];
   const unit = before ?? after;
+  // The match counts as a unit only if the rest of the cell is a number. Only then does
+  // `withoutUnit` change the cell.
   return unit !== undefined && withoutUnit(cell, unit) !== cell ? unit : undefined;
 }
 
@@ -106,6 +110,11 @@ export function numberForm(decimal: Decimal): string {
   return `a number such as ${decimal === 'point' ? '21.5' : '21,5'}`;
 }
 
+/**
+ * Detects the decimal mark of one column. A cell such as `1.5` or `1,5` settles it, whereas `1.234`
+ * and `1,234` are ambiguous. If no cell settles it, the point is assumed. But the user must choose
+ * if an ambiguous cell has a comma, or has a point in a file that seems to use decimal commas.
+ */
 export class DecimalMarkDetector {
   /**
    * Whether the point in 1.234 may be a thousands separator. True if the file seems to come from a
@@ -159,7 +168,7 @@ export class DecimalMarkDetector {
       this.#firstAmbiguous === undefined ||
       this.#decimal !== undefined ||
       this.#otherColumnsUsePoints ||
-      this.#needsUserChoice
+      this.#isUnsafeToAssumePoint
     )
       return undefined;
     const { cell, line } = this.#firstAmbiguous;
@@ -168,7 +177,7 @@ export class DecimalMarkDetector {
 
   /** Returns the column's decimal mark. Throws `Unreadable` if the mark is ambiguous. */
   result(): Decimal {
-    if (!this.#needsUserChoice || this.#firstAmbiguous === undefined)
+    if (!this.#isUnsafeToAssumePoint || this.#firstAmbiguous === undefined)
       return this.#decimal ?? 'point';
     const { cell, line } = this.#firstAmbiguous;
     throw new Unreadable(
@@ -177,7 +186,7 @@ export class DecimalMarkDetector {
     );
   }
 
-  get #needsUserChoice(): boolean {
+  get #isUnsafeToAssumePoint(): boolean {
     return (
       this.#decimal === undefined && (this.#pointMayGroupThousands || this.#hasAmbiguousCommas)
     );

@@ -47,6 +47,7 @@ export const CSV_OPTIONS: Options = {
 
 export function csvOptionsOf(given: Arguments): CsvOptions {
   const [separator, encoding] = [given.text('separator'), given.text('encoding')];
+  // The 0 is the minimum. An option that was not passed is undefined.
   const skipFooter = given.number('skip-footer', 0);
   if ((skipFooter ?? 0) > FOOTER_ROWS_MAX)
     throw new UsageError(`--skip-footer must be at most ${FOOTER_ROWS_MAX}`);
@@ -85,6 +86,8 @@ export function formatOption(option: string, value: string): string {
   const word = /^[\p{L}\d_.,/:=%°+-]+$/u.test(value)
     ? value
     : `'${value.replaceAll("'", String.raw`'\''`)}'`;
+  // A value such as `-x` is attached with `=`, because on its own it would look like another
+  // option.
   return `--${option}${/^-\D/.test(value) ? '=' : ' '}${word}`;
 }
 

@@ -75,8 +75,8 @@ export class Connection {
    * not per call.
    */
   readonly #pageClients: readonly Client[];
-  #current = 0;
-  #metadata: Promise<Metadata> | undefined;
+  #endpointIndex = 0;
+  #authMetadata: Promise<Metadata> | undefined;
   #hasAnswered = false;
 
   constructor(options: ConnectionOptions) {
@@ -96,7 +96,7 @@ export class Connection {
   /** Reads a range in bounded memory. Throws `PageTooLargeError` or another `CommandError`. */
   readPage(request: Sparse<RequestOf<'Range'>>): Promise<ResponseOf<'Range'>> {
     return this.#retrying((metadata) =>
-      this.#send('Range', request, metadata, this.#pageClients[this.#current]),
+      this.#send('Range', request, metadata, this.#pageClients[this.#endpointIndex]),
     );
   }
 
@@ -112,8 +112,8 @@ export class Connection {
       const stream = this.#client.makeBidiStreamRequest(...methodOf('Watch'), metadata);
       // Cancelling emits an error, even after the loop has stopped listening.
       stream.on('error', () => undefined).write(request());
-      const cancelIfSilent = () => setTimeout(() => stream.cancel(), this.#attemptMs);
-      let timer = cancelIfSilent();
+      const startSilenceTimer = () => setTimeout(() => stream.cancel(), this.#attemptMs);
+      let timer = startSilenceTimer();
       try {
         for await (const response of stream as AsyncIterable<ResponseOf<'Watch'>>) {
           clearTimeout(timer);
@@ -121,7 +121,7 @@ export class Connection {
           if (response.canceled) throw statusError(status.ABORTED, response.cancel_reason);
           if ((await consume(response)) === 'done') return;
           if (response.events?.length) onProgress();
-          timer = cancelIfSilent();
+          timer = startSilenceTimer();
         }
         throw statusError(status.UNAVAILABLE, 'the watch has ended');
       } finally {
@@ -136,7 +136,7 @@ export class Connection {
   }
 
   get #client(): Client {
-    return this.#clients[this.#current] as Client;
+    return this.#clients[this.#endpointIndex] as Client;
   }
 
   /** Each attempt gets half of the timeout, which leaves time to try another endpoint if one hangs. */
@@ -154,9 +154,12 @@ export class Connection {
     let progressAt = performance.now();
     const onProgress = (): void => void (progressAt = performance.now());
     for (let failures = 1; ; failures++) {
-      const endpoint = this.#current;
+      const endpoint = this.#endpointIndex;
       try {
-        const result = await attempt(await (this.#metadata ??= this.#authenticate()), onProgress);
+        const result = await attempt(
+          await (this.#authMetadata ??= this.#authenticate()),
+          onProgress,
+        );
         this.#hasAnswered = true;
         return result;
       } catch (error) {
@@ -169,8 +172,9 @@ export class Connection {
         const isTransient = TRANSIENT.has(error.code) || TRANSIENT_TEXT.test(error.details);
         if (!isTransient || !mayRetry) throw this.#toCommandError(error);
       }
-      this.#current = (endpoint + 1) % this.#clients.length;
-      this.#metadata = undefined;
+      this.#endpointIndex = (endpoint + 1) % this.#clients.length;
+      // Authenticate again in the next attempt, because the token may no longer be valid.
+      this.#authMetadata = undefined;
       await sleep(backoffMs(RETRY, failures - 1));
     }
   }
@@ -203,13 +207,15 @@ export class Connection {
   #toCommandError({ code, details, metadata }: ServiceError): CommandError {
     if (details.endsWith('revision has been compacted')) return this.#compactedError();
     const { name, urls, remedy } = this.#options;
+    // Prefer the trailer `kv-detail`, in which KVStore's etcd port sends its own message beside
+    // etcd's wording.
     const [detail = details] = metadata.get('kv-detail');
     const cause = String(detail)
       // Remove the server's "Nothing was changed": that is true of the failed request, but not of
       // the whole import.
       .replace(/Nothing was changed[.:] ?/, '')
       .replace(/[.\s]*(Resolution note:\s*)?$/, '');
-    const where = `${name} (${urls[this.#current]?.origin})`;
+    const where = `${name} (${urls[this.#endpointIndex]?.origin})`;
     const message = this.#hasAnswered
       ? `the import stopped at ${where}: ${cause}. Do not switch: fix that, then run the import again`
       : `cannot use ${where}: ${cause}. ${remedy}`;

@@ -52,18 +52,26 @@ function changedRuns(group: readonly Pair[], verified: Sides<Snapshot> | undefin
   return runs;
 }
 
+/**
+ * Reads and compares the values of a run. A key that only the target has yields a deletion: a
+ * change without `entry`. Each `read` returns the whole range from its first key to its last, so
+ * `seek` skips the keys that are not in the run.
+ */
 async function* differencesIn(
   run: readonly Pair[],
   snapshots: Sides<Snapshot>,
 ): AsyncGenerator<Change> {
   const wanted = snapshots.source.read(run.filter(({ source }) => source));
-  const stored = snapshots.target.read(run.filter(({ source, target }) => source && target));
+  const targetEntries = snapshots.target.read(run.filter(({ source, target }) => source && target));
   for (const { key, source, target } of run) {
     if (source === undefined) {
       yield { key, entry: undefined };
       continue;
     }
-    const [entry, found] = await Promise.all([seek(wanted, key), target && seek(stored, key)]);
+    const [entry, found] = await Promise.all([
+      seek(wanted, key),
+      target && seek(targetEntries, key),
+    ]);
     if (entry === undefined || !isEqual(entry, found)) yield { key, entry };
   }
 }
@@ -82,6 +90,7 @@ async function seek(
   }
 }
 
+/** Merges the sorted listings of both sides into one pair for each key. Listed entries have no values. */
 async function* pairsOf(snapshots: Sides<Snapshot>): AsyncGenerator<Pair> {
   const targets = snapshots.target.list();
   let target = (await targets.next()).value;

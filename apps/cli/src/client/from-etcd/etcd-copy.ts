@@ -49,22 +49,22 @@ export class EtcdCopy {
     // This call changes nothing. Only KVStore implements it, so the import fails here if the user
     // has swapped the addresses of source and target.
     await target.call('CheckImport', {});
-    const { cluster, revision, marker: reserved } = await currentState(source);
+    const { cluster, revision, marker: markerInSource } = await currentState(source);
     if (await isKvStore(source)) {
       throw new UsageError('--from-etcd names a KVStore. Pass the client URLs of etcd');
     }
-    if (reserved !== undefined)
+    if (markerInSource !== undefined)
       throw limitExceededError(`etcd has the key ${MARKER_KEY}, which is reserved for the import`);
     const marker = new Marker(target, cluster);
     await marker.checkTarget();
-    const jump = { revision, drop_history: dropsHistory };
+    const revisionJump = { revision, drop_history: dropsHistory };
     // Check that the store's revision can be raised. This check comes before the check of the
     // data's size, which is slow because it reads all keys.
-    await target.call('CheckImport', jump);
+    await target.call('CheckImport', revisionJump);
     // A snapshot with revision 0 reads the latest state.
     const size = await checkLimits(new Snapshot(source, 0), report);
     await target.call('CheckImport', size);
-    await target.call('AdvanceRevision', jump);
+    await target.call('AdvanceRevision', revisionJump);
     await marker.claim();
     return new EtcdCopy(sides, marker, report);
   }
@@ -84,11 +84,14 @@ export class EtcdCopy {
    */
   async copy(): Promise<void> {
     await this.#writer.flush();
+    // The store may have leases from an earlier attempt. Import them again, so that `leases` tracks
+    // them too.
     await this.leases.createMissing(await listLeases(this.#target));
     const source = await currentSnapshot(this.#source);
     const target = await currentSnapshot(this.#target);
     const contenders: Entry[] = [];
     this.#report.beginPhase('keys copied');
+    // The callback gets every key of etcd, changed or not, while the loop below iterates.
     const changes = differences({ source, target }, this.#verified, (entry) => {
       if (isContender(entry)) contenders.push(entry);
       this.#report.advance();
@@ -103,6 +106,7 @@ export class EtcdCopy {
     this.revision = source.revision;
   }
 
+  /** Applies the changes that etcd has had since `revision` to the store. */
   async catchUp(): Promise<void> {
     const reached = await replayChanges(this.#source, {
       after: this.revision,
@@ -129,13 +133,13 @@ export class EtcdCopy {
     };
     let keys = 0;
     this.#report.beginPhase('keys compared');
-    const first = await differences(snapshots, this.#verified, () => {
+    const firstDifference = await differences(snapshots, this.#verified, () => {
       keys++;
       this.#report.advance();
     }).next();
-    if (!first.done) {
+    if (!firstDifference.done) {
       throw unmet(
-        `the key ${quoteKey(first.value.key)} differs between etcd and KVStore. Do not switch: stop whatever else writes to KVStore, delete what it wrote, then run the import again`,
+        `the key ${quoteKey(firstDifference.value.key)} differs between etcd and KVStore. Do not switch: stop whatever else writes to KVStore, delete what it wrote, then run the import again`,
       );
     }
     this.#verified = snapshots;

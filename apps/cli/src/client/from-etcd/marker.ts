@@ -47,6 +47,8 @@ export class Marker {
     ) {
       throw targetInUseError('an unfinished import of another etcd cluster');
     }
+    // Refuse any key that is newer than the marker (invariant 3). Without a marker, every key is
+    // refused.
     for await (const { key, mod_revision } of new Snapshot(this.#target, revision).list()) {
       if (mod_revision > (marker?.mod_revision ?? 0)) {
         throw targetInUseError(`the key ${quoteKey(key)}, which is not from an unfinished import`);
@@ -56,6 +58,10 @@ export class Marker {
       throw targetInUseError('leases');
   }
 
+  /**
+   * Writes the marker unconditionally, so that the transactions of any earlier import fail from now
+   * on (invariant 2).
+   */
   async claim(): Promise<void> {
     const { header } = await this.#target.call('Put', { key: KEY, value: this.#newValue() });
     this.#revision = header?.revision ?? 0;
@@ -72,7 +78,7 @@ export class Marker {
 
   /**
    * Runs the `success` operations if the marker is unchanged since this import last wrote it.
-   * `valueAfter` is the marker's value after those operations.
+   * `valueAfter` is the marker's value after those operations, or empty if they delete the marker.
    *
    * The connection retries calls, so a failed check is not always a conflict: an earlier attempt of
    * this same transaction may have changed the marker. The marker then already holds `valueAfter`,

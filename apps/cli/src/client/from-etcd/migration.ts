@@ -23,14 +23,17 @@ const COMPACTIONS_IN_A_ROW_MAX = 5;
 export class Migration {
   readonly #copy: EtcdCopy;
   readonly #report: Report;
-  #needsCopy = true;
+  #needsFullCopy = true;
 
   constructor(copy: EtcdCopy, report: Report) {
     this.#copy = copy;
     this.#report = report;
   }
 
-  /** Copies the changes until the user answers the prompt and etcd is quiet. */
+  /**
+   * Copies the changes until the user answers the prompt and etcd is quiet. `prompt` returns a
+   * signal that aborts when the user has answered.
+   */
   async follow(prompt: (text: string) => AbortSignal): Promise<void> {
     const copy = this.#copy;
     await this.#withCompleteCopy(() => this.#catchUpAndCompare());
@@ -60,9 +63,9 @@ export class Migration {
     const { keys, leases, missed } = await this.#withCompleteCopy(async () => {
       // Take at least `QUIET_MS`, so that a program that still uses etcd has time to write.
       // `findMissedKey` then finds a key that was written after the copied revision.
-      const [compared] = await Promise.all([copy.compare(), sleep(QUIET_MS)]);
+      const [keyCount] = await Promise.all([copy.compare(), sleep(QUIET_MS)]);
       return {
-        keys: compared,
+        keys: keyCount,
         leases: await copy.leases.handOver(),
         missed: await copy.findMissedKey(),
       };
@@ -79,6 +82,7 @@ export class Migration {
     return { keys, leases, etcd_revision: copy.revision, revision };
   }
 
+  /** Throws `CommandError` if the two sides differ after catching up. */
   async #catchUpAndCompare(): Promise<void> {
     await this.#copy.catchUp();
     await this.#copy.compare();
@@ -107,8 +111,8 @@ export class Migration {
   async #withCompleteCopy<Result>(work: () => Promise<Result>): Promise<Result> {
     for (let compactions = 1; ; compactions++) {
       try {
-        if (this.#needsCopy) await this.#copy.copy();
-        this.#needsCopy = false;
+        if (this.#needsFullCopy) await this.#copy.copy();
+        this.#needsFullCopy = false;
         return await work();
       } catch (error) {
         if (!(error instanceof CompactedError)) throw error;
@@ -118,7 +122,7 @@ export class Migration {
           );
         }
         this.#report.printNotice(`${error.message}: copying the differences at a newer revision`);
-        this.#needsCopy = true;
+        this.#needsFullCopy = true;
       }
     }
   }

@@ -32,6 +32,9 @@ export class Snapshot {
   /**
    * Lists all entries in key order, without values. Skips `MARKER_KEY`, which the import writes for
    * its own bookkeeping.
+   *
+   * A NUL byte alone is the lowest possible key, and appending one to a key gives the next possible
+   * key.
    */
   async *list(): AsyncGenerator<Entry, undefined> {
     let from = '\0';
@@ -73,6 +76,7 @@ export class Snapshot {
     }
   }
 
+  /** Reads one page of values. While the page is too large, retries with fewer values. */
   async #readPage(from: string, end: string) {
     const range = { key: keyBytes(from), range_end: keyBytes(end), revision: this.revision };
     for (;;) {
@@ -98,6 +102,7 @@ export async function* inGroups<Item>(items: AsyncIterable<Item>): AsyncGenerato
   if (group.length > 0) yield group;
 }
 
+/** Returns the current revision, the cluster's id, and the entry at `MARKER_KEY` if there is one. */
 export async function currentState(connection: Connection) {
   const { header, kvs } = await connection.call('Range', { key: keyBytes(MARKER_KEY) });
   return {

@@ -53,10 +53,14 @@ export async function* checked(
         `the key belongs to the namespace ${quoted(namespace)}; ${cause}`,
       );
     }
+    // Refuse adjacent versions of a key if the newer one comes first, because the last write wins.
+    // The defaults (Infinity and 0) let records without a revision pass.
     if (key === previous?.key && revision < (previous.revision ?? 0)) {
       const cause = `an older version of ${quoted(key)} would replace the newer one: keep only one`;
       throw new Unreadable(place, cause);
     }
+    // A key that has already expired is not an error, because the writer skips it. Using at least 1
+    // ms lets it pass the check.
     const ttlMs =
       expiresAt === undefined ? record.ttlMs : Math.max(await target.clock.msUntil(expiresAt), 1);
     const refusal = limitViolationOf(record) ?? checkTtl(ttlMs);

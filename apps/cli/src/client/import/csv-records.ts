@@ -58,17 +58,18 @@ export async function scanCsv(
   const suspects = new SuspectRows(header, keyIndex);
   // Detects rows that stray quotes have merged into one cell.
   const swallowed = new SwallowedRows(header, separator, options);
-  let last: Row | undefined;
-  let hasFirstCells = false;
+  let lastRow: Row | undefined;
+  let firstColumnHasData = false;
   for await (const rows of file.rowsWithQuotes(separator, firstLine)) {
     for (const row of rows.filter((each) => !isHeader(each, written))) {
       checkWidth(row, header, options);
       suspects.checkRow(row);
       swallowed.inspectRow(row);
       repeats.record(row.cells[keyIndex] ?? '');
+      // `quotes` has a 1 for each cell that was quoted.
       for (const column of columns) column.examineRow(row, row.quotes?.[column.index] === 1);
-      hasFirstCells ||= row.cells[0] !== '';
-      last = row;
+      firstColumnHasData ||= row.cells[0] !== '';
+      lastRow = row;
     }
   }
   const warnings = [
@@ -76,14 +77,15 @@ export async function scanCsv(
     ...suspects.warnings,
     ...warningsOf(columns, keyIndex, options),
   ];
-  if (hasFirstCells && header.cells[0] === '' && options.columns === undefined) {
+  if (firstColumnHasData && header.cells[0] === '' && options.columns === undefined) {
     warnings.push(
       'the first column has no name, and is left out: --first-column row stores it as "row"',
     );
   }
-  if (options.skipFooter !== 0 && last?.cells.some((cell) => TOTAL.test(cell)) === true) {
+  // An explicit `--skip-footer 0` confirms that the last row is data.
+  if (options.skipFooter !== 0 && lastRow?.cells.some((cell) => TOTAL.test(cell)) === true) {
     warnings.push(
-      `line ${last.line} looks like a row of totals, and is imported as a record: --skip-footer ${(options.skipFooter ?? 0) + 1} leaves it out`,
+      `line ${lastRow.line} looks like a row of totals, and is imported as a record: --skip-footer ${(options.skipFooter ?? 0) + 1} leaves it out`,
     );
   }
   for (const warning of warnings) if (warning !== undefined) options.warn(warning);
@@ -112,14 +114,14 @@ function* warningsOf(
   keyIndex: number,
   options: RecordOptions,
 ): Generator<string | undefined> {
-  const withPoints = columns.find((column) => column.hasDecimalMark('point'));
+  const columnWithPoints = columns.find((column) => column.hasDecimalMark('point'));
   const hasCommas = columns.some(({ decimals }) => decimals.mark === 'comma');
   for (const column of columns) {
-    column.decimals.considerOtherColumns({ hasPoints: withPoints !== undefined, hasCommas });
+    column.decimals.considerOtherColumns({ hasPoints: columnWithPoints !== undefined, hasCommas });
     yield column.textWarning;
     if (column.index !== keyIndex)
       yield* [column.nullWarning, column.sentinelWarning, column.roundingWarning];
-    if (options.decimal === undefined) yield column.checkCommas(withPoints);
+    if (options.decimal === undefined) yield column.checkCommas(columnWithPoints);
   }
   yield columns.find((column) => column.decimalWarning)?.decimalWarning;
   yield columns.find((column) => column.quoteWarning)?.quoteWarning;
@@ -135,21 +137,25 @@ function* warningsOf(
   }
 }
 
+/**
+ * Returns the columns to store, each with the type that `--text-columns` or `--number-columns`
+ * forces on it, if any.
+ */
 function columnsOf(
   { header, separator }: Heading,
   keyIndex: number,
   options: RecordOptions,
 ): readonly Column[] {
   const indexOf = (name: string): number => requireColumn(header, name);
-  const stored = new Set(options.columns?.map(indexOf) ?? allColumns(header, options));
-  checkNames(header, stored);
+  const storedIndexes = new Set(options.columns?.map(indexOf) ?? allColumns(header, options));
+  refuseDuplicateNames(header, storedIndexes);
   const types = new Map<number, ColumnType>();
   for (const type of ['text', 'number'] as const) {
     for (const name of options[`${type}Columns`] ?? []) {
       const index = indexOf(name);
       if ((types.get(index) ?? type) !== type)
         throw new UsageError(`the type of ${quoted(name)} is given twice`);
-      if (!stored.has(index))
+      if (!storedIndexes.has(index))
         throw new UsageError(`--${type}-columns has ${quoted(name)}, which --columns leaves out`);
       types.set(index, type);
     }
@@ -158,7 +164,7 @@ function columnsOf(
   // Missing-value markers do not apply to keys: the key `NA` may mean Namibia.
   const keyOptions = { ...valueOptions, missing: undefined };
   return Array.from(
-    stored,
+    storedIndexes,
     (index) =>
       new Column(header, index, types.get(index), index === keyIndex ? keyOptions : valueOptions),
   );
@@ -177,6 +183,10 @@ function allColumns(header: Row, { cellsMax }: RecordOptions): readonly number[]
   return Array.from({ length }, (_, index) => index).slice(header.cells[0] === '' ? 1 : 0);
 }
 
+/**
+ * Returns the index of the key column, which is given by name or position. Throws if a later column
+ * has the same name.
+ */
 function keyColumnOf(header: Row, name: string): number {
   const column = columnNamed(header, name);
   if (column >= 0 && header.cells.includes(header.cells[column] ?? '', column + 1))
@@ -184,9 +194,9 @@ function keyColumnOf(header: Row, name: string): number {
   return requireColumn(header, name);
 }
 
-function checkNames(header: Row, stored: ReadonlySet<number>): void {
+function refuseDuplicateNames(header: Row, storedIndexes: ReadonlySet<number>): void {
   const names = new Set<string>();
-  for (const index of stored) {
+  for (const index of storedIndexes) {
     const name = header.cells[index] ?? '';
     if (name !== '' && names.has(name)) throw duplicateColumnError(header, name);
     names.add(name);

@@ -6,6 +6,7 @@ import { positionAfter } from '../json-scanner.ts';
 import { type Imported, Unreadable } from './imported.ts';
 import { LastAssignments } from './last-assignments.ts';
 
+/** Matches the rest of a line if it has only white space or a comment. */
 const BLANK_LINE = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 /**
  * Matches `NAME=` or `NAME: `, optionally after `export`. Captures the name, and the colon if there
@@ -42,6 +43,7 @@ interface Assignment {
  */
 export function* dotenvRecords(file: string, options: DotenvOptions): Generator<Imported, void> {
   const text = file.replaceAll(/\r\n?/g, '\n');
+  // The table stores only offsets, and uses the callback to read the name at an offset.
   const last = new LastAssignments(text.length, (start) => matchAt(ASSIGNMENT, text, start)?.[1]);
   for (const { key, start } of assignments(text, options)) last.set(key, start);
   for (const { place, key, start, source } of assignments(text, {
@@ -75,13 +77,16 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
       at += assignment.length;
       const source = quotedAt(text, at) ?? matchAt(UNQUOTED, text, at)?.[0] ?? '';
       at += source.length;
+      // Warn about a value such as `abc#def`, whose `#` starts a comment.
       if (text[at] === '#' && !/[\s"'`]/.test(text.charAt(at - 1))) {
         options.warn(`${place}: the value of ${key} ends at its #; quote it to keep the rest`);
       }
       yield { place, key, start, source };
       isFirst = false;
     }
+    // Skip the blank line, or the rest of the assignment's line.
     at += matchAt(BLANK_LINE, text, at)?.[0].length ?? 0;
+    // Count the line breaks just passed, because a quoted value may span several lines.
     line += positionAfter(text.slice(start, at)).line - 1;
   }
 }
@@ -107,6 +112,10 @@ function quotedAt(text: string, start: number): string | undefined {
   return found;
 }
 
+/**
+ * Removes the surrounding quotes. `\n` and `\r` are unescaped only if the value begins with a
+ * double quote.
+ */
 function valueOf(source: string): Uint8Array {
   const text = source.trim();
   const first = text.charAt(0);

@@ -53,6 +53,12 @@ export class ImportFile {
     this.#options = options;
   }
 
+  /**
+   * Yields the file's keys. Unless a format is given, the first character decides: `[` begins an
+   * array of records, `{` begins an export, an etcd dump or an object of keys, and anything else is
+   * a `.env` file. A JSON format that is given must match that character. For `peek` and `expect`,
+   * the empty string means the end of the file.
+   */
   async *records(): AsyncGenerator<Imported, void> {
     const { format } = this.#options;
     try {
@@ -102,6 +108,7 @@ export class ImportFile {
     for await (const item of this.#input.elements(ARRAY)) {
       const place = `line ${this.#input.line}, item ${item}`;
       const members = await this.#readRecord(place);
+      // The first record decides the format: only Consul's records have `flags`.
       format ??= members.some(([name]) => name.toLowerCase() === 'flags') ? 'consul' : 'export';
       if (item === 1) refuseWithoutKey(members, place);
       yield (format === 'consul' ? consulRecord : kvstoreRecord)(members, place);
@@ -175,11 +182,15 @@ export class ImportFile {
     if (!isComplete) return false;
     // A second top-level object follows, which happens only in an export.
     if ((await this.#input.peek()) === '{') return true;
-    const isField = (name: string): boolean => similarName(name, KVSTORE_FIELDS) !== undefined;
+    const resemblesExportField = (name: string): boolean =>
+      similarName(name, KVSTORE_FIELDS) !== undefined;
     const others = names.filter((name) => name !== 'key');
+    // The file is a single object with a member `key`. On one line, it may be an export if `key`
+    // stands alone, or if any other name resembles an export field. On several lines it needs
+    // `value`, and all other names must resemble export fields.
     const mayBeExport = isOneLine
-      ? others.length === 0 || others.some(isField)
-      : others.includes('value') && others.every(isField);
+      ? others.length === 0 || others.some(resemblesExportField)
+      : others.includes('value') && others.every(resemblesExportField);
     if (!mayBeExport) return false;
     throw new Unreadable(
       `line ${line}`,
@@ -220,7 +231,8 @@ export class ImportFile {
    * Yields the records of `kvs`, and returns their number.
    *
    * In a dump made with `--keys-only`, every value is empty, and such a dump must not be imported.
-   * So records are held back until a non-empty value appears.
+   * So records are held back until a non-empty value appears. An explicit `--format etcd` turns
+   * this check off.
    */
   async *#etcdRecords(): AsyncGenerator<Imported, number> {
     const buffered: Imported[] = [];
@@ -234,8 +246,8 @@ export class ImportFile {
     }
     // Records are still buffered only if every value was empty. That is harmless if all of them
     // have a lease, because the import skips keys with a lease.
-    const empty = buffered.find(({ isLeased }) => isLeased !== true);
-    if (empty !== undefined || buffered.length > EMPTY_VALUES_MAX) {
+    const unleasedRecord = buffered.find(({ isLeased }) => isLeased !== true);
+    if (unleasedRecord !== undefined || buffered.length > EMPTY_VALUES_MAX) {
       throw new Unreadable(
         `line ${this.#input.line}`,
         'the dump has no values: create it without --keys-only, or add --format etcd if they are all empty',

@@ -23,13 +23,17 @@ const PARTIAL_TOKEN_MAX = 5;
 export class InvalidTextError extends Error {}
 
 export class Input {
-  readonly #texts: AsyncIterator<string, void>;
-  #text = '';
+  readonly #decodedChunks: AsyncIterator<string, void>;
+  #unread = '';
   #position: Position = { line: 1, column: 1 };
+  /**
+   * A decoding error that was met while reading ahead. It is reported once the text before it is
+   * used up.
+   */
   #failure: InvalidTextError | undefined;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
-    this.#texts = decoded(chunks);
+    this.#decodedChunks = decoded(chunks);
   }
 
   get line(): number {
@@ -39,7 +43,7 @@ export class Input {
   /** Skips white space. Returns the next character, or '' at the end. */
   async peek(): Promise<string> {
     for (;;) {
-      const scanner = new JsonScanner(this.#text);
+      const scanner = new JsonScanner(this.#unread);
       const char = scanner.peek();
       this.#consume(scanner.at);
       if (char !== '' || !(await this.#readMore())) return char;
@@ -83,12 +87,14 @@ export class Input {
   /** The source text of the next JSON value. */
   async value(): Promise<string> {
     for (;;) {
-      const { end, error } = scanValue(this.#text);
-      const rest = this.#text.slice(end, end + PARTIAL_TOKEN_MAX + 1);
+      const { end, error } = scanValue(this.#unread);
+      const rest = this.#unread.slice(end, end + PARTIAL_TOKEN_MAX + 1);
       // The buffer may end in the middle of the value: a number may have more digits, and an error
-      // near the end may be only a cut-off token. In both cases, read more and scan again.
-      const isClosed = error === undefined && !/\d/.test(this.#text.charAt(end - 1));
-      const mayContinue = !isClosed && rest.length <= PARTIAL_TOKEN_MAX && !rest.includes('\n');
+      // near the end may be only a cut-off token. In both cases, read more and scan again. The
+      // token was not cut off if a line break follows it.
+      const isSurelyComplete = error === undefined && !/\d/.test(this.#unread.charAt(end - 1));
+      const mayContinue =
+        !isSurelyComplete && rest.length <= PARTIAL_TOKEN_MAX && !rest.includes('\n');
       if (mayContinue && (await this.#readMore())) continue;
       if (error !== undefined) throw this.#syntaxError(error);
       return this.#consume(end);
@@ -97,18 +103,18 @@ export class Input {
 
   /** Returns the start of the unread text: at least `chars` characters, if there are that many. */
   async lookAhead(chars: number): Promise<string> {
-    while (this.#text.length < chars && (await this.#readMore()));
-    return this.#text;
+    while (this.#unread.length < chars && (await this.#readMore()));
+    return this.#unread;
   }
 
   async close(): Promise<void> {
-    await this.#texts.return?.();
+    await this.#decodedChunks.return?.();
   }
 
   #consume(chars: number): string {
     if (chars === 0) return '';
-    const consumed = this.#text.slice(0, chars);
-    this.#text = this.#text.slice(chars);
+    const consumed = this.#unread.slice(0, chars);
+    this.#unread = this.#unread.slice(chars);
     this.#position = positionAfter(consumed, this.#position);
     return consumed;
   }
@@ -119,32 +125,34 @@ export class Input {
    * after every call.
    */
   async #readMore(): Promise<boolean> {
-    const before = this.#text.length;
-    const content = contentChars(this.#text);
+    const before = this.#unread.length;
+    const content = contentChars(this.#unread);
     if (before >= RECORD_CHARS_MAX || content >= CONTENT_CHARS_MAX) throw tooLarge(this.line);
     // The buffer length at which the content limit would be reached, if escapes stay as frequent as
-    // so far.
+    // so far. The `|| 1` covers an empty buffer, where the ratio is 0 / 0.
     const untilTooLarge = CONTENT_CHARS_MAX * (before / content || 1);
+    // The + 1 makes even an empty buffer grow.
     const wanted = Math.min(8 * before, untilTooLarge, RECORD_CHARS_MAX) + 1;
     try {
-      while (this.#text.length < wanted) {
-        const next = await this.#texts.next();
+      while (this.#unread.length < wanted) {
+        const next = await this.#decodedChunks.next();
         if (next.done === true) break;
-        this.#text += next.value;
+        this.#unread += next.value;
       }
     } catch (error) {
       if (!(error instanceof InvalidTextError)) throw error;
       this.#failure = error;
     }
-    if (this.#text.length > before) return true;
+    if (this.#unread.length > before) return true;
     if (this.#failure === undefined) return false;
-    const { line } = positionAfter(this.#text, this.#position);
+    const { line } = positionAfter(this.#unread, this.#position);
     throw new Unreadable(`line ${line}`, `${this.#failure.message}: save the file as UTF-8`);
   }
 
+  /** `at` is the error's offset in the unread text, so `JsonError(0)` points at the next character. */
   #syntaxError({ at, message }: JsonError): Unreadable {
-    const { line, column } = positionAfter(this.#text.slice(0, at), this.#position);
-    const cause = at < this.#text.length ? message : 'the file ends in the middle of its JSON';
+    const { line, column } = positionAfter(this.#unread.slice(0, at), this.#position);
+    const cause = at < this.#unread.length ? message : 'the file ends in the middle of its JSON';
     return new Unreadable(`line ${line}, column ${column}`, cause);
   }
 }
@@ -160,6 +168,8 @@ function contentChars(text: string): number {
   for (let at = text.indexOf('\\'); at !== -1; at = text.indexOf('\\', at + 2)) {
     chars -= text[at + 1] === 'u' ? 5 : 1;
   }
+  // Malformed or cut-off escapes make the loop subtract too much. No real escape has more than six
+  // characters.
   return Math.max(chars, text.length / 6);
 }
 
@@ -174,7 +184,10 @@ function scanValue(text: string): { readonly end: number; readonly error?: JsonE
   }
 }
 
-/** Yields the text up to the first invalid byte, and then throws `InvalidTextError`. */
+/**
+ * Yields the text up to the first invalid byte, and then throws `InvalidTextError`. Without
+ * `encoding`, the first two bytes decide between UTF-16 and UTF-8.
+ */
 export async function* decoded(
   chunks: AsyncIterable<Uint8Array>,
   encoding?: string,
@@ -186,11 +199,14 @@ export async function* decoded(
     else {
       start = Buffer.concat([start, chunk]);
       if (start.length < 2) continue;
-      const mark = start.readUInt16BE(0);
-      decoder = new Decoder(mark === 0xfffe ? 'UTF-16LE' : mark === 0xfeff ? 'UTF-16BE' : 'UTF-8');
+      const byteOrderMark = start.readUInt16BE(0);
+      decoder = new Decoder(
+        byteOrderMark === 0xfffe ? 'UTF-16LE' : byteOrderMark === 0xfeff ? 'UTF-16BE' : 'UTF-8',
+      );
       yield* decoder.decodeChunk(start);
     }
   }
+  // There is still no decoder if the input had fewer than two bytes.
   if (decoder === undefined) yield* (decoder = new Decoder('UTF-8')).decodeChunk(start);
   yield* decoder.decodeChunk();
 }

@@ -6,6 +6,7 @@ import type { Source } from './source.ts';
 
 export interface JsonRecord {
   readonly line: number;
+  /** The record's location for error messages, such as "line 3, item 2". */
   readonly place: string;
   readonly text: string;
 }
@@ -36,6 +37,7 @@ export async function* jsonRecords(source: Source): AsyncGenerator<JsonRecord, v
   try {
     if ((await input.peek()) === '[') {
       for await (const item of input.elements(['[', ']'])) yield await nextRecord(input, item);
+      // '' stands for the end of the input: nothing may follow the array.
       await input.expect('');
     } else {
       for (let item = 1; (await input.peek()) !== ''; item++) yield await nextRecord(input, item);
@@ -58,16 +60,20 @@ async function nextRecord(input: Input, item: number): Promise<JsonRecord> {
  * as a JSON pointer. Returns undefined if the member is missing or duplicated.
  */
 export function memberAt(record: string, name: string): string | undefined {
-  const named = onlyChild(record, name);
+  const named = uniqueChild(record, name);
   if (named !== undefined || !name.startsWith('/')) return named;
   let json: string | undefined = record;
   for (const step of name.slice(1).split('/')) {
-    json &&= onlyChild(json, step.replaceAll('~1', '/').replaceAll('~0', '~'));
+    json &&= uniqueChild(json, step.replaceAll('~1', '/').replaceAll('~0', '~'));
   }
   return json;
 }
 
-function onlyChild(json: string, wanted: string): string | undefined {
+/**
+ * Returns the JSON text of the object member, or the array item, whose name or index is `wanted`.
+ * Returns undefined unless there is exactly one.
+ */
+function uniqueChild(json: string, wanted: string): string | undefined {
   if (!/^[[{]/.test(json)) return undefined;
   const scanner = new JsonScanner(json);
   let found: string | undefined;

@@ -40,8 +40,9 @@ type KvstoreFields = Fields<(typeof KVSTORE_FIELDS)[number]>;
 export function kvstoreRecord(members: Iterable<Member>, place: string): Imported {
   const fields: KvstoreFields = new Fields(members, KVSTORE_FIELDS, place);
   const key = fields.text('key') ?? fields.refuseMissing('key');
-  refuseWithoutValue(fields, key);
-  // The counters and times are read here only to validate them.
+  requireStoredValue(fields, key);
+  // The counters and times are read here only to validate them. Every accessor of `fields` throws
+  // if its field is malformed.
   for (const name of COUNTERS) fields.integer(name);
   for (const name of TIMES) timeOf(fields, name);
   const [contentType, contentEncoding] = [
@@ -64,7 +65,11 @@ export function kvstoreRecord(members: Iterable<Member>, place: string): Importe
   };
 }
 
-function refuseWithoutValue(fields: KvstoreFields, key: string): void {
+/**
+ * Rejects the records of `-o json` that carry no value to import: a listing's entry whose value was
+ * omitted, a removal, or a result whose status is not "ok".
+ */
+function requireStoredValue(fields: KvstoreFields, key: string): void {
   const omitted = fields.integer('omitted_bytes') ?? 0n;
   if (omitted > 0n) {
     fields.refuse(
@@ -75,6 +80,8 @@ function refuseWithoutValue(fields: KvstoreFields, key: string): void {
   if (type === 'delete' || type === 'expire') {
     fields.refuse(`this record is the removal of ${quoted(key)}, and an import only writes keys`);
   }
+  // Both valid values of `removed` were handled above, so any other is malformed. `source` returns
+  // a field's raw JSON text.
   if (fields.source('removed') !== undefined)
     fields.refuseInvalid('removed', '"delete" or "expire"');
   if (type !== 'put') fields.refuseInvalid('type', '"put"; the type of a value is "content_type"');
@@ -156,6 +163,7 @@ export function consulRecord(members: readonly Member[], place: string): Importe
   fields.text('session');
   const flags = fields.integer('flags') ?? 0n;
   const [partition, namespace] = [fields.text('partition'), fields.text('namespace') || 'default'];
+  // The key's namespace in Consul, qualified with its partition unless that is the default one.
   const source = partition && partition !== 'default' ? `${partition}/${namespace}` : namespace;
   return {
     place,

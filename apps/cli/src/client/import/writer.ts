@@ -40,6 +40,7 @@ export class ImportWriter {
 
   async add(record: Imported): Promise<void> {
     const isFull = this.#part.size === BATCH_KEYS || this.#bytes >= BATCH_BYTES;
+    // The writes of a batch run concurrently, so a repeated key goes into the next batch.
     if (isFull || this.#part.has(record.key)) await this.flush();
     this.#part.set(record.key, record);
     this.#bytes += record.value.length;
@@ -82,6 +83,8 @@ export class ImportWriter {
       for (const [at, n] of recordIndexes.entries()) results[n] = settled[at] as WriteResult;
       const timedOut = recordIndexes.filter((n) => hasTimedOut(results[n] as WriteResult));
       if (timedOut.length === 0) continue;
+      // Give up if even a small batch times out. Records that are still waiting keep the timeout of
+      // their earlier attempt as their result.
       if (size <= RETRY_DIVISOR) break;
       size = Math.ceil(size / RETRY_DIVISOR);
       waiting.unshift(...timedOut);

@@ -23,7 +23,10 @@ export class ProcessTree {
    * a process is in several trees.
    */
   readonly variable = `KV_LOCK_${randomBytes(8).toString('hex').toUpperCase()}`;
-  /** The start time of each process in the tree, by pid. */
+  /**
+   * The start time of each process in the tree, by pid. The start time distinguishes a member from
+   * a later process that reuses its pid.
+   */
   #members = new Map<number, string>();
   readonly #root: () => number | undefined;
 

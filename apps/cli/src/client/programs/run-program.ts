@@ -46,7 +46,7 @@ const FORWARDED: readonly NodeJS.Signals[] = (
 
 export interface ProgramExit {
   readonly exitCode: number;
-  /** Whether a signal asked both the program and this process to exit. */
+  /** Whether this process received one of the `TERMINATING` signals while the program ran. */
   readonly isStopped: boolean;
 }
 
@@ -66,10 +66,11 @@ export async function runProgram(
   [command = '', ...words]: readonly string[],
   { env, input, guard }: RunOptions,
 ): Promise<ProgramExit> {
+  // Tells whether a signal was sent to the whole process group. Undefined without a terminal.
   const groupSignals = await GroupSignals.monitor();
   let child: ChildProcess | undefined;
-  // The callback returns the program's pid while it runs, that is, while both `exitCode` and
-  // `signalCode` are null.
+  // The program and its descendants, tracked only if there is a `guard`. The callback returns the
+  // program's pid while it runs, that is, while both `exitCode` and `signalCode` are null.
   const tree =
     guard &&
     new ProcessTree(() =>
@@ -95,6 +96,8 @@ export async function runProgram(
   };
   const listener = (signal: NodeJS.Signals): void => void forward(signal).catch(crash);
   let termination: Promise<void> | undefined;
+  // Starts terminating the program and its descendants, at most once. Does nothing without a
+  // `guard`.
   const terminateTree = (): void =>
     void (termination ??= guard && tree?.end(guard.graceMs))?.catch(crash);
   // Listen before spawning, or a signal that arrives during startup would terminate only this

@@ -85,6 +85,7 @@ export class Labels {
         `other labels in an earlier row also map to the series ${quoted(name)}: replace the "/" in these labels, or change the order in --series-column`,
       );
     }
+    // `/@samples/` is reserved, because it follows the name in the keys of a series.
     if (Buffer.byteLength(name) > NAME_BYTES_MAX || `${name}/`.includes('/@samples/')) {
       throw new Unreadable(
         `line ${line}`,
@@ -109,10 +110,10 @@ export class Labels {
     for (const column of this.#unusedColumns) {
       const cell = cells[column] ?? '';
       if (this.#changes.has(column) || FRACTION.test(cell)) continue;
-      const sum = crc32(cell);
-      if (sum === firstLabels[column] || !this.#isLabel(cell, column)) continue;
-      firstLabels[column] ??= sum;
-      if (firstLabels[column] !== sum) this.#changes.set(column, { cell, line });
+      const checksum = crc32(cell);
+      if (checksum === firstLabels[column] || !this.#isLabel(cell, column)) continue;
+      firstLabels[column] ??= checksum;
+      if (firstLabels[column] !== checksum) this.#changes.set(column, { cell, line });
     }
   }
 
@@ -136,12 +137,19 @@ export class Labels {
     return `column ${reference(column)} changes to ${quoted(cell)} in line ${line}, but the rows are read as one series: ${split} makes a series for each label, ${filter} takes one label, and --ignore-labels confirms one series`;
   }
 
+  /**
+   * Guesses whether a cell is a label. An overlong cell or a missing value never is. If the
+   * column's name suggests labels, every other cell is one. In other columns, times and
+   * measurements are excluded too.
+   */
   #isLabel(cell: string, column: number): boolean {
     if (/^\d{1,20}$/.test(cell)) return this.#hasLabelName(column);
     if (cell.length > LABEL_CHARS_MAX || NO_VALUE.test(cell)) return false;
     if (this.#hasLabelName(column)) return true;
     const isTime =
       isDate(normalizeTimestamp(cell)) || isWeekday(cell) || /^\d\d?:\d\d(?::[\d.]+)?$/.test(cell);
+    // A number with a unit is a measurement, such as `21.5 °C`. But a single word such as `12b` may
+    // be a name.
     const isMeasured = isNumber(cell) || (unitOf(cell) !== undefined && !/^\w+$/.test(cell));
     return !isTime && !isMeasured;
   }

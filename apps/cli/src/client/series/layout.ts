@@ -78,10 +78,11 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
   return layoutOfTable({ ...table, body }, preview.separator, options);
 }
 
-/** Throws `Unreadable`. */
+/** Assigns the table's columns to their roles: time, value, series name and filter. Throws `Unreadable`. */
 export function layoutOfTable(table: Table, separator: string, options: LayoutOptions): Layout {
   const { first, hasHeader } = table;
   const labels = options.seriesColumns?.flatMap((name) => givenColumn(table, name) ?? []) ?? [];
+  // Group the `--where` conditions by column. A row must match one condition in each group.
   const filters = [
     ...Map.groupBy(options.where ?? [], ([name]) => givenColumn(table, name) as number),
   ];
@@ -90,7 +91,7 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
   const taken = [...new Set([...labels, ...filters.map(([column]) => column)])];
   const given = givenColumn(table, options.valueColumn);
   const time = timeColumns(table, given, options);
-  const value = given ?? valueColumn(table, [...time, ...taken]);
+  const value = given ?? guessValueColumn(table, [...time, ...taken]);
   if (time.includes(value))
     throw new Unreadable(`line ${first.line}`, '--value-column names the column of the times');
   checkTimeParts(table, time, value, options);
@@ -148,10 +149,16 @@ function hasData({ cells }: Row): boolean {
   return cells.some(isData);
 }
 
+/** Whether the row could hold a time and a value. */
 function isSample({ cells }: Row): boolean {
   return cells.filter(isData).length > 1 && cells.some(isNumber);
 }
 
+/**
+ * Finds the first sample, and then the header. The header is the row with the column names that the
+ * user gave, or else one of the rows above that sample. Without a header, the table begins at the
+ * first row that may be a sample, even a malformed one.
+ */
 function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefined {
   const names = [options.timeColumn, options.valueColumn].flatMap((name) =>
     name === undefined || POSITION.test(name) ? [] : name,
@@ -200,6 +207,11 @@ function isFailedSample(row: Row): boolean {
   );
 }
 
+/**
+ * Returns the columns that make up the time. `--time-column` may list them, separated by commas.
+ * Otherwise one column is given or guessed, and `timeParts` adds any with the time of day or AM/PM.
+ * `value` is the column of the values, if the user gave it.
+ */
 function timeColumns(
   table: Table,
   value: number | undefined,
@@ -209,7 +221,7 @@ function timeColumns(
   if (given?.includes(',') === true && columnNamed(table.first, given) < 0) {
     return given.split(',').flatMap((name) => givenColumn(table, name) ?? []);
   }
-  return timeParts(table, givenColumn(table, given) ?? timeColumn(table, value), options);
+  return timeParts(table, givenColumn(table, given) ?? guessTimeColumn(table, value), options);
 }
 
 /**
@@ -228,10 +240,10 @@ function givenColumn({ first, hasHeader }: Table, name: string | undefined): num
 }
 
 /**
- * Guesses the column of the times. A cell that starts with eight digits may be a Unix time or a
- * date such as 20261227.
+ * Guesses the column of the times, by the first of the `rules` that yields a candidate. A cell that
+ * starts with eight digits may be a Unix time or a date such as 20261227.
  */
-function timeColumn(table: Table, value: number | undefined): number {
+function guessTimeColumn(table: Table, value: number | undefined): number {
   const all = columnsOf(table).filter((column) => column !== value);
   const withCell = (holds: (cell: string) => boolean) =>
     all.filter((column) => cellsOf(table, column).some(holds));
@@ -248,14 +260,14 @@ function timeColumn(table: Table, value: number | undefined): number {
   return onlyColumn(table, rules, 'time');
 }
 
-function valueColumn(table: Table, taken: readonly number[]): number {
+function guessValueColumn(table: Table, taken: readonly number[]): number {
   const all = columnsOf(table).filter((column) => !taken.includes(column));
-  // Here a label is a word or a unit: text that starts with a letter, `°` or `%`, except markers of
-  // a missing value.
-  const isLabel = (cell: string): boolean => /^(?!nan$|n\/?a$|null$)[\p{L}°%]/iu.test(cell);
+  // Whether the cell is a word or a unit: text that starts with a letter, `°` or `%`, except
+  // markers of a missing value.
+  const isWordOrUnit = (cell: string): boolean => /^(?!nan$|n\/?a$|null$)[\p{L}°%]/iu.test(cell);
   const rules = [
     all.filter((column) => VALUE_NAME.test(nameOf(table, column))),
-    all.filter((column) => !cellsOf(table, column).every(isLabel)),
+    all.filter((column) => !cellsOf(table, column).every(isWordOrUnit)),
     all,
   ];
   return onlyColumn(table, rules, 'value');

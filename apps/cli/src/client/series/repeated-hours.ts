@@ -70,9 +70,9 @@ class Hour {
    * For each direction of a step within the hour: how often it occurred, and the row position of
    * its last occurrence.
    */
-  readonly #back = { count: 0, position: 0 };
-  readonly #forward = { count: 0, position: 0 };
-  readonly #equal = { count: 0, position: 0 };
+  readonly #stepsBack = { count: 0, position: 0 };
+  readonly #stepsForward = { count: 0, position: 0 };
+  readonly #stepsEqual = { count: 0, position: 0 };
 
   enter(step: number): void {
     this.#timesEntered += 1;
@@ -90,8 +90,8 @@ class Hour {
   }
 
   advance(step: number, position: number): void {
-    const unequal = step < 0 ? this.#back : this.#forward;
-    const steps = step === 0 ? this.#equal : unequal;
+    const unequal = step < 0 ? this.#stepsBack : this.#stepsForward;
+    const steps = step === 0 ? this.#stepsEqual : unequal;
     steps.count += 1;
     steps.position = position;
   }
@@ -103,16 +103,16 @@ class Hour {
   isSecondOccurrence(position: number): boolean | undefined {
     if (this.#timesEntered > 1) return undefined;
     // With one sample per hour, the jump shows as two equal times: 02:00, 02:00.
-    const isHourly = this.#back.count + this.#forward.count === 0;
-    const jumpsIfAscending = isHourly ? this.#equal : this.#back;
-    const jumpsIfDescending = isHourly ? this.#equal : this.#forward;
+    const isHourly = this.#stepsBack.count + this.#stepsForward.count === 0;
+    const jumpsIfAscending = isHourly ? this.#stepsEqual : this.#stepsBack;
+    const jumpsIfDescending = isHourly ? this.#stepsEqual : this.#stepsForward;
     if (this.#mayAscend && jumpsIfAscending.count === 1)
       return position >= jumpsIfAscending.position;
     // In a descending file, time steps back from row to row, and the jump goes forward. The rows
     // before the jump then belong to the second occurrence. If the surrounding rows allow both
     // orders, the hour counts as descending only if it steps back more than once, because a single
     // step back could be the jump of an ascending file.
-    const isDescending = this.#mayDescend && (!this.#mayAscend || this.#back.count > 1);
+    const isDescending = this.#mayDescend && (!this.#mayAscend || this.#stepsBack.count > 1);
     return isDescending && jumpsIfDescending.count === 1
       ? position < jumpsIfDescending.position
       : undefined;

@@ -89,12 +89,13 @@ class SampleFile {
   readonly #options: SampleOptions;
   readonly #times: TimeReader;
   readonly #labels: Labels;
-  readonly #repeatedHours = new RepeatedHours();
-  readonly #repeats = new Repeats<number>();
   /**
-   * At the end of summer time, one local hour occurs twice, and the order of the rows tells the two
-   * apart. This field has the first line whose time was resolved in that way.
+   * At the end of summer time, one local hour occurs twice. This object tells the two apart by the
+   * order of the rows.
    */
+  readonly #repeatedHours = new RepeatedHours();
+  readonly #duplicateTimes = new Repeats<number>();
+  /** The first line whose time was resolved by `#repeatedHours`. */
   #firstLineResolvedByOrder: number | undefined;
 
   constructor(table: SampleRows, options: SampleOptions) {
@@ -110,6 +111,8 @@ class SampleFile {
     const skipped = rowCount - (await this.#secondPass(decimal));
     if (skipped > 0) this.#options.warn(`left out ${skipped} rows without a value`);
     this.#warnOfTimes();
+    // The third pass. A full batch is flushed only before another sample is added, so this array
+    // ends up empty only if the file has no samples.
     const samples: SeriesSample[] = [];
     for await (const rows of this.#rows(decimal)) {
       for (const row of rows) {
@@ -121,6 +124,10 @@ class SampleFile {
     return samples.length > 0;
   }
 
+  /**
+   * Checks and records the times, and detects the decimal mark. `rowCount` is the number of
+   * selected rows, including those without a value.
+   */
   async #firstPass(): Promise<{ readonly decimal: Decimal; readonly rowCount: number }> {
     const { decimal, missing, where = [], warn } = this.#options;
     const { layout, isCsv } = this.#table;
@@ -129,7 +136,7 @@ class SampleFile {
     const swallowed = new SwallowedRows(layout.first, layout.separator, this.#options);
     // A warning about the first value that looks like a marker for missing data, but was not
     // declared with `--missing`.
-    let sentinel: string | undefined;
+    let sentinelWarning: string | undefined;
     let position = 0;
     for await (const rows of this.#table.read()) {
       for (const row of rows) {
@@ -142,18 +149,18 @@ class SampleFile {
         if (value === undefined) continue;
         decimals.observeCell(value, row.line);
         if (isUnmarkedSentinel(value, missing))
-          sentinel ??= describeSentinel({ cell: value, line: row.line });
+          sentinelWarning ??= describeSentinel({ cell: value, line: row.line });
         this.#labels.recordRow(series, row);
         // When summer time ends, a local time stands for two instants, and the right one is not
         // known yet. Record both: the second pass rules out false duplicates.
         for (const time of instants)
-          if (time !== undefined) this.#repeats.record(identityOf({ series, time }));
+          if (time !== undefined) this.#duplicateTimes.record(identityOf({ series, time }));
       }
     }
     if (position === 0 && where.length > 0)
       throw new UsageError('no row matches --where, which compares whole cells case-sensitively');
     const warnings = isCsv ? [swallowed.warning, decimals.warning] : [];
-    for (const warning of [...warnings, sentinel, this.#labels.warning, this.#times.doubt])
+    for (const warning of [...warnings, sentinelWarning, this.#labels.warning, this.#times.doubt])
       if (warning !== undefined) warn(warning);
     if (this.#times.hasTruncated) warn('times are truncated to whole milliseconds');
     return { decimal: decimals.result(), rowCount: position };
@@ -165,20 +172,22 @@ class SampleFile {
    */
   async #secondPass(decimal: Decimal): Promise<number> {
     let count = 0;
-    let skipsRepeatCheck = this.#options.keepsLast === true;
+    let skipsDuplicateCheck = this.#options.keepsLast === true;
     // The first pass recorded only hashes, so its duplicates are only suspects. If there are too
     // many to hold in memory, `narrowSuspects` rereads the file to reduce them.
-    if (!skipsRepeatCheck) await this.#repeats.narrowSuspects(() => this.#identities(decimal));
+    if (!skipsDuplicateCheck)
+      await this.#duplicateTimes.narrowSuspects(() => this.#identities(decimal));
     for await (const rows of this.#rows(decimal)) {
       for (const row of rows) {
+        // Called only to throw if the value is not a number.
         this.#numberOf(row, decimal);
         count += 1;
-        const earlier = skipsRepeatCheck
+        const earlier = skipsDuplicateCheck
           ? undefined
-          : this.#repeats.findEarlier(identityOf(row), row.line);
+          : this.#duplicateTimes.findEarlier(identityOf(row), row.line);
         if (earlier === undefined) continue;
-        this.#reportRepeat(row.line, earlier);
-        skipsRepeatCheck = true;
+        this.#reportDuplicate(row.line, earlier);
+        skipsDuplicateCheck = true;
       }
     }
     return count;
@@ -200,7 +209,7 @@ class SampleFile {
    * correction, with a warning. If the file has more columns, or its times were truncated, the rows
    * may be distinct samples, so the import fails.
    */
-  #reportRepeat(line: number, earlier: number): void {
+  #reportDuplicate(line: number, earlier: number): void {
     const cause = `line ${line} has the same millisecond as line ${earlier}`;
     if (widthOf(this.#table.layout.first) > 2 || this.#times.hasTruncated) {
       throw new UsageError(
@@ -216,7 +225,11 @@ class SampleFile {
     for await (const rows of this.#rows(decimal)) yield* rows.map(identityOf);
   }
 
-  /** Reads the rows in the second and later passes. */
+  /**
+   * Reads the selected rows that have a value, in the second and later passes. The decimal mark is
+   * known by then, so `isMarkedNumber` can also match the `--missing` markers numerically: `-999.0`
+   * equals `-999`.
+   */
   async *#rows(decimal: Decimal): AsyncGenerator<readonly SampleRow[], void> {
     let position = 0;
     for await (const rows of this.#table.read()) {
@@ -230,6 +243,10 @@ class SampleFile {
     }
   }
 
+  /**
+   * Returns the row's instant. If its local time occurs twice, the order of the rows decides, or
+   * else `--repeated-hour`. Throws if neither does.
+   */
   #timeOf(row: Row, series: string, position: number): number {
     const instants = this.#instantsOf(row, position);
     if (instants[1] === undefined) return instants[0];

@@ -48,7 +48,8 @@ export async function sampleRows(
     preview = await firstRecords(source);
   } catch (error) {
     // The file starts like JSON but does not parse. Try CSV, because a data logger may write its
-    // settings as JSON above a table. If that fails too, report the JSON error.
+    // settings as JSON above a table. If that fails too, or the table's first cell itself looks
+    // like JSON, report the JSON error.
     const rows = await csvRows(source, options).catch(() => undefined);
     if (rows === undefined || /^[[{]/.test(rows.layout.first.cells[0] ?? '')) throw error;
     return rows;
@@ -64,19 +65,24 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
   // indexes. A time may span several columns.
   const { separator, first, hasHeader, time, value } = layout;
   const names = [...time, value].map((column) => first.cells[column] ?? '');
+  /**
+   * Yields the data rows, without headers and annotations. Repairs rows that were split wrongly: a
+   * time and a value in one cell, or a weekday cut off from its date by a comma.
+   */
   function* checked(rows: readonly Row[]): Generator<Row> {
-    for (const written of rows.map(splitTimeAndValue)) {
-      if (hasHeader && isHeader(written, first)) continue;
-      if (hasHeader && isAnnotation(written, first)) continue;
+    for (const rawRow of rows.map(splitTimeAndValue)) {
+      if (hasHeader && isHeader(rawRow, first)) continue;
+      if (hasHeader && isAnnotation(rawRow, first)) continue;
       // A row that differs from the header, but contains the names of the time and value columns,
       // is the header of another table.
-      if (hasHeader && names.every((name) => name !== '' && written.cells.includes(name))) {
+      if (hasHeader && names.every((name) => name !== '' && rawRow.cells.includes(name))) {
         throw new Unreadable(
-          `line ${written.line}`,
+          `line ${rawRow.line}`,
           `this header has different columns from the header in line ${first.line}: import each table separately`,
         );
       }
-      const row = hasHeader ? joinWeekday(written, first) : written;
+      const row = hasHeader ? joinWeekday(rawRow, first) : rawRow;
+      // The row must be as wide as the first one, and reach at least to the value column.
       checkWidth(row, first, options, value + 1);
       yield row;
     }
@@ -112,22 +118,23 @@ function jsonRows(
 ): SampleRows | undefined {
   const { csvOption, timeColumn, valueColumn, seriesColumns = [], where = [] } = options;
   if (csvOption !== undefined) throw new UsageError(`--${csvOption} is for CSV, and this is JSON`);
-  const [start] = preview;
-  if (start === undefined) return undefined;
+  const [firstRecord] = preview;
+  if (firstRecord === undefined) return undefined;
   // A single object may be a wrapper around the real records, as in `{"data": [{…}, {…}]}`.
-  const advice = preview.length === 1 && valueColumn === undefined && unwrappingAdvice(start.text);
+  const advice =
+    preview.length === 1 && valueColumn === undefined && unwrappingAdvice(firstRecord.text);
   if (advice)
     throw new Unreadable(
-      start.place,
+      firstRecord.place,
       `this is one object: ${advice}; if it is a sample, add --value-column`,
     );
-  const given = [
+  const namedColumns = [
     ...(timeColumn?.split(',') ?? []),
     valueColumn ?? '',
     ...seriesColumns,
     ...where.map(([name]) => name),
   ];
-  const pointers = new Set(given.filter((name) => name.startsWith('/')));
+  const pointers = new Set(namedColumns.filter((name) => name.startsWith('/')));
   const found = new Set(preview.flatMap((record) => [...membersOf(record).keys()]));
   const names = [...new Set([...[...found].slice(0, MEMBERS_MAX), ...pointers])];
   const rowOf = (record: JsonRecord): Row => {
@@ -138,11 +145,12 @@ function jsonRows(
     return { line: record.line, cells };
   };
   const table = {
-    first: { line: start.line, cells: names },
+    first: { line: firstRecord.line, cells: names },
     hasHeader: true,
     body: preview.map(rowOf),
   };
   return {
+    // The comma is a placeholder: a layout needs a separator, but JSON has none.
     layout: layoutOfTable(table, ',', options),
     isCsv: false,
     async *read() {
@@ -151,6 +159,10 @@ function jsonRows(
   };
 }
 
+/**
+ * Maps the column name of each scalar member to its JSON text. A top-level member keeps its name,
+ * and a nested one is named by its pointer.
+ */
 function membersOf({ place, text }: JsonRecord): ReadonlyMap<string, string> {
   const members = new Map<string, string>();
   for (const [path, json] of leavesOf(text)) {

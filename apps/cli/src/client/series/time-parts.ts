@@ -15,7 +15,7 @@ export interface TimePartOptions extends CsvOptions {
   readonly timeColumn?: string | undefined;
 }
 
-const TIME_OF_DAY = /^\d\d?(?::\d\d|\s?[AP]\.?M\b)/i;
+const STARTS_WITH_TIME_OF_DAY = /^\d\d?(?::\d\d|\s?[AP]\.?M\b)/i;
 const HAS_TIME_OF_DAY = /:|\d\s?[AP]\.?M\b/i;
 const ENDS_IN_TWELVE_HOUR_TIME = /(?:^|[\sT])(?:0?\d|1[0-2]):[\d:.,]+$/;
 const ENDS_WITHOUT_ZONE = /(?:^|[\sT])\d\d?:[\d:.,]+(?:\s?[AP]M)?$/i;
@@ -28,43 +28,47 @@ const CLOCK_NAME = /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|ho
 const SECONDS_OR_ZONE_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;
 
 /**
- * Returns the columns that make up the time, in order: the column `start`, then those with the time
+ * Returns the columns that make up the time, in order: the column `firstColumn`, then those with the time
  * of day and with AM or PM, if there are any.
  */
 export function timeParts(
   table: Table,
-  start: number,
+  firstColumn: number,
   options: TimePartOptions,
 ): readonly number[] {
-  const clock = timeOfDayColumn(table, start, options);
-  const parts = clock === undefined ? [start] : [start, clock];
-  const times = cellsOf(table, clock ?? start).filter((cell) => cell.includes(':'));
+  const clock = timeOfDayColumn(table, firstColumn, options);
+  const parts = clock === undefined ? [firstColumn] : [firstColumn, clock];
+  const times = cellsOf(table, clock ?? firstColumn).filter((cell) => cell.includes(':'));
   if (times.length === 0 || !times.every((cell) => ENDS_IN_TWELVE_HOUR_TIME.test(cell)))
     return parts;
+  // All times fit a 12-hour clock, so AM or PM may be in a separate column. Prefer the first such
+  // column to the right of the time.
   const amPmColumns = columnsExcept(table, parts).filter((column) => hasCell(table, column, AM_PM));
-  const amPmColumn = amPmColumns.find((column) => column > (clock ?? start)) ?? amPmColumns[0];
+  const amPmColumn =
+    amPmColumns.find((column) => column > (clock ?? firstColumn)) ?? amPmColumns[0];
   return amPmColumn === undefined ? parts : [...parts, amPmColumn];
 }
 
 /**
  * Looks for an unread column that seems to hold a part of the time. If there is one, throws
- * `Unreadable`, or only warns if the user gave `--time-column`. `time` and `value` are the columns
+ * `Unreadable`, or only warns if the user gave `--time-column`. `timeColumns` and `valueColumn` are the columns
  * that are read.
  */
 export function checkTimeParts(
   table: Table,
-  time: readonly number[],
-  value: number,
+  timeColumns: readonly number[],
+  valueColumn: number,
   options: TimePartOptions,
 ): void {
-  const unused = columnsExcept(table, [...time, value]);
-  const hasOnlyDays = time.every((column) => areDays(cellsOf(table, column)));
-  const isLocal = time.some((column) => hasCell(table, column, ENDS_WITHOUT_ZONE));
+  const unused = columnsExcept(table, [...timeColumns, valueColumn]);
+  const hasOnlyDays = timeColumns.every((column) => areDays(cellsOf(table, column)));
+  const isLocal = timeColumns.some((column) => hasCell(table, column, ENDS_WITHOUT_ZONE));
   // If only dates are read, look for a column with the time of day. If times without a zone are
   // read (`isLocal`), look for a column with seconds, milliseconds or the zone.
   const missed = unused.find((column) => {
     const name = nameOf(table, column);
-    if (hasOnlyDays) return CLOCK_NAME.test(name) || hasCell(table, column, TIME_OF_DAY);
+    if (hasOnlyDays)
+      return CLOCK_NAME.test(name) || hasCell(table, column, STARTS_WITH_TIME_OF_DAY);
     return isLocal && SECONDS_OR_ZONE_NAME.test(name);
   });
   if (missed === undefined) {
@@ -74,7 +78,7 @@ export function checkTimeParts(
       );
     return;
   }
-  const chosen = time.map((column) => column + 1).join(',');
+  const chosen = timeColumns.map((column) => column + 1).join(',');
   const cause = `column ${missed + 1} looks like a part of the time`;
   const remedy = `--time-column ${chosen},${missed + 1} reads it`;
   if (options.timeColumn === undefined) {
@@ -88,20 +92,25 @@ export function checkTimeParts(
 
 /**
  * Finds the time-of-day column for a date column. A duration also looks like a time of day, so the
- * column must have a fitting name or directly follow the date.
+ * column must have a fitting name or directly follow the date. The position alone is only a guess,
+ * which is not made if the user gave `--time-column`.
  */
-function timeOfDayColumn(table: Table, date: number, options: TimePartOptions): number | undefined {
-  if (!cellsOf(table, date).some(isPlainDate)) return undefined;
-  const clocks = columnsExcept(table, [date]).filter((column) =>
-    hasCell(table, column, TIME_OF_DAY),
+function timeOfDayColumn(
+  table: Table,
+  dateColumn: number,
+  options: TimePartOptions,
+): number | undefined {
+  if (!cellsOf(table, dateColumn).some(isPlainDate)) return undefined;
+  const clocks = columnsExcept(table, [dateColumn]).filter((column) =>
+    hasCell(table, column, STARTS_WITH_TIME_OF_DAY),
   );
   const named = clocks.filter((column) => CLOCK_NAME.test(nameOf(table, column)));
   if (named.length === 1) return named[0];
-  const next = date + 1;
+  const next = dateColumn + 1;
   if (!clocks.includes(next) || options.timeColumn !== undefined) return undefined;
   if (table.hasHeader)
     options.warn(
-      `column ${next + 1} is read as the time of day: --time-column ${date + 1} leaves it out`,
+      `column ${next + 1} is read as the time of day: --time-column ${dateColumn + 1} leaves it out`,
     );
   return next;
 }

@@ -173,6 +173,8 @@ export class TimeReader {
     if (minute === undefined && meridiem === undefined)
       throw new BadTime('write the time of day with a colon, as in 13:00');
     const day = this.#formatDay(date.groups ?? {});
+    // The time up to its whole seconds, in milliseconds, read as if it were UTC. The fraction and
+    // the offset or zone are applied below.
     const whole = parseTime(
       `${day}T${padded(hourOf(Number(hour), meridiem))}:${minute ?? '00'}:${second}Z`,
     );
@@ -201,6 +203,7 @@ export class TimeReader {
         throw new BadTime(
           'say whether the day or the month is first, with --date-order dmy or --date-order mdy',
         );
+      // The pattern captures the first number as `day`, but in this order that number is the month.
       if (order === 'mdy') return `${year}-${padded(day)}-${padded(month)}`;
     }
     const number =
@@ -252,6 +255,11 @@ function likelyUnitOf({ length }: string): string {
   return unit === undefined ? '' : ` ${unit}`;
 }
 
+/**
+ * Suggests a unit for a number that does not look like milliseconds. Ten digits may be either
+ * YYYYMMDDhh or Unix seconds. Spreadsheet dates from 2009 to 2036 have five digits, and begin with
+ * 4.
+ */
 function unitAdvice(number: string): string {
   if (number.length === 10 && COMPACT_DATE.test(number)) {
     const date = number.replace(COMPACT_DATE, '$1-$2-$3 $4:00');
@@ -264,7 +272,10 @@ function unitAdvice(number: string): string {
     : 'if it is a year, a month or a count, write a full date';
 }
 
-/** `meridiem` is the A of AM, or the P of PM. */
+/**
+ * Converts an hour to the 24-hour clock. `meridiem` is the A of AM, or the P of PM. Returns NaN for
+ * an hour such as 13 PM, so that the time fails to parse.
+ */
 function hourOf(hour: number, meridiem: string | undefined): number {
   if (meridiem === undefined) return hour;
   return hour > 12 ? NaN : (hour % 12) + (meridiem.toUpperCase() === 'P' ? 12 : 0);

@@ -27,19 +27,20 @@ const RESERVED: readonly string[] = ['secrets', 'cluster.json', 'admin.env'];
 
 /** Throws `UsageError`. */
 export function planOf(given: Arguments, cluster: string, previous?: SecurePlan): SecurePlan {
-  const hosts = hostsOf(given, previous?.hosts ?? []);
+  const hosts = updatedHosts(given, previous?.hosts ?? []);
   if (previous === undefined && !INITIAL_SIZES.includes(hosts.length)) {
     throw new UsageError(`a cluster begins with 1, 3, 5 or 7 nodes, not ${hosts.length}`);
   }
-  return { secure: true, cluster, hosts, storage: storageOf(given, previous?.storage ?? {}) };
+  return { secure: true, cluster, hosts, storage: updatedStorage(given, previous?.storage ?? {}) };
 }
 
 export function endpointsOf({ hosts }: SecurePlan): readonly string[] {
   return hosts.map((host) => httpOrigin(host, HTTP_PORT, true));
 }
 
-function hostsOf(given: Arguments, known: readonly string[]): readonly string[] {
-  const [added, removed] = [given.words.map(hostOf), given.all('without').map(hostOf)];
+/** Returns the known hosts, plus those on the command line, minus those named with `--without`. */
+function updatedHosts(given: Arguments, known: readonly string[]): readonly string[] {
+  const [added, removed] = [given.words.map(parseHost), given.all('without').map(parseHost)];
   const unknown = removed.find((host) => !known.includes(host));
   if (unknown !== undefined) {
     throw new UsageError(
@@ -59,13 +60,15 @@ function hostsOf(given: Arguments, known: readonly string[]): readonly string[] 
   return hosts;
 }
 
-function hostOf(word: string): string {
+function parseHost(word: string): string {
   if (word.includes('=')) {
     throw new UsageError(
       `write only the address of "${word}": with --secure, the cluster names its nodes as they join`,
     );
   }
   const host = word.toLowerCase();
+  // A host that ends in a numeric label but is not an IP address, such as 10.0.1, is probably a
+  // typo.
   const isMistypedAddress = isIP(host) === 0 && /(^|\.)\d+$/.test(host);
   // The comparison with `reachableHost` rejects wildcard addresses such as 0.0.0.0, the only hosts
   // that it changes.
@@ -79,7 +82,7 @@ function hostOf(word: string): string {
 }
 
 /** Switching between a folder and a bucket drops the earlier settings. Otherwise they are kept. */
-function storageOf(given: Arguments, known: BackupStorage): BackupStorage {
+function updatedStorage(given: Arguments, known: BackupStorage): BackupStorage {
   const isReplaced =
     given.has('backup-folder') || (given.has('backup-bucket') && known.bucket === undefined);
   const storage: BackupStorage = isReplaced ? {} : { ...known };
