@@ -74,6 +74,8 @@ export class Gateway {
       service.calls,
     );
     const hotRoutes = withGraphqlRoute(restRoutes, service, graphql);
+    // Hot routes are answered on the fast path, without Nest. The store check refuses a request
+    // whose `KV-Store-Id` header names another store.
     http.serveHot(withStoreCheck(hotRoutes, service.storeIdentity));
     this.#sockets = serveSockets(http, service, log);
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
@@ -86,10 +88,10 @@ export class Gateway {
   /** Binds no port yet. Throws the `StartError` of an imported module. */
   static async create(options: GatewayOptions): Promise<Gateway> {
     const { authenticator, log, control, bodiesBytesMax, corsOrigins = [] } = options;
-    const open = monitorOpenGateways(options);
+    const openGatewayMonitor = monitorOpenGateways(options);
     const identity = {
       ...options.identity,
-      ...(open && { openGateways: open.find.bind(open) }),
+      ...(openGatewayMonitor && { openGateways: openGatewayMonitor.find.bind(openGatewayMonitor) }),
       ...(await monitorImport(options)),
     };
     const service = new Service({
@@ -110,7 +112,7 @@ export class Gateway {
         (authenticator.isOpen ? undefined : refusalBeforeRoute(service, request, route, id)),
       routeFields: new Map([['/livez', () => storeFields(service.storeIdentity)]]),
     });
-    const gateway = new Gateway(options, service, http, open);
+    const gateway = new Gateway(options, service, http, openGatewayMonitor);
     if (options.etcd !== undefined) {
       const { EtcdServer } = await import('./etcd/etcd-server.ts');
       gateway.#etcd = new EtcdServer(service, options, options.etcd);
@@ -216,6 +218,10 @@ export class Gateway {
   }
 }
 
+/**
+ * Creates the monitor through which gateways tell each other whether they require credentials.
+ * Returns undefined if the store has no other gateways.
+ */
 function monitorOpenGateways(options: GatewayOptions): OpenGateways | undefined {
   const { exchangeProtection: exchange, identity, authenticator, tls } = options;
   const isProtected = authenticator.isProtected || tls?.requiresClientCertificate === true;
@@ -246,6 +252,9 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
     log.event('error', 'a WebSocket failed', { err: error });
   };
   const sockets = new WebSockets(onError);
+  // Serves WebSockets at the path `target`. `handlerFactory` examines the upgrade request, and
+  // returns a function that creates the handler once the socket is open. A client that expects
+  // another store is upgraded too, and then refused on the socket.
   const serve = (
     target: string,
     handlerFactory: (
@@ -257,7 +266,7 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
         const refusal = storeRefusalOfSocket(request, service.storeIdentity);
         return refusal === undefined
           ? handlerFactory(request)
-          : (opened) => refuseSocket(opened, refusal);
+          : (webSocket) => refuseSocket(webSocket, refusal);
       };
       sockets.upgrade(request, socket, head, factoryOf()).catch(onError);
     });

@@ -136,6 +136,8 @@ export async function openGateway(
     backup: config.backupName,
     watcherCount: shared?.watcherCount,
   });
+  // Boolean options are the strings 'true' and 'false'. By default, auditing is on if it has
+  // destinations.
   const isAudited =
     (config.auditEnabled ?? String(config.auditDestinations !== undefined)) === 'true';
   const audit = isAudited
@@ -152,7 +154,7 @@ export async function openGateway(
       await import('@kvstore/features/sinks/worker')
     ).openSinks(start, host.cluster, { client, metrics }));
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown, audit, thread });
-  const regions =
+  const regionsModule =
     (config.follow ?? config.mirrorPeer) && (await import('@kvstore/features/regions/worker'));
   const isIsolated = config.isolatedNetwork === 'true';
   // Collect the kinds of traffic that are unencrypted ("plain"), to report them in the log and the
@@ -160,16 +162,19 @@ export async function openGateway(
   const inbound = plainAtGateway(config, tls !== undefined);
   const outbound = [
     ...plainOverHttp('traces', config.tracingEndpoint),
-    ...(regions?.plainToRegions(config) ?? []),
+    ...(regionsModule?.plainToRegions(config) ?? []),
     ...plainToAudit(audit?.log.plainPlaces ?? []),
     ...(sinks?.plainTraffic ?? []),
   ];
   const plain = [...inbound, ...outbound];
+  // `isolated_network` declares that only this machine can reach the ports, so inbound traffic then
+  // needs no warning.
   logPlainTraffic(log, isIsolated ? outbound : plain);
+  // The status also lists the traffic to backup destinations, which the backup service logs itself.
   const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
   const authenticator = await openAuthenticator(config, { log, shutdown, access, client, thread });
   const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
-  const region = await regions?.openRegion(start, host.cluster, {
+  const region = await regionsModule?.openRegion(start, host.cluster, {
     client,
     metrics,
     health,
@@ -214,6 +219,7 @@ export async function openGateway(
     ...(isMain && {
       control: new ControlTransport({ bus: lanes.control, subjects, services, log }),
     }),
+    // With `exchangeProtection`, the gateways tell each other whether they require credentials.
     ...(isMain && !isAlone && { exchangeProtection: client.exchangeProtection.bind(client) }),
   });
   addWarningChecks(health, gateway.service, config, log);

@@ -72,6 +72,7 @@ export class WaitingServer {
   }
 
   async #listen({ config, log }: ServiceStart): Promise<void> {
+    // `GatewayTls` requires these registries, but nothing reads them while the node waits.
     const unused = { metrics: new MetricRegistry(), health: new HealthRegistry() };
     const tls = await GatewayTls.open(config, { ...unused, log, shutdown: this.#tlsShutdown });
     const http = createServer((request, response) => {
@@ -81,6 +82,8 @@ export class WaitingServer {
         response.destroy();
       });
     });
+    // The HTTP server does not listen itself. `#tcpServer` accepts the sockets and passes them on,
+    // through TLS if that is configured.
     const serve = (socket: Socket): void => void http.emit('connection', socket);
     const secure = tls?.createListener(['http/1.1'], serve);
     this.#tcpServer.maxConnections = CONNECTIONS_MAX;
@@ -129,7 +132,8 @@ export class WaitingServer {
     const caller = this.#tokens?.admit(headers.authorization);
     if (isFailure(caller)) {
       // A password or JWT cannot be verified until the store exists. Answer UNAVAILABLE, so that
-      // the client retries instead of concluding that its credentials are wrong.
+      // the client retries instead of concluding that its credentials are wrong. The exception is
+      // `kvstore init`, which needs the token, so that a retry would not help.
       return path !== INIT_ROUTE && USER_CREDENTIALS.test(headers.authorization ?? '')
         ? NO_STORE
         : caller;

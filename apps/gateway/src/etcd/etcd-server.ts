@@ -97,6 +97,8 @@ export class EtcdServer {
     });
     serveGrpc(this.#grpc, routes);
     health.addTo(this.#grpc);
+    // Probes whether reads work, and returns the reason if not. The query compacts nothing: it only
+    // reads the oldest retained revision.
     const notReadable = async () => {
       const query = { kind: 'compaction', namespace: etcd.namespace } as const;
       const answer = await options.client.query(query, keyspace.serializableReadOptions, PROBE_MS);
@@ -111,8 +113,8 @@ export class EtcdServer {
     const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
     // `requestTimeout` is off, because the request of a stream never ends.
     const limits = { requestTimeout: 0, headersTimeout: FIRST_BYTES_MS_MAX, keepAliveTimeout };
-    const probes = { keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
-    this.#http = createServer({ ...limits, ...probes }, (request, response) =>
+    const tcpKeepAlive = { keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
+    this.#http = createServer({ ...limits, ...tcpKeepAlive }, (request, response) =>
       json.serve(request, response),
     );
     this.#http.maxConnections = grpcLimits.connectionsMax ?? CONNECTIONS_MAX;
@@ -162,6 +164,10 @@ export class EtcdServer {
     clearTimeout(forceCloseTimer);
   }
 
+  /**
+   * Replaces the 'connection' listeners of node:http with one that first determines the protocol.
+   * An HTTP/2 socket then goes to the gRPC server, and any other socket to the original listeners.
+   */
   #dispatchConnections(): void {
     const { tls, proxies, client } = this.#options;
     const http = this.#http;
@@ -180,12 +186,12 @@ export class EtcdServer {
     };
     // The protocols are in order of preference. HTTP/2 always goes to the gRPC server, but a client
     // that offers both protocols, such as curl, wants JSON. So HTTP/1.1 comes first.
-    const secure = tls?.createListener(['http/1.1', 'h2'], serve);
+    const tlsListener = tls?.createListener(['http/1.1', 'h2'], serve);
     http.removeAllListeners('connection').on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
-      if (secure === undefined) detectProtocol(socket, serve);
-      else secure.accept(socket);
+      if (tlsListener === undefined) detectProtocol(socket, serve);
+      else tlsListener.accept(socket);
     });
   }
 }

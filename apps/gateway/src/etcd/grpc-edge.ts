@@ -28,8 +28,13 @@ import type { StreamExchange, UnaryExchange } from './exchange.ts';
 import type { EtcdRoutes } from './routes.ts';
 import { rpcAttributes } from '../span-attributes.ts';
 
+/** Stands in for the initial request of a bidirectional stream, whose requests all arrive later. */
 const NO_MESSAGE = Buffer.alloc(0);
 
+/**
+ * Registers all routes with the server. A 'waiting' route, such as Lock, is served as a server
+ * stream with a single response.
+ */
 export function serveGrpc(server: RpcServer, routes: EtcdRoutes): void {
   for (const { grpcPath, status } of UNIMPLEMENTED)
     server.unary(grpcPath, (_, call) => call.fail(status));

@@ -52,18 +52,19 @@ export class JsonEdge {
 
   async #route(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [path = ''] = (request.url ?? '').split('?');
-    const method = API_PATH.exec(path)?.[1];
-    if (method === undefined) return servePage(request.url ?? '', response, this.#pages);
-    const route = this.#routes.get(method);
+    const apiPath = API_PATH.exec(path)?.[1];
+    if (apiPath === undefined) return servePage(request.url ?? '', response, this.#pages);
+    const route = this.#routes.get(apiPath);
     if (route === undefined || request.method !== 'POST') {
       const message = route ? 'Method Not Allowed' : 'The server does not implement this method.';
-      const unimplementedMethod = UNIMPLEMENTED.find((each) => each.route === method);
+      const unimplementedMethod = UNIMPLEMENTED.find((each) => each.route === apiPath);
       return answerError(
         response,
         unimplementedMethod?.status ?? { code: GrpcStatus.unimplemented, message },
       );
     }
-    const exchange = new JsonExchange(request, response, callKindOf(method, route));
+    const exchange = new JsonExchange(request, response, callKindOf(apiPath, route));
+    // Browsers send an `Origin` header with every POST.
     if (request.headers.origin !== undefined) return exchange.fail(BROWSER_REQUEST_DENIED);
     if (route.kind === 'bidi-stream') return readMessages(request, route.serve(exchange));
     const body = await new Promise<string | Failure>((resolve) => {
@@ -85,6 +86,8 @@ export class JsonEdge {
   ): void {
     const chunks: Buffer[] = [];
     let bytes = 0;
+    // Stops reading and calls `onBody`. The 'end' event calls this without an argument. `refusal`
+    // is set if the body is too large or too slow.
     const finish = (refusal?: Failure): void => {
       clearTimeout(timer);
       request.off('data', onData).off('end', finish);
@@ -112,8 +115,14 @@ function callKindOf(path: string, { kind }: Route): CallKind {
   return kind === 'unary' || kind === 'waiting' ? 'single' : 'stream';
 }
 
+/**
+ * Reads the body of a bidirectional stream, which is a sequence of JSON messages, and passes each
+ * message to `inbox` as it arrives.
+ */
 function readMessages(request: IncomingMessage, inbox: Inbox): void {
   const splitter = new JsonSplitter();
+  // The inbox takes a function that decodes the message, and the message's size. An oversized
+  // message fails when it is decoded.
   const deliver = (text: string): void =>
     inbox.message((layout) => {
       if (text.length > STREAM_MESSAGE_BYTES_MAX) throw new FailureException(EtcdErrors.tooLarge);

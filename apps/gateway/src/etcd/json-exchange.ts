@@ -128,9 +128,12 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     return writeParts(response, partsOf(jsonPieces(layout, message)), STALLED_MS_MAX);
   }
 
+  /** Sends one message of a stream. Returns false if the caller should wait for `onDrain`. */
   send(layout: Layout, message: object): boolean {
     const response = this.#response;
     if (!response.headersSent) response.writeHead(200, JSON_TYPE);
+    // Disconnect a client that has fallen too far behind. The write below then sends nothing, and
+    // returns false.
     if (response.writableLength > UNSENT_BYTES_MAX) response.destroy();
     // Use a single write, because some clients treat each chunk as a message.
     return response.write(`{"result":${encodeJson(layout, message)}}\n`);
@@ -148,6 +151,11 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     this.#response.end();
   }
 
+  /**
+   * Ends the call with an error. A unary call gets a flat error object (`answerError`). A stream
+   * gets `{ error }`: as its last line if the response has begun, and otherwise as the body of an
+   * HTTP error.
+   */
   fail(why: Failure): void {
     const response = this.#response;
     if (response.destroyed) return;

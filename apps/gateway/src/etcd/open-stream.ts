@@ -42,7 +42,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   readonly #failed = Promise.withResolvers<Failure>();
   #context: OperationContext | undefined;
   /** Undefined before `deliverTo`, and while the receiver is busy. */
-  #receiver: StreamReceiver<object> | undefined;
+  #idleReceiver: StreamReceiver<object> | undefined;
   readonly #queue: QueuedRequest[] = [];
   #queuedBytes = 0;
 
@@ -76,7 +76,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   }
 
   deliverTo(receiver: StreamReceiver<object>): void {
-    this.#receiver = receiver;
+    this.#idleReceiver = receiver;
     this.#deliver().catch((error: unknown) => this.#abandon(error));
   }
 
@@ -107,14 +107,14 @@ export class OpenStream implements EtcdStream<object>, Inbox {
 
   message(decode: (layout: Layout) => Message, bytes: number): void {
     try {
-      this.#add({ request: decode(this.#parts.request), bytes: bytes + OVERHEAD_BYTES });
+      this.#enqueue({ request: decode(this.#parts.request), bytes: bytes + OVERHEAD_BYTES });
     } catch (error) {
       this.end(this.failureOf(error));
     }
   }
 
   onHalfClose(): void {
-    this.#add({ request: undefined, bytes: 0 });
+    this.#enqueue({ request: undefined, bytes: 0 });
   }
 
   /**
@@ -126,18 +126,23 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     this.exchange.disconnect();
   }
 
-  #add(waiting: QueuedRequest): void {
+  #enqueue(queued: QueuedRequest): void {
     if (this.signal.aborted) return;
-    this.#queuedBytes += waiting.bytes;
+    this.#queuedBytes += queued.bytes;
     if (this.#queuedBytes > QUEUED_BYTES_MAX) return this.end(EtcdErrors.tooManyRequests);
-    this.#queue.push(waiting);
+    this.#queue.push(queued);
     this.#deliver().catch((error: unknown) => this.#abandon(error));
   }
 
+  /**
+   * Passes the queued requests to the receiver. `#idleReceiver` is cleared meanwhile, so that a
+   * concurrent call returns at once (invariant 1). If the stream ends during the delivery, the
+   * field need not be restored.
+   */
   async #deliver(): Promise<void> {
-    const receiver = this.#receiver;
+    const receiver = this.#idleReceiver;
     if (receiver === undefined) return;
-    this.#receiver = undefined;
+    this.#idleReceiver = undefined;
     try {
       while (this.#queue.length > 0) {
         for (const { request, bytes } of this.#queue.splice(0)) {
@@ -146,7 +151,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
           this.#queuedBytes -= bytes;
         }
       }
-      this.#receiver = receiver;
+      this.#idleReceiver = receiver;
     } catch (error) {
       this.end(this.failureOf(error));
     }

@@ -120,7 +120,7 @@ export class EtcdRoutes implements EtcdRegistry {
       signal: AbortSignal,
     ) => Promise<ResponseOf<Name> | Failure>,
   ): void {
-    const serve = this.#streaming(name, true, async (request, stream) => {
+    const serve = this.#streamingRoute(name, true, async (request, stream) => {
       const output = (await handler(
         request as RequestOf<Name>,
         stream.context,
@@ -134,15 +134,21 @@ export class EtcdRoutes implements EtcdRegistry {
 
   serverStream<Name extends MethodName>(
     name: Name,
-    open: (request: RequestOf<Name>, stream: EtcdStream<ResponseOf<Name>>) => Promise<void> | void,
+    onOpen: (
+      request: RequestOf<Name>,
+      stream: EtcdStream<ResponseOf<Name>>,
+    ) => Promise<void> | void,
   ): void {
-    const serve = this.#streaming(name, true, async (request, stream) => {
+    const serve = this.#streamingRoute(name, true, async (request, stream) => {
       const { call, client } = stream.context;
+      // The pipeline audits only the opening of the stream. This second audit operation is recorded
+      // only if the stream later ends because the caller has lost access.
       const audited = this.#audit
         ?.operation('etcd', name, { isAdministrative: false, subjectOf: this.#subjectOf })
         .begin(call);
       audited?.setInput(request, client);
-      await open(request as RequestOf<Name>, stream);
+      await onOpen(request as RequestOf<Name>, stream);
+      // `failureOf` is called only because it logs unexpected errors.
       stream.failed
         .then((why) => audited?.interrupted(why))
         .catch((error: unknown) => stream.failureOf(error));
@@ -153,10 +159,10 @@ export class EtcdRoutes implements EtcdRegistry {
 
   bidiStream<Name extends MethodName>(
     name: Name,
-    open: (stream: EtcdStream<ResponseOf<Name>>) => StreamReceiver<RequestOf<Name>>,
+    onOpen: (stream: EtcdStream<ResponseOf<Name>>) => StreamReceiver<RequestOf<Name>>,
   ): void {
-    const serve = this.#streaming(name, false, async (_, stream) => {
-      stream.deliverTo(open(stream));
+    const serve = this.#streamingRoute(name, false, async (_, stream) => {
+      stream.deliverTo(onOpen(stream));
       return EMPTY_MESSAGE;
     });
     this.all.set(name, { kind: 'bidi-stream', serve });
@@ -195,32 +201,38 @@ export class EtcdRoutes implements EtcdRegistry {
   }
 
   /**
-   * Builds a streaming route. The call pipeline covers only the opening of the stream, until `open`
+   * Builds a streaming route. The call pipeline covers only the opening of the stream, until `onOpen`
    * resolves. `hasRequest` is false for a bidirectional stream, whose requests arrive later.
+   *
+   * For each exchange, the returned function creates a stream and starts the pipeline, `run`. The
+   * pipeline authenticates the caller, decodes the request and calls `handler`, which calls `onOpen`.
    */
-  #streaming(
+  #streamingRoute(
     name: MethodName,
     hasRequest: boolean,
-    open: (request: object, stream: OpenStream) => Promise<object>,
+    onOpen: (request: object, stream: OpenStream) => Promise<object>,
   ): (exchange: StreamExchange) => OpenStream {
     const parts = { ...layoutsOf(name), failureOf: this.#calls.failureOf.bind(this.#calls) };
-    const opened = new WeakMap<Call, OpenStream>();
+    // Lets the pipeline's callbacks find their stream. The exchange and `context.call` are the same
+    // object.
+    const streamByCall = new WeakMap<Call, OpenStream>();
     const handler: EtcdHandler<object, object> = async (request, context) => {
-      const stream = opened.get(context.call) as OpenStream;
+      const stream = streamByCall.get(context.call) as OpenStream;
       stream.setContext(context);
       this.#streams.add(stream);
-      return stream.signal.aborted ? EMPTY_MESSAGE : open(request, stream);
+      return stream.signal.aborted ? EMPTY_MESSAGE : onOpen(request, stream);
     };
     const run = this.#endpoint(name, handler, {
       decode: (exchange: Exchange) =>
         this.#requestOf(exchange, hasRequest ? parts.request : undefined),
+      // Responses are sent through the stream, so the handler's result is not encoded.
       encode: () => undefined,
-      fail: (exchange, why) => opened.get(exchange)?.end(refusalOf(name, exchange, why)),
+      fail: (exchange, why) => streamByCall.get(exchange)?.end(refusalOf(name, exchange, why)),
     });
     return (exchange) => {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);
       const stream = new OpenStream(exchange, parts);
-      opened.set(exchange, stream);
+      streamByCall.set(exchange, stream);
       this.#calls.serve(run, exchange);
       return stream;
     };
@@ -235,6 +247,7 @@ export class EtcdRoutes implements EtcdRegistry {
       if (why.code === 'QUOTA_EXCEEDED') this.alarm.noteRefusal();
       return codec.fail(call, why);
     };
+    // These methods wait for other clients, so they are not logged as slow.
     const isLongRunning = name === 'Lock' || name === 'Campaign';
     return this.#calls.foreignEndpoint(
       'etcd',

@@ -20,8 +20,8 @@ interface DeferredValue {
 /** Encloses the index of a deferred value. JSON text never has this character unescaped. */
 const PLACEHOLDER_DELIMITER = '\0';
 /**
- * Values are copied into the text up to this total. Values of at most `SHORT_BYTES_MAX` are always
- * copied, and do not count.
+ * Values are copied into the text up to this total, and further ones are deferred. Values of at
+ * most `SHORT_BYTES_MAX` are always copied, and do not count.
  */
 const COPIED_BYTES_MAX = 16 * 1024;
 const SHORT_BYTES_MAX = 256;
@@ -31,7 +31,7 @@ const SHORT_BYTES_MAX = 256;
  */
 const CHARACTER_BYTES = 3;
 /** Memory for the text is reserved in steps of at least this size. */
-const STEP_BYTES = 96 * 1024;
+const RESERVATION_BYTES_MIN = 96 * 1024;
 
 export class AnswerText implements TextMeter {
   isFull = false;
@@ -43,10 +43,10 @@ export class AnswerText implements TextMeter {
   readonly #memory: AnswerMemory;
   readonly #deadlineMs: number;
   readonly #deferred: DeferredValue[] = [];
-  #copiedBytes = 0;
+  #longValueBytes = 0;
   #unreservedBytes = 0;
   #longSteps: Semaphore | undefined;
-  #waiting: Promise<void> | undefined;
+  #pendingReservation: Promise<void> | undefined;
 
   constructor(memory: AnswerMemory, deadlineMs: number) {
     this.#memory = memory;
@@ -59,7 +59,7 @@ export class AnswerText implements TextMeter {
    */
   countCharacters(characters: number): void {
     this.#unreservedBytes += characters * CHARACTER_BYTES;
-    if (this.#unreservedBytes < STEP_BYTES || this.isFull) return;
+    if (this.#unreservedBytes < RESERVATION_BYTES_MIN || this.isFull) return;
     if (this.#memory.tryReserve(this.#unreservedBytes)) this.#unreservedBytes = 0;
     else this.isFull = true;
   }
@@ -70,9 +70,9 @@ export class AnswerText implements TextMeter {
    */
   waitForRoom(): Promise<void> {
     const bytes = this.#unreservedBytes;
-    return (this.#waiting ??= this.#reserve(bytes).then(() => {
+    return (this.#pendingReservation ??= this.#reserve(bytes).then(() => {
       this.#unreservedBytes -= bytes;
-      this.#waiting = undefined;
+      this.#pendingReservation = undefined;
       this.isFull = false;
     }));
   }
@@ -80,8 +80,8 @@ export class AnswerText implements TextMeter {
   /** Returns a placeholder, or undefined if the value should be copied into the text. */
   defer(bytes: Uint8Array, encoding: DeferredValue['encoding']): RawJson | undefined {
     if (bytes.length <= SHORT_BYTES_MAX) return undefined;
-    this.#copiedBytes += bytes.length;
-    if (this.#copiedBytes <= COPIED_BYTES_MAX) return undefined;
+    this.#longValueBytes += bytes.length;
+    if (this.#longValueBytes <= COPIED_BYTES_MAX) return undefined;
     return new RawJson(
       `${PLACEHOLDER_DELIMITER}${this.#deferred.push({ bytes, encoding }) - 1}${PLACEHOLDER_DELIMITER}`,
     );

@@ -24,7 +24,10 @@ import { opened } from './resolvers/json-scalar.ts';
 import { urlParameters } from './url-parameters.ts';
 
 export interface GraphqlRequest {
-  /** One input for `decodeCall`, or a list of them. */
+  /**
+   * The parsed JSON: one call (a document with its variables), or a list of calls for a batch.
+   * `decodeCall` validates each call.
+   */
   readonly body: unknown;
   /** Time limit for all documents of the request. */
   readonly timeoutMs: number;
@@ -32,7 +35,10 @@ export interface GraphqlRequest {
 }
 
 interface DecodedCall extends GraphqlCall {
-  /** Whether the client will refer to the document by its hash from now on. */
+  /**
+   * Whether the gateway should store the document as a persisted query. The client has sent both
+   * its text and its hash, and will send only the hash from now on.
+   */
   readonly persists: boolean;
 }
 
@@ -52,10 +58,10 @@ const IGNORED_MEMBER = 'id';
 const EXAMPLE = '{"query": "{ status { version } }"}';
 
 export function decodeRequest(request: KeyExchange, body: Uint8Array): GraphqlRequest {
-  const call = request.method === 'POST' ? decodePost(request, body) : decodeGet(request);
-  const refusal = checkTimeout(call.timeoutMs);
+  const decoded = request.method === 'POST' ? decodePost(request, body) : decodeGet(request);
+  const refusal = checkTimeout(decoded.timeoutMs);
   if (refusal !== undefined) throw new FailureException(refusal);
-  return call;
+  return decoded;
 }
 
 function decodeGet({ target }: KeyExchange): GraphqlRequest {
@@ -130,6 +136,8 @@ function callOf(
   if (typeof document !== 'string') {
     return refuse(`The member query is missing or not a string: send JSON such as ${EXAMPLE}.`);
   }
+  // A number that keeps all its digits is wrapped in an object, so `typeof` alone would let it
+  // pass. `null` passes on purpose, and means no variables.
   if (typeof variables !== 'object' || Array.isArray(variables) || isExactNumber(variables)) {
     return refuse('The variables must be a JSON object, such as {"key": "greeting"}.');
   }

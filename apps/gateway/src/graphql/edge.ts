@@ -72,21 +72,21 @@ export class GraphqlEdge {
   readonly documents: DocumentCache;
   readonly persisted: PersistedQueries;
   readonly #options: GraphqlOptions;
-  readonly #answers: AnswerBudget;
+  readonly #answerBudget: AnswerBudget;
   readonly #calls: Calls;
   readonly #engine: Engine;
   readonly #endpoints: Endpoints;
   readonly #subscriptions: SubscriptionParts;
   /** Counts requests that were refused as a whole. */
-  readonly #refused: OperationMonitor;
+  readonly #refusalMonitor: OperationMonitor;
   readonly #loadedMs = performance.now();
 
   constructor(service: Service, engine: Engine, options: GraphqlOptions, threads?: TextChannel) {
     this.persisted = new PersistedQueries(threads);
     this.#options = options;
-    this.#answers = service.answers;
+    this.#answerBudget = service.answers;
     this.#calls = service.calls;
-    this.#refused = service.monitor.monitorFor('graphql', 'document');
+    this.#refusalMonitor = service.monitor.monitorFor('graphql', 'document');
     this.#engine = engine;
     this.#endpoints = new Endpoints(service.calls);
     this.#subscriptions = { service, encoder: new ChangeEncoder(service.calls) };
@@ -95,9 +95,11 @@ export class GraphqlEdge {
       new GraphqlSocket(socket, this.#subscriptions, this.documents);
   }
 
-  /** Answers with JSON. */
+  /** Answers with JSON. `#calls.group` puts all calls that the document makes into one trace. */
   answer(exchange: KeyExchange, body: Uint8Array): Promise<unknown> {
-    return this.#calls.group('graphql document', exchange, () => this.#answer(exchange, body));
+    return this.#calls.group('graphql document', exchange, () =>
+      this.#runAndRespond(exchange, body),
+    );
   }
 
   /**
@@ -107,7 +109,7 @@ export class GraphqlEdge {
   answerWithEvents(exchange: NodeExchange, body: Uint8Array): Promise<unknown> {
     const stream = new GraphqlStream(exchange, this.#subscriptions);
     return this.#calls.group('graphql document', exchange, () =>
-      this.#answer(exchange, body, stream),
+      this.#runAndRespond(exchange, body, stream),
     );
   }
 
@@ -115,14 +117,21 @@ export class GraphqlEdge {
     await this.#engine.close();
   }
 
-  async #answer(exchange: KeyExchange, body: Uint8Array, stream?: GraphqlStream): Promise<Outcome> {
+  async #runAndRespond(
+    exchange: KeyExchange,
+    body: Uint8Array,
+    stream?: GraphqlStream,
+  ): Promise<Outcome> {
     const accept = exchange.field('accept');
-    const type = namedType(accept, GRAPHQL_TYPES);
-    const takesOnlyEvents = stream !== undefined && type === undefined && !acceptsJson(accept);
-    const sentType = takesOnlyEvents ? EVENT_STREAM : (type ?? 'application/json');
-    const memory = new AnswerMemory(this.#answers, exchange);
+    // The response has the media type of `GRAPHQL_TYPES` that the client prefers. If the client
+    // names none, the response is plain JSON, or an event stream if the client accepts only that.
+    const requestedType = namedType(accept, GRAPHQL_TYPES);
+    const takesOnlyEvents =
+      stream !== undefined && requestedType === undefined && !acceptsJson(accept);
+    const responseType = takesOnlyEvents ? EVENT_STREAM : (requestedType ?? 'application/json');
+    const memory = new AnswerMemory(this.#answerBudget, exchange);
     try {
-      if (type === undefined && stream === undefined) requireJson(accept);
+      if (requestedType === undefined && stream === undefined) requireJson(accept);
       const request = decodeRequest(exchange, body);
       exchange.timeoutMs = request.timeoutMs;
       // Time spent waiting for this code to load does not count against the timeout.
@@ -134,12 +143,12 @@ export class GraphqlEdge {
         : await this.#run(request, exchange, context, stream);
       const { status, json } = outcome;
       if (json !== undefined)
-        await respond(exchange, sentType, { status, json, text: context.text }, memory);
+        await respond(exchange, responseType, { status, json, text: context.text }, memory);
       return outcome;
     } catch (error) {
       if (exchange.hasBegun) throw error;
       const refusal = await this.#refusal(error, exchange);
-      await respond(exchange, sentType, { ...refusal, text: undefined }, memory);
+      await respond(exchange, responseType, { ...refusal, text: undefined }, memory);
       return refusal;
     } finally {
       memory.close();
@@ -226,7 +235,7 @@ export class GraphqlEdge {
       return { status: 200, json: resultJson(errors.map(withProtocolCode)), code: 'OK' };
     }
     const { code, status } = errors[0]?.extensions ?? { code: 'INTERNAL' as const, status: 500 };
-    this.#refused.record(code, arrivedMs, { requestId, socket, forwardedFor });
+    this.#refusalMonitor.record(code, arrivedMs, { requestId, socket, forwardedFor });
     return { status: Number(status), json: resultJson(errors), code };
   }
 }

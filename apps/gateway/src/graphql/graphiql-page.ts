@@ -36,6 +36,12 @@ const STYLE = `
   }
 `;
 
+/**
+ * The page's script. GraphiQL starts without credentials, and the login form appears once a request
+ * is refused. A login renders GraphiQL again, with a fetcher that sends the credentials. The
+ * element `account` is visible only while a user is logged in. `EXAMPLES_SCRIPT` defines
+ * `examplesFor`.
+ */
 const SCRIPT = `${EXAMPLES_SCRIPT}
   // The dialogs of GraphiQL add a style element, which needs the page's CSP nonce.
   window.__webpack_nonce__ = document.currentScript.nonce;

@@ -52,8 +52,10 @@ export function inputWarnings({ plan: { root }, variables }: Prepared): readonly
 
 function* checkInput(mutation: string, input: Input): Generator<Finding> {
   for (const [name, effect] of Object.entries(GUARDS[mutation] ?? {})) {
+    // If a member's variable has no value, the member is present in `input`, but undefined.
     if (name in input && isMissing(input[name])) yield missing(`input.${name}`, effect);
   }
+  // For a mutation with a single write, the input itself is that write.
   yield* checkItem(input, 'input');
   for (const name of LISTS) {
     if (isMissing(input[name])) continue;
@@ -88,7 +90,10 @@ function isMissing(value: unknown): boolean {
   return value === undefined || value === null;
 }
 
-/** The JSON text of a variable or of a string literal. Empty for anything else. */
+/**
+ * The JSON text of a string, or of a variable of the type `JSON`, which arrives as a `JsonInput`.
+ * Empty for anything else.
+ */
 function jsonTextOf(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value);
   const { jsonText } = (value ?? {}) as Partial<JsonInput>;

@@ -31,9 +31,9 @@ export function watchRequestOf(args: Fields): StreamRequestOf<'Watch'> {
 
 /** The resolver of a field of a reply. If the field holds a function, the resolver returns its result. */
 export function replyField(name: string): (reply: Fields) => unknown {
-  const declared = protoName(name);
+  const snakeCaseName = protoName(name);
   return (reply) => {
-    const value = reply[name] ?? reply[declared];
+    const value = reply[name] ?? reply[snakeCaseName];
     return typeof value === 'function' ? (value as () => unknown)() : value;
   };
 }
@@ -61,7 +61,8 @@ export function checkedText(text: string): string {
 function messageOf(schema: MessageSchema, args: Fields): Fields {
   const message = newMessage(schema) as Record<string, unknown>;
   for (const { name, type, rule } of schema.fields) {
-    const value = args[schemaName(name)] ?? undefined;
+    // An explicit null counts as an absent argument.
+    const value = args[graphqlName(name)] ?? undefined;
     if (value === undefined) continue;
     if (rule === 'map') message[name] = mapOf(value as readonly Tag[]);
     else if (rule === 'list')
@@ -82,7 +83,7 @@ function convertValue(type: FieldType, value: unknown, name: string): unknown {
   if (typeof value !== 'number') return value;
   // `shown` describes the allowed range in words, for the error message.
   const { min, max, shown } = numberRange(type);
-  return value >= min && value <= max ? value : refuse(`${schemaName(name)} is ${shown}.`);
+  return value >= min && value <= max ? value : refuse(`${graphqlName(name)} is ${shown}.`);
 }
 
 function mapOf(tags: readonly Tag[]): Readonly<Record<string, string>> {
@@ -92,13 +93,13 @@ function mapOf(tags: readonly Tag[]): Readonly<Record<string, string>> {
 }
 
 /** This cache is bounded, because it holds only the names of declared fields. */
-const schemaNames = new Map<string, string>();
+const graphqlNames = new Map<string, string>();
 
-function schemaName(declared: string): string {
-  let name = schemaNames.get(declared);
+function graphqlName(snakeCaseName: string): string {
+  let name = graphqlNames.get(snakeCaseName);
   if (name === undefined) {
-    name = declared.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
-    schemaNames.set(declared, name);
+    name = snakeCaseName.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+    graphqlNames.set(snakeCaseName, name);
   }
   return name;
 }

@@ -34,7 +34,7 @@ export class GrpcServer {
   readonly #health = new HealthService([SERVICE_NAME]);
   readonly #server: RpcServer;
   readonly #proxies: TrustedProxies | undefined;
-  #listener: TlsListener | undefined;
+  #tlsListener: TlsListener | undefined;
 
   /** `bodiesBytesMax` limits the total size of the request messages that are being received or processed. */
   constructor(
@@ -83,11 +83,14 @@ export class GrpcServer {
     }
   }
 
-  /** Returns the function that serves a new connection of the gRPC port, with its TLS handshake. */
+  /**
+   * Returns the function that serves a new connection of the gRPC port. With `tls`, the connection
+   * first goes to a TLS listener, which passes it to `accept` after the handshake.
+   */
   createAcceptor(tls?: GatewayTls): (socket: Socket) => void {
-    const listener = tls?.createListener(['h2'], (socket) => this.accept(socket));
-    this.#listener = listener;
-    return (socket) => (listener ?? this).accept(socket);
+    const tlsListener = tls?.createListener(['h2'], (socket) => this.accept(socket));
+    this.#tlsListener = tlsListener;
+    return (socket) => (tlsListener ?? this).accept(socket);
   }
 
   /** Serves an existing connection, which may have arrived on another port. */
@@ -99,7 +102,8 @@ export class GrpcServer {
   /** Stops accepting, and waits up to `graceMs` for calls in flight. */
   async close(graceMs: number): Promise<void> {
     await this.#server.close(graceMs);
-    this.#listener?.cut();
+    // Also close the connections that are still in their TLS handshake.
+    this.#tlsListener?.cut();
   }
 
   /**

@@ -90,7 +90,7 @@ export function readPut(bytes: Buffer): PutMessage {
     lease: 0,
     keep_ttl: false,
   };
-  return read(bytes, message, readPutField);
+  return readKeyedMessage(bytes, message, readPutField);
 }
 
 export function readGet(bytes: Buffer): GetMessage {
@@ -101,7 +101,7 @@ export function readGet(bytes: Buffer): GetMessage {
     min_revision: 0,
     revision: 0,
   };
-  return read(bytes, message, readGetField);
+  return readKeyedMessage(bytes, message, readGetField);
 }
 
 export function readDelete(bytes: Buffer): DeleteMessage {
@@ -112,23 +112,25 @@ export function readDelete(bytes: Buffer): DeleteMessage {
     conditions: undefined,
     idempotency_key: '',
   };
-  return read(bytes, message, readDeleteField);
+  return readKeyedMessage(bytes, message, readDeleteField);
 }
 
 /**
- * Decodes the namespace and key (fields 1 and 2), and passes all other fields to `take`. Here and
- * below, `reader.matchOrSkip` skips a field that has the wrong wire type.
+ * Decodes the namespace and key (fields 1 and 2), and passes all other fields to `readOtherField`. Here and
+ * below, `reader.matchOrSkip` skips a field that has the wrong wire type, and returns false. That
+ * is why the last branch tests the field number: a plain `else` would also get the fields that were
+ * already skipped.
  */
-function read<M extends Mutable<KeyName>>(
+function readKeyedMessage<M extends Mutable<KeyName>>(
   bytes: Buffer,
   message: M,
-  take: (message: M, field: number, reader: ProtoReader) => void,
+  readOtherField: (message: M, field: number, reader: ProtoReader) => void,
 ): M {
   const reader = new ProtoReader(bytes);
   for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
     if (field === 1 && reader.matchOrSkip(BYTES)) message.namespace = reader.text();
     else if (field === 2 && reader.matchOrSkip(BYTES)) message.key = reader.utf8();
-    else if (field > 2) take(message, field, reader);
+    else if (field > 2) readOtherField(message, field, reader);
   }
   return message;
 }

@@ -22,11 +22,12 @@ interface MediaRange {
 export function wantsEntry(accept: string | undefined): boolean {
   if (accept === undefined || !accept.toLowerCase().includes('vnd.kvstore')) return false;
   const ranges = parse(accept);
-  const entry = ranges.find((range) => range.type === ENTRY_TYPE)?.quality ?? 0;
-  const others = ranges.filter((range) => range.type !== ENTRY_TYPE && !isOurs(range.type));
-  const other = Math.max(0, ...others.map((range) => range.quality));
-  if (entry === 0 && other === 0) throw notAcceptable(`the stored value, or ${ENTRY_TYPE}`);
-  return entry >= other && entry > 0;
+  const entryQuality = ranges.find((range) => range.type === ENTRY_TYPE)?.quality ?? 0;
+  const rawRanges = ranges.filter((range) => range.type !== ENTRY_TYPE && !isOurs(range.type));
+  const rawQuality = Math.max(0, ...rawRanges.map((range) => range.quality));
+  if (entryQuality === 0 && rawQuality === 0)
+    throw notAcceptable(`the stored value, or ${ENTRY_TYPE}`);
+  return entryQuality >= rawQuality && entryQuality > 0;
 }
 
 /** Throws unless the client accepts JSON, for answers that have no other representation. */

@@ -22,6 +22,8 @@ export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadVa
   const contentLength = request.headers['content-length'];
   const isChunked = request.headers['transfer-encoding']?.toLowerCase() === 'chunked';
   const bytes = contentLength === undefined ? undefined : Number(contentLength);
+  // Besides small bodies, `readSmall` handles requests that have no length and are not chunked.
+  // They have either no body, or an unsupported Transfer-Encoding.
   if (bytes === undefined ? !isChunked : bytes <= Limits.inlineBytesMax) return readSmall(request);
   if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
   // The time spent storing the parts does not count toward the client's time limit for sending the

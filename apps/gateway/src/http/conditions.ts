@@ -46,6 +46,7 @@ function parseEntityTags(
   return (header.match(ANY_TAG) ?? []).flatMap((text) => {
     const [, weak, digits, coding] = ENTITY_TAG.exec(text) ?? [];
     const value = Number(digits);
+    // `value` is NaN if the tag does not have this API's form.
     if (!Number.isSafeInteger(value)) return foreign === 'skip' ? [] : refuseTags(name);
     return { revision: revision(value), strong: weak === undefined && coding === undefined };
   });
@@ -115,6 +116,7 @@ export function evaluateRead(
  * the tag to send instead.
  */
 export function explainCondition(fields: KeyFields, failed: Failure): Failure {
+  // A missing header is treated like `*`, since neither has a weak tag.
   const tags = parseEntityTags(fields.field('if-match'), 'If-Match', 'skip') ?? '*';
   const tag = tags === '*' ? undefined : tags.find((each) => !each.strong);
   if (tag === undefined) return failed;
@@ -125,7 +127,10 @@ export function explainCondition(fields: KeyFields, failed: Failure): Failure {
   return { ...failed, detail: `${failed.detail} ${reason}` };
 }
 
-/** The current entity tag of the key, for a retry. */
+/**
+ * Returns the key's current entity tag from a failed condition, for a retry. A mod revision of 0
+ * means that the key does not exist.
+ */
 export function currentEntityTag({ extra }: Failure): string | undefined {
   const modRevision = extra?.['mod_revision'];
   if (typeof modRevision !== 'number' || modRevision === 0) return undefined;

@@ -78,6 +78,9 @@ export function sendJson(
     memory.growTo(first.length);
     return sendBytes(exchange, answer, first, memory);
   }
+  // Sending in pieces needs memory for one piece. The answer to a write takes it even beyond the
+  // budget. Any other answer may have to wait: it then drops `first`, and starts encoding again
+  // afterwards.
   if (answer.isWrite) memory.forceReserve(PIECE_BYTES_MAX);
   else if (!memory.tryReserve(PIECE_BYTES_MAX))
     return sendWhenReserved(exchange, answer, resources);
@@ -119,6 +122,8 @@ async function measure(
     if (isKeeping && bytes <= keptBytesMax && memory.tryReserve(piece.length)) {
       kept.push(piece);
     } else if (isKeeping) {
+      // The document is too large to keep. Drop the pieces so far, and only count bytes from here
+      // on.
       isKeeping = false;
       kept.length = 0;
       memory.release(memory.bytes - bytesBefore);
@@ -141,7 +146,7 @@ async function sendInPieces(
 ): Promise<void> {
   const { bytes, kept } = await measuring;
   memory.finishGrowing();
-  const parts = kept === undefined ? oneAtEachTurn(pieces()) : slicesOf(kept);
+  const parts = kept === undefined ? onePiecePerTurn(pieces()) : slicesOf(kept);
   await exchange.respondParts(status, fields, { kind: 'value', bytes, parts });
 }
 
@@ -158,7 +163,7 @@ async function* slicesOf(buffers: readonly Uint8Array[]): AsyncGenerator<Uint8Ar
 }
 
 /** Lets other requests run after each piece, even if the client never makes the writer wait. */
-async function* oneAtEachTurn(pieces: Iterable<Buffer>): AsyncGenerator<Buffer> {
+async function* onePiecePerTurn(pieces: Iterable<Buffer>): AsyncGenerator<Buffer> {
   for (const piece of pieces) {
     yield piece;
     await ownTurn();

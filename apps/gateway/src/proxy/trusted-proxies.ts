@@ -19,13 +19,15 @@ import {
 const HOPS_MAX = 16;
 /**
  * Matches one address of `x-forwarded-for`. Some load balancers add the port: `192.0.2.1:4711`,
- * `[2001:db8::1]:4711`.
+ * `[2001:db8::1]:4711`. Exactly one of the three groups captures the address: IPv4 with a port,
+ * IPv6 in brackets, or a bare address.
  */
 const HOP = /^(?:([\d.]+):\d+|\[([\da-f:.]+)\](?::\d+)?|([\da-f:.]+))$/i;
 /**
  * Matches one `Key=value` pair of Envoy's `x-forwarded-client-cert` header, and the separator after
  * it. Each proxy appends one element. `,` separates the elements, and `;` the pairs within an
- * element.
+ * element. The separator is empty only at the end of the header. With the sticky flag, matching
+ * stops at the first malformed pair.
  */
 const PAIR = /[ \t]*(\w+)=(?:"((?:[^"\\]|\\.)*)"|([^",;]*))([,;](?!$)|$)/gy;
 

@@ -40,8 +40,8 @@ interface MainGateway {
 }
 
 export class GatewayThreads implements ServingThreads {
-  readonly #start: ServiceStart<FeatureConfig>;
-  readonly #thread: GatewayThread;
+  readonly #serviceStart: ServiceStart<FeatureConfig>;
+  readonly #mainThread: GatewayThread;
   /** Facts that the threads share through memory, such as the session of each thread. */
   readonly #board: ClusterBoard;
   readonly #ports: Readonly<Record<PortName, SharedPort>>;
@@ -54,8 +54,8 @@ export class GatewayThreads implements ServingThreads {
     const { config, memory, thread, threadLinks = [] } = start;
     const { identity, health, metrics } = main;
     assert(thread?.index === 0, 'gateway threads must be started by the main thread');
-    this.#start = start;
-    this.#thread = thread;
+    this.#serviceStart = start;
+    this.#mainThread = thread;
     this.#board = new ClusterBoard(thread);
     this.#ports = {
       http: this.#createPort('http', metrics),
@@ -70,8 +70,13 @@ export class GatewayThreads implements ServingThreads {
     for (const name of identityCalls) {
       thread.channel<number, unknown>(name, (timeoutMs) => identity[name]?.(timeoutMs));
     }
+    // Start passing messages to the handlers above. This call creates no thread.
     thread.start();
-    const lanes = new ServedLanes(main.cluster, this.#board, () => this.#publishNats(identity));
+    // The threads reach the bus through the main thread's lanes. The callback runs for each mark or
+    // beacon, and so serves as a periodic check of the NATS connection.
+    const lanes = new ServedLanes(main.cluster, this.#board, () =>
+      this.#publishNatsStateIfChanged(identity),
+    );
     const program = new URL('../../../../dist/gateway/main.js', import.meta.url);
     this.#workers = threadLinks.map((links) => {
       const data: GatewayThreadData = {
@@ -93,25 +98,26 @@ export class GatewayThreads implements ServingThreads {
 
   /** Starts each thread's cluster client. */
   async connect(): Promise<void> {
-    await this.#thread.channel(Topic.connect).askOthers(undefined);
+    await this.#mainThread.channel(Topic.connect).askOthers(undefined);
   }
 
   /** Resolves when every thread has answered or exited. */
   async ping(): Promise<void> {
-    await this.#thread.channel(Topic.ping).askOthers(undefined);
+    await this.#mainThread.channel(Topic.ping).askOthers(undefined);
   }
 
+  /** Makes the threads ready to serve connections, then binds the public ports. */
   async listen(): Promise<PortNumbers> {
-    const { config, log } = this.#start;
+    const { config, log } = this.#serviceStart;
     const { host, httpPort, grpcPort, etcdPort } = config;
     const { http, grpc, etcd } = this.#ports;
-    await this.#thread.channel(Topic.serve).askOthers(undefined);
+    await this.#mainThread.channel(Topic.serve).askOthers(undefined);
     const bound = {
       http: await http.listen(host, httpPort),
       grpc: await grpc.listen(host, grpcPort),
       etcd: etcdPort === undefined ? undefined : await etcd.listen(host, etcdPort),
     };
-    log.event('info', `${this.#thread.count} gateway threads serve the connections`);
+    log.event('info', `${this.#mainThread.count} gateway threads serve the connections`);
     return bound;
   }
 
@@ -130,9 +136,9 @@ export class GatewayThreads implements ServingThreads {
   }
 
   #createPort(port: PortName, metrics: MetricRegistry): SharedPort {
-    const { config, log } = this.#start;
+    const { config, log } = this.#serviceStart;
     return new SharedPort(port, {
-      thread: this.#thread,
+      thread: this.#mainThread,
       connectionsMax: config.maxConnections,
       transfer: (index, socket) => {
         // The Node.js typings do not list sockets as transferable yet.
@@ -144,7 +150,7 @@ export class GatewayThreads implements ServingThreads {
     });
   }
 
-  #publishNats(identity: GatewayIdentity): void {
+  #publishNatsStateIfChanged(identity: GatewayIdentity): void {
     const nats = identity.nats();
     if (nats?.connected === this.#isNatsConnected) return;
     this.#isNatsConnected = nats?.connected;

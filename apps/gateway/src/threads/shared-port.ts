@@ -18,7 +18,7 @@ interface SharedPortParts {
   /** If undefined, the protocol's default applies. */
   readonly connectionsMax: number | undefined;
   /** Throws if the socket cannot be transferred. */
-  readonly transfer: (index: number, socket: Socket) => void;
+  readonly transfer: (threadIndex: number, socket: Socket) => void;
   readonly metrics: MetricRegistry;
   readonly log: EventLog;
 }
@@ -77,15 +77,17 @@ export class SharedPort {
   }
 
   #dispatch(socket: Socket): void {
-    const index = this.#counts.assign(this.#connectionsMax);
-    if (index === undefined) {
+    // Choose the thread with the fewest connections. The result is undefined if the port is at its
+    // limit.
+    const threadIndex = this.#counts.assign(this.#connectionsMax);
+    if (threadIndex === undefined) {
       socket.destroy();
       return this.#logFull();
     }
     try {
-      transferOrClose(socket, () => this.#parts.transfer(index, socket));
+      transferOrClose(socket, () => this.#parts.transfer(threadIndex, socket));
     } catch (error) {
-      this.#counts.release(index);
+      this.#counts.release(threadIndex);
       socket.destroy();
       this.#logTransferFailure(error);
     }

@@ -56,8 +56,8 @@ export class GatewayTls {
   ) {
     this.#config = config;
     this.#identity = identity;
-    const count = observeTls(metrics, () => this.#identity.validToMs);
-    const logRefusal = createRefusalReporter(log, count);
+    const countRefusal = observeTls(metrics, () => this.#identity.validToMs);
+    const logRefusal = createRefusalReporter(log, countRefusal);
     this.#onRefused = (refusal) => {
       logRefusal(refusal);
       const { cause, address } = refusal;
@@ -104,6 +104,8 @@ export class GatewayTls {
     const first = await read();
     const tls = new GatewayTls(config, first, parts);
     const { log, shutdown, lookMs } = parts;
+    // Poll the files, and switch all listeners to the new certificate when they change.
+    // `mismatchOf` reports a new certificate that seems to have lost host names by mistake.
     followCertificates({
       owner: 'tls',
       certificatesOf: (identity) => identity,
@@ -137,9 +139,9 @@ export class GatewayTls {
   createListener(
     protocols: readonly Protocol[],
     onSecure: (socket: TLSSocket, protocol: Protocol) => void,
-    farewell?: TlsListenerOptions['buildRefusalResponse'],
+    buildRefusal?: TlsListenerOptions['buildRefusalResponse'],
   ): TlsListener {
-    // `farewell` builds the response for an HTTP/1.1 client whose certificate is missing or
+    // `buildRefusal` builds the response for an HTTP/1.1 client whose certificate is missing or
     // refused.
     const listener = new TlsListener({
       identity: this.#identity,
@@ -151,7 +153,7 @@ export class GatewayTls {
       },
       protocols,
       onRefused: this.#onRefused,
-      ...(farewell && { buildRefusalResponse: farewell }),
+      ...(buildRefusal && { buildRefusalResponse: buildRefusal }),
     });
     this.#listeners.push(listener);
     return listener;
@@ -197,11 +199,11 @@ function ignoredSettingsWarning({
  */
 export function createRefusalReporter(
   log: EventLog,
-  count: (cause: Refusal['cause']) => void,
+  countRefusal: (cause: Refusal['cause']) => void,
 ): (refusal: Refusal) => void {
   const loggers = new Map<Refusal['cause'], (line: string) => void>();
   return ({ cause, detail, address = 'an unknown address' }) => {
-    count(cause);
+    countRefusal(cause);
     const logRefusal = loggers.get(cause) ?? rarely((line: string) => log.event('warn', line, {}));
     loggers.set(cause, logRefusal);
     logRefusal(`a connection from ${address} was refused: ${detail}`);

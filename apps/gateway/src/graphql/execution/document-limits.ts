@@ -4,8 +4,9 @@
  * parsing.
  *
  * Complexity estimates the number of fields in the answer. A field counts 1. Fields below a listing
- * are multiplied by the number of requested entries. That number may come from a variable, so the
- * complexity limit is checked for each request.
+ * (a root field that returns several entries, such as `keys`) are multiplied by the number of
+ * requested entries. That number may come from a variable, so the complexity limit is checked for
+ * each request.
  */
 import { failure, FailureException } from '@kvstore/contract';
 import { isExactNumber } from '@kvstore/std';
@@ -93,6 +94,7 @@ function checkComplexity(operation: MeasuredOperation, given: Variables): void {
   const variables = { ...operation.defaults, ...given };
   let complexity = operation.fields;
   for (const [root, fields] of operation.fieldsPerEntry) {
+    // `operation.fields` already includes the first entry.
     const extraEntries = maxEntriesOf(root, variables) - 1;
     if (extraEntries > 0) complexity += extraEntries * fields;
   }
@@ -104,19 +106,19 @@ function checkComplexity(operation: MeasuredOperation, given: Variables): void {
 
 function checkNesting(source: Source): void {
   const lexer = new Lexer(source);
-  let open = 0;
+  let openBrackets = 0;
   let deepest = 0;
   for (let token = lexer.advance(); token.kind !== TokenKind.EOF; token = lexer.advance()) {
     switch (token.kind) {
       case TokenKind.BRACE_L:
       case TokenKind.BRACKET_L:
       case TokenKind.PAREN_L:
-        deepest = Math.max(deepest, ++open);
+        deepest = Math.max(deepest, ++openBrackets);
         break;
       case TokenKind.BRACE_R:
       case TokenKind.BRACKET_R:
       case TokenKind.PAREN_R:
-        open--;
+        openBrackets--;
         break;
       default:
     }

@@ -45,11 +45,15 @@ export class Document {
   readonly #checkRepetitions: (variables: Variables) => void;
   readonly #fragments: Fragments;
   /** The variables of `@skip` and `@include`. */
-  readonly #conditions: readonly string[];
+  readonly #conditionVariables: readonly string[];
   /** Cached plans, keyed by operation name and the values of the conditions. */
   readonly #plans = new Map<string, Plan>();
 
-  /** Throws `FailureException`, `GraphQLError`, or an `AggregateError` of those. */
+  /**
+   * Parses and validates `text`. `variables` are those of the first request, and are used only to
+   * check the complexity. Throws `FailureException`, `GraphQLError`, or an `AggregateError` of
+   * those.
+   */
   constructor(schema: GraphQLSchema, text: string, variables: Variables) {
     const { syntax, checkComplexity } = parseWithinLimits(text);
     // Check the limits first, because they bound the time that the validation takes.
@@ -61,14 +65,19 @@ export class Document {
     this.#checkComplexity = checkComplexity;
     this.#checkRepetitions = repetitionCheck(schema, syntax);
     this.#fragments = fragmentsOf(syntax);
-    this.#conditions = conditionsOf(syntax);
-    this.bytes = DOCUMENT_BYTES + textBytes(text) + tokensOf(syntax) * TOKEN_BYTES;
+    this.#conditionVariables = conditionVariablesOf(syntax);
+    this.bytes = DOCUMENT_BYTES + textBytes(text) + countTokens(syntax) * TOKEN_BYTES;
   }
 
-  /** Throws as the constructor does. */
+  /**
+   * Returns the plan and the coerced variables for one request. The limits depend on the variables,
+   * so they are checked for every request. Throws as the constructor does.
+   */
   prepare(operationName: string | undefined, given: Variables): Prepared {
     const operation = this.#operation(operationName);
     const definitions = operation.variableDefinitions ?? [];
+    // The request's parser leaves exact numbers and unparsed JSON in the variables. Only the scalar
+    // `JSON` accepts those, so convert them for all other types.
     const variables = withPlainNumbers(this.#schema, definitions, given);
     this.#checkComplexity(variables);
     const { coerced, errors } = getVariableValues(
@@ -91,7 +100,7 @@ export class Document {
 
   #plan(operation: OperationDefinitionNode, variables: Variables): Plan {
     let key = operation.name?.value ?? '';
-    for (const name of this.#conditions) key += ` ${conditionText(variables[name])}`;
+    for (const name of this.#conditionVariables) key += ` ${conditionText(variables[name])}`;
     let plan = this.#plans.get(key);
     if (plan === undefined) {
       plan = planOf(this.#schema, operation, this.#fragments, variables);
@@ -116,7 +125,7 @@ function fragmentsOf({ definitions }: DocumentNode): Fragments {
   return Object.fromEntries(fragments.map((each) => [each.name.value, each]));
 }
 
-function conditionsOf(syntax: DocumentNode): readonly string[] {
+function conditionVariablesOf(syntax: DocumentNode): readonly string[] {
   const names = new Set<string>();
   visit(syntax, {
     Directive({ arguments: given = [] }) {
@@ -132,7 +141,7 @@ function textBytes(text: string): number {
 }
 
 /** Counts the tokens including comments, which the syntax tree also keeps. */
-function tokensOf({ loc }: DocumentNode): number {
+function countTokens({ loc }: DocumentNode): number {
   let count = 0;
   for (let token = loc?.startToken ?? null; token !== null; token = token.next) count++;
   return count;

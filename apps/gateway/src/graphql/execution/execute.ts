@@ -97,7 +97,7 @@ class Execution {
   readonly #context: unknown;
   readonly #meter: TextMeter | undefined;
   readonly #errors: GraphQLError[] = [];
-  #fieldsLeft = FIELDS_PER_TURN;
+  #fieldsLeftInTurn = FIELDS_PER_TURN;
   #pause: Promise<void> | undefined;
 
   constructor(variables: Variables, context: unknown, meter: TextMeter | undefined) {
@@ -142,16 +142,16 @@ class Execution {
     source: unknown,
     position: Position | undefined,
   ): Json {
-    this.#fieldsLeft -= fields.length;
+    this.#fieldsLeftInTurn -= fields.length;
     let json: Json = '{';
     try {
       for (const field of fields) {
-        json = joined(json, field.label, this.#executeField(field, source, position));
+        json = concatJson(json, field.label, this.#executeField(field, source, position));
       }
     } catch (error) {
       return failAfter(json, error);
     }
-    return joined(json, '}', '');
+    return concatJson(json, '}', '');
   }
 
   #executeField(field: PlannedField, source: unknown, parent: Position | undefined): Json {
@@ -159,7 +159,7 @@ class Execution {
     if (this.#meter?.isFull) {
       return this.#meter.waitForRoom().then(
         () => this.#executeField(field, source, parent),
-        (error: unknown) => this.#nullFor(error, field, field.shape, position),
+        (error: unknown) => this.#nullOrThrow(error, field, field.shape, position),
       );
     }
     this.#meter?.countCharacters(field.label.length);
@@ -167,11 +167,12 @@ class Execution {
     try {
       value = field.resolve(source, argumentsOf(field, this.#variables), this.#context, field.info);
     } catch (error) {
-      return this.#nullFor(error, field, field.shape, position);
+      return this.#nullOrThrow(error, field, field.shape, position);
     }
     return this.#valueOrNull(value, field, field.shape, position);
   }
 
+  /** Completes a value, or a promise of one, and handles any error as a field error. */
   #valueOrNull(value: unknown, field: PlannedField, shape: Shape, position: Position): Json {
     try {
       const json =
@@ -179,12 +180,16 @@ class Execution {
           ? value.then((resolved) => this.#completeValue(resolved, field, shape, position))
           : this.#completeValue(value, field, shape, position);
       if (typeof json === 'string') return json;
-      return json.catch((error: unknown) => this.#nullFor(error, field, shape, position));
+      return json.catch((error: unknown) => this.#nullOrThrow(error, field, shape, position));
     } catch (error) {
-      return this.#nullFor(error, field, shape, position);
+      return this.#nullOrThrow(error, field, shape, position);
     }
   }
 
+  /**
+   * Converts a resolved value to JSON (specification, 6.4.3). `shape` is the planned form of the
+   * value's type: a leaf, an object with its selected fields, or a list.
+   */
   #completeValue(value: unknown, field: PlannedField, shape: Shape, position: Position): Json {
     if (value === undefined || value === null) {
       if (shape.isNullable) return 'null';
@@ -231,14 +236,17 @@ class Execution {
   #tryEncodeList(list: EncodableList, item: Shape): string | undefined {
     if (item.kind !== 'object') return undefined;
     const fieldCount = list.length * item.fields.length;
-    const json = fieldCount <= this.#fieldsLeft ? list.encode(item.fields) : undefined;
+    const json = fieldCount <= this.#fieldsLeftInTurn ? list.encode(item.fields) : undefined;
     if (json === undefined) return undefined;
-    this.#fieldsLeft -= fieldCount;
+    this.#fieldsLeftInTurn -= fieldCount;
     this.#meter?.countCharacters(json.length);
     return json;
   }
 
-  /** The items of a list from `first` on, without brackets. */
+  /**
+   * Returns the JSON of a list's items from index `first` on, without brackets. If this turn's
+   * budget of fields or the memory runs out, pauses, and then calls itself for the remaining items.
+   */
   #completeItems(
     items: readonly unknown[],
     first: number,
@@ -249,7 +257,7 @@ class Execution {
     const parts: Json[] = [];
     let key = first;
     try {
-      for (; key < items.length && this.#fieldsLeft > 0 && !this.#meter?.isFull; key++) {
+      for (; key < items.length && this.#fieldsLeftInTurn > 0 && !this.#meter?.isFull; key++) {
         parts.push(this.#valueOrNull(items[key], field, shape, { parent, key, isNulled: false }));
       }
     } catch (error) {
@@ -269,7 +277,7 @@ class Execution {
   #nextTurn(): Promise<void> {
     return (this.#pause ??= othersHadTheirTurn().then(() => {
       this.#pause = undefined;
-      this.#fieldsLeft = FIELDS_PER_TURN;
+      this.#fieldsLeftInTurn = FIELDS_PER_TURN;
     }));
   }
 
@@ -277,7 +285,7 @@ class Execution {
    * Handles a field error (specification, 6.4.4). If the field is nullable, records the error and
    * returns 'null'. Otherwise throws the error, for the nearest nullable ancestor to handle.
    */
-  #nullFor(cause: unknown, field: PlannedField, shape: Shape, position: Position): string {
+  #nullOrThrow(cause: unknown, field: PlannedField, shape: Shape, position: Position): string {
     const path = pathTo(position);
     const keys = path.map(({ key }) => key);
     const error = locatedError(cause, field.info.fieldNodes, keys);
@@ -294,7 +302,8 @@ function leafJson(value: unknown): string {
   return Number.isSafeInteger(value) ? String(value) : JSON.stringify(value);
 }
 
-function joined(start: Json, between: string, end: Json): Json {
+/** Concatenates three pieces. Returns a promise only if one of them is a promise (invariant 2). */
+function concatJson(start: Json, between: string, end: Json): Json {
   if (typeof start !== 'string') {
     if (typeof end === 'string') return start.then((text) => text + between + end);
     return Promise.all([start, end]).then(([left, right]) => left + between + right);

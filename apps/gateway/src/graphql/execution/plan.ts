@@ -76,6 +76,10 @@ type ObjectShape =
     }
   | { readonly kind: 'invalid'; readonly isNullable: boolean; readonly error: unknown };
 
+/**
+ * The selected fields of one object, by alias or name. A field that is selected several times has
+ * several nodes.
+ */
 type Collected = ReadonlyMap<string, readonly FieldNode[]>;
 
 /** An error with its stack counts as this many fields in the plan size. */
@@ -85,7 +89,12 @@ const META_FIELDS = new Map(
   [SchemaMetaFieldDef, TypeMetaFieldDef, TypeNameMetaFieldDef].map((field) => [field.name, field]),
 );
 
-/** The operation must be valid. */
+/**
+ * Builds the plan of an operation, which must be valid. The inner functions recurse from the root
+ * type: `objectOf` collects the selected fields of an object, `fieldsOf` plans each field, and
+ * `shapeOf` follows the field's type to a leaf or the next object. They add up `size` along the
+ * way.
+ */
 export function planOf(
   schema: GraphQLSchema,
   operation: OperationDefinitionNode,
@@ -116,10 +125,13 @@ export function planOf(
     const type = getNullableType(declared);
     if (isLeafType(type)) return { kind: 'leaf', isNullable, type };
     if (isListType(type)) return { kind: 'list', isNullable, item: shapeOf(type.ofType, nodes) };
-    const [only, other] = isObjectType(type) ? [type] : schema.getPossibleTypes(type);
-    assert(only !== undefined && other === undefined, 'a field has several possible types');
-    return objectOf(only, isNullable, () =>
-      collectSubfields(schema, fragments, variables, only, nodes),
+    const [objectType, secondType] = isObjectType(type) ? [type] : schema.getPossibleTypes(type);
+    assert(
+      objectType !== undefined && secondType === undefined,
+      'a field has several possible types',
+    );
+    return objectOf(objectType, isNullable, () =>
+      collectSubfields(schema, fragments, variables, objectType, nodes),
     );
   }
 

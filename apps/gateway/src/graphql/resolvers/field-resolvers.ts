@@ -80,7 +80,7 @@ const valueFields = {
     { pointer }: { readonly pointer?: string | null },
     context: ValueContext,
   ) => {
-    const names = pointerOf(pointer ?? '', 'pointer');
+    const pointerPath = pointerOf(pointer ?? '', 'pointer');
     if (value === undefined) return null;
     // Count the whole value even if `pointer` selects only a part, because the whole value is
     // parsed.
@@ -89,7 +89,7 @@ const valueFields = {
     const select = (): unknown => {
       const read = readStoredJson(stored, parseExactJson);
       // On failure, `readStoredJson` returns the reason as a string.
-      return typeof read === 'string' ? null : valueAt(read.json, names);
+      return typeof read === 'string' ? null : valueAt(read.json, pointerPath);
     };
     if (value.length <= QUICK_JSON_BYTES_MAX || context.text === undefined) return select();
     return context.text.runLongStep(parsedBytesOf(value), select);
@@ -108,6 +108,10 @@ function parsedBytesOf(json: Uint8Array): number {
   return 2 * json.length + nodes * JSON_NODE_BYTES;
 }
 
+/**
+ * The resolvers by GraphQL type. `Removal` and `KeyEventType` are enums, whose names are mapped to
+ * the values in the reply messages.
+ */
 export const fieldResolvers = {
   Removal: { DELETE: 'delete', EXPIRE: 'expire' },
   Entry: {
@@ -123,6 +127,8 @@ export const fieldResolvers = {
     left: ({ left = false }: { readonly left?: boolean }) => left,
     tags: ({ tags }: StoredValue) => tagsOf(tags),
     entryId,
+    // `asPast` marks the entry as an old version, so that its id differs from that of the current
+    // one.
     previous: ({ previous }: { readonly previous?: object }) => previous && asPast(previous),
   },
   GraphNode: { name: ({ id }: { readonly id: string }) => id },

@@ -131,6 +131,10 @@ export function opened(value: unknown): unknown {
   }
 }
 
+/**
+ * Walks a value along its GraphQL type, at most `levels` deep. Parses each `JsonSource`, and rounds
+ * each `ExactNumber` to a double. A value whose type is `JSON` or unknown stays unchanged.
+ */
 function toPlainValue(value: unknown, type: GraphQLType | undefined, levels: number): unknown {
   if (typeof value !== 'object' || value === null || levels === 0) return value;
   const named = getNamedType(type);

@@ -42,14 +42,16 @@ export async function pastMarker(
   selected: readonly string[],
   readCurrent: (keys: readonly string[]) => Promise<Versions>,
 ): Promise<(entry: ListedEntry) => ListedEntry> {
+  // A listing at an explicit revision reads history, so all its entries count as past.
   if (args['revision']) return asPast;
   // Nothing needs marking on the first page or with `present`, where the entries are current. Nor
   // without `id`, because the mark changes only the id.
   if (!args['after'] || args['present'] || !selected.includes('id')) return (entry) => entry;
   const keys = page.entries?.map(({ key }) => key ?? '') ?? [];
-  const present = keys.length === 0 ? [] : await readCurrent(keys).catch(noneIfRefused);
-  const revisions = new Map(present.map((entry) => [entry.key, entry.mod_revision]));
-  return (entry) => (revisions.get(entry.key) === entry.mod_revision ? entry : asPast(entry));
+  const present = keys.length === 0 ? [] : await readCurrent(keys).catch(noneIfFailed);
+  const currentRevisions = new Map(present.map((entry) => [entry.key, entry.mod_revision]));
+  return (entry) =>
+    currentRevisions.get(entry.key) === entry.mod_revision ? entry : asPast(entry);
 }
 
 /**
@@ -88,7 +90,7 @@ export async function currentVersionsOfKeys(
  * Treats a failed read as finding no current versions. All entries are then marked as past, which
  * is always safe.
  */
-function noneIfRefused(error: unknown): Versions {
+function noneIfFailed(error: unknown): Versions {
   if (error instanceof FailureException) return [];
   throw error;
 }

@@ -120,7 +120,7 @@ export class MutationResolver {
     try {
       return withEntryLocations(await context.run('Transaction', request), input);
     } catch (error) {
-      throw error instanceof FailureException ? withSchemaConditionNames(error, input) : error;
+      throw error instanceof FailureException ? withGraphqlConditionNames(error, input) : error;
     }
   }
 }
@@ -137,6 +137,10 @@ function withEntryLocations<Reply extends ReplyOf<'BatchPut' | 'BatchDelete' | '
   return { ...reply, results: results?.map((result) => ({ ...result, namespace, revision })) };
 }
 
+/**
+ * Converts a transaction's operation from its GraphQL input to the API's form, in which the
+ * conditions are a list and have other names.
+ */
 function operationOf({ conditions, ...operation }: OperationInput): Input {
   const isPut = operation.type === 'PUT';
   if (!isPut && valueOf(operation) !== undefined) refuse('Only a PUT accepts text, json or value.');
@@ -153,6 +157,7 @@ function operationOf({ conditions, ...operation }: OperationInput): Input {
   };
 }
 
+/** Maps the name of a condition in the API's errors to its GraphQL input field. */
 const CONDITION_NAMES: Readonly<Record<string, string>> = {
   if_exists: 'exists',
   if_version_match: 'version',
@@ -164,7 +169,7 @@ const CONDITION_NAMES: Readonly<Record<string, string>> = {
  * client used. A condition that is not in `CONDITION_NAMES` compares the value, and was given as
  * `json`, `value` or `text`.
  */
-function withSchemaConditionNames(
+function withGraphqlConditionNames(
   exception: FailureException,
   { operations }: TransactionInput,
 ): FailureException {

@@ -58,7 +58,8 @@ export class QueryResolver {
     // `present: true`, `pageArguments` calls `unpinListCursor`, so that the cursor reads the latest
     // revision instead.
     const pageArgs = pageArguments(args, (given) => unpinListCursor(requestOf('List', given)));
-    // Counts the entries of all pages. With `every: N`, the listing has only every Nth key.
+    // Counts the entries of all pages. With `every: N`, the listing has only every Nth key. So this
+    // counts all keys (`every: 0`), and divides by N.
     const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> => {
       const { every } = requestOf('List', args);
       const all = await context.run('List', { ...args, revision, every: 0, countOnly: true });
@@ -86,7 +87,8 @@ export class QueryResolver {
       ({ key }) => cursorAfterKey(request, page, key ?? ''),
     );
     // `StoredNodes` is a fast path that encodes the stored records directly. It always writes the
-    // id of a key's current version, so it cannot serve a page that may contain past versions.
+    // id of a key's current version, so it cannot serve a page that may contain past versions: one
+    // that is read at a given revision, or after a cursor.
     const mayHavePastIds = ofEntries.includes('id') && Boolean(args['revision'] || args['after']);
     const stored = mayHavePastIds ? undefined : page.stored;
     return {
@@ -94,6 +96,7 @@ export class QueryResolver {
       nodes: stored ? new StoredNodes(stored, connection.nodes, context) : connection.nodes,
       revision: page.revision,
       prefixes: page.prefixes ?? [],
+      // A function, so that the keys are counted only if the query selects this field.
       totalCount: async () => (await countAt(page.revision)).count,
     };
   }

@@ -15,8 +15,9 @@ import type { GraphqlContext } from '../graphql-context.ts';
 import { entryId } from './entry-identity.ts';
 
 /**
- * Appends one field of the current item to `json`. The writers of `text` and `value` return the
- * size of the value; all others return undefined.
+ * Appends one field of the current entry to `json`. `item` is a cursor over the entries, and has no
+ * `record` if the listing read only keys. The writers of `text` and `value` return the size of the
+ * value; all others return undefined.
  */
 type FieldWriter = (item: RangeItems, namespace: string) => number | undefined;
 type ValueCounter = Pick<GraphqlContext, 'valueBytes' | 'countValue'>;
@@ -31,6 +32,7 @@ const NEXT_OBJECT = literal(',{');
 const NULL = literal('null');
 const END = literal('}');
 
+/** One writer is shared by all requests, which is safe because `encode` is synchronous. */
 const json = new JsonWriter();
 
 const WRITERS: ReadonlyMap<string, FieldWriter> = new Map<string, FieldWriter>([
@@ -103,7 +105,8 @@ export class StoredNodes extends EncodableList {
 }
 
 function writeKey(item: RangeItems): undefined {
-  // `utf8` writes nothing and returns false if the bytes are not valid UTF-8.
+  // The key lies in `item.bytes`, between `from` and `to`. `utf8` writes nothing and returns false
+  // if the bytes are not valid UTF-8.
   if (!json.utf8(item.bytes, item.from, item.to)) json.text(decodeKey(item.key));
 }
 

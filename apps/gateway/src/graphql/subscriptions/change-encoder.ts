@@ -56,6 +56,10 @@ export class ChangeEncoder {
     return results.get(key);
   }
 
+  /**
+   * Executes the selection again for one subscriber, because the shared attempt had errors
+   * (invariant 2).
+   */
   #ownResult(change: WatchedRevision, selection: Selection): MaybePromise<Buffer> {
     return andThen(executeChange(change, selection), ({ data, errors }) => {
       const answered = responseErrors(errors, this.#calls, selection.requestId);
@@ -95,6 +99,8 @@ function outlineOf(shape: Shape, variables: Variables): unknown {
 function executeChange(change: WatchedRevision, selection: Selection): MaybePromise<Executed> {
   const { revision, snapshot } = change;
   const watch = { revision, snapshot, events: () => eventsWithEntries(change) };
+  // `{ watch }` supplies the value of the root field. `ValueRoom` limits the total size of the
+  // values in the result.
   return execute(selection, new ValueRoom(), { watch });
 }
 

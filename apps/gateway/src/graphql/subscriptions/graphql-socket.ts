@@ -120,6 +120,8 @@ export class GraphqlSocket implements SocketHandler {
     }
     clearTimeout(this.#initTimer);
     this.#initTimer = undefined;
+    // Authenticate the client. Its credentials come from the payload of `connection_init`, or from
+    // the WebSocket handshake.
     const { calls, audit } = this.#parts.service;
     const sender = withCredentials(this.#socket.sender, parameters);
     const admitted = await calls.authenticateWatcher(sender.credentials);
@@ -179,13 +181,15 @@ export class GraphqlSocket implements SocketHandler {
   }
 
   #createSubscriber(id: string, sender: Sender): Subscriber {
-    const start = Buffer.from(`{"id":${JSON.stringify(id)},"type":"next","payload":`);
+    const messageStart = Buffer.from(`{"id":${JSON.stringify(id)},"type":"next","payload":`);
     return {
       sender,
       outbox: this.#outbox,
       sendResults: (results) =>
-        this.#socket.sendAll(results.map((result) => Buffer.concat([start, result, MESSAGE_END]))),
-      sendSharedResult: (result) => this.#socket.sendParts(start, result, MESSAGE_END),
+        this.#socket.sendAll(
+          results.map((result) => Buffer.concat([messageStart, result, MESSAGE_END])),
+        ),
+      sendSharedResult: (result) => this.#socket.sendParts(messageStart, result, MESSAGE_END),
       fail: (error) => this.#fail(id, error),
       askToReconnect: (why) => this.#askToReconnect(why),
     };

@@ -16,10 +16,9 @@ const ERROR_BYTES = 2_000;
 const TAG_BYTES_MIN = 23;
 const BASE64_GROWTH = 4 / 3;
 /**
- * Subscribers with the same `fingerprint` can share one result, but only if it has no errors,
- * because errors are specific to one subscriber. A result with more than this many copies of a
- * value is not shared: it could exceed the limit on the size of its values (`ValueRoom`), which
- * causes an error.
+ * A result with more than this many copies of a value is not shared between subscribers. Such a
+ * result could exceed the limit on the size of its values (`ValueRoom`), which causes an error.
+ * Errors cannot be shared, because they are specific to one subscriber.
  */
 const SHARED_COPIES_MAX = 2;
 /** The fields whose size `nameJson` bounds. */
@@ -47,7 +46,9 @@ export function resultFormat(
 ): MessageFormat {
   const event = new Copies();
   const previous = new Copies();
-  const count = (shape: Shape, copies: Copies): void => {
+  // Adds the fields that `shape` selects to `copies`, recursively. Everything under the field
+  // `previous` is counted separately, in `previous`.
+  const countCopies = (shape: Shape, copies: Copies): void => {
     for (const field of fieldsOf(shape)) {
       const { name } = field.definition;
       copies.fixedBytes += field.label.length + SCALAR_BYTES;
@@ -57,18 +58,24 @@ export function resultFormat(
       else if (name === 'text' || name === 'json') copies.values += 1;
       else if (name === 'contentType') copies.attributes += 1;
       else if (name === 'tags') copies.attributes += tagCopiesOf(field);
-      else count(field.shape, name === 'previous' ? previous : copies);
+      else countCopies(field.shape, name === 'previous' ? previous : copies);
     }
   };
-  for (const field of fieldsOf(root.shape)) count(field.shape, event);
-  // `bytesOf` cannot tell whether its sizes belong to events or to previous versions, so the bound
-  // uses the larger of the two counts.
-  const most = (name: keyof Copies): number => Math.max(event[name], previous[name]);
-  const eventBytes = most('fixedBytes') + most('errors') * ERROR_BYTES;
-  const [names, values, attributes] = [most('names'), most('values'), most('attributes')];
+  // The root's own fields, such as `revision` and `events`, occur once per result. Count only what
+  // is selected inside them.
+  for (const field of fieldsOf(root.shape)) countCopies(field.shape, event);
+  // The sizes that `bytesOf` receives count a previous version as one more event. The two cannot be
+  // told apart there, so the bound uses the larger of their counts.
+  const largerCount = (name: keyof Copies): number => Math.max(event[name], previous[name]);
+  const eventBytes = largerCount('fixedBytes') + largerCount('errors') * ERROR_BYTES;
+  const [names, values, attributes] = [
+    largerCount('names'),
+    largerCount('values'),
+    largerCount('attributes'),
+  ];
   return {
     // Watches with the same format name share their results. Undefined disables sharing.
-    name: most('errors') === 0 && values <= SHARED_COPIES_MAX ? fingerprint : undefined,
+    name: largerCount('errors') === 0 && values <= SHARED_COPIES_MAX ? fingerprint : undefined,
     // `rawBytes` is included, because previous values are held even if no field selects them.
     bytesOf: ({ events, rawBytes, nameJson, valueJson, attributeJson }) =>
       Math.ceil(

@@ -63,8 +63,8 @@ export class Subscription implements WatchOutput, OutboxSender {
   readonly #subscriber: Subscriber;
   readonly #field: PlannedField;
   readonly #selection: Selection;
-  readonly #waiting: WatchedRevision[] = [];
-  readonly #batch = new ResultBatch((results) => this.#write(results));
+  readonly #queue: WatchedRevision[] = [];
+  readonly #batch = new ResultBatch((results) => this.#sendBatch(results));
   #isPaused = false;
   #watching: Watching | undefined;
   #isClosed = false;
@@ -98,6 +98,7 @@ export class Subscription implements WatchOutput, OutboxSender {
       const request = {
         ...message,
         from_store: store ?? undefined,
+        // Lets the watch refuse an empty key, which in `message` looks like a missing one.
         hasEmptyKey: args['key'] === '',
       };
       const { watches } = this.#parts.service;
@@ -111,19 +112,24 @@ export class Subscription implements WatchOutput, OutboxSender {
 
   close(): void {
     this.#isClosed = true;
-    this.#waiting.length = 0;
+    this.#queue.length = 0;
     this.#batch.discard();
     this.#subscriber.outbox.remove(this);
     this.#watching?.close();
   }
 
+  /**
+   * Called when the watch has begun. `open`, `progress`, `changes` and `end` implement
+   * `WatchOutput`, through which the watch calls this subscription.
+   */
   open(revision: Revision, store?: string): void {
     if (this.#wantsStoreId) this.#storeToReport = store;
     this.progress(revision);
   }
 
+  /** Reports the revision as a result without changes, unless other results are still queued. */
   progress(revision: Revision): void {
-    if (this.#waiting.length === 0) this.changes(new WatchedRevision(revision, []));
+    if (this.#queue.length === 0) this.changes(new WatchedRevision(revision, []));
   }
 
   /**
@@ -131,9 +137,9 @@ export class Subscription implements WatchOutput, OutboxSender {
    * the change is still queued.
    */
   changes(watched: WatchedRevision): boolean {
-    this.#waiting.push(watched);
-    if (this.#waiting.length === 1) this.#subscriber.outbox.add(this);
-    this.#isPaused = this.#waiting.length > 0;
+    this.#queue.push(watched);
+    if (this.#queue.length === 1) this.#subscriber.outbox.add(this);
+    this.#isPaused = this.#queue.length > 0;
     return !this.#isPaused;
   }
 
@@ -149,7 +155,7 @@ export class Subscription implements WatchOutput, OutboxSender {
    * subscription's turn. Returns a promise only if the change is encoded asynchronously.
    */
   sendNext(): Promise<void> | undefined {
-    const [change] = this.#waiting;
+    const [change] = this.#queue;
     if (change === undefined) return undefined;
     try {
       const result = this.#parts.encoder.encode(change, this.#selection);
@@ -164,6 +170,10 @@ export class Subscription implements WatchOutput, OutboxSender {
     return undefined;
   }
 
+  /**
+   * Sends the encoded result of the first queued change. Then asks the outbox for another turn if
+   * more changes are queued, or else resumes a paused watch.
+   */
   #send(result: Buffer): void {
     if (this.#isClosed) return;
     const store = this.#storeToReport;
@@ -174,14 +184,14 @@ export class Subscription implements WatchOutput, OutboxSender {
       this.#batch.flush();
       this.#subscriber.sendSharedResult(whole);
     }
-    this.#waiting.shift();
-    if (this.#waiting.length > 0) return this.#subscriber.outbox.add(this);
+    this.#queue.shift();
+    if (this.#queue.length > 0) return this.#subscriber.outbox.add(this);
     if (!this.#isPaused) return;
     this.#isPaused = false;
     this.#watching?.resume();
   }
 
-  #write(results: readonly Buffer[]): void {
+  #sendBatch(results: readonly Buffer[]): void {
     try {
       this.#subscriber.sendResults(results);
     } catch (error) {

@@ -1,8 +1,8 @@
 /**
  * Decides which request fields of a route are query parameters: those that are neither in the path
  * nor in the body. A field that ends in `_seconds` is a duration, and its parameter omits that
- * suffix. Conditions and the idempotency key are sent as headers, as on the single-key routes.
- * Throws `FailureException`.
+ * suffix. The idempotency key and conditions other than `if_version` are sent as headers, as on the
+ * single-key routes. Throws `FailureException`.
  */
 import {
   enumChoices,
@@ -26,7 +26,11 @@ const SECONDS = '_seconds';
 const NOT_IN_QUERY: ReadonlySet<string> = new Set(['conditions', 'idempotency_key']);
 
 export interface QueryFields {
-  /** The allowed parameters, including `timeout`. */
+  /**
+   * The allowed parameters. Besides the request's fields, there are up to three that `read`
+   * ignores: `timeout`, `if_version` (a condition that is passed in the query) and `values` (the
+   * form of stored values in the answer).
+   */
   readonly table: ParameterTable;
   /** Returns the parameters present in `query`, keyed by field name. */
   read(query: Query): Record<string, unknown>;
@@ -45,14 +49,14 @@ export function queryFields(request: MessageSchema, route: Route): QueryFields {
   const parameters = fields
     .filter(isQueryField)
     .map((field) => [parameterOf(field), field] as const);
-  const names = parameters.map(([name, { rule }]) => [
+  const tableEntries = parameters.map(([name, { rule }]) => [
     name,
     rule === 'list' ? 'repeated' : 'single',
   ]);
   const hasConditions = route.body !== '*' && fields.some(({ name }) => name === 'conditions');
   return {
     table: {
-      ...(Object.fromEntries(names) as ParameterTable),
+      ...(Object.fromEntries(tableEntries) as ParameterTable),
       ...(hasConditions && { if_version: 'single' }),
       ...(takesValueForm(request) && { values: 'single' }),
       timeout: 'single',
@@ -98,6 +102,8 @@ function parseScalar(text: string, name: string, field: FieldSchema): unknown {
     return text === 'true' || (text === 'false' ? false : refuse(name, 'true or false'));
   // The names differ only for a duration, whose parameter omits the suffix `_seconds`.
   if (name !== field.name) return parseSeconds(text, name);
+  // The field is a number. The cast only satisfies the compiler: the range is that of the actual
+  // type.
   const { max, shown } = numberRange(type as 'uint64');
   const value = (type === 'double' ? DECIMAL : INTEGER).test(text) ? Number(text) : NaN;
   return Math.abs(value) <= max ? value : refuse(name, shown);

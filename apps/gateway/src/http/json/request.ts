@@ -126,6 +126,10 @@ function numberOf(text = '', name: string): number {
   refuse(`The path must have a number from 1 to 2^53-1 for the ${name}.`);
 }
 
+/**
+ * Extracts the wildcard `field` from the request's URL (`target`). The value begins after as many
+ * slashes as the route's pattern (`path`) has.
+ */
 function restOfPath(target: string, path: string, field: string): RestOfPath {
   const { key, query } = orThrow(parseKeyTarget(target, path.split('/').length - 1, field));
   if (!isUtf8(key)) refuse('The key is not UTF-8.');
@@ -164,8 +168,10 @@ const IMPOSSIBLE_REVISION = Number.MAX_SAFE_INTEGER;
 function toConditionsMessage(conditions: readonly Condition[]): Conditions | undefined {
   if (conditions.length === 0) return undefined;
   const version = conditions.find((each) => each.kind === 'version-is')?.version;
-  const within = conditions.find((each) => each.kind === 'mod-revision-in')?.revisions;
-  const without = conditions.find((each) => each.kind === 'mod-revision-not-in')?.revisions;
+  const allowedRevisions = conditions.find((each) => each.kind === 'mod-revision-in')?.revisions;
+  const excludedRevisions = conditions.find(
+    (each) => each.kind === 'mod-revision-not-in',
+  )?.revisions;
   const isAbsent = conditions.some((each) => each.kind === 'absent');
   const exists = conditions.some((each) => each.kind === 'exists');
   return {
@@ -173,8 +179,9 @@ function toConditionsMessage(conditions: readonly Condition[]): Conditions | und
     // A request may demand both that the key exists and that it is absent, and must then fail. The
     // field `exists` can hold only one of the two demands, so absence is expressed as version 0.
     version: exists && isAbsent ? 0 : version,
-    mod_revision_in: within?.length === 0 ? [IMPOSSIBLE_REVISION] : (within ?? []),
-    mod_revision_not_in: without ?? [],
+    mod_revision_in:
+      allowedRevisions?.length === 0 ? [IMPOSSIBLE_REVISION] : (allowedRevisions ?? []),
+    mod_revision_not_in: excludedRevisions ?? [],
   };
 }
 
@@ -203,7 +210,10 @@ function bufferedBody(exchange: HotExchange): Uint8Array {
   return bytes;
 }
 
-/** Decodes the body. `nonBodyFields` holds the fields already read from the path, query and headers. */
+/**
+ * Decodes the body. `nonBodyFields` holds the fields already read from the path, query and headers.
+ * Only their names are used here: the caller adds their values to the result.
+ */
 function decodeBody(body: Uint8Array, schema: MessageSchema, nonBodyFields: Fields): unknown {
   const names = Object.keys(nonBodyFields);
   const parsed = normalizeBody(schema, readJson(body));

@@ -88,6 +88,7 @@ const STALLED_MS = 75_000;
 export class NodeExchange extends HttpCall implements KeyExchange {
   constructor(request: HttpRequest, reply: HttpReply) {
     super(request, reply);
+    // Keep Fastify from sending a response, because this class writes to the raw response itself.
     reply.hijack();
   }
 
@@ -128,6 +129,10 @@ export class HotExchange implements KeyExchange {
   valueForm: ValueForm = 'text';
   hasBegun = false;
   readonly #request: Http1Request;
+  /**
+   * The client's address and certificate, as reported by a proxy. Undefined unless the connection
+   * comes from a trusted proxy.
+   */
   readonly #forwarded: Forwarded | undefined;
   readonly #route: string | undefined;
   #status: number | undefined;

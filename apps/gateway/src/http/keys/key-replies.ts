@@ -75,6 +75,8 @@ export function answerValue(
   memory: AnswerMemory,
 ): Promise<void> | void {
   const { entry } = found;
+  // Normally the stored type. A browser that opens a UTF-8 value with a generic type gets
+  // `text/plain`, so that it displays the value.
   const contentType = shownType(exchange.field('accept'), entry);
   const fields = entryLines(exchange, found, contentType);
   return sendBytes(exchange, { status: 200, fields }, entry.value, memory);
@@ -117,6 +119,7 @@ export function answerCodedValue(
   return sendBytes(exchange, { status: 200, fields }, value, memory);
 }
 
+/** Sends the whole entry, with its value and metadata, as JSON. */
 export function answerEntry(
   exchange: KeyExchange,
   name: KeyName,
@@ -145,6 +148,7 @@ export function answerFailure(exchange: KeyExchange, found: Failure): void {
 
 /** `extraHeaders` holds additional complete header lines. */
 export function answerProblem(exchange: KeyExchange, failure: Failure, extraHeaders = ''): void {
+  // Once part of a streamed value has been sent, no other response can follow.
   if (exchange.hasBegun) return;
   const { status, headers, body } = problemResponse(failure, exchange.requestId);
   let fields = '';

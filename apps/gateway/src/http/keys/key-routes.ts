@@ -91,7 +91,7 @@ export class KeyRoutes {
   readonly put: Endpoint<KeyExchange>;
   readonly delete: Endpoint<KeyExchange>;
   readonly #get: Endpoint<KeyExchange>;
-  readonly #wait: Endpoint<KeyExchange>;
+  readonly #longPoll: Endpoint<KeyExchange>;
 
   constructor(calls: Calls) {
     const fail = answerFailure;
@@ -100,14 +100,14 @@ export class KeyRoutes {
     this.#get = calls.endpoint('rest', 'Get', get);
     // Long polls (`?wait=`) get their own metric label, so that they do not distort the latency of
     // reads.
-    this.#wait = calls.endpoint('rest', 'Get', get, WAIT);
+    this.#longPoll = calls.endpoint('rest', 'Get', get, WAIT);
     const remove = { decode: decodeDelete, encode: answerDeleted, fail };
     this.delete = calls.endpoint('rest', 'Delete', remove);
   }
 
   /** Also serves HEAD. */
   get(exchange: KeyExchange): Promise<void> {
-    return HAS_WAIT.test(exchange.target) ? this.#wait(exchange) : this.#get(exchange);
+    return HAS_WAIT.test(exchange.target) ? this.#longPoll(exchange) : this.#get(exchange);
   }
 }
 
@@ -131,7 +131,10 @@ function decodeTarget(
 function decodePut(exchange: KeyExchange, principal: string): PutInput | Promise<PutInput> {
   const { key, query } = decodeTarget(exchange, PUT_PARAMETERS);
   const put = putAttributesOf(exchange, key, query, principal);
+  // The checksums of the body that the client has sent in headers, if any.
   const digests = digestsIn(exchange);
+  // Completes the put with the body, which is a whole value, a failure, or a large value that
+  // arrives in parts.
   const withValue = (value: ReadValue): PutInput => {
     if (value instanceof Uint8Array) {
       if (digests !== undefined) verifyBody(value, digests);
@@ -171,12 +174,12 @@ function putAttributesOf(
     ttlMs: query.get('ttl') === 'keep' ? ('keep' as const) : durationOf(query, 'ttl'),
     value: NO_VALUE,
   };
-  const leased = lease === undefined ? attributes : { ...attributes, lease };
+  const withLease = lease === undefined ? attributes : { ...attributes, lease };
   if (fields.field('content-range') !== undefined) {
     refuse('Content-Range is not supported: a PUT replaces the whole value.');
   }
   const contentEncoding = codingOf(fields.field('content-encoding'));
-  return contentEncoding === undefined ? leased : { ...leased, contentEncoding };
+  return contentEncoding === undefined ? withLease : { ...withLease, contentEncoding };
 }
 
 interface HttpGet extends GetInput {
@@ -221,11 +224,11 @@ function encodeGet(
   }
   if (verdict === 'not-modified') return answerNotModified(exchange, found);
   if (isEntryView) return answerEntry(exchange, read, found, context);
-  const isCoded = entry.contentEncoding !== undefined;
-  if (isCoded && needsDecompression(exchange.field('accept-encoding'), entry))
+  const isCompressed = entry.contentEncoding !== undefined;
+  if (isCompressed && needsDecompression(exchange.field('accept-encoding'), entry))
     return answerDecompressed(exchange, found, context);
   if (isChunked(entry)) return answerLarge(exchange, found, context);
-  return (isCoded ? answerCodedValue : answerValue)(exchange, found, context.memory);
+  return (isCompressed ? answerCodedValue : answerValue)(exchange, found, context.memory);
 }
 
 async function answerDecompressed(
@@ -243,6 +246,8 @@ async function answerDecompressed(
     time.ms < 1
       ? DECODERS_BUSY
       : decompressedFor(exchange.field('accept-encoding'), { ...found.entry, value });
+  // `memory.read` reserves memory for the decompressed value. If the value does not fit, it is
+  // dropped, and decompressed again once there is room.
   const entry = orThrow(
     await memory.read<Found['entry']>(
       () => decompressions.run(decompress),

@@ -128,6 +128,8 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
   const path = pathParameters(route.path, example);
   const errors = problems(problemsOf(described, route, request));
   const method = route.method.toLowerCase();
+  // The "value operations" are `Put`, `Get`, `Head` and `Delete` of one key. `valueOperations`
+  // spells out their query parameters (`table`), headers, bodies and responses.
   const describeValueOperation = ({
     table,
     headers,
@@ -145,13 +147,14 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
   });
   if (name === 'Put' || name === 'Get' || name === 'Delete') {
     const { [name]: operation, Head: head } = valueOperations(schemas, example);
-    const own: Entry = [method, describeValueOperation(operation)];
-    if (name !== 'Get') return [own];
+    const mainEntry: Entry = [method, describeValueOperation(operation)];
+    if (name !== 'Get') return [mainEntry];
     return [
-      own,
+      mainEntry,
       ['head', { ...describeValueOperation(head), summary: 'Reads only the metadata of a key' }],
     ];
   }
+  // Every other operation is derived from its request and reply messages.
   const operation = {
     ...common,
     parameters: [
@@ -181,6 +184,7 @@ const PATCH_BODY: Schema = {
   description: MERGE_PATCH_DESCRIPTION,
   content: { [MERGE_PATCH_TYPE]: { schema: {}, example: PATCH_EXAMPLE } },
 };
+/** The body on the route that `SetTtl` shares with `Patch`. */
 const OPTIONAL_PATCH_BODY: Schema = {
   required: false,
   description: `${MERGE_PATCH_DESCRIPTION} Without a body, only the time to live changes, and the value need not be JSON.`,
@@ -226,7 +230,7 @@ function bodyOf(name: OperationName, route: Route, schemas: Schemas): Schema {
 function successOf(name: OperationName, { path, answer }: Route, schemas: Schemas): Schema {
   const { reply } = operationOf(name);
   // `answer` names the reply field that is sent as the body. Empty means the whole reply.
-  const inner = reply.byName.get(answer)?.type as MessageSchema | undefined;
+  const bodyFieldSchema = reply.byName.get(answer)?.type as MessageSchema | undefined;
   // The rule `one` marks a single-valued field that always has a value, if only the default.
   const hasRevision = answer === '' && reply.byName.get('revision')?.rule === 'one';
   const isSingleKey = KEY_PATHS.has(path);
@@ -236,7 +240,7 @@ function successOf(name: OperationName, { path, answer }: Route, schemas: Schema
       ...(isSingleKey ? (['ETag'] as const) : []),
       ...(hasRevision ? (['KV-Revision'] as const) : []),
     ]),
-    content: { 'application/json': { schema: schemas.answer(inner ?? reply) } },
+    content: { 'application/json': { schema: schemas.answer(bodyFieldSchema ?? reply) } },
   };
 }
 
@@ -244,6 +248,10 @@ const LIST_DESCRIPTION =
   `A page of keys. With \`Accept: ${STREAM_TYPE}\` the whole listing is streamed instead, one \`Entry\` per line. ` +
   'If a read fails during the stream, the connection is closed before the body is complete.';
 
+/**
+ * Returns the error statuses to document for a route. `byName` holds the fields of the request
+ * message.
+ */
 function problemsOf(
   name: OperationName,
   { path, body, method }: Route,
@@ -254,7 +262,7 @@ function problemsOf(
   const canBeNotFound = /\{(key|lease|name)\b/.test(path) || name === 'Transaction';
   const hasConditions = body !== '*' && (byName.has('conditions') || name === 'Get');
   const changesMembers = path.startsWith('/api/v1/admin/') && method !== 'GET';
-  const found: readonly (readonly [ProblemStatus, boolean])[] = [
+  const candidates: readonly (readonly [ProblemStatus, boolean])[] = [
     [400, true],
     [404, canBeNotFound],
     [409, name === 'Transaction' || name === 'Patch' || name === 'LockAcquire'],
@@ -263,5 +271,5 @@ function problemsOf(
     [413, body !== ''],
     [422, byName.has('idempotency_key')],
   ];
-  return found.flatMap(([status, applies]) => (applies ? [status] : []));
+  return candidates.flatMap(([status, applies]) => (applies ? [status] : []));
 }

@@ -87,16 +87,19 @@ export function queryParameters(
 ): readonly Parameter[] {
   return Object.keys(table).map((name) => {
     const field = request.byName.get(name) ?? request.byName.get(`${name}_seconds`);
-    const given = field && example[field.name];
+    const fieldExample = field && example[field.name];
     return {
       name,
       in: 'query',
       ...(field?.rule === 'required' && { required: true }),
       ...queryParameterDoc(schemas, request, name, field),
-      ...(given !== undefined && {
+      ...(fieldExample !== undefined && {
         // A parameter such as `ttl` may stand for the field `ttl_seconds`. The field's example,
         // such as 30, is then shown as the duration `30s`.
-        example: typeof given === 'number' && field?.name !== name ? `${given}s` : given,
+        example:
+          typeof fieldExample === 'number' && field?.name !== name
+            ? `${fieldExample}s`
+            : fieldExample,
       }),
     };
   });
@@ -124,6 +127,7 @@ const KEY: ParameterDoc = {
     '`%2F`: both are the same key. Nothing is normalised.',
   schema: { type: 'string', minLength: 1 },
 };
+/** Documentation of path parameters, by `name` or by `collection/name`, which takes precedence. */
 const PATH_DOCS: Readonly<Record<string, ParameterDoc>> = {
   key: KEY,
   'locks/name': { ...KEY, description: `The name of the lock is its key. ${KEY.description}` },
@@ -147,6 +151,7 @@ export function pathParameters(path: string, example: Fields): readonly Paramete
 }
 
 function pathParameterDoc(path: string, name: string): ParameterDoc {
+  // The collection is the path segment before the first parameter: `locks` in `/locks/{name}`.
   const collection = /([\w-]+)\/\{/.exec(path)?.[1];
   const qualified = `${collection}/${name}`;
   for (const { docs } of API_FEATURES) {

@@ -70,6 +70,7 @@ const LEASE_TTL: Schema = {
 export class Schemas {
   readonly components: Record<string, Schema> = {};
   readonly #comments = declarationTexts().comments;
+  /** Whether each component describes a request or a response, by message name. */
   readonly #sides = new Map<string, Side>();
 
   /** Adds the component if it is missing, and returns a reference to it. */
@@ -126,7 +127,7 @@ export class Schemas {
     const required = fields.filter((field) => isRequired(message, field, side));
     return {
       type: 'object',
-      ...this.#described(message.name),
+      ...this.#descriptionOf(message.name),
       properties: {
         ...Object.fromEntries(properties),
         ...(message.name === 'Compare' && COMPARISON),
@@ -141,21 +142,21 @@ export class Schemas {
   }
 
   #property(message: MessageSchema, field: FieldSchema, side: Side): Schema {
-    const value = this.#valueOf(field, side);
+    const value = this.#fieldTypeSchema(field, side);
     const isNullable = side === 'answer' && showsNull(message, field);
     return {
       ...(isNullable ? orNull(value) : value),
-      ...this.#described(`${message.name}.${field.name}`),
+      ...this.#descriptionOf(`${message.name}.${field.name}`),
     };
   }
 
-  #valueOf({ type, rule }: FieldSchema, side: Side): Schema {
+  #fieldTypeSchema({ type, rule }: FieldSchema, side: Side): Schema {
     if (rule === 'map') return { type: 'object', additionalProperties: { type: 'string' } };
     const single = this.valueSchema(type, side);
     return rule === 'list' ? { type: 'array', items: single } : single;
   }
 
-  #described(name: string): Schema {
+  #descriptionOf(name: string): Schema {
     const description = this.#comments[name];
     return description === undefined ? {} : { description };
   }
@@ -185,6 +186,10 @@ function isRequired(message: MessageSchema, { name, rule }: FieldSchema, side: S
   );
 }
 
+/**
+ * Whether a response may have null in this field. `cluster_id` is null while the id is unknown,
+ * even where the field is not declared optional.
+ */
 function showsNull({ name }: MessageSchema, { rule, name: field }: FieldSchema): boolean {
   return WITH_NULLS.has(name) && (rule === 'optional' || field === 'cluster_id');
 }

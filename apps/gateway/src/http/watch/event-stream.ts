@@ -34,7 +34,10 @@ export class EventStream implements WatchOutput {
   readonly #valueForm: ValueForm;
   #idSuffix = '';
 
-  /** `onOpened` is called once, with the reason if the request must be refused. */
+  /**
+   * `onOpened` is called with undefined when the stream has begun, or with the reason if the
+   * request must be refused. Only the first call counts: `end` calls it again after `open`.
+   */
   constructor(
     request: HttpRequest,
     reply: HttpReply,
@@ -104,7 +107,8 @@ export class EventStream implements WatchOutput {
 
   /**
    * Reports a failure to open the watch as an event, because an `EventSource` stops reconnecting
-   * after an HTTP error status.
+   * after an HTTP error status. Writing the `retry` line begins the response, so that `end` sends
+   * an event instead of refusing the request.
    */
   askToReconnect(why: Failure): void {
     this.#write(`retry: ${RETRY_MS}\n`);
@@ -115,6 +119,7 @@ export class EventStream implements WatchOutput {
     return `${revision}${this.#idSuffix}`;
   }
 
+  /** Returns whether the connection has room for more. The text is written in either case. */
   #write(text: string | Buffer): boolean {
     this.connection.write(text);
     return !this.connection.isFull;

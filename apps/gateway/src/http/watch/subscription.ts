@@ -68,6 +68,7 @@ export class Subscription implements WatchOutput {
   changes(revision: WatchedRevision): boolean {
     if (this.connection.isFull) this.#pending = revision;
     else this.#sendChange(revision);
+    // Check again, because the change that was just sent may have filled the buffer.
     if (!this.connection.isFull) return true;
     this.#owner.waits(this);
     return false;

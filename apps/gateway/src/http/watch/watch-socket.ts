@@ -48,6 +48,7 @@ export class WatchSocket implements SocketHandler {
     }
   }
 
+  /** Resumes the waiting subscriptions in order, until the socket is full again. */
   onDrained(): void {
     for (const subscription of this.#waiting) {
       if (this.#socket.isFull || !subscription.tryResume()) return;
@@ -72,6 +73,8 @@ export class WatchSocket implements SocketHandler {
   }
 
   #subscribe(id: SubscriptionId, { values, ...fields }: Readonly<Record<string, unknown>>): void {
+    // `refuse` throws. This check is outside the `try`, so that `receive` reports the error without
+    // an id. With the id, the client would conclude that the existing watch has ended.
     if (this.#subscriptions.has(id)) {
       refuse(`The id ${JSON.stringify(id)} is used by another subscription on this connection.`);
     }
@@ -111,6 +114,7 @@ export class WatchSocket implements SocketHandler {
   #failureOf(error: unknown): Failure {
     const why = this.#service.calls.failureOf(error, this.#socket.requestId);
     if (!(error instanceof FieldError)) return why;
+    // The JSON decoder words its errors for HTTP requests.
     return { ...why, detail: why.detail.replace('The body', 'The message') };
   }
 }

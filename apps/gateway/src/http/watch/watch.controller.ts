@@ -43,26 +43,29 @@ export class WatchController {
     const watchRequest = { ...withLastEvent(await decode(call), request), hasEmptyKey };
     // Resolves to the failure if the watch is refused, and to undefined once the stream has begun
     // or the client has left.
-    const opened = Promise.withResolvers<Failure | undefined>();
-    const output = new EventStream(request, reply, opened.resolve, {
+    const openedOrRefused = Promise.withResolvers<Failure | undefined>();
+    const output = new EventStream(request, reply, openedOrRefused.resolve, {
+      // A watch with `current` begins with a snapshot of the existing keys. Its event ids also name
+      // the store.
       hasStoreInIds: watchRequest.current,
       valueForm: call.valueForm,
     });
     const { calls, watches } = this.#service;
     const caller = await calls.authenticateWatcher(call.credentials);
     if (reply.raw.destroyed) return;
-    // Only an outage is handled here. `watches.watch` reports all other authentication failures.
-    if (isFailure(caller) && isOutage(caller)) opened.resolve(caller);
+    // `caller` is needed only to detect an outage. `watches.watch` gets the credentials through
+    // `call`, and reports all other authentication failures.
+    if (isFailure(caller) && isOutage(caller)) openedOrRefused.resolve(caller);
     else {
       const watching = watches.watch('sse', call, watchRequest, output, call.timeoutMs);
       reply.raw
         .on('drain', () => watching.resume())
         .on('close', () => {
           watching.close();
-          opened.resolve(undefined);
+          openedOrRefused.resolve(undefined);
         });
     }
-    const refusal = await opened.promise;
+    const refusal = await openedOrRefused.promise;
     if (refusal === undefined) return;
     // A browser's EventSource stops reconnecting after an HTTP error. To keep it retrying, an
     // outage is reported as an event of the stream instead. This is done only for a client that is

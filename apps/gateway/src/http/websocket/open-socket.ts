@@ -39,6 +39,7 @@ const IDLE_TICKS_MAX = 15;
 
 export class OpenSocket implements WatchConnection {
   readonly requestId: string;
+  /** The TCP or TLS connection underneath `#socket`, the WebSocket. */
   readonly connection: Duplex;
   /** The credentials and the forwarded address of the upgrade request. This is not the `Origin` header. */
   readonly #origin: Origin;
@@ -125,6 +126,7 @@ export class OpenSocket implements WatchConnection {
   }
 
   close(code: number, reason: string): void {
+    // `#receive` may have paused reading, and the peer's answer to the close frame has to be read.
     this.#socket.resume();
     this.#socket.close(code, reason);
   }
@@ -133,6 +135,10 @@ export class OpenSocket implements WatchConnection {
     this.#socket.terminate();
   }
 
+  /**
+   * Closes the socket if the peer has been silent, or the handler idle, for too long. Otherwise
+   * sends a ping.
+   */
   tick(): void {
     if (this.#silentTicks++ >= SILENT_TICKS_MAX) {
       // If the peer does not read the close frame, the library cuts the connection within half a

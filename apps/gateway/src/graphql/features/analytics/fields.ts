@@ -1,5 +1,5 @@
 /** Schema fields for storage usage, hot keys and aggregates of values. */
-const SCAN = `
+const SCAN_ARGUMENTS = `
     "Selects only keys with this prefix. Default: all keys."
     prefix: String
     "The namespace of the keys. Default: \`default\`."
@@ -18,13 +18,13 @@ const SCAN = `
     "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt`;
 
-const PAGE = `
+const PAGE_FIELDS = `
   "The store revision at which the data was read."
   revision: BigInt!
   "The cursor that continues a \`paged\` scan, or null if the scan is complete. Combine all pages to get the totals."
   nextCursor: String`;
 
-const FIGURES = `
+const AGGREGATE_FIELDS = `
   "The number of aggregated values."
   count: BigInt!
   "The sum of the aggregated numbers, or null if there are none."
@@ -37,14 +37,14 @@ const FIGURES = `
 export const ANALYTICS = `
 extend type Query {
   "Reports the key count, total size and largest folders under a prefix. All keys are read at the same revision."
-  usage(${SCAN}
+  usage(${SCAN_ARGUMENTS}
     "The separator that groups keys into folders, such as /. Default: each key is its own group."
     delimiter: String
     "The maximum number of groups to return, up to 1,000. Default: 100."
     limit: Int
   ): Usage!
   "Computes the count, sum, minimum and maximum of a numeric field in JSON values. All keys are read at the same revision."
-  aggregate(${SCAN}
+  aggregate(${SCAN_ARGUMENTS}
     """
     A JSON pointer to the number to aggregate, such as /price. If omitted, the whole value is the
     number, unless \`groupBy\` is set, in which case the values are only counted.
@@ -72,7 +72,7 @@ type Usage {
   "The total size of the keys and their values, in bytes."
   bytes: BigInt!
   "The folders and single keys under the prefix, largest first."
-  groups: [UsageGroup!]!${PAGE}
+  groups: [UsageGroup!]!${PAGE_FIELDS}
 }
 
 "The usage of one folder (keys with a common prefix), or of a single key outside any folder."
@@ -88,17 +88,17 @@ type UsageGroup {
 }
 
 "The count, sum, minimum and maximum of all values that could be aggregated."
-type Aggregate {${FIGURES}
+type Aggregate {${AGGREGATE_FIELDS}
   "The aggregates for each distinct value of the \`groupBy\` field. Empty without \`groupBy\`."
   groups: [AggregateGroup!]!
   "The keys that could not be aggregated, counted by reason."
-  skipped: [SkippedKeys!]!${PAGE}
+  skipped: [SkippedKeys!]!${PAGE_FIELDS}
 }
 
 "The aggregates of the keys that have the same value in the \`groupBy\` field."
 type AggregateGroup {
   "The value of the \`groupBy\` field for this group, as JSON text."
-  group: String!${FIGURES}
+  group: String!${AGGREGATE_FIELDS}
 }
 
 "A summary of the keys that the \`aggregate\` query skipped for the same reason."
