@@ -117,6 +117,7 @@ const ROOT = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? '../../../dist/package' : '../../..', import.meta.url),
 );
 const HOW_TO_DISABLE_TLS = 'remove the folder tls in its data directory to turn TLS off';
+/** How long a member command waits for a restarted node to become ready. */
 const RESTART_MS = 120_000;
 /** `NOT_READY` and `NO_CLUSTER` are exit codes of `kvstore cluster wait`. */
 const NOT_READY = 2;
@@ -143,6 +144,10 @@ async function wait({ names, timeoutMs, dataDir }: WaitCommand): Promise<number>
   }
 }
 
+/**
+ * Upgrades a running cluster to this program's build. `upgradeCluster` decides the steps, and the
+ * callbacks here carry them out through the supervisor and the gateways.
+ */
 async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   const [{ upgradeCluster }, { requireStatusAccess, waitUntilReady }] = await Promise.all([
     import('./commands/upgrade-command.ts'),
@@ -175,11 +180,13 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
       if (isLegacySupervisor) return { older: services.map(({ name }) => name), last: [] };
       throw new CommandError(reply?.reason ?? 'the cluster has stopped');
     },
+    // Returns the reasons why the processes are still not ready, or an empty list if they are.
     async untilReady(request) {
       const outcome = await waitUntilReady(request, () => runningCluster(dataDir));
       if (outcome.kind === 'no-cluster') return ['it has stopped'];
       return outcome.kind === 'late' ? outcome.missing : [];
     },
+    // Stops the processes in the given order, and starts them in reverse with the new build.
     async renew(names) {
       if (!isLegacySupervisor) return void (await requestState(dataDir, { kind: 'renew', names }));
       for (const name of names) await requestState(dataDir, { kind: 'stop', name });
@@ -303,30 +310,32 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   const cache = isInCheckout(ROOT)
     ? join(ROOT, '../cache')
     : join(command.options.dataDir, 'cluster/cache');
+  // `natsServer` is absent only if the cluster runs no nats-server, so the default is a
+  // placeholder.
   const { options, natsServer = 'nats-server' } = chooseLayout(command, {
     environment: env,
     cache,
     notice,
   });
   // Runs a program under Linux's SCHED_BATCH policy, if available.
-  const batch = (program: Program): Program => batchScheduled(program, env['PATH']);
+  const withBatchPolicy = (program: Program): Program => batchScheduled(program, env['PATH']);
   // The cluster runs from a private copy of the build, so that a later build or install does not
-  // affect it.
+  // affect it. `kept` is the current copy, once one has been made.
   let kept: Build | undefined;
   // Copies the build, and returns the command line of each program. `newer` is the build that an
   // upgrade switches to.
-  const findPrograms = async ({ path }: ClusterDirectory, newer?: Build): Promise<Programs> => {
+  const preparePrograms = async ({ path }: ClusterDirectory, newer?: Build): Promise<Programs> => {
     const build = await (newer && kept
       ? keepNewerBuild(newer, kept, path)
       : keepBuild(ROOT, path, notice));
     kept = build;
     return {
-      consensus: batch(app('consensus', build)),
-      storage: batch(app('storage', build)),
-      gateway: batch(app('gateway', build)),
-      node: batch(app('node', build)),
+      consensus: withBatchPolicy(app('consensus', build)),
+      storage: withBatchPolicy(app('storage', build)),
+      gateway: withBatchPolicy(app('gateway', build)),
+      node: withBatchPolicy(app('node', build)),
       backup: app('backup', build),
-      nats: batch([natsServer]),
+      nats: withBatchPolicy([natsServer]),
     };
   };
   const file = await withConfigFile(options, env);
@@ -337,7 +346,7 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   const terminal = { out: (text: string) => process.stdout.write(text), notice };
   // Schedule a garbage collection that returns the memory used during startup to the system.
   shrinkAfterStart();
-  return runCluster(file.options, env, findPrograms, terminal);
+  return runCluster(file.options, env, preparePrograms, terminal);
 }
 
 function app(name: string, { node, root }: Build): Program {

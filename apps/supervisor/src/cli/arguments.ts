@@ -170,7 +170,7 @@ export const OPTIONS = {
 };
 type OptionName = keyof typeof OPTIONS;
 
-const NODES = [1, 3, 5, 7];
+const NODE_COUNTS = [1, 3, 5, 7];
 const NATS_MAX = 5;
 const PORT_MAX = 65_535;
 const PRIORITY_MAX = 0xffff_ffff;
@@ -203,6 +203,7 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
   if (known === 'wait') return { kind: known, names: words.slice(1), timeoutMs, dataDir };
   const takesName =
     known !== 'status' && known !== 'members' && known !== 'adopt' && known !== 'upgrade';
+  // Find the first word too many. Only `priority` takes another word after the name.
   const excess = takesName ? more[known === 'priority' ? 1 : 0] : name;
   if (excess !== undefined) throw new CommandError(`unexpected argument "${excess}"`);
   if (known === 'upgrade') return { kind: known, timeoutMs, dataDir };
@@ -224,6 +225,7 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
 
 function priorityOf(word: string | undefined): number {
   const priority = /^\d{1,10}$/.test(word ?? '') ? Number(word) : NaN;
+  // NaN fails this comparison too.
   if (priority <= PRIORITY_MAX) return priority;
   const given = word === undefined ? 'none is given' : `not ${JSON.stringify(word)}`;
   throw new CommandError(`a priority must be an integer in 0..${PRIORITY_MAX}: ${given}`);
@@ -287,6 +289,7 @@ class Settings {
   }
 
   has(flag: OptionName): boolean {
+    // An option also counts as set if its environment variable is not empty.
     return this.#given.has(flag) || this.#find(flag, '').value !== '';
   }
 
@@ -331,7 +334,7 @@ class Settings {
   nodes(): number | undefined {
     const { value, origin } = this.#find('nodes', '');
     if (value === '') return undefined;
-    const nodes = NODES.find((each) => String(each) === value);
+    const nodes = NODE_COUNTS.find((each) => String(each) === value);
     if (nodes === undefined) throw refused(origin, value, '1, 3, 5 or 7');
     return nodes;
   }

@@ -39,7 +39,10 @@ const VARIABLES_TO_READ = [
 const KEY_VARIABLES = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
 const BACKUP_VARIABLES = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
 
-/** Merges the file's settings into `options`. Rejects with `CommandError` if the file is invalid. */
+/**
+ * Merges the file's settings into `options`. An etcd port in `options` takes precedence over the
+ * file's. Rejects with `CommandError` if the file is invalid.
+ */
 export async function withConfigFile(
   options: ClusterOptions,
   environment: Environment,
@@ -60,12 +63,12 @@ export async function withConfigFile(
     const isSecure = options.isSecure || hasAuthority(options.dataDir);
     const { host, dataDir, backupType, backupFolder, backupBucket, authTokenFile } = outcome.config;
     const { etcdPort, etcdClientUrls } = outcome.config;
-    const backups =
+    const hasDestination =
       [backupType, backupFolder, backupBucket].some((each) => each !== undefined) ||
       BACKUP_VARIABLES.some((name) => environment[name]);
     if (hasEncryption(outcome.config)) {
       const { checkEncryption } = await import('./check-encryption.ts');
-      await checkEncryption({ ...outcome.config, dataDir: options.dataDir }, backups);
+      await checkEncryption({ ...outcome.config, dataDir: options.dataDir }, hasDestination);
     }
     return {
       options: {
@@ -73,10 +76,10 @@ export async function withConfigFile(
         ...(etcdClientUrls !== undefined && { hasEtcdClientUrls: true }),
         ...options,
         isSecure,
-        hasBackupDestination: backups,
+        hasBackupDestination: hasDestination,
         // Whether to start a separate backup process. Without NATS, one of the nodes runs the
         // backup service itself.
-        backups: backups && options.nats > 0,
+        backups: hasDestination && options.nats > 0,
         ...(!environment['KVSTORE_HOST'] && { host }),
         ...(authTokenFile !== undefined && { authTokenFile: resolve(authTokenFile) }),
         ...tlsOf(outcome.config, environment, isSecure),
@@ -125,6 +128,10 @@ function tlsOf(
   };
 }
 
+/**
+ * Returns a notice if the cluster uses the default directory, `data`, while the file names another
+ * one.
+ */
 function dataDirNotice(configuredDir: string, dataDir: string): string | undefined {
   if (configuredDir === dataDir || dataDir !== resolve('data')) return undefined;
   return (

@@ -105,7 +105,10 @@ export class ControlServer {
     return new ControlServer(directory, server);
   }
 
-  /** Works even if its directory was removed. */
+  /**
+   * Closes the server from within its directory, because closing unlinks the socket by its relative
+   * path. Works even if the directory was removed.
+   */
   close(): void {
     try {
       withCwd(this.#directory, () => this.#server.close());

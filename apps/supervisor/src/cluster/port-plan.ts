@@ -91,8 +91,12 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
     http: { base: httpPort, offsets: places.map((place) => place - 1) },
     grpc: { base: grpcPort, offsets: places.map((place) => place - 1) },
     etcd: etcdSeries(bases, places),
+    // The metrics ports form one series without gaps, in this order: gateways, consensus, storage,
+    // backup.
     metrics: { base: metricsPort, offsets: offsets(services + Number(backups)) },
     client: { base: natsPort, offsets: offsets(nats) },
+    // Link ports are planned only without NATS, because the nodes then cannot announce them to each
+    // other.
     link: { base: 0, offsets: nats === 0 ? offsets(gateways.length) : [] },
     route: {
       base: natsPort === 0 ? 0 : natsPort + ROUTE_OFFSET,
@@ -244,7 +248,10 @@ function linkOf(link: number | undefined): Pick<GatewayPorts, 'link'> {
   return link === undefined ? {} : { link };
 }
 
-/** Adds the gateway to the plan, so that none of its ports is chosen for its metrics. */
+/**
+ * Adds the gateway to the plan, so that none of its ports is chosen for its metrics. `metrics: 0`
+ * is a placeholder until then.
+ */
 function withGateway(plan: PortPlan, ports: Omit<GatewayPorts, 'metrics'>): PortPlan {
   return { ...plan, gateways: [...plan.gateways, { ...ports, metrics: 0 }] };
 }

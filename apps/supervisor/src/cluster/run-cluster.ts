@@ -36,7 +36,7 @@ export interface Terminal {
 }
 
 const NODES_DEFAULT = 3;
-const MISSING_NOTICE_MS = 10_000;
+const NOT_READY_NOTICE_MS = 10_000;
 
 /**
  * Resolves with the exit code when all processes have exited. Rejects with `CommandError`.
@@ -68,6 +68,8 @@ export async function runCluster(
   // could take one of them meanwhile.
   const programs = await findPrograms(directory);
   const isNodesLayout = options.layout === 'nodes';
+  // The numbers in the gateways' names, such as 2 for `gateway-2`. In the layout `nodes`, each node
+  // has the gateway of its own number.
   const gateways = isNodesLayout
     ? members.numbers
     : (members.gateways?.numbers ?? firstGateways(options.gateways ?? 1));
@@ -76,8 +78,15 @@ export async function runCluster(
   // `portsOf` maps each replacement node to the node whose public ports it has taken over.
   const portsOf = isNodesLayout ? members.portsOf : undefined;
   const ports = await planPorts({ ...options, gateways, nodes, portsOf });
-  const natsBytes = await fileStoreBytes(environment);
-  const input = { options, members, ports, directory, environment, fileStoreBytes: natsBytes };
+  const jetStreamStoreBytes = await fileStoreBytes(environment);
+  const input = {
+    options,
+    members,
+    ports,
+    directory,
+    environment,
+    fileStoreBytes: jetStreamStoreBytes,
+  };
   const plan = planCluster(input);
   writeMemberList(directory, members);
   const { restart } = options;
@@ -87,8 +96,8 @@ export async function runCluster(
     handleRequest(cluster, request, terminal.notice, (newer) => findPrograms(directory, newer)),
   );
   let killed = false;
-  const stopRequested = new Promise<void>((begin) =>
-    onStopSignals(begin, () => {
+  const stopRequested = new Promise<void>((resolve) =>
+    onStopSignals(resolve, () => {
       killed = true;
       supervisor.killAll();
     }),
@@ -112,11 +121,14 @@ export async function runCluster(
  * remembers its gateways, unless `--gateways` sets their number.
  */
 function memberList(options: ClusterOptions, directory: ClusterDirectory): MemberList {
-  const members = memberNodes(options, directory);
+  const members = storedOrFoundingMembers(options, directory);
   return options.gateways === undefined ? members : { ...members, gateways: undefined };
 }
 
-function memberNodes({ nodes, dataDir }: ClusterOptions, directory: ClusterDirectory): MemberList {
+function storedOrFoundingMembers(
+  { nodes, dataDir }: ClusterOptions,
+  directory: ClusterDirectory,
+): MemberList {
   const before = readMemberList(directory);
   if (before === undefined) return foundingMemberList(nodes ?? NODES_DEFAULT);
   const count = before.numbers.length;
@@ -221,8 +233,9 @@ async function announce({
     const line = `not ready yet: ${missing.join('; ')}`;
     if (line !== reported) terminal.notice(line);
     reported = line;
-  }, MISSING_NOTICE_MS);
+  }, NOT_READY_NOTICE_MS);
   try {
+    // A planned gateway may be removed by another command during the wait.
     const exists = (name: string): boolean =>
       supervisor.state.gateways.some((each) => each.name === name);
     await readiness.untilReady(plan.gateways, exists, signal);

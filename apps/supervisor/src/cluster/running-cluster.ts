@@ -40,8 +40,8 @@ import { signal } from '../processes/signal.ts';
 import type { Supervisor } from '../processes/supervisor.ts';
 import { planCluster, type TopologyInput } from './topology.ts';
 
-const PARTS = [App.consensus, App.storage];
-const RELOADED = 'Reloaded server configuration';
+const DATA_SUBFOLDERS = [App.consensus, App.storage];
+const NATS_RELOADED_LOG_TEXT = 'Reloaded server configuration';
 const RELOAD_WAIT_MS = 5_000;
 const RELOAD_POLL_MS = 20;
 
@@ -92,7 +92,10 @@ export class RunningCluster {
     return this.#serialize(() => this.#addGateway(name));
   }
 
-  /** Records that the gateway is ready, so that the next `add` without a name creates a new gateway. */
+  /**
+   * Records that the gateway is ready, so that the next `add` without a name creates a new gateway.
+   * This clears `begun`, the number of the gateway whose addition is unfinished.
+   */
   markGatewayAdded(name: string): Promise<void> {
     return this.#serialize(async () => {
       const { numbers, begun } = this.#gateways;
@@ -113,6 +116,8 @@ export class RunningCluster {
     if (!numbers.includes(number)) {
       const newPorts = await laterGatewayPorts(number, ports, options);
       const gateways = [...ports.gateways, newPorts].sort((a, b) => a.number - b.number);
+      // Only an addition without a name is recorded in `begun`. One with a name is resumed by
+      // giving the name again.
       const list = withGateway({ numbers, begun: name === undefined ? number : begun }, number);
       this.#applyPlan(this.#withGateways(list), { ...ports, gateways });
       this.#removedGateways.delete(number);
@@ -169,9 +174,14 @@ export class RunningCluster {
     const { members } = this.#input;
     const replaced = replaces === undefined ? undefined : this.#requireMember(replaces);
     const number = name === undefined ? pendingNodeFor(members, replaced) : numberOf(name);
+    // There are three cases. Without a name or an addition to resume, plan a node with the next
+    // number. With a new name, plan a node of that name. A node that is already on the list needs
+    // no new plan.
     if (number === undefined) await this.#planNewNode(withPendingNode(members, replaced));
     else if (!members.numbers.includes(number))
       await this.#planNewNode(this.#withNewMember(number));
+    // `members` is still the list from before the change, so `highest + 1` is the number that was
+    // just taken.
     const node = nodeName(number ?? members.highest + 1);
     // Reload even if nothing new was added, because an earlier reload may have failed.
     await this.#reloadNats();
@@ -194,10 +204,11 @@ export class RunningCluster {
     const node = nodeName(members.highest);
     // Look for old data in the subfolders. The node's folder itself may already exist without data,
     // as the mount point of a disk for this node.
-    if (PARTS.some((part) => existsSync(join(directory.dataDir, node, part)))) {
+    if (DATA_SUBFOLDERS.some((part) => existsSync(join(directory.dataDir, node, part)))) {
       throw new CommandError(`${node} has a data directory already: choose another name`);
     }
     if (options.layout === 'nodes') {
+      // In this layout a node is a single process, which uses the ports of a gateway.
       const newPorts = await laterGatewayPorts(members.highest, ports, options);
       this.#applyPlan(members, { ...ports, gateways: [...ports.gateways, newPorts] });
       return;
@@ -225,11 +236,12 @@ export class RunningCluster {
         if (successor !== undefined) await this.#restart(nodeName(successor));
       } else {
         await this.supervisor.stopNode(name);
-        const place = members.numbers.indexOf(number);
+        // The lists of ports have the same order as the member numbers.
+        const memberIndex = members.numbers.indexOf(number);
         this.#applyPlan(remaining, {
           ...ports,
-          consensus: ports.consensus.toSpliced(place, 1),
-          storage: ports.storage.toSpliced(place, 1),
+          consensus: ports.consensus.toSpliced(memberIndex, 1),
+          storage: ports.storage.toSpliced(memberIndex, 1),
         });
       }
     }
@@ -299,7 +311,7 @@ export class RunningCluster {
    */
   #hasReloaded({ pid, log, offset }: { pid: number; log: string; offset: number }): boolean {
     if (!this.supervisor.running(App.nats).some((each) => each.pid === pid)) return true;
-    return writtenSince(log, offset)?.includes(RELOADED) ?? true;
+    return writtenSince(log, offset)?.includes(NATS_RELOADED_LOG_TEXT) ?? true;
   }
 
   #serialize<T>(change: () => Promise<T>): Promise<T> {

@@ -59,7 +59,11 @@ export interface TopologyInput {
 }
 
 interface PlanContext extends TopologyInput {
-  /** Undefined if the processes do not use TLS with each other. */
+  /**
+   * Generates the cluster's own certificates. Undefined if the processes do not use TLS with each
+   * other. In contrast, `options.tls` has the files that the user has configured for the public
+   * ports.
+   */
   readonly tls: ClusterTls | undefined;
 }
 
@@ -254,9 +258,14 @@ interface Service {
   readonly app: App;
   readonly node: string | null;
   readonly metrics: number;
+  /** The identity with which the process logs in to NATS. */
   readonly user: Pick<BusIdentity, 'role' | 'name'>;
 }
 
+/**
+ * Plans a process with the environment that all services share. `own` has the variables of this
+ * process, which override the shared ones.
+ */
 function servicePlan(
   { name, app, node, metrics, user }: Service,
   { options, members, ports, directory, environment, tls }: PlanContext,

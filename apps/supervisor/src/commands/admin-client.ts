@@ -88,6 +88,9 @@ export class AdminClient {
   }
 
   /**
+   * Tries the gateways in turn. `timeoutS` is the gateway's time limit, and this client waits 5 s
+   * longer, so that the gateway's own error can arrive.
+   *
    * Throws `RefusedRequestError`. If no gateway answers, the code is the retryable UNAVAILABLE, because a
    * gateway may be restarting.
    */

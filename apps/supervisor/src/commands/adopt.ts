@@ -116,6 +116,7 @@ function readIdentity(path: string): Identity {
 }
 
 function nextSteps(dataDir: string, { cluster, node }: Adopted): string {
+  // `dev` is the default cluster name, and needs no option.
   const name = cluster === 'dev' ? [] : ['--cluster', cluster];
   return [
     `the data of ${join(dataDir, STANDALONE)} now belongs to ${node} of a cluster`,
@@ -133,10 +134,12 @@ function refuseCluster(dataDir: string): void {
   const found = partsOfCluster(dataDir);
   if (found.length === 0) return;
   const aside = freeName(dataDir, 'former-cluster');
-  const words = [...found, 'cluster', aside].join(' ');
+  // Also move the supervisor's own folder, `cluster`. That folder is no sign of an existing
+  // cluster, because this command creates it too.
+  const mvArguments = [...found, 'cluster', aside].join(' ');
   throw new CommandError(
     `${dataDir} has a cluster of its own (${found.join(', ')}). To move it aside: ` +
-      `(cd ${shellWord(dataDir)} && mkdir ${aside} && mv ${words})`,
+      `(cd ${shellWord(dataDir)} && mkdir ${aside} && mv ${mvArguments})`,
   );
 }
 

@@ -72,27 +72,31 @@ async function admit(commands: MemberCommands, node: string): Promise<void> {
   commands.progress(`${node} is a voter`);
 }
 
+/**
+ * Removes the member and stops its processes. If the node had a gateway, reports what has become of
+ * its address: either a replacement node has taken it over, or clients must use the other gateways.
+ */
 export async function removeMember(commands: MemberCommands, node: string): Promise<void> {
   const { members } = await retry(() => commands.admin.list());
   if (members.some((each) => each.node === node)) {
     await retry(() => commands.admin.remove(node));
     commands.progress(`${node} is no longer a member`);
   }
-  const gateways = await commands.gateways();
-  const data = await commands.removeNode(node);
-  commands.progress(`${node} has ended; ${data ?? 'its data is kept below removed/'}`);
-  const gone = gateways.find((each) => each.node === node);
-  if (gone === undefined) return;
+  const gatewaysBefore = await commands.gateways();
+  const dataLocation = await commands.removeNode(node);
+  commands.progress(`${node} has ended; ${dataLocation ?? 'its data is kept below removed/'}`);
+  const removedGateway = gatewaysBefore.find((each) => each.node === node);
+  if (removedGateway === undefined) return;
   const remaining = (await commands.gateways()).filter((each) => each.node !== node);
-  const successor = remaining.find(({ http }) => http === gone.http)?.node;
+  const successor = remaining.find(({ http }) => http === removedGateway.http)?.node;
   if (successor !== undefined) {
     await commands.untilReady(successor);
-    commands.progress(`${successor} has restarted on the ports of ${node}: ${gone.http}`);
+    commands.progress(`${successor} has restarted on the ports of ${node}: ${removedGateway.http}`);
     return;
   }
   const others = remaining.map(({ http }) => http);
   commands.progress(
-    `${gone.http} no longer answers; give clients and KVSTORE_ENDPOINTS these addresses: ${others.join(',')}`,
+    `${removedGateway.http} no longer answers; give clients and KVSTORE_ENDPOINTS these addresses: ${others.join(',')}`,
   );
 }
 
@@ -218,16 +222,16 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
 ]);
 
 async function untilVoter({ admin, progress }: MemberCommands, node: string): Promise<void> {
-  let reached = -1;
+  let reachedIndex = -1;
   let progressedAt = performance.now();
   for (;;) {
-    const member = await find(admin, node);
+    const member = await findMember(admin, node);
     // `change` is the member's pending membership change, such as "joining".
     if (member?.role === 'voter' && member.change === null) return;
-    if (member !== undefined && member.match_index > reached) {
-      reached = member.match_index;
+    if (member !== undefined && member.match_index > reachedIndex) {
+      reachedIndex = member.match_index;
       progressedAt = performance.now();
-      if (reached > 0) progress(`${node} has the log up to entry ${reached}`);
+      if (reachedIndex > 0) progress(`${node} has the log up to entry ${reachedIndex}`);
     }
     if (performance.now() - progressedAt > STALL_MS_MAX) {
       throw new CommandError(
@@ -238,8 +242,8 @@ async function untilVoter({ admin, progress }: MemberCommands, node: string): Pr
   }
 }
 
-/** Undefined while there is no leader. */
-async function find(admin: AdminClient, node: string): Promise<Member | undefined> {
+/** Returns undefined if the node is not a member, or after a transient error, as when there is no leader. */
+async function findMember(admin: AdminClient, node: string): Promise<Member | undefined> {
   try {
     const { members } = await admin.list();
     return members.find((each) => each.node === node);

@@ -67,6 +67,7 @@ function isRefusal(status: Group | string | undefined): status is `${typeof REFU
   return typeof status === 'string' && status.startsWith(REFUSED);
 }
 
+/** Returns one line for each awaited process that is not ready, with the reason. */
 async function missingOf(
   state: ClusterState,
   names: readonly string[],
@@ -87,7 +88,7 @@ async function missingOf(
       const fault =
         group !== undefined && isMember(each) ? memberFault(each, group, targetIndexes) : undefined;
       // Consensus and storage are judged by the group's status alone. Other processes are checked
-      // directly.
+      // directly. An `App.node` process also contains a gateway, so it must pass both checks.
       if (fault === undefined && each.app !== App.consensus && each.app !== App.storage) {
         const notServed = await serverFault(each, state);
         return notServed === undefined ? [] : `${each.name}: ${notServed}`;
@@ -119,6 +120,7 @@ async function serverFault(
     const gateway = gateways.find((each) => (each.node ?? each.name) === name);
     return gateway === undefined ? 'does not exist' : notReady(gateway);
   }
+  // The only remaining kind of process is a nats-server.
   const { hostname, port } = new URL(nats.find((each) => each.name === name)?.url ?? '');
   const socket = connect({ host: hostname, port: Number(port) });
   try {

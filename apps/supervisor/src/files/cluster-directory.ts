@@ -84,6 +84,7 @@ export class ClusterDirectory {
     replaceFileSync(path, content, { mode: 0o600 });
   }
 
+  /** Generates a secret if the file is missing or too short. Returns `path`. */
   #ensureSecretFile(path: string): string {
     if ((contentOf(path)?.length ?? 0) < SECRET_BYTES)
       this.write(path, randomBytes(SECRET_BYTES).toString('hex'));

@@ -27,8 +27,9 @@ import { isExecutable } from '../processes/executables.ts';
 const COPIES_MAX = 64;
 
 /**
- * Keeps a copy of the package at `root`. `folder` is the `cluster` folder of the data directory. If
- * there is no room for a copy, prints a notice and returns the build at `root` itself.
+ * Keeps a copy of the build at `root`, and removes the copies left by earlier upgrades. `folder` is
+ * the `cluster` folder of the data directory. If there is no room for a copy, prints a notice and
+ * returns the build at `root` itself.
  */
 export async function keepBuild(
   root: string,
@@ -37,7 +38,7 @@ export async function keepBuild(
 ): Promise<Build> {
   const from = { node: process.execPath, root };
   try {
-    for (const name of upgradesIn(folder)) rmSync(join(folder, name), { recursive: true });
+    for (const name of upgradeCopiesIn(folder)) rmSync(join(folder, name), { recursive: true });
     return await ensureCopy(from, join(folder, 'running'));
   } catch (error) {
     const what = `anything ${isInCheckout(root) ? 'built' : 'installed'} while the cluster runs`;
@@ -54,7 +55,7 @@ export async function keepNewerBuild(from: Build, current: Build, folder: string
   try {
     // The file `state` next to a copy holds the fingerprint of the build that it was made from.
     if (textOf(join(current.root, '../state')) === fingerprintOf(from)) return current;
-    return await ensureCopy(from, join(folder, `running-${upgradesIn(folder).length + 1}`));
+    return await ensureCopy(from, join(folder, `running-${upgradeCopiesIn(folder).length + 1}`));
   } catch (error) {
     throw new CommandError(
       `this version cannot be copied for the cluster, so nothing was changed: ${String(error)}`,
@@ -62,25 +63,31 @@ export async function keepNewerBuild(from: Build, current: Build, folder: string
   }
 }
 
-function upgradesIn(folder: string): readonly string[] {
+function upgradeCopiesIn(folder: string): readonly string[] {
   return existsSync(folder) ? readdirSync(folder).filter((name) => /^running-\d+$/.test(name)) : [];
 }
 
-/** `packageCopyDir` is the destination if the build is an installed package. */
+/**
+ * Copies the build unless an up-to-date copy exists, and returns the copy. `packageCopyDir` is the
+ * destination if the build is an installed package.
+ */
 async function ensureCopy(from: Build, packageCopyDir: string): Promise<Build> {
   const copyDir = isInCheckout(from.root)
     ? await lockFreeDir(join(from.root, '../running'))
     : requireExecutableDir(packageCopyDir);
-  const [build, fingerprintFile] = [join(copyDir, 'build'), join(copyDir, 'state')];
+  const [buildDir, fingerprintFile] = [join(copyDir, 'build'), join(copyDir, 'state')];
   const fingerprint = fingerprintOf(from);
   if (textOf(fingerprintFile) !== fingerprint) {
+    // Remove the fingerprint first and write it last, so that an interrupted copy never counts as
+    // up to date.
     rmSync(fingerprintFile, { force: true });
-    rmSync(build, { recursive: true, force: true });
-    copy(from, build);
+    rmSync(buildDir, { recursive: true, force: true });
+    copy(from, buildDir);
     writeFileSync(fingerprintFile, fingerprint);
   }
-  const node = join(build, 'node');
-  return { node: isExecutable(node) ? node : from.node, root: build };
+  // A copy does not always include Node.js (see `copyBuild`). The original executable is then used.
+  const node = join(buildDir, 'node');
+  return { node: isExecutable(node) ? node : from.node, root: buildDir };
 }
 
 /** Removes a partial copy on failure, because it would only waste space. */

@@ -37,7 +37,8 @@ interface Run {
 
 /** A process that exits with code 1 within this time is reported as unable to start. */
 const START_ERROR_MS = 5_000;
-const KILLED = 'it was killed by a command, or by the system when memory ran out (see dmesg)';
+const SIGKILL_EXPLANATION =
+  'it was killed by a command, or by the system when memory ran out (see dmesg)';
 
 export class SupervisedProcess {
   #plan: ProcessPlan;
@@ -132,6 +133,7 @@ export class SupervisedProcess {
 
   #signal(name: NodeJS.Signals): void {
     const { pid } = this;
+    // A negative pid addresses the whole process group.
     if (pid !== undefined) signal(-pid, name);
   }
 
@@ -147,6 +149,7 @@ export class SupervisedProcess {
       return;
     }
     const { child, logOffset } = spawned;
+    // A child without a pid was not spawned. Node.js reports the cause in an `error` event.
     if (child.pid === undefined) {
       child.once('error', (error) => this.#onSpawnFailed(error.message));
       return;
@@ -160,13 +163,13 @@ export class SupervisedProcess {
   }
 
   #launch(): Pick<Run, 'child' | 'logOffset'> {
-    const [command, ...first] = this.#program;
+    const [command, ...programArguments] = this.#program;
     const { plan } = this;
     rotateByRename(plan.log);
     const log = openSync(plan.log, 'a', 0o600);
     try {
       const logOffset = fstatSync(log).size;
-      const child = spawn(command, [...first, ...plan.arguments], {
+      const child = spawn(command, [...programArguments, ...plan.arguments], {
         env: plan.environment,
         stdio: ['ignore', log, log],
         detached: true,
@@ -181,7 +184,7 @@ export class SupervisedProcess {
     const uptimeMs = performance.now() - run.startedAt;
     this.#run = undefined;
     this.#exit = exit;
-    this.#restartAfter(uptimeMs);
+    this.#scheduleRestart(uptimeMs);
     this.#options.onChange();
     if (this.#shouldRun) this.#reportExit(exit, uptimeMs, run.logOffset);
   }
@@ -189,25 +192,33 @@ export class SupervisedProcess {
   /** The spawn failed: treated like an immediate exit. */
   #onSpawnFailed(reason: string): void {
     this.#exit = null;
-    this.#restartAfter(0);
+    this.#scheduleRestart(0);
     this.#options.onChange();
     this.#reportOnce('cannot start', reason);
   }
 
-  #restartAfter(uptimeMs: number): void {
+  #scheduleRestart(uptimeMs: number): void {
     if (!this.#shouldRun || !this.#options.restart) return;
     this.#restartTimer = setTimeout(() => this.#spawn(), this.#backoff.nextDelayMs(uptimeMs));
   }
 
-  /** A start error is printed verbatim, and only once: it would be the same at every restart. */
+  /**
+   * Reports an unexpected exit. Exit code 1 after a short run is a start error, and the last log
+   * line gives its reason. A notice that would be the same at every restart is printed only once,
+   * unless the process has had a longer run since.
+   */
   #reportExit(exit: number | string | null, uptimeMs: number, logOffset: number): void {
-    const isShort = uptimeMs < START_ERROR_MS;
+    const wasShortRun = uptimeMs < START_ERROR_MS;
     const lastLogLine = exit === 1 ? lastLine(this.plan.log, logOffset) : undefined;
     const fatal = lastLogLine === undefined ? undefined : fatalMessage(lastLogLine);
-    if (!isShort) this.#lastNotice = undefined;
-    if (isShort && lastLogLine !== undefined)
+    if (!wasShortRun) this.#lastNotice = undefined;
+    if (wasShortRun && lastLogLine !== undefined)
       this.#reportOnce('cannot start', fatal ?? lastLogLine);
-    else this.#reportOnce(`ended (${exit ?? 'unknown'})`, exit === 'SIGKILL' ? KILLED : fatal);
+    else
+      this.#reportOnce(
+        `ended (${exit ?? 'unknown'})`,
+        exit === 'SIGKILL' ? SIGKILL_EXPLANATION : fatal,
+      );
   }
 
   #reportOnce(what: string, reason?: string): void {

@@ -228,6 +228,7 @@ export class Supervisor {
 
   #onChange(): void {
     this.#sentinel.setGroups(this.#processes.flatMap(({ pid }) => pid ?? []));
+    // During `startAll`, the files are written only once, after all processes are spawned.
     if (!this.#starting) this.#writeStateFiles();
   }
 
