@@ -79,10 +79,11 @@ const GROUPS_DEFAULT = 100;
 export async function usageOf(kv: Caller, prefix: string, options: UsageOptions): Promise<Usage> {
   checkText(prefix, 'the prefix');
   checkMembers(options, 'options', { ...SCAN_RULES, delimiter: checkText, limit: checkCount });
-  const { delimiter = '/', limit = 0, revision = 0, ...call } = options;
+  // In a request, 0 stands for the default limit, and for the current revision.
+  const { delimiter = '/', limit = 0, revision = 0, ...callOptions } = options;
   const request = { prefix, delimiter, limit, revision, paged: true };
   let usage: Usage = { keys: 0, bytes: 0, groups: [], revision };
-  for await (const page of pagesOf(kv, 'Usage', request, call)) {
+  for await (const page of pagesOf(kv, 'Usage', request, callOptions)) {
     const { keys, bytes, groups } = page as Usage;
     // The store reports each group whole, in one page. So groups need no merging, and only the
     // largest so far must be kept.
@@ -104,14 +105,15 @@ export async function aggregateOf(
 ): Promise<Aggregate> {
   checkText(prefix, 'the prefix');
   checkMembers(options, 'options', { ...SCAN_RULES, field: checkText, groupBy: checkText });
-  const { field = '', groupBy = '', revision: requestedRevision = 0, ...call } = options;
+  const { field = '', groupBy = '', revision: requestedRevision = 0, ...callOptions } = options;
   const request = { prefix, field, group_by: groupBy, revision: requestedRevision, paged: true };
+  // Keyed by the JSON text of each group's value, which is how the store reports it.
   const groups = new Map<string, Figures>();
   const skipped = new Map<string, Aggregate['skipped'][number]>();
-  let all: Figures | undefined;
+  let totals: Figures | undefined;
   let revision = 0;
-  for await (const page of pagesOf(kv, 'Aggregate', request, call)) {
-    all = mergeFigures(all, page);
+  for await (const page of pagesOf(kv, 'Aggregate', request, callOptions)) {
+    totals = mergeFigures(totals, page);
     revision = page.revision ?? 0;
     for (const { group = '', ...figures } of page.groups ?? []) {
       groups.set(group, mergeFigures(groups.get(group), figures));
@@ -123,7 +125,7 @@ export async function aggregateOf(
   }
   const sorted = [...groups].sort(([a], [b]) => (a < b ? -1 : 1));
   return {
-    ...(all as Figures),
+    ...(totals as Figures),
     groups: sorted.map(([group, figures]) => ({ group: JSON.parse(group) as string, ...figures })),
     skipped: [...skipped.values()],
     revision,

@@ -51,6 +51,7 @@ export interface OperationResult {
   readonly entry?: Entry;
 }
 
+/** The API's request: the operations in `success` run if all comparisons in `compare` hold. */
 interface Transaction {
   readonly compare: readonly Compare[];
   readonly success: readonly TransactionOperation[];
@@ -63,19 +64,19 @@ export interface TransactionReply {
 }
 
 export class Atomic {
-  readonly #commit: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>;
+  readonly #send: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>;
   /** Converts an entry of the reply, and fetches its value if that was too large to be included. */
   readonly #completeEntry: (json: JsonEntry, options: CallOptions) => Entry | Promise<Entry>;
   readonly #namespace: string | undefined;
-  readonly #compare: Compare[] = [];
-  readonly #success: TransactionOperation[] = [];
+  readonly #comparisons: Compare[] = [];
+  readonly #operations: TransactionOperation[] = [];
 
   constructor(
     commit: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>,
     complete: (json: JsonEntry, options: CallOptions) => Entry | Promise<Entry>,
     namespace?: string,
   ) {
-    this.#commit = commit;
+    this.#send = commit;
     this.#completeEntry = complete;
     this.#namespace = namespace;
   }
@@ -91,7 +92,7 @@ export class Atomic {
       const { revision } = check;
       checkName(key, 'the key');
       checkCount(revision, 'the revision of a check');
-      this.#compare.push({ key, target: 'mod_revision', number: revision });
+      this.#comparisons.push({ key, target: 'mod_revision', number: revision });
     }
     return this;
   }
@@ -101,7 +102,7 @@ export class Atomic {
     checkOptions(options, SET_RULES);
     const { ttl, contentType, contentEncoding, tags } = options;
     const encoded = encodeValue(value, contentType);
-    this.#success.push({
+    this.#operations.push({
       type: 'put',
       key,
       ...jsonBytesOf(encoded),
@@ -121,7 +122,7 @@ export class Atomic {
 
   delete(key: string): this {
     checkName(key, 'the key');
-    this.#success.push({ type: 'delete', key });
+    this.#operations.push({ type: 'delete', key });
     return this;
   }
 
@@ -131,7 +132,7 @@ export class Atomic {
     checkInteger(by, 'the amount');
     checkOptions(options, { ttl: checkDuration });
     const { ttl } = options;
-    this.#success.push({
+    this.#operations.push({
       type: 'add',
       key,
       by,
@@ -143,14 +144,14 @@ export class Atomic {
   /** Reads a key, including the effects of the earlier operations in this transaction. */
   get(key: string): this {
     checkName(key, 'the key');
-    this.#success.push({ type: 'get', key });
+    this.#operations.push({ type: 'get', key });
     return this;
   }
 
   async commit(options: CallOptions = {}): Promise<Committed> {
     checkOptions(options, PLAIN_WRITE_RULES);
-    const transaction = { compare: this.#compare, success: this.#success };
-    const { succeeded, revision = 0, results = [] } = await this.#commit(transaction, options);
+    const transaction = { compare: this.#comparisons, success: this.#operations };
+    const { succeeded, revision = 0, results = [] } = await this.#send(transaction, options);
     if (succeeded !== true) return { ok: false, revision };
     const parsed = results.map(async ({ key = '', entry, version, existed, number }) => ({
       key,

@@ -33,9 +33,15 @@ export interface BatchItem {
    */
   readonly scope: string;
   readonly options: CallOptions;
-  /** The request for sending this item alone. If undefined, it is sent as a batch of one. */
+  /**
+   * The single-key request to use whenever this item ends up as the only one in its batch. If
+   * undefined, the item is sent as a batch of one.
+   */
   readonly alone: AloneCall | undefined;
-  /** Whether the item has options that need a request of its own. */
+  /**
+   * Whether the item must never share a batch, because its options need a request of their own.
+   * This flag decides the grouping, while `alone` only says how a single item is sent.
+   */
   readonly isAlone: boolean;
   /** Whether the item has a large value. Only a few such items are sent concurrently. */
   readonly isLarge?: boolean;
@@ -59,24 +65,24 @@ export class Batches<Item extends BatchItem> {
     this.#transport = transport;
     this.#kind = kind;
     this.#slots = slots;
-    this.#turnQueue = new Turns(kind.itemsMax, (items) => this.#send(items));
+    this.#turnQueue = new Turns(kind.itemsMax, (items) => this.#groupAndSend(items));
   }
 
   run(item: Item): Promise<unknown> {
     return new Promise((resolve, reject) => this.#turnQueue.add({ item, resolve, reject }));
   }
 
-  #send(all: readonly Waiting<Item>[]): void {
+  #groupAndSend(all: readonly Waiting<Item>[]): void {
     // `Map.groupBy` is not available in Node.js 20.
-    const scopes = new Map<string, Waiting<Item>[]>();
+    const groups = new Map<string, Waiting<Item>[]>();
     for (const each of all) {
       const { timeout = '', retry = '' } = each.item.options;
-      const scope = `${each.item.scope} ${timeout} ${retry}`;
-      const items = scopes.get(scope);
-      if (items === undefined) scopes.set(scope, [each]);
+      const groupKey = `${each.item.scope} ${timeout} ${retry}`;
+      const items = groups.get(groupKey);
+      if (items === undefined) groups.set(groupKey, [each]);
       else items.push(each);
     }
-    for (const items of scopes.values()) {
+    for (const items of groups.values()) {
       for (const batch of this.#splitIntoBatches(items)) this.#sendBatch(batch).catch(rethrow);
     }
   }
@@ -126,12 +132,13 @@ export class Batches<Item extends BatchItem> {
       });
     } catch (thrown) {
       // One bad item can get the whole batch rejected. Retry each half separately, until only that
-      // item fails.
-      const isRefused =
+      // item fails. Two errors are excluded: after COMMIT_UNKNOWN the batch may have been applied,
+      // and UNAUTHENTICATED concerns all items alike.
+      const mayBeCausedByOneItem =
         KvError.is(thrown) &&
         !thrown.retryable &&
         !KvError.is(thrown, 'COMMIT_UNKNOWN', 'UNAUTHENTICATED');
-      if (isRefused && batch.length > 1) {
+      if (mayBeCausedByOneItem && batch.length > 1) {
         const half = batch.length >> 1;
         await this.#sendBatch(batch.slice(0, half));
         await this.#sendBatch(batch.slice(half));

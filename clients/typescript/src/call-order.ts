@@ -52,6 +52,10 @@ interface Queue {
   reads?: Set<Completion> | undefined;
 }
 
+/**
+ * The unfinished calls of one namespace: a queue for each key, and the range writes with their
+ * intervals.
+ */
 interface Pending {
   readonly keys: Map<string, Queue>;
   readonly ranges: Map<Completion, Interval>;
@@ -83,16 +87,20 @@ export class CallOrder {
       signal?.throwIfAborted();
       const { earlier, leave } = this.#enter(claim);
       let isGivenUp = false;
-      let stopWaiting: (() => void) | undefined;
+      let cancelWaitLimit: (() => void) | undefined;
+      // Rejects the call, on an abort or when it has waited too long. The call stays in the queues
+      // until its turn comes.
       const giveUp = (reason: unknown): void => {
         isGivenUp = true;
-        stopWaiting?.();
+        cancelWaitLimit?.();
         reject(reason);
       };
       const abort = (): void => giveUp(signal?.reason);
       signal?.addEventListener('abort', abort, { once: true });
+      // Runs when the call's turn has come. Skips `job` if the call was given up, and leaves the
+      // queues in either case.
       const start = async (): Promise<void> => {
-        stopWaiting?.();
+        cancelWaitLimit?.();
         try {
           if (!isGivenUp) resolve(await job(leave));
         } catch (thrown) {
@@ -102,11 +110,12 @@ export class CallOrder {
         leave();
       };
       if (earlier.length === 0) return void start().catch(rethrow);
-      stopWaiting = this.#limitWait(options, giveUp);
+      cancelWaitLimit = this.#limitWait(options, giveUp);
       Promise.all(earlier).then(start).catch(rethrow);
     });
   }
 
+  /** Like `run`, for a multi-step call. `steps` gets the call's `Position`. */
   runSteps<Result>(
     claim: Claim,
     options: CallOptions,
@@ -114,6 +123,7 @@ export class CallOrder {
   ): Promise<Result> {
     const call = this.run(claim, options, (leave) => {
       let isHeld = true;
+      // Gives up only the position, so that later calls can start. This call continues.
       const giveUp = (): void => {
         isHeld = false;
         leave();
@@ -139,15 +149,15 @@ export class CallOrder {
    * the client's timeout, because a callback that awaits this method would otherwise deadlock.
    */
   async settled(): Promise<void> {
-    const ends: Completion[] = [];
+    const completions: Completion[] = [];
     for (const { keys, ranges } of this.#pending.values()) {
-      for (const end of ranges.keys()) ends.push(end);
+      for (const completion of ranges.keys()) completions.push(completion);
       for (const { write, reads = [] } of keys.values()) {
-        if (write !== undefined) ends.push(write);
-        for (const read of reads) ends.push(read);
+        if (write !== undefined) completions.push(write);
+        for (const read of reads) completions.push(read);
       }
     }
-    await Promise.all(ends);
+    await Promise.all(completions);
     await this.#multiStepCalls.settled(this.#transport.timeoutMs);
   }
 
@@ -158,12 +168,12 @@ export class CallOrder {
   #enter({ namespace, keys, range, writes }: Claim): { earlier: Completion[]; leave: () => void } {
     const pending: Pending = this.#pending.get(namespace) ?? { keys: new Map(), ranges: new Map() };
     this.#pending.set(namespace, pending);
-    const { promise: end, resolve } = deferred<void>();
+    const { promise: completion, resolve } = deferred<void>();
     const earlier: Completion[] = [];
     const waitBehind = ({ write, reads }: Queue): void => {
-      // `end` is this call's own completion. A call that names a key twice must not wait for
+      // `completion` is this call's own completion. A call that names a key twice must not wait for
       // itself.
-      if (write !== undefined && write !== end) earlier.push(write);
+      if (write !== undefined && write !== completion) earlier.push(write);
       if (writes) for (const read of reads ?? []) earlier.push(read);
     };
     for (const key of keys) {
@@ -172,8 +182,10 @@ export class CallOrder {
       for (const [other, interval] of pending.ranges) {
         if (isWithin(key, interval)) earlier.push(other);
       }
-      if (!writes) (queue.reads ??= new Set()).add(end);
-      pending.keys.set(key, writes ? { write: end } : queue);
+      if (!writes) (queue.reads ??= new Set()).add(completion);
+      // A write replaces the key's queue. It waits for all calls in the old queue, so later calls
+      // need to wait only for this write.
+      pending.keys.set(key, writes ? { write: completion } : queue);
     }
     if (range !== undefined) {
       const own = intervalOf(range);
@@ -181,25 +193,25 @@ export class CallOrder {
       for (const [other, interval] of pending.ranges) {
         if (overlaps(own, interval)) earlier.push(other);
       }
-      pending.ranges.set(end, own);
+      pending.ranges.set(completion, own);
     }
     const leave = (): void => {
-      this.#remove(namespace, keys, end);
+      this.#remove(namespace, keys, completion);
       resolve();
     };
     return { earlier, leave };
   }
 
-  #remove(namespace: string, keys: readonly string[], end: Completion): void {
+  #remove(namespace: string, keys: readonly string[], completion: Completion): void {
     const pending = this.#pending.get(namespace);
     if (pending === undefined) return;
     for (const key of keys) {
       const queue = pending.keys.get(key) ?? {};
-      if (queue.write === end) queue.write = undefined;
-      queue.reads?.delete(end);
+      if (queue.write === completion) queue.write = undefined;
+      queue.reads?.delete(completion);
       if (queue.write === undefined && !queue.reads?.size) pending.keys.delete(key);
     }
-    pending.ranges.delete(end);
+    pending.ranges.delete(completion);
     if (pending.keys.size + pending.ranges.size === 0) this.#pending.delete(namespace);
   }
 

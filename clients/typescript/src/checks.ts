@@ -41,6 +41,7 @@ export const checkedElsewhere: Rule = () => undefined;
 
 const SHOWN_MAX = 60;
 
+/** Describes a value for an error message. */
 export function shown(value: unknown): string {
   if (typeof value === 'string') {
     return JSON.stringify(value.length > SHOWN_MAX ? `${value.slice(0, SHOWN_MAX)}…` : value);
@@ -49,6 +50,7 @@ export function shown(value: unknown): string {
   if (typeof value === 'function' || typeof value === 'symbol') return `a ${typeof value}`;
   if (typeof value !== 'object' || value === null) return String(value);
   const type = typeOf(value);
+  // U is left out because of names such as "a Uint8Array" and "a URL".
   return `${/^[AEIO]/.test(type) ? 'an' : 'a'} ${type}`;
 }
 

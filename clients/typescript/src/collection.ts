@@ -55,6 +55,7 @@ export class Collection<Schema extends StandardSchema> {
   readonly #schema: ValueSchema;
   readonly #putLater: PutLater;
   readonly #viewScope: ViewScope;
+  /** Identifies the schema object in the cache of views. */
   readonly #schemaId: number | undefined;
 
   constructor(
@@ -75,16 +76,16 @@ export class Collection<Schema extends StandardSchema> {
 
   async get(key: string, options?: ReadOptions): Promise<Entry<OutputOf<Schema>> | undefined> {
     const entry = await this.#kv.get(this.#keyOf(key), options);
-    return entry && this.#checked(entry);
+    return entry && this.#toTypedEntry(entry);
   }
 
   async put(key: string, value: InputOf<Schema>, options: PutOptions = {}): Promise<Written> {
     const fullKey = this.#keyOf(key);
     const given = writeOptions(options);
-    const checking = this.#schema.checkWrite(fullKey, value, given.contentType);
+    const pendingCheck = this.#schema.checkWrite(fullKey, value, given.contentType);
     // `checkWrite` returns a promise only if the schema validates asynchronously.
-    if (checking === undefined) return this.#kv.put(fullKey, value, given);
-    const checked = checking.then(() => value);
+    if (pendingCheck === undefined) return this.#kv.put(fullKey, value, given);
+    const checked = pendingCheck.then(() => value);
     return this.#putLater(fullKey, checked, given);
   }
 
@@ -125,7 +126,7 @@ export class Collection<Schema extends StandardSchema> {
   }
 
   async *list(options?: ListOptions): AsyncGenerator<Entry<OutputOf<Schema>>, void, undefined> {
-    for await (const entry of this.#kv.list(this.#prefix, options)) yield this.#checked(entry);
+    for await (const entry of this.#kv.list(this.#prefix, options)) yield this.#toTypedEntry(entry);
   }
 
   /** The entries of this collection that an index finds: see `KvClient.find`. */
@@ -136,12 +137,12 @@ export class Collection<Schema extends StandardSchema> {
   ): AsyncGenerator<Entry<OutputOf<Schema>>, void, undefined> {
     checkObject(options, 'options');
     const entries = this.#kv.find(index, match, { ...options, prefix: this.#prefix });
-    for await (const entry of entries) yield this.#checked(entry);
+    for await (const entry of entries) yield this.#toTypedEntry(entry);
   }
 
   /** One page of `list`. */
   async listPage(options?: PageOptions): Promise<Page<Entry<OutputOf<Schema>>>> {
-    return this.#checkedPage(await this.#kv.listPage(this.#prefix, options));
+    return this.#toTypedPage(await this.#kv.listPage(this.#prefix, options));
   }
 
   /** One page of `find`. */
@@ -152,7 +153,7 @@ export class Collection<Schema extends StandardSchema> {
   ): Promise<Page<Entry<OutputOf<Schema>>>> {
     checkObject(options, 'options');
     const page = await this.#kv.findPage(index, match, { ...options, prefix: this.#prefix });
-    return this.#checkedPage(page);
+    return this.#toTypedPage(page);
   }
 
   /** The first entry of `find`. Undefined when there is none. */
@@ -162,6 +163,7 @@ export class Collection<Schema extends StandardSchema> {
     options: Omit<ListOptions, 'limit'> = {},
   ): Promise<Entry<OutputOf<Schema>> | undefined> {
     checkObject(options, 'options');
+    // Refuse a match without a value or a bound, which would find every key.
     checkSelective(match);
     for await (const entry of this.find(index, match, { ...options, limit: 1 })) return entry;
     return undefined;
@@ -191,10 +193,10 @@ export class Collection<Schema extends StandardSchema> {
   async #eventOf(event: WatchEvent): Promise<WatchEvent<OutputOf<Schema>>> {
     const key = event.key.slice(this.#prefix.length);
     const checked = (entry: Entry) =>
-      this.#checked(entry).catch((thrown: unknown) => entry.unreadable(key, thrown));
-    const before = event.previous && { previous: await checked(event.previous) };
-    if (event.type !== 'put') return { ...event, key, ...before };
-    return putEvent(await checked(event.entry), event.revision, before, event.order);
+      this.#toTypedEntry(entry).catch((thrown: unknown) => entry.unreadable(key, thrown));
+    const previousField = event.previous && { previous: await checked(event.previous) };
+    if (event.type !== 'put') return { ...event, key, ...previousField };
+    return putEvent(await checked(event.entry), event.revision, previousField, event.order);
   }
 
   #keyOf(key: string): string {
@@ -202,11 +204,18 @@ export class Collection<Schema extends StandardSchema> {
     return this.#prefix + key;
   }
 
-  async #checkedPage(page: Page<Entry>): Promise<Page<Entry<OutputOf<Schema>>>> {
-    return { ...page, items: await Promise.all(page.items.map((entry) => this.#checked(entry))) };
+  async #toTypedPage(page: Page<Entry>): Promise<Page<Entry<OutputOf<Schema>>>> {
+    return {
+      ...page,
+      items: await Promise.all(page.items.map((entry) => this.#toTypedEntry(entry))),
+    };
   }
 
-  async #checked(entry: Entry): Promise<Entry<OutputOf<Schema>>> {
+  /**
+   * Returns the entry with its key relative to the prefix, and its value parsed by the schema.
+   * Rejects if the value does not fit the schema.
+   */
+  async #toTypedEntry(entry: Entry): Promise<Entry<OutputOf<Schema>>> {
     const key = entry.key.slice(this.#prefix.length);
     try {
       // Reading `value` decodes it, which may throw.

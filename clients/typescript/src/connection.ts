@@ -52,6 +52,7 @@ export interface ConnectionOptions {
   readonly WebSocket?: typeof WebSocket;
 }
 
+/** Each rule throws for an invalid value, and its result is ignored. `user` is checked by `userToken`. */
 export const CONNECTION_RULES: Rules = {
   timeout: checkTimeout,
   retry: checkBoolean,
@@ -71,6 +72,7 @@ function checkHeaders(headers: unknown, name: string): void {
   checkObject(headers, name);
   for (const [field, value] of Object.entries(headers as object)) {
     const isText = typeof value === 'string' && /^[\t\x20-\x7e\x80-\xff]*$/.test(value.trim());
+    // The value may also be a number. The name must be an HTTP token.
     if ((isText || Number.isFinite(value)) && /^[\w!#$%&'*+.^`|~-]+$/.test(field)) continue;
     throw invalid(
       `the header ${shown(field)} needs a valid name, and one line of text as its value`,
@@ -94,7 +96,7 @@ export class Connection {
   readonly #writes: Batches<WriteItem>;
   readonly #leases = new Set<Lease>();
   readonly #closing = new AbortController();
-  readonly #webSocket: typeof WebSocket | undefined;
+  readonly #socketClass: typeof WebSocket | undefined;
   readonly #token: Token | undefined;
   #socket: WatchSocket | undefined;
 
@@ -113,7 +115,7 @@ export class Connection {
     });
     this.readLogin = loginReader(this.transport, token);
     this.order = new CallOrder(this.transport);
-    this.#webSocket = options.WebSocket;
+    this.#socketClass = options.WebSocket;
     // Large uploads queue here instead of in the store, which has limited room for them.
     const slots = new Slots(LARGE_CONCURRENCY_MAX);
     this.#writes = new Batches(this.transport, writes, slots);
@@ -138,8 +140,8 @@ export class Connection {
   /** Created on first use, because accessing the WebSocket class makes Node.js load a whole HTTP client. */
   get socket(): WatchSocket {
     if (this.#socket !== undefined) return this.#socket;
-    const found: typeof WebSocket | undefined = this.#webSocket ?? globalThis.WebSocket;
-    if (found === undefined) {
+    const socketClass: typeof WebSocket | undefined = this.#socketClass ?? globalThis.WebSocket;
+    if (socketClass === undefined) {
       const remedy =
         "use Node.js 22 or later, or pass the client the WebSocket class of the package 'ws'";
       throw new KvError(
@@ -147,7 +149,7 @@ export class Connection {
         `a watch needs WebSocket, which is not available here: ${remedy}`,
       );
     }
-    this.#socket = new WatchSocket(this.transport, found, this.#token);
+    this.#socket = new WatchSocket(this.transport, socketClass, this.#token);
     return this.#socket;
   }
 
@@ -162,6 +164,7 @@ export class Connection {
     const lease = await grant();
     this.#leases.add(lease);
     lease.signal.addEventListener('abort', () => this.#leases.delete(lease), { once: true });
+    // The connection may have been closed while the grant was in progress.
     if (this.closing.aborted) await lease.release();
     return lease;
   }

@@ -4,7 +4,10 @@ import { KvError } from './errors.ts';
 import { streamOf } from './parts.ts';
 import { decodeBytes, decodeValue, fromJsonBytes, storedAs } from './value.ts';
 
-/** An entry in the store's JSON form. */
+/**
+ * An entry in the store's JSON form. This form omits a large value, and gives only its size, in
+ * `omitted_bytes`. The client reads such a value separately (see `EntryExtras`).
+ */
 export type JsonEntry = EntryMessage & { readonly key: string };
 
 /** The state of an entry beyond its JSON form. */
@@ -52,17 +55,17 @@ export class Entry<Value = unknown> {
   readonly #json: JsonEntry;
   readonly #extras: EntryExtras<Value>;
   /** The cached decoded value. It is wrapped, because the value itself may be undefined. */
-  #value: { readonly is: Value } | undefined;
+  #cachedValue: { readonly is: Value } | undefined;
 
   /**
    * The property descriptor of `value`. The value is decoded at its first use, so that one invalid
    * value does not fail a whole listing.
    */
-  static readonly #VALUE = {
+  static readonly #VALUE_DESCRIPTOR = {
     enumerable: true,
     get(this: Entry): unknown {
-      this.#value ??= { is: this.#decoded() };
-      return this.#value.is;
+      this.#cachedValue ??= { is: this.#decoded() };
+      return this.#cachedValue.is;
     },
   };
 
@@ -80,9 +83,11 @@ export class Entry<Value = unknown> {
     this.removed = json.removed as 'delete' | 'expire' | undefined;
     this.#json = json;
     this.#extras = extras;
-    if ('is' in extras) this.#value = { is: extras.is };
+    if ('is' in extras) this.#cachedValue = { is: extras.is };
     // Reading an omitted value throws, so hide the property from spreads and clones.
-    const value = this.hasValue ? Entry.#VALUE : { ...Entry.#VALUE, enumerable: false };
+    const value = this.hasValue
+      ? Entry.#VALUE_DESCRIPTOR
+      : { ...Entry.#VALUE_DESCRIPTOR, enumerable: false };
     Object.defineProperty(this, 'value', value);
   }
 
@@ -143,10 +148,12 @@ export class Entry<Value = unknown> {
 
   #decoded(): unknown {
     if (this.#extras.valueError !== undefined) throw this.#extras.valueError;
-    const large = this.#json.omitted_bytes === undefined ? undefined : this.bytes();
+    const largeBytes = this.#json.omitted_bytes === undefined ? undefined : this.bytes();
     const { contentType } = this;
     try {
-      return large ? decodeBytes(large, contentType) : decodeValue(this.#json, contentType);
+      return largeBytes
+        ? decodeBytes(largeBytes, contentType)
+        : decodeValue(this.#json, contentType);
     } catch (cause) {
       const message = `the value of ${JSON.stringify(this.key)} has the type ${contentType}, but is not valid JSON: text() returns it unparsed`;
       throw new KvError('INVALID_ARGUMENT', message, { cause, problem: { key: this.key } });

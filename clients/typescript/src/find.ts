@@ -97,6 +97,8 @@ export function fieldsOf(match: Match): { eq: string[]; from?: string; to?: stri
  */
 export function checkSelective(match: Match): void {
   const { eq, from, to } = fieldsOf(match);
+  // An empty `from` excludes nothing, so it does not count as a bound. An empty `to` does count: it
+  // excludes everything.
   if (eq.length > 0 || Boolean(from) || to !== undefined) return;
   throw invalid(
     'findOne needs a value or a bound to match: for the first entry of an index, use find(index, {}, { limit: 1 })',
@@ -126,6 +128,7 @@ export async function* foundPages(
       callOptionsOf(options),
     );
     const entries = (page.entries ?? []) as readonly JsonEntry[];
+    // Filter by prefix here too, because an old gateway does not (see `queryWithPrefix`).
     const wanted = entries.filter(({ key }) => key.startsWith(prefix)).slice(0, remaining);
     yield { entries: wanted, nextCursor: page.next_cursor, revision: page.revision ?? 0 };
     remaining -= wanted.length;
@@ -143,6 +146,7 @@ export async function countMatches(
   checkOptions(options, COUNT_RULES);
   const { prefix = '' } = options;
   const request = { name, ...fieldsOf(match), ...readFields(options), prefix, count_only: true };
+  // An empty upper bound matches nothing, as in `foundPages`.
   if (request.to === '') return 0;
   return (await call('IndexQuery', request, callOptionsOf(options))).count ?? 0;
 }

@@ -57,6 +57,8 @@ function isLostInJson(value: unknown, holder: object): boolean {
   // data.
   if (typeof value === 'function') return Array.isArray(holder) || isPlainObject(holder);
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
+  // `typeOf` returns the name of the built-in type. 'String', 'Boolean' and 'Number' are boxed
+  // primitives, which JSON unwraps.
   const type = typeOf(value);
   if (type === 'Object' || type === 'String' || type === 'Boolean') return false;
   if (type === 'Number') return !Number.isFinite(Number(value));
@@ -67,6 +69,10 @@ function isLostInJson(value: unknown, holder: object): boolean {
   return Object.keys(value).length === 0;
 }
 
+/**
+ * Tests the length of the prototype chain, which also works for objects from another realm, such as
+ * an iframe.
+ */
 function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
@@ -89,6 +95,8 @@ export function fromJson(text: string): unknown {
  * names and values.
  */
 function parseManually(text: string): unknown {
+  // Matches a bracket, the opening quote of a string, or a number, `true`, `false` or `null`.
+  // Commas, colons and spaces are skipped.
   const tokens = /[[\]{}"]|[\w.+-]+/g;
   const outer: unknown[][] = [];
   let items: unknown[] = [];

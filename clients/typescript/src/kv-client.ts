@@ -1,4 +1,10 @@
-/** The main client class: `const kv = new KvClient('http://127.0.0.1:8080')`. */
+/**
+ * The main client class: `const kv = new KvClient('http://127.0.0.1:8080')`.
+ *
+ * Conflicting calls run in the order in which they were made. For that, a call passes a claim to
+ * `connection.order`: the keys that it uses, and whether it writes them (true) or only reads them
+ * (false).
+ */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { addIndex, type IndexOptions, type ReadyIndex } from './add-index.ts';
 import {
@@ -131,6 +137,7 @@ export class KvClient implements AsyncDisposable {
     const { order, gets } = this.#connection;
     const read = order.run(this.#claim(key, false), item.options, () => gets.run(item));
     const entry = (await orAbsent(read)) as Entry<Value> | undefined;
+    // The store omits a large value from its entry, so that value needs another request.
     return entry === undefined || entry.hasValue ? entry : this.#withLargeValue(entry, options);
   }
 
@@ -278,13 +285,14 @@ export class KvClient implements AsyncDisposable {
     range: KeyRange = '',
     options: ListOptions = {},
   ): AsyncGenerator<Entry<Value>, void, undefined> {
-    for await (const { entries } of pagesOf(this.#call, rangeOf(range), options)) {
+    for await (const { entries } of pagesOf(this.#boundCall, rangeOf(range), options)) {
       for (const json of entries) yield await this.#entryOf<Value>(json, options);
     }
   }
 
+  /** Like `list`, but reads and yields only the keys. */
   async *keys(range: KeyRange = '', options: ListOptions = {}): AsyncGenerator<string, void> {
-    for await (const { entries } of pagesOf(this.#call, rangeOf(range), options, true)) {
+    for await (const { entries } of pagesOf(this.#boundCall, rangeOf(range), options, true)) {
       for (const { key } of entries) yield key;
     }
   }
@@ -298,7 +306,7 @@ export class KvClient implements AsyncDisposable {
     match: Match,
     options: FindOptions = {},
   ): AsyncGenerator<Entry<Value>, void, undefined> {
-    for await (const { entries } of foundPages(this.#call, index, match, options)) {
+    for await (const { entries } of foundPages(this.#boundCall, index, match, options)) {
       for (const json of entries) yield await this.#entryOf<Value>(json, options);
     }
   }
@@ -308,13 +316,13 @@ export class KvClient implements AsyncDisposable {
     range: KeyRange = '',
     options: PageOptions = {},
   ): Promise<Page<Entry<Value>>> {
-    const pages = (given: PageOptions) => pagesOf(this.#call, rangeOf(range), given);
+    const pages = (given: PageOptions) => pagesOf(this.#boundCall, rangeOf(range), given);
     return readPage(pages, options, (json) => this.#entryOf<Value>(json, options));
   }
 
   /** One page of `keys`. */
   keysPage(range: KeyRange = '', options: PageOptions = {}): Promise<Page<string>> {
-    const pages = (given: PageOptions) => pagesOf(this.#call, rangeOf(range), given, true);
+    const pages = (given: PageOptions) => pagesOf(this.#boundCall, rangeOf(range), given, true);
     return readPage(pages, options, ({ key }) => key);
   }
 
@@ -324,13 +332,13 @@ export class KvClient implements AsyncDisposable {
     match: Match,
     options: PageOptions & FindOptions = {},
   ): Promise<Page<Entry<Value>>> {
-    const pages = (given: PageOptions) => foundPages(this.#call, index, match, given);
+    const pages = (given: PageOptions) => foundPages(this.#boundCall, index, match, given);
     return readPage(pages, options, (json) => this.#entryOf<Value>(json, options));
   }
 
   /** The number of entries that `find` would give. */
   countMatches(index: string, match: Match, options: CountMatchesOptions = {}): Promise<number> {
-    return countMatches(this.#call, index, match, options);
+    return countMatches(this.#boundCall, index, match, options);
   }
 
   /**
@@ -338,7 +346,7 @@ export class KvClient implements AsyncDisposable {
    * of this name exists with other settings.
    */
   addIndex(name: string, options: IndexOptions): Promise<ReadyIndex> {
-    return addIndex(this.#call, name, options);
+    return addIndex(this.#boundCall, name, options);
   }
 
   /**
@@ -350,7 +358,7 @@ export class KvClient implements AsyncDisposable {
     start: FieldValue | readonly FieldValue[],
     options: TraverseOptions,
   ): Promise<Traversal> {
-    return traverse(this.#call, index, start, options);
+    return traverse(this.#boundCall, index, start, options);
   }
 
   /** The first entry of `find`. Undefined when there is none. */
@@ -360,6 +368,7 @@ export class KvClient implements AsyncDisposable {
     options: Omit<FindOptions, 'limit'> = {},
   ): Promise<Entry<Value> | undefined> {
     checkObject(options, 'options');
+    // Refuse a match without a value or a bound, because it would match every entry.
     checkSelective(match);
     for await (const entry of this.find<Value>(index, match, { ...options, limit: 1 }))
       return entry;
@@ -408,7 +417,7 @@ export class KvClient implements AsyncDisposable {
     // After a failed listing, the watch extends the timeout of each page by `extraMs`.
     const list = (extraMs: number) =>
       pagesOf(
-        this.#call,
+        this.#boundCall,
         keys,
         extraMs === 0 ? {} : { timeout: `${transport.timeoutMs + extraMs}ms` },
       );
@@ -459,7 +468,8 @@ export class KvClient implements AsyncDisposable {
       const { socket, transport } = this.#connection;
       return { socket, namespace: this.#namespace, timeoutMs: transport.timeoutMs };
     };
-    return this.#connection.keep(() => Lease.grant(this.#call, ttl, options, connect));
+    // `keep` registers the lease, so that `close` releases it.
+    return this.#connection.keep(() => Lease.grant(this.#boundCall, ttl, options, connect));
   }
 
   /**
@@ -570,7 +580,7 @@ export class KvClient implements AsyncDisposable {
     return this.#connection.large.complete(entry, options) as Promise<Entry<Value>>;
   }
 
-  readonly #call = <Name extends OperationName>(
+  readonly #boundCall = <Name extends OperationName>(
     name: Name,
     request: RequestOf<Name>,
     options?: CallOptions,
@@ -589,8 +599,12 @@ function replacementOptions(
   // `ifRevision: 0` requires that the key does not exist.
   if (entry === undefined) return { ...options, ifRevision: 0 };
   const { contentType, contentEncoding, tags, expiresAt, lease } = entry;
+  // Only bytes can be compressed data, so no other value inherits the entry's encoding.
   const encoding = options.contentEncoding ?? (isBytes(value) ? contentEncoding : undefined);
+  // The content type is kept if the value is compressed, or if it would be read back unchanged with
+  // that type (`suits`).
   const keepsType = Boolean(encoding) || suits(value, contentType);
+  // `ttl: 'keep'` preserves a lease as well as an expiry time.
   const keepsTtl = !options.lease && Boolean(expiresAt ?? lease);
   return {
     ...options,

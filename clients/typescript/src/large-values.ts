@@ -53,6 +53,10 @@ export class LargeValues {
     });
   }
 
+  /**
+   * Yields the value part by part. If the response breaks off, opens the same version again and
+   * continues. `readAt` is the revision at which the caller read the entry, if it named one.
+   */
   async *#readParts(
     json: JsonEntry,
     options: CallOptions,
@@ -60,7 +64,7 @@ export class LargeValues {
   ): AsyncGenerator<Uint8Array, void> {
     const { key, omitted_bytes: bytes = 0 } = json;
     let receivedBytes = 0;
-    let tries = 0;
+    let triesWithoutProgress = 0;
     while (receivedBytes < bytes) {
       const { reader } =
         (await this.#openAtReadRevision(json, readAt, options)) ??
@@ -69,6 +73,8 @@ export class LargeValues {
       let cause: unknown;
       try {
         for (;;) {
+          // `within` applies the timeout to this part. If the read fails, `next` is undefined,
+          // which ends this attempt. Only an abort is thrown.
           const next = await this.#transport
             .within(reader.next(), options)
             .catch((thrown: unknown) => {
@@ -78,23 +84,23 @@ export class LargeValues {
           if (next?.value === undefined || next.done === true) break;
           // Every attempt reads from the start of the value, so skip the bytes that were already
           // yielded.
-          const fresh = next.value.subarray(Math.max(receivedBytes - at, 0));
+          const newBytes = next.value.subarray(Math.max(receivedBytes - at, 0));
           at += next.value.length;
-          if (fresh.length === 0) continue;
-          receivedBytes += fresh.length;
-          tries = 0;
-          yield fresh;
+          if (newBytes.length === 0) continue;
+          receivedBytes += newBytes.length;
+          triesWithoutProgress = 0;
+          yield newBytes;
         }
       } finally {
         discard(reader);
       }
       if (receivedBytes >= bytes) return;
-      tries++;
-      if (options.retry === false || tries === TRIES_MAX) {
+      triesWithoutProgress++;
+      if (options.retry === false || triesWithoutProgress === TRIES_MAX) {
         const message = `the value of ${JSON.stringify(key)} ended after ${receivedBytes} of ${bytes} bytes`;
         throw new KvError('UNAVAILABLE', message, { retryable: true, cause });
       }
-      await sleep(backoffMs(RETRY, tries - 1), options.signal);
+      await sleep(backoffMs(RETRY, triesWithoutProgress - 1), options.signal);
     }
   }
 
@@ -128,8 +134,8 @@ export class LargeValues {
    */
   async #openExactVersion(json: JsonEntry, options: CallOptions): Promise<Version> {
     const { key, mod_revision: revision = 0 } = json;
-    // Undefined stands for the current revision. That revision is tried first, because it still has
-    // an unchanged key even if the revision that wrote the key has been compacted.
+    // Undefined stands for the current revision. That revision is tried first, because an unchanged
+    // key can be read there even if the revision that wrote the key has been compacted.
     let at: number | undefined;
     for (;;) {
       const found = await this.#open(json, at, options).catch((thrown: unknown) => {
@@ -140,12 +146,16 @@ export class LargeValues {
         if (typeof oldest !== 'number') throw thrown;
         return oldest;
       });
+      // `found` is a revision to try next, an opened version, or undefined if the key does not
+      // exist at `at`.
       if (typeof found === 'number') {
         at = found;
         continue;
       }
       if (found?.revision === revision) return found;
       if (found !== undefined) discard(found.reader);
+      // The wanted version is not there. Give up, unless only the current revision has been tried
+      // so far.
       if (at !== undefined) {
         const message = `the value of ${JSON.stringify(key)} at revision ${revision} is no longer kept`;
         throw new KvError('REVISION_COMPACTED', message);

@@ -39,6 +39,7 @@ export interface GrantOptions extends LeaseOptions {
   readonly keepAlive?: 'timer' | 'connection';
 }
 
+/** The parts of the client that `keepAlive: 'connection'` needs. */
 interface LeaseClient {
   readonly socket: WatchSocket;
   readonly namespace: string;
@@ -55,7 +56,7 @@ const GRANT_RULES: Rules = {
 };
 
 /** The number of renewals per time to live, which leaves time to retry after a lost request. */
-const RENEWALS = 3;
+const RENEWALS_PER_TTL = 3;
 
 export class Lease implements AsyncDisposable {
   readonly id: number;
@@ -92,7 +93,7 @@ export class Lease implements AsyncDisposable {
     const { lease: id = 0 } = await call('LeaseGrant', { ttl_seconds }, callOptionsOf(given));
     const lease = new Lease(call, id, { ttlMs: ttl_seconds * 1_000, marginMs }, startedAt);
     if (client !== undefined) await lease.#handOver(client, given);
-    else lease.#keepAlive().catch(rethrow);
+    else lease.#renewPeriodically().catch(rethrow);
     return lease;
   }
 
@@ -125,9 +126,13 @@ export class Lease implements AsyncDisposable {
     return this.release();
   }
 
-  async #keepAlive(): Promise<void> {
+  /**
+   * Renews the lease until `signal` aborts. Errors other than `LEASE_NOT_FOUND` are ignored: either
+   * a later renewal succeeds, or the expiry timer ends the loop.
+   */
+  async #renewPeriodically(): Promise<void> {
     const { signal } = this;
-    const pauseMs = this.#ttlMs / RENEWALS;
+    const pauseMs = this.#ttlMs / RENEWALS_PER_TTL;
     this.#scheduleExpiry();
     while (!signal.aborted) {
       try {
@@ -171,8 +176,10 @@ export class Lease implements AsyncDisposable {
   #renewThroughSocket({ socket, namespace }: LeaseClient): Promise<void> {
     const started = deferred<void>();
     // True while a gateway is serving the subscription, and so renewing the lease.
-    let isRenewed = false;
+    let isGatewayRenewing = false;
     this.#scheduleExpiry();
+    // With `lease_only`, the subscription is a watch without keys, so the fields and callbacks for
+    // changes are unused.
     const id = socket.add({
       selector: { lease: this.id, lease_only: true },
       namespace,
@@ -181,13 +188,13 @@ export class Lease implements AsyncDisposable {
       store: undefined,
       hasBegun: false,
       subscribed: () => {
-        isRenewed = true;
+        isGatewayRenewing = true;
         clearTimeout(this.#expiryTimer);
         started.resolve();
       },
       interrupted: () => {
-        if (!isRenewed) return;
-        isRenewed = false;
+        if (!isGatewayRenewing) return;
+        isGatewayRenewing = false;
         this.#expiresAt = nowMs() + this.#ttlMs;
         this.#scheduleExpiry();
       },

@@ -121,6 +121,7 @@ export class Lock implements AsyncDisposable {
     const { name, revision, lease, signal } = this;
     try {
       const entry = await kv.get(name, { omitLarge: true, signal });
+      // The fencing revision is the revision at which the lock's key was created.
       return entry?.createRevision === revision && entry.lease === lease.id;
     } catch (thrown) {
       if (!KvError.is(thrown, 'PERMISSION_DENIED')) throw thrown;
@@ -171,6 +172,8 @@ class LockWaiter {
         return revision;
       } catch (thrown) {
         if (!(thrown instanceof KvError) || nowMs() >= deadline) throw thrown;
+        // Another client still held the lock when this request's wait ended. There is time left, so
+        // ask again.
         if (thrown.code === 'CONDITION_FAILED') continue;
         const mayRetry = thrown.retryable || thrown.code === 'COMMIT_UNKNOWN';
         if (!mayRetry || options.retry === false) throw thrown;

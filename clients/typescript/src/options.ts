@@ -106,6 +106,7 @@ export function checkTags(tags: unknown, name: string): void {
 
 const CONSISTENCIES: readonly unknown[] = ['linearizable', 'lease', 'session', 'eventual'];
 
+/** `Rules` maps each option's name to a check, which throws if the value is invalid. */
 export const CALL_RULES: Rules = {
   timeout: checkTimeout,
   signal: checkSignal,

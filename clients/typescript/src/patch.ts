@@ -111,6 +111,7 @@ export class Patch {
     const { gets, large } = this.#connection;
     const read = readOf(this.#place, callOptionsOf(this.#options));
     const entry = (await orAbsent(gets.run(read))) as Entry | undefined;
+    // `complete` fetches the value if it was too large to come with the entry.
     if (entry !== undefined) return large.complete(entry, read.options);
     throw new KvError('KEY_NOT_FOUND', `there is no key ${shown(this.#place.key)} to patch`);
   }

@@ -120,6 +120,8 @@ export class Series {
     const { revision = 0 } = await this.#kv
       .call('SeriesAppend', request, call)
       .catch((error: unknown) => {
+        // An old gateway refuses the field `keep_others` (see `#inputsOf`). In that case, retry
+        // without it.
         if (!lacksField(error, 'keep_others')) throw error;
         warnOnce(
           'a gateway of version 0.2.0 lets a sample without a time replace that of another client in the same millisecond: upgrade it',
@@ -138,6 +140,7 @@ export class Series {
     for (const sample of samples) checkMembers(sample, 'a sample', SAMPLE_RULES);
     warnOfSeconds(samples[0]?.time, 'the time of a sample');
     const untimed = samples.filter(({ time }) => time === undefined);
+    // Reserve consecutive milliseconds, one for each sample without a time.
     let next = this.#clock.reserve(this.name, untimed.length);
     return samples.map(({ time, value }) =>
       time === undefined
@@ -207,6 +210,7 @@ export class Series {
 
   /** Deletes all samples. False if there were none. */
   async delete(options: CallOptions = {}): Promise<boolean> {
+    // Guard against a caller who passes a time range by mistake, and would lose the whole series.
     const { from, to } = options as TimeRange;
     if (from !== undefined || to !== undefined) {
       throw invalid('delete() deletes all samples: call deleteRange({ from, to })');
@@ -220,6 +224,10 @@ export class Series {
   }
 }
 
+/**
+ * Formats a bound for a delete. A `Date` is sent in ISO 8601, because a delete refuses short
+ * numbers, which may have been meant as seconds.
+ */
 function boundOf(time: Date | number): string {
   return typeof time === 'object' ? time.toISOString() : String(time);
 }

@@ -3,7 +3,7 @@
  * its own result. Writes are combined into one transaction, so the store keeps one idempotency key
  * for all of them, and a retry applies none twice.
  *
- * Each call becomes an item. Three of its fields decide how it is sent:
+ * Each call becomes an item. These fields control its batching:
  *   scope    only items with the same scope share a batch
  *   isAlone  true if the item must not share a batch
  *   alone    the single-key request to use if the item ends up being sent by itself
@@ -51,7 +51,10 @@ export interface Place {
 type KeyItem = BatchItem & Place;
 
 export interface WriteItem extends KeyItem {
-  /** The idempotency key of a write that is sent alone. */
+  /**
+   * The caller's idempotency key, as a request field. A write that has one never shares a batch, so
+   * a batch takes this field from its first item.
+   */
   readonly once?: { readonly idempotency_key?: string };
   readonly operation: TransactionOperation;
   /** The write to send instead if a schema of the store refuses this one. */
@@ -92,6 +95,10 @@ export const writes: BatchKind<WriteItem> = {
   },
 };
 
+/**
+ * Converts the result of one operation to what its call returns: whether the key existed for a
+ * delete, the new number for an `add`, and the version and revision for a put.
+ */
 export function resultOf(
   { type, version = 0, existed, number }: TransactionResult,
   revision: number,
@@ -146,7 +153,10 @@ function entryOrError(result: JsonResult): Entry | KvError | undefined {
 /** Binary values up to this size are batched, in base64. */
 const BATCHED_BYTES_MAX = 8 * KIB;
 const BATCHED_TEXT_MAX = 64 * KIB;
-/** The store receives larger values in parts, and accepts only a few of them concurrently. */
+/**
+ * The store receives larger values in parts, and accepts only a few of them concurrently. Their
+ * items are marked `isLarge`, which limits how many are sent at once.
+ */
 const SMALL_VALUE_BYTES_MAX = 320 * KIB;
 
 export function putOf(place: Place, value: unknown, options: PutOptions): WriteItem {
@@ -167,17 +177,19 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   };
   const bytes = encoded.bytes?.length ?? 0;
   const codeUnits = encoded.text?.length ?? 0;
-  const isTooLargeToBatch = bytes > BATCHED_BYTES_MAX || codeUnits > BATCHED_TEXT_MAX;
+  const isTooLargeToShareBatch = bytes > BATCHED_BYTES_MAX || codeUnits > BATCHED_TEXT_MAX;
+  // A put in a batch can have a TTL only in whole seconds, and cannot keep the key's current TTL
+  // (`keeps`).
   const hasWholeSeconds = seconds === undefined || Number.isInteger(seconds);
   // Whether the put can be sent as a batch of one, even if it is too large to share a batch.
-  const fitsBatch = () =>
+  const fitsBatchOfOne = () =>
     hasWholeSeconds && !keeps && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
   // A put through a `Collection` has the flag `JSON_IF_REQUIRED`. If a schema refuses its string as
   // plain text, the string is resent as JSON.
   const mayBeJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
     ...itemOf(place, options),
-    isAlone: needsOwnRequest(options) || isTooLargeToBatch || !hasWholeSeconds || keeps,
+    isAlone: needsOwnRequest(options) || isTooLargeToShareBatch || !hasWholeSeconds || keeps,
     // A string can take up to three bytes for each UTF-16 code unit.
     isLarge: bytes > SMALL_VALUE_BYTES_MAX || codeUnits > SMALL_VALUE_BYTES_MAX / 3,
     once,
@@ -196,7 +208,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
       } as const;
     },
     alone:
-      isDotSegment(place.key) && fitsBatch()
+      isDotSegment(place.key) && fitsBatchOfOne()
         ? undefined
         : {
             call: () => {
@@ -257,6 +269,7 @@ export function additionOf(place: Place, by: number, options: IncrementOptions):
   return { ...itemOf(place, options), operation, alone: undefined };
 }
 
+/** Builds the item for a read. A read at a given `revision` always uses the single-key request. */
 export function readOf(place: Place, options: ReadOptions): GetItem {
   checkName(place.key, 'the key');
   checkOptions(options, READ_RULES);

@@ -66,7 +66,12 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
   const nested = new Map<string, Stripped>();
   const shown = output.map((item, i) => {
     // Find the stored item that this output item came from. The index alone is not enough, because
-    // the schema may have sorted, filtered or changed the items.
+    // the schema may have sorted, filtered or changed the items. The candidates, in order:
+    //   1. the item at the same index, if its content matches
+    //   2. the first unmatched item whose content matches
+    //   3. the item at the same index, whatever its content
+    //
+    // The index is used only if both arrays have the same length.
     const atPosition = stored.length === output.length ? stored[i] : undefined;
     const isInPlace = atPosition !== undefined && hasMatchingPrimitives(atPosition, item);
     const source = isInPlace
@@ -83,7 +88,7 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
 
 /**
  * Whether the output and the stored value have equal strings, numbers and booleans in all members
- * that they share.
+ * that they share. Arrays and nulls in the output are not compared, and count as matching.
  */
 function hasMatchingPrimitives(stored: unknown, output: unknown): boolean {
   if (typeof output !== 'object') return stored === undefined || stored === output;
@@ -120,14 +125,14 @@ export function restore(
 ): unknown {
   if (Array.isArray(next)) return restoreItems(next, stripped, names);
   if (!isRecord(next)) return next;
-  const given = Object.entries(next).map(
+  const ownMembers = Object.entries(next).map(
     ([name, value]) =>
       [name, restore(value, originOf(value) ?? stripped?.nested.get(name), names)] as const,
   );
-  const kept = (stripped?.members ?? []).filter(
+  const restoredMembers = (stripped?.members ?? []).filter(
     ([name]) => names.has(name) && !Object.hasOwn(next, name),
   );
-  return Object.fromEntries([...given, ...kept]);
+  return Object.fromEntries([...ownMembers, ...restoredMembers]);
 }
 
 /**

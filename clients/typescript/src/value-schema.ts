@@ -61,7 +61,7 @@ export class ValueSchema {
   /** Returns the schema's output for a stored value. */
   async read(entry: Entry): Promise<unknown> {
     const { result } = await this.#validateStored(entry.value, entry.contentType);
-    return outputOf(entry.key, result);
+    return outputOrThrow(entry.key, result);
   }
 
   /**
@@ -70,12 +70,12 @@ export class ValueSchema {
    */
   checkWrite(key: string, value: unknown, contentType?: string): MaybePromise<void> {
     return andThen(this.#validate(value), (result) => {
-      outputOf(key, result);
+      outputOrThrow(key, result);
       const encoded = encodeValue(value, contentType);
       const stored = decodeBytes(bytesOf(encoded), encoded.contentType);
       if (isSame(stored, value)) return undefined;
       return andThen(this.#validateStored(stored, encoded.contentType), (validation) => {
-        outputOf(key, validation.result, UNREADABLE);
+        outputOrThrow(key, validation.result, UNREADABLE);
       });
     });
   }
@@ -83,7 +83,7 @@ export class ValueSchema {
   /** Applies `change` to the entry's value, and preserves the members that the schema does not know. */
   async change(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
     const { input, result } = await this.#validateStored(entry.value, entry.contentType);
-    const output = outputOf(entry.key, result);
+    const output = outputOrThrow(entry.key, result);
     // `stripped` describes the members that the schema has dropped from its output, if any.
     // `stripped.shown` is the output as `change` gets it.
     const stripped = findStripped(input, output);
@@ -101,7 +101,7 @@ export class ValueSchema {
   async #restoreUnknownMembers(key: string, next: unknown, stripped: Stripped): Promise<unknown> {
     const withMembers = (names: Iterable<string>) => restore(next, stripped, new Set(names));
     const bare = withMembers([]);
-    const intended = outputOf(key, await this.#validate(bare));
+    const intended = outputOrThrow(key, await this.#validate(bare));
     const areIgnored = async (names: Iterable<string>): Promise<boolean> => {
       const result = await this.#validate(withMembers(names));
       if (result.issues !== undefined) return false;
@@ -109,7 +109,7 @@ export class ValueSchema {
       // The output differs, but the added members may not be the cause: a schema with a random
       // default gives a different output every time. So validate again without the members. If that
       // output differs too, count the members as ignored.
-      return !isSame(outputOf(key, await this.#validate(bare)), intended);
+      return !isSame(outputOrThrow(key, await this.#validate(bare)), intended);
     };
     const names = new Set(strippedNames(stripped));
     if (await areIgnored(names)) return withMembers(names);
@@ -135,6 +135,7 @@ export class ValueSchema {
   }
 }
 
+/** Like `then`, but runs `step` synchronously if `value` is not a promise. */
 function andThen<Value, Result>(
   value: MaybePromise<Value>,
   step: (value: Value) => MaybePromise<Result>,
@@ -142,7 +143,7 @@ function andThen<Value, Result>(
   return isThenable(value) ? Promise.resolve(value).then(step) : step(value);
 }
 
-function outputOf(
+function outputOrThrow(
   key: string,
   result: Validated<unknown>,
   fault = 'does not fit its schema',

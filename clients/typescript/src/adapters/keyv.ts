@@ -45,9 +45,9 @@ export class KeyvKvStore {
    * Whether a `Keyv` instance uses this adapter. The flag helps to detect a second instance, which
    * must not change the namespace that the first one uses.
    *
-   * Every new instance calls `on('error')`, and then accesses `namespace`. That access sets this
-   * flag. So if `on('error')` finds the flag already set, its caller is a second instance
-   * (`#hasSecondKeyv`).
+   * Every new instance calls `on('error')`, and then accesses `namespace`. An access to `namespace`
+   * sets this flag once a listener is registered. So if `on('error')` finds the flag already set,
+   * its caller is a second instance (`#hasSecondKeyv`).
    */
   #hasKeyv = false;
   #hasSecondKeyv = false;
@@ -180,10 +180,14 @@ export class KeyvKvStore {
   #storeKeyOf(key: string): string {
     checkText(key, 'the key');
     if (!this.#isKeyv5) return this.#prefix + key;
-    const given = `${this.#namespace}:`;
-    return key.startsWith(given) ? this.#prefix + key.slice(given.length) : key;
+    const keyv5Prefix = `${this.#namespace}:`;
+    return key.startsWith(keyv5Prefix) ? this.#prefix + key.slice(keyv5Prefix.length) : key;
   }
 
+  /**
+   * Converts keyv's expiry to a TTL in seconds. Undefined means no expiry, and 0 or less means that
+   * the value has already expired.
+   */
   #secondsUntil(expiry: number | undefined): number | undefined {
     if (expiry === undefined || expiry === null || expiry === Infinity) return undefined;
     if (typeof expiry !== 'number' || Number.isNaN(expiry)) {

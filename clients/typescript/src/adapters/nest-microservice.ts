@@ -73,6 +73,7 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
         : this.#kv.withLock(lock, (held) => this.#consume(AbortSignal.any([signal, held.signal])), {
             signal,
           });
+    // `#retry` rejects only when the server is closed, which is not an error.
     this.#running = this.#retry(`Reading the sink ${sink}`, consume, signal).catch(() => undefined);
     callback();
   }
@@ -116,7 +117,8 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
   async #handle(change: Change, signal: AbortSignal): Promise<void> {
     for (const [pattern, handler] of this.getHandlers()) {
       if (handler.isEventHandler !== true || !matches(pattern, change)) continue;
-      // Nest reports an error of a handler as an Observable that fails.
+      // Nest reports an error of a handler as an Observable that fails. The empty `forEach` turns
+      // the Observable into a promise, which then rejects.
       const handle = async (): Promise<void> =>
         this.transformToObservable(await handler(change, {})).forEach(() => undefined);
       await this.#retry(`The handler of ${pattern} for the change ${change.id}`, handle, signal);
@@ -149,6 +151,8 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
 function matches(pattern: string, { type, namespace = '', key = '' }: Change): boolean {
   if (pattern === '*') return true;
   const wanted = pattern.includes('/') ? pattern : `${pattern}/`;
+  // A reset without a namespace covers the whole store. Its empty name is a prefix of every
+  // pattern.
   const name = namespace === '' ? '' : `${namespace}/${key}`;
   return name.startsWith(wanted) || (type === 'reset' && wanted.startsWith(name));
 }

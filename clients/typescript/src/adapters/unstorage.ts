@@ -61,7 +61,7 @@ const RULES: Rules = {
   onError: checkFunction,
 };
 /** Connection options, which do not apply if a client is passed in. */
-const CONNECTION = [
+const CONNECTION_OPTIONS = [
   'endpoints',
   'timeout',
   'retry',
@@ -88,13 +88,13 @@ export default function kvstore(options: KvDriverOptions) {
   if (endpoints === undefined && client === undefined) {
     throw invalid('the driver needs endpoints or a client');
   }
-  const unused = client && CONNECTION.find((name) => options[name] !== undefined);
+  const unused = client && CONNECTION_OPTIONS.find((name) => options[name] !== undefined);
   if (unused) throw invalid(`${unused} has no effect together with client: set it on that client`);
-  const connection = Object.fromEntries(
+  const clientOptions = Object.fromEntries(
     Object.entries(options).filter(([name]) => name in CLIENT_RULES),
   );
   const kv = adapterClient(
-    client ?? new KvClient(endpoints ?? [], connection),
+    client ?? new KvClient(endpoints ?? [], clientOptions),
     namespace,
     'unstorage',
   );
@@ -109,18 +109,20 @@ export default function kvstore(options: KvDriverOptions) {
    * has no way to report the error of a watch, and an unhandled rejection would end the process.
    */
   const follow = async (
-    first: Watch,
+    firstWatch: Watch,
     onChange: ChangeListener,
     signal: AbortSignal,
   ): Promise<void> => {
-    let changes = first;
-    let fromRevision: number | undefined = first.revision;
+    let changes = firstWatch;
+    let fromRevision: number | undefined = firstWatch.revision;
     const backoff = new Backoff(RETRY);
     while (!signal.aborted) {
       try {
         for await (const { type, key } of changes) {
           backoff.reset();
           const event = type === 'put' ? 'update' : 'remove';
+          // The promise routes both an exception and a rejection of the listener to `onError`,
+          // without holding up the watch.
           new Promise((resolve) => resolve(onChange(event, key.slice(prefix.length)))).catch(
             onError,
           );
@@ -131,6 +133,8 @@ export default function kvstore(options: KvDriverOptions) {
         // After an outage longer than the history retention, the watch continues from the current
         // revision.
         const isGap = KvError.is(thrown, 'REVISION_COMPACTED');
+        // Otherwise resume after the last delivered revision. If the failed watch has none, keep
+        // the previous starting point.
         fromRevision = isGap ? undefined : changes.revision || fromRevision;
         if (!isGap) await sleep(backoff.nextMs(), signal).catch(() => undefined);
       }

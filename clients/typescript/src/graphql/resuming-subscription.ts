@@ -75,6 +75,7 @@ export class ResumingSubscription {
   readonly #extensions: Record<string, unknown>;
   readonly #revisionVariable: string;
   readonly #backoff = new Backoff(RETRY);
+  /** The number of the current attempt. Incrementing it disables the callbacks of that attempt. */
   #attempt = 0;
   /** Whether the current attempt has received a result. */
   #hasResults = false;
@@ -82,7 +83,7 @@ export class ResumingSubscription {
   #wasAccepted = false;
   #isOver = false;
   #unsubscribe: (() => void) | undefined;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #idleOrRetryTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** Throws `KvError` if the document has no variable to resume with. */
   constructor(client: SubscriptionClient, payload: Payload, sink: Sink, hooks: ResumingHooks) {
@@ -121,6 +122,7 @@ export class ResumingSubscription {
   }
 
   #receive(result: Result): void {
+    // A subscription has one root field, whose name may be an alias.
     const [change] = Object.values(result.data ?? {}) as ({ revision?: unknown } | null)[];
     if (!change) {
       // graphql-sse reports the error that ends a subscription as a result.
@@ -160,8 +162,8 @@ export class ResumingSubscription {
   }
 
   #resetIdleTimer(): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
+    clearTimeout(this.#idleOrRetryTimer);
+    this.#idleOrRetryTimer = setTimeout(() => {
       this.#reconnect(
         new KvError('UNAVAILABLE', `the store has sent nothing for ${IDLE_TIMEOUT_MS / 1_000} s`),
       );
@@ -174,8 +176,11 @@ export class ResumingSubscription {
   }
 
   #retry(error: unknown): void {
-    this.#abandon();
-    this.#timer = setTimeout(() => this.#subscribe(), withJitter(this.#backoff.nextMs()));
+    this.#abandonAttempt();
+    this.#idleOrRetryTimer = setTimeout(
+      () => this.#subscribe(),
+      withJitter(this.#backoff.nextMs()),
+    );
     this.#hooks.onRetry?.(error);
   }
 
@@ -187,13 +192,13 @@ export class ResumingSubscription {
   #finish(): boolean {
     if (this.#isOver) return false;
     this.#isOver = true;
-    this.#abandon();
+    this.#abandonAttempt();
     return true;
   }
 
-  #abandon(): void {
+  #abandonAttempt(): void {
     this.#attempt++;
-    clearTimeout(this.#timer);
+    clearTimeout(this.#idleOrRetryTimer);
     this.#unsubscribe?.();
     this.#unsubscribe = undefined;
   }

@@ -27,9 +27,9 @@ export interface Endpoint {
   usedAt: number;
   inFlight: number;
   readonly backoff: Backoff;
-  /** After a failure, the endpoint is skipped until this time. */
+  /** The end of the cooldown: after a failure, the endpoint is skipped until this time. */
   restsUntil: number;
-  /** After a timeout, the endpoint is the last choice until this time. */
+  /** After a timeout, the endpoint is the last choice among those without a cooldown, until this time. */
   avoidedUntil: number;
 }
 
@@ -51,12 +51,16 @@ export class Endpoints {
     }));
   }
 
-  /** `last` is the endpoint where the previous attempt failed. Other endpoints are preferred. */
+  /**
+   * Chooses the endpoint for the next attempt. `last` is the one where the previous attempt failed.
+   * It gets a short extra cooldown, so that others are preferred.
+   */
   pick(last?: Endpoint): Endpoint {
     const now = nowMs();
     const costOf = (each: Endpoint): number => {
       if (each.avoidedUntil > now) return Number.MAX_VALUE;
       const decayedLatencyMs = each.delayMs * 2 ** ((each.usedAt - now) / HALF_LIFE_MS);
+      // Add 1 to each factor, so that a zero in one does not cancel out the other.
       return (decayedLatencyMs + 1) * (each.inFlight + 1);
     };
     // The endpoint with the shortest remaining cooldown wins. The lowest cost breaks a tie.

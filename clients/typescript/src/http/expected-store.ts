@@ -44,6 +44,7 @@ export class ExpectedStore {
   #survey: Promise<void> | undefined;
   /** The ids that gateways of other stores have reported since the last request was served. */
   readonly #refusals = new Map<Endpoint, Ids>();
+  /** The last warning about each endpoint, so that it is not repeated. */
   readonly #warnings = new Map<Endpoint, string>();
 
   constructor(endpoints: Endpoints, options: SurveyOptions) {
@@ -52,8 +53,8 @@ export class ExpectedStore {
   }
 
   /** Rejects with `WRONG_STORE` if the endpoints disagree. The next call then asks them again. */
-  survey(callMs: number): Promise<void> {
-    this.#survey ??= this.#askAll(Math.min(callMs / 2, SURVEY_MS_MAX)).finally(() => {
+  survey(callTimeoutMs: number): Promise<void> {
+    this.#survey ??= this.#askAll(Math.min(callTimeoutMs / 2, SURVEY_MS_MAX)).finally(() => {
       this.#survey = undefined;
     });
     return this.#survey;
@@ -96,6 +97,8 @@ export class ExpectedStore {
     }
     const message = `${endpoint.url} serves the store ${ids[0]}, which is unrelated to ${expectedId}, and is not used. Correct the endpoints, or restart this program if the store was replaced`;
     this.#warn(endpoint, message);
+    // Prefer the other endpoints from now on. The error is retryable because one of them may serve
+    // the expected store.
     this.#endpoints.setAside(endpoint);
     return new KvError('WRONG_STORE', message, { retryable: true });
   }
@@ -150,8 +153,8 @@ export class ExpectedStore {
   }
 }
 
-function areRelated(some: Ids, others: Ids): boolean {
-  return some.some((id) => others.includes(id));
+function areRelated(ownIds: Ids, others: Ids): boolean {
+  return ownIds.some((id) => others.includes(id));
 }
 
 /**

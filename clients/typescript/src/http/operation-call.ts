@@ -53,6 +53,10 @@ const CONDITION_RULES: Rules = {
   mod_revision_not_in: checkRevisions,
 };
 
+/**
+ * Checks a value that is not a string. The message still lists strings, because `scalarText`
+ * accepts them through `checkText`.
+ */
 const checkScalar = rule(
   'a string, a finite number or a boolean',
   (value) => typeof value === 'boolean' || Number.isFinite(value),
@@ -66,6 +70,11 @@ interface CallDefaults {
   readonly keeps?: boolean;
 }
 
+/**
+ * Distributes the fields of a request over an HTTP call. Fields for the path, the headers and a raw
+ * body are taken out of `remaining` one by one. The rest becomes the JSON body if the route has
+ * one, and otherwise the query string.
+ */
 export function callOf<Name extends OperationName>(
   name: Name,
   request: RequestOf<Name>,
@@ -203,6 +212,8 @@ function addConditions(
   if (version !== undefined) query.set('if_version', String(version));
   if (exists === true) headers['if-match'] = '*';
   if (exists === false) headers['if-none-match'] = '*';
+  // Where two conditions need the same header, the stricter one is sent: matching a revision
+  // implies that the key exists, and an absent key has none of the excluded revisions.
   if (within.length > 0) headers['if-match'] = entityTagsOf(within);
   if (outside.length > 0 && exists !== false) headers['if-none-match'] = entityTagsOf(outside);
 }
@@ -228,13 +239,15 @@ function addQueryParameter(
   } else if (name === 'keep_ttl' && value === true) {
     query.append('ttl', 'keep');
   } else if (name === 'ttl_seconds') {
-    const isNone = value === 0;
+    const neverExpires = value === 0;
     const ms = checkDuration(
       typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value,
       name,
     );
-    if (!isNone || operation === 'SetTtl' || operation === 'Patch')
-      query.append('ttl', isNone ? 'none' : `${ms}ms`);
+    // A TTL of 0 is normally the default, and is omitted. But `SetTtl` requires a TTL, and `Patch`
+    // without one keeps the key's expiry, so both get an explicit `none`.
+    if (!neverExpires || operation === 'SetTtl' || operation === 'Patch')
+      query.append('ttl', neverExpires ? 'none' : `${ms}ms`);
   } else if (operation === 'SeriesDelete' && ['from', 'to'].includes(name)) {
     // Send even an empty or zero bound, because omitting it would widen the range to delete.
     query.set(name, scalarText(value, name));

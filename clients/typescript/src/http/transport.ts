@@ -110,7 +110,12 @@ export class Transport {
     return this.#progressAt;
   }
 
-  /** `read` converts an answer to the result. If it throws a retryable `KvError`, the call is retried. */
+  /**
+   * Sends the call, and converts its answer to the result with `read`. The call is retried after a
+   * retryable `KvError`, which `read` may throw too, and after COMMIT_UNKNOWN. If the retries end
+   * on a retryable error, and an earlier attempt may have been applied, the call throws
+   * COMMIT_UNKNOWN instead.
+   */
   async run<Result>(
     original: HttpCall,
     options: CallOptions,
@@ -123,7 +128,7 @@ export class Transport {
     const call = original.needsKey ? withIdempotencyKey(original, timeoutMs) : original;
     const endsAt = nowMs() + timeoutMs;
     if (uploadMs(original) > 0) this.#recordProgress(uploadMs(original));
-    const hasOthers = this.endpoints.all.length > 1;
+    const hasOtherEndpoints = this.endpoints.all.length > 1;
     /** The start time of the first attempt that may have been applied. */
     let unknownSince: number | undefined;
     let lastStoreError: KvError | undefined;
@@ -133,7 +138,7 @@ export class Transport {
       if (this.store?.needsSurvey === true) await this.#survey(this.store, endsAt, signal);
       const leftMs = Math.max(endsAt - nowMs(), 1);
       const attemptMs =
-        retry && hasOthers
+        retry && hasOtherEndpoints
           ? Math.min(leftMs, Math.max(leftMs / ATTEMPT_TIME_DIVISOR, ATTEMPT_MS_MIN))
           : leftMs;
       endpoint = this.endpoints.pick(endpoint);
@@ -155,19 +160,23 @@ export class Transport {
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
-        // Only an error that the store itself has sent has `details.code`.
+        // Remember the store's last error for `withStoreError`. Only an error that the store itself
+        // has sent has `details.code`. WRONG_STORE counts even without that field, because the
+        // client derives this error from a gateway's refusal.
         if (thrown.details.code !== undefined || thrown.code === 'WRONG_STORE')
           lastStoreError = thrown;
-        const isUnknown = thrown.code === 'COMMIT_UNKNOWN';
-        if (isUnknown) unknownSince ??= triedAt;
-        if (!thrown.retryable && !isUnknown) this.#recordProgress();
-        const isPrimaryElsewhere = hasOthers && thrown.code === 'NOT_PRIMARY';
+        const isOutcomeUnknown = thrown.code === 'COMMIT_UNKNOWN';
+        if (isOutcomeUnknown) unknownSince ??= triedAt;
+        if (!thrown.retryable && !isOutcomeUnknown) this.#recordProgress();
+        // After NOT_PRIMARY, another endpoint may belong to the primary region, so the delay that
+        // this gateway asks for is ignored.
+        const isPrimaryElsewhere = hasOtherEndpoints && thrown.code === 'NOT_PRIMARY';
         const serverDelayMs = isPrimaryElsewhere ? 0 : retryAfterMs(thrown);
         const waitMs = Math.max(withJitter(backoff.nextMs()), serverDelayMs);
         // `promoted` means that a newly promoted region has refused the retry, as described at the
         // top.
-        const isLast = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
-        if (!retry || isLast || !(thrown.retryable || isUnknown)) {
+        const isLastAttempt = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
+        if (!retry || isLastAttempt || !(thrown.retryable || isOutcomeUnknown)) {
           const error = withStoreError(thrown, lastStoreError);
           throw unknownSince !== undefined && error.retryable ? commitUnknownError(error) : error;
         }
@@ -231,8 +240,16 @@ export class Transport {
     const endsAt = nowMs() + attemptMs;
     for (let resends = 0; ; resends++) {
       try {
-        const named = { ...call, headers: { ...call.headers, [STORE_ID_HEADER]: store.header } };
-        const answer = await this.#attempt(endpoint, named, Math.max(endsAt - nowMs(), 1), signal);
+        const callWithStoreId = {
+          ...call,
+          headers: { ...call.headers, [STORE_ID_HEADER]: store.header },
+        };
+        const answer = await this.#attempt(
+          endpoint,
+          callWithStoreId,
+          Math.max(endsAt - nowMs(), 1),
+          signal,
+        );
         store.served();
         return answer;
       } catch (thrown) {
@@ -255,7 +272,7 @@ export class Transport {
     const { method, path, headers, body, writes, isStreamed = false } = call;
     const separator = path.includes('?') ? '&' : '?';
     // Give the store a slightly shorter timeout, because its error is more informative than a
-    // client-side timeout.
+    // client-side timeout. The store's maximum is 60 s.
     const timeout = `timeout=${Math.max(Math.floor(Math.min(attemptMs * 0.9, 60_000)), 1)}ms`;
     const startedAt = nowMs();
     const timer = new Timer(attemptMs, signal);
@@ -374,8 +391,9 @@ function retryAfterMs({ details }: KvError): number {
 }
 
 /**
- * Adds the store's last response to the final error, so that a gateway that is down does not hide
- * why the other gateways refused.
+ * Adds the last error that the store has sent (`answer`) to the last attempt's error (`last`), so
+ * that a gateway that is down does not hide why the other gateways refused. WRONG_STORE replaces a
+ * retryable error altogether.
  */
 function withStoreError(last: KvError, answer: KvError | undefined): KvError {
   if (answer === undefined || answer === last) return last;

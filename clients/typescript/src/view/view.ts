@@ -70,6 +70,8 @@ export class View<Item> {
   readonly subscribe = (listener: (snapshot: ViewSnapshot<Item>) => void): (() => void) => {
     checkFunction(listener, 'the listener');
     let seen: ViewSnapshot<Item> | undefined;
+    // Only a watch that is already running needs the check, because a new one starts with the
+    // current login.
     let isCheckingLogin = this.checksLogin && this.#watchController !== undefined;
     // This listener sees `LOADING` until the login is checked and the snapshot is from the current
     // watch (invariant 3).

@@ -86,6 +86,10 @@ export class WatchSocket {
   readonly #WebSocket: typeof WebSocket;
   readonly #token: Token | undefined;
   readonly #subscriptions = new Map<number, Subscription>();
+  /**
+   * Reads the login of the current token. Undefined unless the token comes from a function, because
+   * only then can the login change.
+   */
   readonly #readLogin: LoginReader | undefined;
   /** The subscriptions that wait for a check of the socket's login. */
   readonly #awaitingLoginCheck = new Set<number>();
@@ -93,8 +97,8 @@ export class WatchSocket {
   #endpoint: Endpoint | undefined;
   /** The token that the socket was opened with. */
   #socketToken: string | undefined;
-  #isOpening = false;
-  #hasOpened = false;
+  #isPreparing = false;
+  #hasEverOpened = false;
   #refusals = 0;
   #lastId = 0;
   readonly #backoff = new Backoff(RETRY);
@@ -118,7 +122,9 @@ export class WatchSocket {
     this.#subscriptions.set(id, subscription);
     if (this.#readLogin && !subscription.hasBegun) this.#awaitingLoginCheck.add(id);
     if (replaced !== undefined) this.remove(replaced);
-    if (this.#socket === undefined && this.#timer === undefined) this.#open();
+    // While a socket is connecting or a reconnect is scheduled, neither branch runs: the `open`
+    // handler will send all subscriptions.
+    if (this.#socket === undefined && this.#timer === undefined) this.#prepareAndConnect();
     else if (this.#isOpen()) this.#subscribe(id, subscription);
     return id;
   }
@@ -130,26 +136,26 @@ export class WatchSocket {
     else if (wasSent && this.#isOpen()) this.#send({ op: 'unsubscribe', id });
   }
 
-  #open(): void {
+  #prepareAndConnect(): void {
     const { store, timeoutMs } = this.#transport;
     // A survey asks all endpoints for their store id, to find out which store the client should
     // expect. The socket then sends the expected id as a subprotocol.
     const needsSurvey = store?.needsSurvey === true;
     if (this.#token === undefined && !needsSurvey) return this.#connect();
-    if (this.#isOpening) return;
-    this.#isOpening = true;
+    if (this.#isPreparing) return;
+    this.#isPreparing = true;
     // The token is about to be read again, so the watches added so far need no separate login
     // check.
     this.#awaitingLoginCheck.clear();
     Promise.all([this.#readToken(), needsSurvey ? store.survey(timeoutMs) : undefined])
       .then(([token]) => {
-        this.#isOpening = false;
+        this.#isPreparing = false;
         this.#socketToken = token;
         // The watches may have ended in the meantime.
         if (this.#subscriptions.size > 0) this.#connect();
       })
       .catch((error: unknown) => {
-        this.#isOpening = false;
+        this.#isPreparing = false;
         this.#failAllSubscriptions(error);
       });
   }
@@ -168,7 +174,7 @@ export class WatchSocket {
     this.#resetIdleTimer(socket);
     socket.addEventListener('open', () => {
       if (socket !== this.#socket) return;
-      this.#hasOpened = true;
+      this.#hasEverOpened = true;
       this.#endpoints.answered(endpoint, nowMs() - startedAt);
       this.#resetIdleTimer(socket);
       for (const [id, subscription] of this.#subscriptions) this.#subscribe(id, subscription);
@@ -178,11 +184,11 @@ export class WatchSocket {
       const message = JSON.parse(String(data)) as Message;
       if (message.code === 'NOT_PRIMARY') {
         this.#endpoints.setAside(endpoint);
-        return this.#reopen();
+        return this.#reconnectAfterPause();
       }
       if (message.code === 'WRONG_STORE') {
         this.#transport.store?.refused(endpoint, message.store_ids);
-        return this.#reopen();
+        return this.#reconnectAfterPause();
       }
       // UNAUTHENTICATED does not reset the backoff. Otherwise a token function that returns one
       // invalid token after another would cause rapid reconnects.
@@ -194,7 +200,7 @@ export class WatchSocket {
     socket.addEventListener('close', ({ code }) => {
       if (socket !== this.#socket) return;
       this.#onDisconnected(endpoint, code === POLICY_VIOLATION);
-      if (!this.#hasOpened) this.#diagnoseFailure().catch(rethrow);
+      if (!this.#hasEverOpened) this.#diagnoseFailure().catch(rethrow);
     });
   }
 
@@ -211,14 +217,17 @@ export class WatchSocket {
     return offered.length === 0 ? [] : ['kvstore', ...offered];
   }
 
+  /**
+   * Finds out whether the socket was refused, and fails all watches after too many refusals (see
+   * `REFUSALS_MAX`).
+   */
   async #diagnoseFailure(): Promise<void> {
     const refusal = await socketRefusal(this.#transport);
-    this.#refusals = refusal === undefined || this.#hasOpened ? 0 : this.#refusals + 1;
+    this.#refusals = refusal === undefined || this.#hasEverOpened ? 0 : this.#refusals + 1;
     if (this.#refusals >= REFUSALS_MAX * this.#endpoints.all.length)
       this.#failAllSubscriptions(refusal);
   }
 
-  /** Restarts the silence timeout. */
   #resetIdleTimer(socket: WebSocket): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
@@ -228,21 +237,21 @@ export class WatchSocket {
   }
 
   /**
-   * `isRefused` lengthens the pause before reconnecting. It is set after `POLICY_VIOLATION`, and
+   * `needsLongPause` lengthens the pause before reconnecting. It is set after `POLICY_VIOLATION`, and
    * after the idle timeout.
    */
-  #onDisconnected(endpoint: Endpoint, isRefused: boolean): void {
+  #onDisconnected(endpoint: Endpoint, needsLongPause: boolean): void {
     this.#endpoints.failed(endpoint);
-    this.#reopen(isRefused ? REFUSED_PAUSE_MS_MIN : 0);
+    this.#reconnectAfterPause(needsLongPause ? REFUSED_PAUSE_MS_MIN : 0);
   }
 
-  #reopen(pauseMsMin = 0): void {
+  #reconnectAfterPause(pauseMsMin = 0): void {
     this.#dropSocket();
     for (const subscription of this.#subscriptions.values()) subscription.interrupted?.();
     const pauseMs = withJitter(Math.max(this.#backoff.nextMs(), pauseMsMin));
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      this.#open();
+      this.#prepareAndConnect();
     }, pauseMs);
   }
 
@@ -263,13 +272,17 @@ export class WatchSocket {
     return this.#socket?.readyState === this.#WebSocket.OPEN;
   }
 
-  /** A changed login moves all watches to a new socket, where the store checks their permissions again. */
+  /**
+   * Compares the current login with the socket's. If they are equal, calls `#subscribe` again,
+   * which now sends the subscription. A changed login moves all watches to a new socket, where the
+   * store checks their permissions again.
+   */
   async #checkLogin(id: number, subscription: Subscription): Promise<void> {
     const socket = this.#socket;
     const login = await this.#readLogin?.();
     if (socket !== this.#socket || !this.#awaitingLoginCheck.delete(id)) return;
     if (login === loginOf(this.#socketToken)) this.#subscribe(id, subscription);
-    else this.#reopen();
+    else this.#reconnectAfterPause();
   }
 
   #subscribe(id: number, subscription: Subscription): void {
@@ -333,6 +346,7 @@ export class WatchSocket {
     const subscription = this.#subscriptions.get(id ?? 0);
     if (subscription === undefined || id === undefined) return;
     if (store !== undefined) {
+      // A watch adopts the first store id that it receives, and fails if the id changes later.
       const { store: expected = store } = subscription;
       if (store !== expected) return this.#failSubscription(id, otherStoreError(expected, store));
       subscription.store = store;

@@ -48,6 +48,7 @@ export interface WatchOptions extends LiveQueryOptions {
   readonly omitLarge?: boolean;
 }
 
+/** The range to watch, and the parts of the client that a watch uses. */
 export interface WatchOf {
   readonly socket: WatchSocket;
   /** Aborts when the client closes, which also ends the watch. */
@@ -86,6 +87,10 @@ export class Watch<Value = unknown>
   readonly #source: WatchOf;
   readonly #options: WatchOptions;
   readonly #ready = deferred<number>();
+  /**
+   * Shared with the socket, which advances `from` to each revision that it receives. Subscribing
+   * with this object again therefore resumes the watch.
+   */
   readonly #subscription: Subscription;
   /**
    * The keys delivered so far, so that a repeated snapshot yields only differences. Set only with
@@ -97,7 +102,7 @@ export class Watch<Value = unknown>
    * on an index, because a listing lacks the index order. Other watches get their snapshot by
    * listing the range.
    */
-  readonly #getsSnapshots: boolean;
+  readonly #isSnapshotOnSocket: boolean;
   /** The revision of the last change or snapshot received on the socket. */
   #lastRevision = 0;
   #extraTimeoutMs = 0;
@@ -128,21 +133,25 @@ export class Watch<Value = unknown>
     this.#knownKeys =
       options.current === true ? new KnownKeys(options.fromRevision ?? 0) : undefined;
     const liveQuery = liveQueryFields(options);
-    this.#getsSnapshots = liveQuery !== undefined && options.current === true;
+    this.#isSnapshotOnSocket = liveQuery !== undefined && options.current === true;
     this.ready = this.#ready.promise;
     // Avoid an unhandled rejection. A program that does not await `ready` gets the failure when it
     // reads.
     this.ready.catch(() => undefined);
     this.#subscription = {
-      selector: { ...source.range, ...liveQuery, ...(this.#getsSnapshots && { current: true }) },
+      selector: {
+        ...source.range,
+        ...liveQuery,
+        ...(this.#isSnapshotOnSocket && { current: true }),
+      },
       namespace: source.namespace,
       previous: options.previous === true,
-      from: this.#getsSnapshots ? undefined : options.fromRevision,
+      from: this.#isSnapshotOnSocket ? undefined : options.fromRevision,
       hasBegun: false,
       store: undefined,
       subscribed: (revision) => {
         this.#wasAccepted = true;
-        if (!this.#getsSnapshots) this.#ready.resolve(revision);
+        if (!this.#isSnapshotOnSocket) this.#ready.resolve(revision);
         // Revision 0 means that the store is not resuming the watch, and will send a snapshot.
         else if (revision === 0) this.#knownKeys?.beginSnapshot();
       },
@@ -157,7 +166,7 @@ export class Watch<Value = unknown>
     for (const signal of stopSignals)
       signal?.addEventListener('abort', this.#abort, { once: true });
     if (stopSignals.some((signal) => signal?.aborted)) this.close();
-    else if (this.#knownKeys === undefined || this.#getsSnapshots) this.#subscribe();
+    else if (this.#knownKeys === undefined || this.#isSnapshotOnSocket) this.#subscribe();
     else this.#beginListing();
   }
 
@@ -190,8 +199,8 @@ export class Watch<Value = unknown>
       if (event !== undefined) {
         this.#nextEventIndex++;
         if (this.#nextEventIndex === this.#queue.length) this.#resetQueueAndResume();
-        const isReady = isComplete(event) && this.#convert === undefined;
-        return { value: isReady ? event : await this.#prepareEvent(event), done: false };
+        const isDeliverable = isComplete(event) && this.#convert === undefined;
+        return { value: isDeliverable ? event : await this.#prepareEvent(event), done: false };
       }
       if (this.#error !== undefined) throw this.#error;
       if (this.#isDone) return { value: undefined, done: true };
@@ -210,11 +219,11 @@ export class Watch<Value = unknown>
     try {
       for (;;) {
         const arrived = this.#queue.slice(this.#nextEventIndex);
-        const isWhole = this.#knownKeys?.isPartial !== true;
+        const isSnapshotComplete = this.#knownKeys?.isPartial !== true;
         this.#resetQueueAndResume();
         const { revision } = this;
         for (const event of arrived) events.push(await this.#prepareEvent(event));
-        if (isWhole && (isSnapshotPending || events.length > 0)) {
+        if (isSnapshotComplete && (isSnapshotPending || events.length > 0)) {
           yield { revision, events };
           events = [];
           isSnapshotPending = false;
@@ -368,11 +377,15 @@ export class Watch<Value = unknown>
     for (const wake of waiting) wake();
   }
 
+  /**
+   * A watch with `current` recovers with a new snapshot if its start revision is no longer usable.
+   * Any other failure ends the watch.
+   */
   #onSubscriptionFailed(error: unknown): void {
     this.#subscriptionId = undefined;
     if (this.#knownKeys === undefined) return this.#fail(error);
     const hasGap = KvError.is(error, 'REVISION_COMPACTED');
-    if (this.#getsSnapshots) return hasGap ? this.#restartFromSnapshot() : this.#fail(error);
+    if (this.#isSnapshotOnSocket) return hasGap ? this.#restartFromSnapshot() : this.#fail(error);
     if (hasGap) return this.#beginListing();
     if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#wasAccepted) return this.#fail(error);
     // The store now rejects a subscription that it accepted before. Only the start revision has
@@ -409,8 +422,10 @@ export class Watch<Value = unknown>
         isListing = true;
         if (probe.store !== this.#subscription.store) this.#knownKeys?.forgetRevisions();
         this.#subscription.store = probe.store;
+        // The real subscription replaces the accepted probe, so the socket must treat it as a
+        // resumed watch.
         this.#subscription.hasBegun = true;
-        this.#deliverCurrent().catch(rethrow);
+        this.#listThenSubscribe().catch(rethrow);
       },
       changed: () => undefined,
       failed: (error) => {
@@ -428,7 +443,7 @@ export class Watch<Value = unknown>
     this.#beginListing();
   }
 
-  async #deliverCurrent(): Promise<void> {
+  async #listThenSubscribe(): Promise<void> {
     const known = this.#knownKeys as KnownKeys;
     known.beginSnapshot();
     let snapshotRevision = 0;
