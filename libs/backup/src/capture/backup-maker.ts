@@ -43,8 +43,8 @@ export interface MadeBackup {
 
 export class BackupMaker {
   readonly #options: BackupMakerOptions;
-  /** Time of the last backup. */
-  #timeMs = -Infinity;
+  /** The last result of `#nextTime`. */
+  #lastBackupTimeMs = -Infinity;
 
   constructor(options: BackupMakerOptions) {
     this.#options = options;
@@ -53,6 +53,8 @@ export class BackupMaker {
   /** Throws `BackupError`, in which case no backup was added. */
   async make(repository: Repository): Promise<MadeBackup> {
     const { fetchCommitIndex, marked } = this.#options;
+    // The snapshot must include this log index: the highest that is known to be committed.
+    // `marked()` returns the leader's latest mark.
     const minIndex = logIndex(Math.max(1, await fetchCommitIndex(), marked()?.commitIndex ?? 0));
     const outcomes = new Map<NodeId, ReceiveOutcome>();
     for (let round = 0; round < ROUNDS_MAX; round++) {
@@ -92,9 +94,10 @@ export class BackupMaker {
    * set back by `SET_BACK_MS` or more, returns the current time instead.
    */
   #nextTime(nowMs: number): number {
-    const next = this.#timeMs + SECOND_MS;
-    this.#timeMs = nowMs < next && next - nowMs < SET_BACK_MS ? next : nowMs;
-    return this.#timeMs;
+    const earliestMs = this.#lastBackupTimeMs + SECOND_MS;
+    this.#lastBackupTimeMs =
+      nowMs < earliestMs && earliestMs - nowMs < SET_BACK_MS ? earliestMs : nowMs;
+    return this.#lastBackupTimeMs;
   }
 
   /** Returns the backup, or a string that says why this storage cannot provide a snapshot now. */
@@ -108,7 +111,8 @@ export class BackupMaker {
     const timeMs = this.#nextTime(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs, keyring);
     // Reuse the receiver with which storages fetch snapshots. The upload plays the part of an empty
-    // store.
+    // store, so the outcome `installed` means that the snapshot was uploaded. The last three
+    // callbacks are stubs, because no log is applied here.
     const receiver = new SnapshotReceiver({
       bus,
       frames,

@@ -45,8 +45,8 @@ export class LogArchiver {
   /** Consecutive small pieces written since the last merge. */
   #smallPieces: LogPiece[] = [];
   #smallBytes = 0;
-  #writing: Promise<void> = Promise.resolve();
-  #failure: { readonly error: unknown } | undefined;
+  #currentUpload: Promise<void> = Promise.resolve();
+  #uploadFailure: { readonly error: unknown } | undefined;
 
   constructor(options: LogArchiverOptions) {
     this.#options = options;
@@ -62,7 +62,7 @@ export class LogArchiver {
     } finally {
       // Wait for the upload in progress even after an error, so that the next archiver finds
       // everything that this one wrote.
-      await this.#writing;
+      await this.#currentUpload;
     }
     this.#throwIfFailed();
   }
@@ -85,26 +85,26 @@ export class LogArchiver {
       [timer, isDue] = [undefined, false];
       const full = buffer;
       buffer = new EntryBuffer();
-      await this.#write(full);
+      await this.#startUpload(full);
     }
     timer?.cancel();
-    await this.#write(buffer);
+    await this.#startUpload(buffer);
   }
 
   /** Resolves when the previous piece is stored and this one's upload has begun. */
-  async #write(piece: EntryBuffer): Promise<void> {
-    await this.#writing;
+  async #startUpload(piece: EntryBuffer): Promise<void> {
+    await this.#currentUpload;
     this.#throwIfFailed();
-    this.#writing = this.#put(piece).catch((error: unknown) => {
-      this.#failure = { error };
+    this.#currentUpload = this.#upload(piece).catch((error: unknown) => {
+      this.#uploadFailure = { error };
     });
   }
 
   #throwIfFailed(): void {
-    if (this.#failure !== undefined) throw this.#failure.error;
+    if (this.#uploadFailure !== undefined) throw this.#uploadFailure.error;
   }
 
-  async #put({ entries, bytes }: EntryBuffer): Promise<void> {
+  async #upload({ entries, bytes }: EntryBuffer): Promise<void> {
     const [first, last] = [entries[0], entries.at(-1)];
     if (first === undefined || last === undefined) return;
     const { repository, onArchived } = this.#options;

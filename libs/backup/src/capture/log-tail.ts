@@ -44,7 +44,7 @@ const PAUSE_MS = 100;
  */
 const GAP_ROUNDS = 3;
 /** The maximum number of pulls after `stop`. More would delay the shutdown. */
-const LAST_PULLS = 8;
+const PULLS_AFTER_STOP_MAX = 8;
 
 export class LogTail {
   readonly #options: LogTailOptions;
@@ -68,10 +68,17 @@ export class LogTail {
     this.#stopIndex ??= this.#options.marked()?.commitIndex ?? logIndex(0);
   }
 
-  /** Yields an empty list when idle. Ends after `stop`. Throws `LogGapError` or `LogChainError`. */
+  /**
+   * Yields the committed entries in batches. Each round asks the members for the next entry, and
+   * falls back to the archive if they have compacted it away ('gone'). A round that finds nothing
+   * pauses, and then yields an empty list.
+   *
+   * After `stop`, only the members are asked, and the first round without entries ends the stream.
+   * Throws `LogGapError` or `LogChainError`.
+   */
   async *read(): AsyncGenerator<readonly LogEntry[]> {
     let gapRounds = 0;
-    let pullsLeft = LAST_PULLS;
+    let pullsLeft = PULLS_AFTER_STOP_MAX;
     while (
       this.#stopIndex === undefined ||
       (this.#position.index < this.#stopIndex && pullsLeft > 0)
@@ -117,6 +124,10 @@ export class LogTail {
     return isGone ? 'gone' : [];
   }
 
+  /**
+   * Tries the archive's current stream (`epoch`), and then the previous one, which may still hold
+   * older entries.
+   */
   async #readFromArchive(epoch: number, from: LogIndex): Promise<readonly LogEntry[]> {
     const { archive } = this.#options;
     for (const each of epoch > 1 ? [epoch, epoch - 1] : [epoch]) {

@@ -68,7 +68,13 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
     if (this.#id !== undefined) await this.#repository.backups.abandon(this.#id);
   }
 
+  /**
+   * Begins a backup from the snapshot's encoded manifest. Returns the object to which the receiver
+   * writes the files.
+   */
   async receive(received: Uint8Array): Promise<IncomingSnapshot> {
+    // For an encrypted store, this wraps the manifest's data keys with the backup key instead of
+    // the master key.
     const manifest = await backupManifest(received, this.#keyring, this.#repository.folder.keys);
     const { segments, position, historyFrom } = decodeSnapshotManifest(manifest);
     // Find the revision of the last change. That change may be a deletion that was compacted away,
@@ -79,13 +85,13 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
     const id = backupIdOf(this.#timeMs, newest);
     const manifestHash = createHash('sha256').update(manifest).digest('hex');
     const files = segments.map(({ sha256, bytes }) => ({ sha256, bytes }));
-    const { backups, files: stored } = this.#repository;
+    const { backups, files: storedFiles } = this.#repository;
     this.#id = id;
     await backups.begin(id, [manifestHash, ...files.map(({ sha256 }) => sha256)], this.#timeMs);
-    await stored.put(manifestHash, onePart(manifest), manifest.length);
+    await storedFiles.put(manifestHash, onePart(manifest), manifest.length);
     const present = new Set<string>();
     await forEachConcurrently(files, async ({ sha256 }) => {
-      if (await stored.has(sha256)) present.add(sha256);
+      if (await storedFiles.has(sha256)) present.add(sha256);
     });
     const onComplete = (sentBytes: number): void => {
       this.#sentBytes += sentBytes;
@@ -104,6 +110,10 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   }
 }
 
+/**
+ * Streams a snapshot's files into the repository, one at a time. The files whose hashes are in
+ * `present` are reported as already received, so that the receiver skips them.
+ */
 class IncomingFiles implements IncomingSnapshot {
   readonly position: LogPosition;
   readonly files: IncomingSnapshot['files'];
@@ -131,7 +141,7 @@ class IncomingFiles implements IncomingSnapshot {
   }
 
   async write(file: number, offset: number, bytes: Uint8Array): Promise<void> {
-    if (offset === 0) this.#upload = this.#send(this.#segment(file));
+    if (offset === 0) this.#upload = this.#startUpload(this.#segment(file));
     assert(this.#upload !== undefined, 'a file must be written from its beginning');
     this.#sentBytes += bytes.length;
     await this.#upload.parts.write(bytes);
@@ -157,6 +167,10 @@ class IncomingFiles implements IncomingSnapshot {
     await upload?.done;
   }
 
+  /**
+   * Called when every file is finished. A backup has nothing to install, so this only reports
+   * completion.
+   */
   install(): Promise<void> {
     this.#onComplete(this.#sentBytes);
     return Promise.resolve();
@@ -168,13 +182,15 @@ class IncomingFiles implements IncomingSnapshot {
     return segment;
   }
 
-  #send(segment: SnapshotSegment): FileUpload {
+  #startUpload(segment: SnapshotSegment): FileUpload {
     const { sha256, bytes } = segment;
     const parts = new Handoff();
     const done = this.#repository.files.put(sha256, parts, bytes, compressionFor(segment)).then(
       () => undefined,
       (error: unknown) => (error instanceof Error ? error : new Error(String(error))),
     );
+    // Once the upload has ended, as after a failure, writes must no longer wait for it to read
+    // them. `finish` reports the error.
     done.then(() => parts.detachReader()).catch(crash);
     return { parts, done };
   }

@@ -44,7 +44,7 @@ export interface CopySettings {
 export interface BackupCopierOptions extends CopySettings, OwnLogOptions {
   /** Returns undefined if the service has no history or no backup yet. */
   readonly source: () => CopySource | undefined;
-  /** Undefined if verification is off. */
+  /** Verifies the copy, and records the result. Undefined if verification is off. */
   readonly health?: DestinationHealth | undefined;
   readonly guard?: Pick<DestinationGuard, 'verifyDestination'> | undefined;
   /** Host and data directory of this service. */
@@ -106,6 +106,7 @@ export class BackupCopier {
   readonly #options: BackupCopierOptions;
   #progress: Progress | undefined;
   #round: Promise<void> = Promise.resolve();
+  /** The timer for the next round. Undefined while a round runs. */
   #timer: Timer | undefined;
   #isStopped = false;
   #failures = 0;
@@ -133,6 +134,7 @@ export class BackupCopier {
     };
   }
 
+  /** Runs one round, and schedules the next call of this method. */
   start(): void {
     const verification = this.#verification;
     this.#timer = this.#verification = undefined;
@@ -165,7 +167,10 @@ export class BackupCopier {
     if (this.#progress !== undefined) await this.#attempt();
   }
 
-  /** Returns the delay in milliseconds until the next attempt. */
+  /**
+   * Runs one round, and records and reports its error, if any. Returns the delay in milliseconds
+   * until the next round.
+   */
   async #attempt(isVerification = false): Promise<number> {
     const { clock, health, onNotice } = this.#options;
     const source = this.#options.source();
@@ -174,7 +179,7 @@ export class BackupCopier {
     const previousError = this.#error;
     let delayMs = ROUND_MS;
     try {
-      this.#error = await this.#copy(source, isVerification);
+      this.#error = await this.#runRound(source, isVerification);
       this.#failures = 0;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
@@ -190,17 +195,20 @@ export class BackupCopier {
     return delayMs;
   }
 
-  /** Returns the error for a skipped object, if there was one. */
-  async #copy(source: CopySource, isVerification: boolean): Promise<BackupError | undefined> {
+  /**
+   * Runs a full round if one is due, and otherwise a normal one. Returns the error for a skipped
+   * object, if there was one.
+   */
+  async #runRound(source: CopySource, isVerification: boolean): Promise<BackupError | undefined> {
     const { health } = this.#options;
     const last = this.#progress;
-    const isCurrent =
+    const isLastFullRoundValid =
       last?.source.repository === source.repository &&
       last.source.newest === source.newest &&
       last.source.proven === source.proven &&
       this.#options.clock.monotonicMs() - last.sinceMs < FULL_ROUND_MS;
-    if (!isCurrent || isVerification) {
-      this.#progress = await this.#copyAll(source, isVerification);
+    if (!isLastFullRoundValid || isVerification) {
+      this.#progress = await this.#runFullRound(source, isVerification);
       return this.#progress.skipped;
     }
     await last.claim.check();
@@ -215,13 +223,17 @@ export class BackupCopier {
     return last.skipped ?? transfer.skipped;
   }
 
-  async #copyAll(source: CopySource, isVerification: boolean): Promise<Progress> {
+  /**
+   * Claims the copy, and transfers what it lacks: the newest missing backup, then the log, then
+   * older backups. Finally verifies, repairs and prunes the copy.
+   */
+  async #runFullRound(source: CopySource, isVerification: boolean): Promise<Progress> {
     const { clock, health, onNotice } = this.#options;
     const { repository, sharedTo } = source;
     // Check first that this service is still the writer of the source. A service that has been
     // replaced must not take the copy's claim away from its successor.
     await source.claim.check();
-    const { copy, claim } = await this.#claim(source);
+    const { copy, claim } = await this.#claimCopy(source);
     await health?.load(copy);
     // If the copy is out of space, prune before copying. Otherwise every round would fail before it
     // reached the pruning at its end, and the copy would stay full even after its retention was
@@ -240,6 +252,7 @@ export class BackupCopier {
     // `kept` includes backups that only a forked history needs. This second call omits `sharedTo`,
     // and so returns just the backups that the retention rule itself keeps.
     const keptByRule = retainedBackups([...kept], rule, nowMs);
+    // The empty set means that there are no unfinished backups to consider.
     const isUnneeded = unneededObjects([...kept], new Set(), sharedTo, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
     const transfer = new Transfer(repository, copy);
@@ -276,6 +289,7 @@ export class BackupCopier {
     // advancing.
     let lastReplacedIndex = 0;
     while (health.state.fault !== undefined) {
+      // Without a verified point, `next` is 0, which ends the repair.
       const next = (health.state.point?.position.index ?? -1) + 1;
       if (next <= lastReplacedIndex) return;
       await transfer.replacePieces(next);
@@ -284,6 +298,11 @@ export class BackupCopier {
     }
   }
 
+  /**
+   * Applies the retention rule if the copy is restorable (invariant 3). If a backup is about to be
+   * removed and the last verification is over an hour old, first reads the newest backup and its
+   * log again.
+   */
   async #prune(copy: Repository, sharedTo: number): Promise<Pruned> {
     const { clock, health } = this.#options;
     const { rule, nowMs } = await this.#retention();
@@ -303,11 +322,15 @@ export class BackupCopier {
     return { rule: { ...retention, jumps }, nowMs };
   }
 
-  async #claim({ repository, newest }: CopySource): Promise<Pick<Progress, 'copy' | 'claim'>> {
+  /**
+   * Becomes the writer of the copy. Throws if the copy is at the same location as the source, or
+   * holds another log (invariant 2).
+   */
+  async #claimCopy({ repository, newest }: CopySource): Promise<Pick<Progress, 'copy' | 'claim'>> {
     const { target, location } = this.#options;
     const { clusterId: history, keys } = repository.folder;
-    const found = new Repository(target, history, keys);
-    const writer = await readWriter(found.folder);
+    const unclaimedCopy = new Repository(target, history, keys);
+    const writer = await readWriter(unclaimedCopy.folder);
     // Each claim has a random token. If the source and the copy hold the same token, they are the
     // same location. Comparing names would miss that, because links, mounts and endpoints give one
     // location many names.
@@ -319,7 +342,7 @@ export class BackupCopier {
       );
     }
     await this.#options.guard?.verifyDestination();
-    const last = await lastEntryOf(found);
+    const last = await lastEntryOf(unclaimedCopy);
     if (last !== undefined && (await ancestryOf(last, this.#options)) === 'foreign') {
       throw new BackupError(
         'FOREIGN_LOG',
@@ -327,7 +350,11 @@ export class BackupCopier {
         'Move that folder to another path, or set backup.copy_to to another destination.',
       );
     }
-    const claim = new WriterClaim(found.folder, { token: randomUUID(), location }, () => undefined);
+    const claim = new WriterClaim(
+      unclaimedCopy.folder,
+      { token: randomUUID(), location },
+      () => undefined,
+    );
     await claim.take();
     const copy = new Repository(target, history, keys, claim);
     await copy.writeAbout({ name: newest.cluster.name, version: newest.version });

@@ -25,7 +25,7 @@ const UNREADABLE = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);
 
 export class Transfer {
   readonly #source: Repository;
-  readonly #copy: Repository;
+  readonly #destination: Repository;
   /**
    * The error for the first object that was skipped because it is unreadable in the source. Other
    * objects are still copied.
@@ -34,7 +34,7 @@ export class Transfer {
 
   constructor(source: Repository, copy: Repository) {
     this.#source = source;
-    this.#copy = copy;
+    this.#destination = copy;
   }
 
   /**
@@ -42,7 +42,7 @@ export class Transfer {
    * bucket) of either repository fails.
    */
   async copyBackup(record: BackupRecord, nowMs: number): Promise<void> {
-    const { backups, files, folder } = this.#copy;
+    const { backups, files, folder } = this.#destination;
     const sizes = new Map(record.files.map(({ sha256, bytes }) => [sha256, bytes]));
     await backups.begin(record.id, filesOf(record), nowMs);
     try {
@@ -51,10 +51,12 @@ export class Transfer {
       }
       const name = recordName(record.id);
       await folder.put(name, this.#source.folder.target.get(folder.pathOf(name)));
+      // `confirm` removes the object again, and throws, if another writer has taken over the folder
+      // meanwhile.
       await folder.confirm(name);
     } catch (error) {
       // A backup that retention has removed meanwhile does not count as a failure.
-      if (!isNotFound(error) || (await this.#isListed(record))) this.#skip(error);
+      if (!isNotFound(error) || (await this.#isStillInSource(record))) this.#skipOrRethrow(error);
     }
     // Removes the in-progress marker that `begin` wrote. A completed backup is unaffected.
     await backups.abandon(record.id);
@@ -65,28 +67,30 @@ export class Transfer {
    * next call. Throws `BackupError` if a target fails.
    */
   async copyLog(from: number, isWanted: (piece: LogPiece) => boolean): Promise<number> {
-    const { log, folder } = this.#copy;
-    const stored = await log.list(from);
+    const { log, folder } = this.#destination;
+    const copiedPieces = await log.list(from);
     let pieces = await this.#source.log.list(from);
     // List again, because a listing taken during a merge may miss both the merged piece and some of
     // its inputs.
-    if (hasGap(outermost([...stored, ...pieces]))) pieces = await this.#source.log.list(from);
-    const alreadyCopied = new Set(stored);
-    for (const piece of outermost([...stored, ...pieces.filter(isWanted)])) {
+    if (hasGap(outermost([...copiedPieces, ...pieces]))) pieces = await this.#source.log.list(from);
+    // The set compares by identity. That is enough: if both repositories have a piece, `outermost`
+    // keeps the first object, which is the one from `copiedPieces`.
+    const alreadyCopied = new Set(copiedPieces);
+    for (const piece of outermost([...copiedPieces, ...pieces.filter(isWanted)])) {
       if (alreadyCopied.has(piece)) continue;
       try {
         await this.#copyObject(pieceName(piece));
         await folder.confirm(pieceName(piece));
-        stored.push(piece);
+        copiedPieces.push(piece);
       } catch (error) {
         // The source has merged this piece into a larger one since the listing. Stop here, so that
         // the copy has no gap. The next call finds the larger piece.
         if (isNotFound(error)) return from;
-        this.#skip(error);
+        this.#skipOrRethrow(error);
       }
     }
-    const needed = new Set(outermost(stored));
-    await log.remove(stored.filter((piece) => !needed.has(piece)));
+    const needed = new Set(outermost(copiedPieces));
+    await log.remove(copiedPieces.filter((piece) => !needed.has(piece)));
     return pieces.at(-RECENT_PIECES)?.first ?? from;
   }
 
@@ -97,7 +101,7 @@ export class Transfer {
       if (piece.last < index) continue;
       await this.#copyObject(pieceName(piece)).catch((error: unknown) => {
         // The piece was merged, and the next round copies the merged piece.
-        if (!isNotFound(error)) this.#skip(error);
+        if (!isNotFound(error)) this.#skipOrRethrow(error);
       });
     }
   }
@@ -111,24 +115,24 @@ export class Transfer {
     const { target, keys } = this.#source.folder;
     const path = this.#source.folder.pathOf(name);
     const pendingParts: Uint8Array[] = [];
-    async function* recorded(): AsyncGenerator<Uint8Array> {
+    async function* readAndRemember(): AsyncGenerator<Uint8Array> {
       for await (const part of target.get(path)) {
         pendingParts.push(part);
         yield part;
       }
     }
-    async function* checked(): AsyncGenerator<Uint8Array> {
-      for await (const _ of open(recorded(), { path, keys })) yield* pendingParts.splice(0);
+    async function* verifiedParts(): AsyncGenerator<Uint8Array> {
+      for await (const _ of open(readAndRemember(), { path, keys })) yield* pendingParts.splice(0);
       yield* pendingParts;
     }
-    await this.#copy.folder.put(name, checked(), bytes);
+    await this.#destination.folder.put(name, verifiedParts(), bytes);
   }
 
-  async #isListed({ id }: BackupRecord): Promise<boolean> {
+  async #isStillInSource({ id }: BackupRecord): Promise<boolean> {
     return (await this.#source.backups.list()).backups.some((each) => each.id === id);
   }
 
-  #skip(error: unknown): void {
+  #skipOrRethrow(error: unknown): void {
     const isObjectError =
       error instanceof BackupError && (isNotFound(error) || UNREADABLE.has(error.code));
     if (!isObjectError) throw error;

@@ -69,16 +69,16 @@ export class DestinationHealth {
    * `BackupError`.
    */
   async load(repository: Repository): Promise<void> {
-    if (repository !== this.#repository) await this.#enqueue(() => this.#load(repository));
+    if (repository !== this.#repository) await this.#enqueue(() => this.#switchTo(repository));
   }
 
   /** Checks the destination, and saves the result. Throws `BackupError` if the destination cannot be read. */
   check(repository: Repository, options: CheckOptions = {}): Promise<void> {
     const { clock } = this.#options;
     return this.#enqueue(async () => {
-      await this.#load(repository);
+      await this.#switchTo(repository);
       const record = await new Inspection(repository, this.#record).run(options, clock.wallMs());
-      this.#report(repository.folder.target.name, record);
+      this.#reportIfFaultChanged(repository.folder.target.name, record);
       this.#adopt(repository, record);
       this.#outage = undefined;
       this.#checkedAtMs = clock.monotonicMs();
@@ -97,10 +97,10 @@ export class DestinationHealth {
    * the same cluster id and a check result is still unsaved, that result is kept instead of the
    * stored record.
    */
-  async #load(repository: Repository): Promise<void> {
+  async #switchTo(repository: Repository): Promise<void> {
     if (repository === this.#repository) return;
-    const isSameHistory = repository.folder.clusterId === this.#repository?.folder.clusterId;
-    const hasUnsavedChanges = isSameHistory && !isDeepStrictEqual(this.#record, this.#savedRecord);
+    const isSameCluster = repository.folder.clusterId === this.#repository?.folder.clusterId;
+    const hasUnsavedChanges = isSameCluster && !isDeepStrictEqual(this.#record, this.#savedRecord);
     this.#savedRecord = await readHealth(repository.folder);
     this.#adopt(repository, hasUnsavedChanges ? this.#record : this.#savedRecord);
     this.#checkedAtMs = -Infinity;
@@ -125,7 +125,7 @@ export class DestinationHealth {
     }
   }
 
-  #report(target: string, { fault }: HealthRecord): void {
+  #reportIfFaultChanged(target: string, { fault }: HealthRecord): void {
     if (fault?.message === this.#record.fault?.message) return;
     this.#options.onNotice(
       fault
@@ -134,6 +134,10 @@ export class DestinationHealth {
     );
   }
 
+  /**
+   * Runs `work` after all earlier work. A `BackupError` rejects the result, and is also recorded as
+   * an outage.
+   */
   #enqueue(work: () => Promise<void>): Promise<void> {
     const done = this.#queueTail.then(work);
     this.#queueTail = done.catch((error: unknown) => {

@@ -69,20 +69,30 @@ export class Inspection {
     if (isFull && newest !== undefined) await this.#readFiles(newest);
     // Continue from the point up to which the previous check verified the log. But if the newest
     // backup has just been read in full, verify its log from the start too.
-    const known = this.#hasRead(newest) ? undefined : this.#previous.point;
-    const base = await this.#firstIntact(backups, known?.backup);
+    const known = this.#hasReadAllFiles(newest) ? undefined : this.#previous.point;
+    const intactBackup = await this.#firstIntact(backups, known?.backup);
+    // Verify the log after the intact backup. The previous check's point applies only if it belongs
+    // to the same backup.
     const proof =
-      base && (await proveLog(log, base, archived, known?.backup === base.id ? known : undefined));
-    const fault = newest === undefined ? NO_BACKUP : (this.#faultOf(newest) ?? proof?.fault);
-    const needed = new Set(backups.flatMap(damageKeysOf));
+      intactBackup &&
+      (await proveLog(
+        log,
+        intactBackup,
+        archived,
+        known?.backup === intactBackup.id ? known : undefined,
+      ));
+    const fault = newest === undefined ? NO_BACKUP : (this.#faultOfBackup(newest) ?? proof?.fault);
+    const damageKeysInUse = new Set(backups.flatMap(damageKeysOf));
     const resolvedFault = fault === undefined ? this.#previous.fault : undefined;
     return {
-      verifiedAtMs: this.#hasRead(newest) ? nowMs : this.#previous.verifiedAtMs,
+      verifiedAtMs: this.#hasReadAllFiles(newest) ? nowMs : this.#previous.verifiedAtMs,
       keyIds: this.#previous.keyIds,
       point: proof?.point,
       fault,
-      damage: Object.fromEntries([...this.#damage].filter(([damageKey]) => needed.has(damageKey))),
-      damagedBackups: backups.filter((each) => this.#faultOf(each)).map(({ id }) => id),
+      damage: Object.fromEntries(
+        [...this.#damage].filter(([damageKey]) => damageKeysInUse.has(damageKey)),
+      ),
+      damagedBackups: backups.filter((each) => this.#faultOfBackup(each)).map(({ id }) => id),
       damagedEntries: this.#damagedEntries(proof),
       repaired: resolvedFault
         ? { atMs: nowMs, message: resolvedFault.message }
@@ -110,7 +120,8 @@ export class Inspection {
     // Read all files of the backup. The trial restore stopped at the first damaged file, but every
     // damaged file must be found, so that it can be uploaded again.
     await this.#readFiles(backup);
-    if (error.code === 'DAMAGED' && this.#faultOf(backup) === undefined) {
+    // If no file explains the failure, record the damage under the backup's id.
+    if (error.code === 'DAMAGED' && this.#faultOfBackup(backup) === undefined) {
       this.#damage.set(backup.id, faultOf(error));
     }
   }
@@ -124,9 +135,9 @@ export class Inspection {
     provenId: string | undefined,
   ): Promise<BackupRecord | undefined> {
     for (const backup of backups) {
-      if (this.#faultOf(backup) !== undefined) continue;
+      if (this.#faultOfBackup(backup) !== undefined) continue;
       if (backup.id !== provenId) await this.#readFiles(backup);
-      if (this.#faultOf(backup) === undefined) return backup;
+      if (this.#faultOfBackup(backup) === undefined) return backup;
     }
     return undefined;
   }
@@ -142,13 +153,13 @@ export class Inspection {
     }
   }
 
-  #hasRead(backup: BackupRecord | undefined): boolean {
+  #hasReadAllFiles(backup: BackupRecord | undefined): boolean {
     return (
       backup !== undefined && filesOf(backup).every((sha256) => this.#checkedFiles.has(sha256))
     );
   }
 
-  #faultOf(backup: BackupRecord): Fault | undefined {
+  #faultOfBackup(backup: BackupRecord): Fault | undefined {
     const bad = damageKeysOf(backup).find(
       (damageKey) => this.#damage.has(damageKey) || this.#missingFiles.has(damageKey),
     );

@@ -32,7 +32,7 @@ export class DestinationGuard {
   #recordedBackupId: string | undefined;
   #failures = 0;
   /** Earliest time of the next write, on the monotonic clock. Infinite while a write is in flight. */
-  #nextAtMs = -Infinity;
+  #nextWriteAtMs = -Infinity;
 
   constructor(target: BackupTarget, options: GuardOptions) {
     this.#target = target;
@@ -41,7 +41,7 @@ export class DestinationGuard {
 
   /**
    * Throws `BackupError` TARGET_INVALID if the destination is not the one that the registry has
-   * under its name.
+   * under its name. The error comes from `recognize`, which does the comparison.
    */
   async verifyDestination(): Promise<void> {
     const { registry, location } = this.#options;
@@ -68,20 +68,20 @@ export class DestinationGuard {
   async recordNewestBackup(backup: string | undefined): Promise<void> {
     const { clock } = this.#options;
     if (backup === undefined || backup === this.#recordedBackupId) return;
-    if (!this.#isVerified || clock.monotonicMs() < this.#nextAtMs) return;
-    this.#nextAtMs = Infinity;
+    if (!this.#isVerified || clock.monotonicMs() < this.#nextWriteAtMs) return;
+    this.#nextWriteAtMs = Infinity;
     try {
-      await this.#store(backup);
+      await this.#writeRegistryRecord(backup);
       this.#recordedBackupId = backup;
       this.#failures = 0;
-      this.#nextAtMs = -Infinity;
+      this.#nextWriteAtMs = -Infinity;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
-      this.#nextAtMs = clock.monotonicMs() + backoffMs(RETRY, this.#failures++);
+      this.#nextWriteAtMs = clock.monotonicMs() + backoffMs(RETRY, this.#failures++);
     }
   }
 
-  async #store(backup: string): Promise<void> {
+  async #writeRegistryRecord(backup: string): Promise<void> {
     const { registry, clusterId, location: writer } = this.#options;
     const target = this.#target;
     // Only a destination that is a folder has `folderFacts`. Its `identity` lets a later check tell

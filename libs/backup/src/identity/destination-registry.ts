@@ -78,6 +78,7 @@ export function clusterRegistry(client: RegistryClient, clusterId: string): Dest
  */
 function areDefinitionsUnsupported(client: RegistryClient): boolean {
   const { definitionKinds, featureLevel, upgradePending, notReady } = client;
+  // Without a definition's body, `level` returns the lowest feature level that supports the kind.
   const isLevelTooLow = featureLevel < definitionKinds.of(KIND).level(undefined);
   return isLevelTooLow && upgradePending.length > 0 && notReady === undefined;
 }

@@ -32,6 +32,8 @@ export async function recognize(
   // Only older backups are left. Accept that from the service that wrote here last, so that it can
   // replace the lost backup.
   if (ids.length > 0 && writer !== undefined && writer === known.writer) return 'same';
+  // A bucket has no `folderFacts`. `hasEmptyChild` says that the cluster's subfolder exists and is
+  // empty.
   const folder = await target.folderFacts?.(known.clusterId);
   if (folder && (folder.hasEmptyChild || folder.identity === known.folder)) return 'emptied';
   const clusterFolder = join(target.name, known.clusterId);
@@ -80,6 +82,7 @@ export async function checkKeys(
  * started when the previous history cannot be continued.
  */
 async function historiesIn(target: BackupTarget, clusterId: string): Promise<Repository[]> {
+  // The empty lists are the backup keys, which the callers' reads do not need.
   const forks = await new Forks(target, clusterId, []).list();
   return [clusterId, ...forks.map(({ id }) => id)].map((id) => new Repository(target, id, []));
 }

@@ -35,7 +35,10 @@ export interface Expectation {
 
 const REPLY_TIMEOUT_MS = 4_000;
 
-/** Returns undefined if the cluster does not respond. */
+/**
+ * Reads the recorded destinations from the cluster's registry, and asks the active backup service
+ * which destination it uses. Returns undefined if the cluster does not respond.
+ */
 export async function readExpectation({
   client,
   clusterId,
@@ -43,10 +46,10 @@ export async function readExpectation({
   const registry = clusterRegistry(client, clusterId);
   try {
     const known = await registry.list();
-    // Ask the active service for its destination (`report.target`). Normally the cheap request
-    // `restore-state` is enough, whose report lists no backups. If the registry is empty, `list` is
-    // sent instead, because the record of the destination must then be built from its newest
-    // backup.
+    // Ask the active service for its destination (`report.target`). There are two cases:
+    //   - The registry has records. The cheap request `restore-state` is enough. Its report lists
+    //     no backups, so `inUse` is looked up in the registry.
+    //   - The registry is empty. `list` is sent, and `inUse` is built from the newest backup.
     const report = await client.backups(
       { kind: known.length === 0 ? 'list' : 'restore-state' },
       REPLY_TIMEOUT_MS,
@@ -104,6 +107,10 @@ export class DestinationProbe {
     await this.#target?.close();
   }
 
+  /**
+   * Returns undefined if this destination is not configured. If opening fails, returns a stand-in
+   * target that rejects every access with the cause.
+   */
   async #open(): Promise<BackupTarget | undefined> {
     const { config, isEncrypted } = this.#options;
     const settings = this.#isPrimary
@@ -114,6 +121,10 @@ export class DestinationProbe {
     );
   }
 
+  /**
+   * Throws `BackupError` if the target is unusable or foreign. A target that `recognize` reports as
+   * 'emptied' (its backups are gone, but may start over) passes without further tests.
+   */
   async #probe(
     target: BackupTarget,
     { known, inUse }: Expectation,
@@ -127,8 +138,7 @@ export class DestinationProbe {
       await backupIdsIn(target, clusterId);
     } else if ((await recognize(target, expected)) === 'same') {
       // The target has the backup that the cluster remembers, or a newer one, so it is the
-      // cluster's. (`recognize` throws for a foreign target.) Check this node's encryption keys
-      // against the target.
+      // cluster's. Check this node's encryption keys against the target.
       await checkKeys(target, expected, destinationOf(config, isEncrypted)?.keys ?? []);
       if (!shouldTestWrite) return;
       const path = `${clusterId}/standby-probe`;

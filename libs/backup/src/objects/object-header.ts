@@ -33,7 +33,7 @@ export const HEADER_START_BYTES = MAGIC.length + 4;
 export const HEADER_BYTES_MIN = HEADER_START_BYTES + SALT_BYTES;
 
 export function saltFor(path: string): Uint8Array {
-  return saltOf(randomBytes(RANDOM_BYTES), path);
+  return withPathHash(randomBytes(RANDOM_BYTES), path);
 }
 
 export function encodeObjectHeader({ compression, keyId, salt }: ObjectHeader): Uint8Array {
@@ -63,8 +63,9 @@ export function headerRestBytes(path: string, start: Uint8Array): number {
   const encryption = reader.u8();
   if (encryption > Encryption.aesGcm) throw newerFormat(path, `the encryption ${encryption}`);
   const keyIdBytes = reader.u8();
-  const expected = encryption === Encryption.none ? 0 : KEY_ID_BYTES;
-  if (version === 0 || keyIdBytes !== expected) throw damaged(path, 'has a damaged header');
+  const expectedKeyIdBytes = encryption === Encryption.none ? 0 : KEY_ID_BYTES;
+  if (version === 0 || keyIdBytes !== expectedKeyIdBytes)
+    throw damaged(path, 'has a damaged header');
   return keyIdBytes + SALT_BYTES;
 }
 
@@ -84,7 +85,7 @@ export function decodeObjectHeader(path: string, bytes: Uint8Array): ObjectHeade
   reader.u8();
   const keyId = reader.bytes8();
   const salt = reader.raw(SALT_BYTES);
-  if (!equalBytes(salt, saltOf(salt.subarray(0, RANDOM_BYTES), path))) {
+  if (!equalBytes(salt, withPathHash(salt.subarray(0, RANDOM_BYTES), path))) {
     throw damaged(path, 'holds another object, or its header is damaged');
   }
   return {
@@ -94,7 +95,7 @@ export function decodeObjectHeader(path: string, bytes: Uint8Array): ObjectHeade
   };
 }
 
-function saltOf(random: Uint8Array, path: string): Uint8Array {
+function withPathHash(random: Uint8Array, path: string): Uint8Array {
   const pathHash = createHash('sha256').update(random).update(path).digest();
   return Buffer.concat([random, pathHash.subarray(0, SALT_BYTES - RANDOM_BYTES)]);
 }

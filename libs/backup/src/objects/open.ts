@@ -46,14 +46,14 @@ export async function* open(
   const reader = new PartReader(parts);
   try {
     const { compression, guard } = await readHeaderAndGuard(reader, options);
-    for (let number = 0, isLast = false; !isLast; number++) {
-      const frame = await readFrame(reader, guard, number, options);
+    for (let frameNumber = 0, isLast = false; !isLast; frameNumber++) {
+      const frame = await readFrame(reader, guard, frameNumber, options);
       isLast = frame.isLast;
       const plain =
         compression === ObjectCompression.none
           ? frame.bytes
           : await decompressFrame(frame.bytes).catch((error: unknown) => {
-              throw damaged(path, `cannot be decompressed in frame ${number}`, error);
+              throw damaged(path, `cannot be decompressed in frame ${frameNumber}`, error);
             });
       // Check for trailing data before yielding the last frame. A caller that knows the content's
       // length may stop iterating after that frame, and a later check would never run.
@@ -108,18 +108,22 @@ async function readHeader(reader: PartReader, path: string): Promise<Uint8Array>
 async function readFrame(
   reader: PartReader,
   guard: FrameGuard,
-  number: number,
+  frameNumber: number,
   { path, allocate = (bytes) => Buffer.allocUnsafe(bytes) }: OpenOptions,
 ): Promise<{ readonly bytes: Uint8Array; readonly isLast: boolean }> {
-  const truncated = (): BackupError => damaged(path, `is truncated: frame ${number} is incomplete`);
+  const truncated = (): BackupError =>
+    damaged(path, `is truncated: frame ${frameNumber} is incomplete`);
   const prefix = await reader.read(LENGTH_BYTES);
   if (prefix.length < LENGTH_BYTES) throw truncated();
   const { bytes: length, isLast } = decodeLength(prefix);
-  if (length > COMPRESSED_BYTES_MAX) throw damaged(path, `fails its checksum in frame ${number}`);
+  // No valid frame is this long, so the length is damaged. The checksum covers the length, so
+  // report it as failed without allocating that much memory.
+  if (length > COMPRESSED_BYTES_MAX)
+    throw damaged(path, `fails its checksum in frame ${frameNumber}`);
   const sealed = allocate(LENGTH_BYTES + length + guard.tagBytes);
   sealed.set(prefix);
   if ((await reader.readInto(sealed, LENGTH_BYTES)).length < sealed.length) throw truncated();
-  const bytes = guard.open(number, sealed);
-  if (bytes === undefined) throw damaged(path, `fails its checksum in frame ${number}`);
+  const bytes = guard.open(frameNumber, sealed);
+  if (bytes === undefined) throw damaged(path, `fails its checksum in frame ${frameNumber}`);
   return { bytes, isLast };
 }

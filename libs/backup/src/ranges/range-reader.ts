@@ -52,14 +52,17 @@ export class RangeReader {
         for (const piece of suspects) await this.#stampOf(repository, piece, index);
       }
       const unreadableBefore = this.#unreadable.size;
+      // A piece that is no larger than a header cannot hold any entry.
       const usable = pieces.filter(
         (piece) => piece.bytes > HEADER_BYTES_MIN && !this.#unreadable.has(pieceName(piece)),
       );
-      const end = pieces.reduce((highest, { last }) => Math.max(highest, last), 0);
+      const archiveEndIndex = pieces.reduce((highest, { last }) => Math.max(highest, last), 0);
       const ranges: RestoreRange[] = [];
-      for (const span of logSpans(backups, usable, end)) {
+      for (const span of logSpans(backups, usable, archiveEndIndex)) {
         ranges.push(await this.#rangeOf(repository, span));
       }
+      // If `#rangeOf` has found another unreadable piece, these ranges are wrong. The next pass
+      // leaves that piece out.
       if (this.#unreadable.size === unreadableBefore) return ranges;
     }
     return undefined;
@@ -70,6 +73,11 @@ export class RangeReader {
     this.#stamps.clear();
   }
 
+  /**
+   * Converts a span (a backup, and the log that continues it without a gap) to a time range.
+   * `pieces` holds the span's first and last piece, and is undefined if no log continues the
+   * backup. A piece's own `first` and `last` are log indexes.
+   */
   async #rangeOf(
     repository: Repository,
     { backup, pieces, endsAtGap }: LogSpan<BackupRecord>,
@@ -104,6 +112,7 @@ export class RangeReader {
         // A "fault" concerns only this piece. Other errors, such as an unreachable destination, end
         // the read.
         if (!isFault(error)) throw error;
+        // The piece counts as unreadable even if the entry was found before the fault.
         stamp = undefined;
       }
     }

@@ -23,7 +23,10 @@ export interface SurveyOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
 
-/** The pause after a survey: a multiple of its duration, within bounds. */
+/**
+ * The minimum pause after a survey: a multiple of its duration, within bounds. The row depends on
+ * the cause of the next survey: a background refresh, or a request that needs the ranges.
+ */
 const PAUSES = {
   background: { factor: 100, msMin: 60_000, msMax: 3_600_000 },
   request: { factor: 10, msMin: 0, msMax: 600_000 },
@@ -34,7 +37,7 @@ export class RangeSurvey {
   readonly #reader = new RangeReader();
   #ranges: readonly RestoreRange[] | undefined;
   /** The times at which the reported gaps begin. Undefined before the first survey. */
-  #gaps: ReadonlySet<number> | undefined;
+  #reportedGaps: ReadonlySet<number> | undefined;
   #running: Promise<void> | undefined;
   #endedAtMs = -Infinity;
   /**
@@ -81,7 +84,7 @@ export class RangeSurvey {
     let ranges = await this.#read().catch(ignoreBackupError);
     // Confirm a new gap with a second read, because a listing taken while files are merged or
     // removed may show a gap that does not exist.
-    if (ranges?.some((range) => this.#isUnreported(range))) {
+    if (ranges?.some((range) => this.#endsAtUnreportedGap(range))) {
       ranges = await this.#read().catch(ignoreBackupError);
     }
     this.#ranges = ranges;
@@ -89,10 +92,12 @@ export class RangeSurvey {
     if (ranges === undefined) return;
     this.#durationsMs = [this.#endedAtMs - beganMs, this.#durationsMs[0]];
     for (const [at, range] of ranges.entries()) {
-      if (!this.#isUnreported(range)) continue;
-      this.#options.onGap(range.toMs, ranges[at + 1]?.fromMs, this.#gaps !== undefined);
+      if (!this.#endsAtUnreportedGap(range)) continue;
+      this.#options.onGap(range.toMs, ranges[at + 1]?.fromMs, this.#reportedGaps !== undefined);
     }
-    this.#gaps = new Set(ranges.filter(({ endsAtGap }) => endsAtGap).map(({ toMs }) => toMs));
+    this.#reportedGaps = new Set(
+      ranges.filter(({ endsAtGap }) => endsAtGap).map(({ toMs }) => toMs),
+    );
   }
 
   async #read(): Promise<readonly RestoreRange[] | undefined> {
@@ -100,7 +105,7 @@ export class RangeSurvey {
     return this.#reader.read(await repository(), damage());
   }
 
-  #isUnreported({ endsAtGap, toMs }: RestoreRange): boolean {
-    return endsAtGap && this.#gaps?.has(toMs) !== true;
+  #endsAtUnreportedGap({ endsAtGap, toMs }: RestoreRange): boolean {
+    return endsAtGap && this.#reportedGaps?.has(toMs) !== true;
   }
 }

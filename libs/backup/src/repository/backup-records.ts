@@ -72,7 +72,10 @@ export class BackupRecords {
       );
     }
     await this.#folder.writeJson(recordName(record.id), record, this.#folder.key);
+    // `confirm` removes the record again, and throws, if another writer has taken over the folder
+    // meanwhile.
     await this.#folder.confirm(recordName(record.id));
+    // The backup is complete. `abandon` only removes its in-progress marker.
     await this.abandon(record.id);
   }
 

@@ -41,10 +41,13 @@ export class LogArchive {
     this.#folder = folder;
   }
 
+  /** Stores a piece. `bytes` is its approximate size. */
   async put(piece: LogPiece, parts: AsyncIterable<Uint8Array>, bytes?: number): Promise<void> {
     const name = pieceName(piece);
     const path = this.#folder.pathOf(name);
     await this.#folder.put(name, seal(parts, { path, key: this.#folder.key }), bytes);
+    // If another writer has taken over the folder meanwhile, this call removes the piece again and
+    // throws.
     await this.#folder.confirm(name);
   }
 

@@ -1,6 +1,9 @@
 /**
  * Stores snapshot segments and manifests as `files/<sha256>`, named by the SHA-256 of their plain
  * content. A file that several backups have in common is stored once.
+ *
+ * `seal` converts plain content to its stored form, which may be compressed and encrypted. `open`
+ * converts it back.
  */
 import { createHash } from 'node:crypto';
 import { BackupError } from '../backup-error.ts';
@@ -34,7 +37,10 @@ export class StoredFiles {
     this.#damagedFiles = new Set(files);
   }
 
-  /** Reads the whole file. Throws `BackupError` like `get`. */
+  /**
+   * Reads the whole file only to check its SHA-256, and discards the content. Throws `BackupError`
+   * like `get`.
+   */
   async verify(sha256: string): Promise<void> {
     const path = this.#folder.pathOf(fileName(sha256));
     for await (const _ of verifyHash(this.getSegment(sha256, 0), sha256, path));
@@ -58,8 +64,9 @@ export class StoredFiles {
   }
 
   /**
-   * Returns false without reading `parts` if the file is already stored. Throws `BackupError` and
-   * stores nothing on failure, including a SHA-256 mismatch.
+   * Stores a file, whose approximate size is `bytes`. Returns false without reading `parts` if the
+   * file is already stored. Throws `BackupError` and stores nothing on failure, including a SHA-256
+   * mismatch.
    */
   async put(
     sha256: string,
@@ -94,6 +101,9 @@ export class StoredFiles {
    */
   getSegment(sha256: string, from: number): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));
+    // Read from offset 0, because `from` is an offset in the plain content, not in the stored form.
+    // This buffer receives the stored bytes, and the two alternating buffers receive the plain
+    // content.
     const parts = this.#folder.target.get(path, 0, Buffer.allocUnsafe(FRAME_BYTES));
     return skipBytes(
       open(parts, { path, keys: this.#folder.keys, allocate: doubleBuffer() }),

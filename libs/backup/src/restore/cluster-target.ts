@@ -107,6 +107,7 @@ export class ClusterTarget implements RestoreTarget {
     );
   }
 
+  /** Detaches standbys and edges. The action `restore` starts a new lineage, which they do not follow. */
   async detachMirrors(): Promise<void> {
     const request = {
       kind: 'mirror-control',
@@ -118,6 +119,7 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
+  /** Returns the store's revision. The count is requested only for the revision at which it is read. */
   async revision(): Promise<Revision> {
     return (await this.#countIn('default', EMPTY)).revision;
   }
@@ -141,8 +143,8 @@ export class ClusterTarget implements RestoreTarget {
    * Removes the selected keys, except those that are attached to a lease. Returns the number of
    * keys that were kept.
    */
-  async remove(choice: KeySelection, onRemoved: (keys: number) => void): Promise<number> {
-    const { namespace, prefix = EMPTY } = choice;
+  async remove(selection: KeySelection, onRemoved: (keys: number) => void): Promise<number> {
+    const { namespace, prefix = EMPTY } = selection;
     const names =
       namespace === undefined ? (await this.#namespaces()).map(({ name }) => name) : [namespace];
     let kept = 0;
@@ -150,6 +152,8 @@ export class ClusterTarget implements RestoreTarget {
     for (const name of new Set(names)) {
       let resumeAt: Uint8Array | undefined;
       do {
+        // `countQuery` only supplies the range. `REMOVAL_PAGE` overrides its `give`, so the query
+        // returns keys instead of a count.
         const query = { ...countQuery(name, prefix, { resumeAt }), ...REMOVAL_PAGE };
         const page: RangeResult = await this.#retrier.run(() => ask(this.#client, query));
         const keys = page.entries.map(({ key }) => key);
@@ -214,6 +218,7 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.run(async () => {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!isFailure(found)) return found;
+      // A cluster that is too old for this kind of definition has none.
       if (this.#isBelowLevel(this.#client.definitionKinds.of(kind).level(undefined))) return [];
       throw unavailable(found);
     });
@@ -223,6 +228,8 @@ export class ClusterTarget implements RestoreTarget {
     namespace: string,
     prefix: Uint8Array,
   ): AsyncGenerator<PresentVersion, undefined> {
+    // `attributes` leaves out the values, which are not needed here. An older cluster may not
+    // support that option.
     const give = this.#client.featureLevel < RESTORED_METADATA_LEVEL ? 'entries' : 'attributes';
     for await (const { key, record } of this.entries(namespace, prefix, give)) {
       yield { key, version: record.version };
@@ -249,6 +256,7 @@ export class ClusterTarget implements RestoreTarget {
    */
   addDefinition({ id, body }: FoundDefinition): Promise<string | undefined> {
     return this.#retrier.run(async () => {
+      // The expected version 0 requires that the definition does not exist yet.
       const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
       if (!isFailure(done) || done.code === 'CONDITION_FAILED') return undefined;
       const isFinal = done.code === 'QUOTA_EXCEEDED' || done.code === 'INVALID_ARGUMENT';
@@ -265,7 +273,7 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   put(key: LiveKey): Promise<boolean> {
-    return this.#retrier.run(() => this.#put(key));
+    return this.#retrier.run(() => this.#restoreKey(key));
   }
 
   read(key: LiveKey): Promise<KeptValue | undefined> {
@@ -274,7 +282,9 @@ export class ClusterTarget implements RestoreTarget {
 
   async #pauseKind(kind: string, pause: RestorePause): Promise<void> {
     const definitions = await this.definitions(kind);
-    const claimExpiries = await Promise.all(definitions.map(({ id }) => this.#pause(id, pause)));
+    const claimExpiries = await Promise.all(
+      definitions.map(({ id }) => this.#pauseDefinition(id, pause)),
+    );
     // Wait until no gateway runs these definitions. A gateway holds an expiring claim on each
     // definition that it runs. The gateway usually notices the pause within a second, and at the
     // latest when it fails to renew the claim. So wait for the last claim to expire.
@@ -287,7 +297,7 @@ export class ClusterTarget implements RestoreTarget {
    * runs it, or 0 if there is no claim. That gateway also writes its progress to the definition, so
    * a version conflict is retried.
    */
-  #pause(id: DefinitionId, pause: RestorePause): Promise<number> {
+  #pauseDefinition(id: DefinitionId, pause: RestorePause): Promise<number> {
     return this.#retrier.run(async () => {
       const found = await this.#definitions.get(id, TIMEOUT_MS);
       if (found === undefined) return 0;
@@ -312,7 +322,7 @@ export class ClusterTarget implements RestoreTarget {
    * The first try requires the key to be absent. If the key exists without a lease, the next try
    * requires it to still have the revision that was just read (`replaces`).
    */
-  async #put(live: LiveKey): Promise<boolean> {
+  async #restoreKey(live: LiveKey): Promise<boolean> {
     const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } = live;
     const keepsMetadata = !this.#isBelowLevel(RESTORED_METADATA_LEVEL);
     this.hasResetMetadata ||= !keepsMetadata;
@@ -362,8 +372,8 @@ export class ClusterTarget implements RestoreTarget {
     const uploaded = await uploadValue(this.#client, request, parts, bytes);
     if (uploaded === undefined) return undefined;
     const { checksum, ...chunks } = uploaded;
-    const last = { kind: 'put-upload', ...request, value: EMPTY, chunks, checksum } as const;
-    return writeIf(this.#client, last, 'put');
+    const finalWrite = { kind: 'put-upload', ...request, value: EMPTY, chunks, checksum } as const;
+    return writeIf(this.#client, finalWrite, 'put');
   }
 
   /** Counts at a single revision. */

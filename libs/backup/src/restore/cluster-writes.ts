@@ -81,6 +81,11 @@ async function submit(client: ClusterCalls, request: WriteRequest): Promise<Outc
   return done.outcome;
 }
 
+/**
+ * Returns the outcome if it has the expected kind. Otherwise throws NO_SOURCE for a temporary
+ * rejection, `KeyRefusedError` for the refusal of a single key (a code with a known remedy), and a
+ * general REFUSED for anything else.
+ */
 function expectOutcome<Kind extends OutcomeKind>(
   client: ClusterCalls,
   outcome: Outcome,

@@ -38,15 +38,17 @@ export async function lastIssued(
   machine: StateMachine,
   signal: AbortSignal,
 ): Promise<LastIssued> {
-  const recorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
+  const highestRecorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
   // A backup records the revision of its last write, and so misses a jump between that write and
-  // the backup. The scan of the log must therefore begin before the write of revision `recorded`.
+  // the backup. The scan of the log must therefore begin before the write of revision `highestRecorded`.
   // Any backup with a lower revision was made before that write, so start at the newest such
   // backup. `source.backups` is sorted newest first.
-  const earlier = source.backups.find((each) => each.revision < recorded);
+  const earlier = source.backups.find((each) => each.revision < highestRecorded);
   const index = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
+  // `entriesSince` reads the log after a backup, so pass it a copy of the record with the index at
+  // which to start.
   const start = { ...backup, position: { ...backup.position, index } };
-  let highest = Math.max(recorded, machine.revision);
+  let highest = Math.max(highestRecorded, machine.revision);
   let { lastId } = machine;
   for await (const commands of readableCommands(source, start)) {
     signal.throwIfAborted();
@@ -86,10 +88,12 @@ async function* readableCommands(
       // after the restored point. End the scan here.
       if (error instanceof FeatureLevelError) return;
       if (!(error instanceof BackupError) || error.retryable) throw error;
-      const unreadable = index + 1;
-      const [next] = await repository.log.list(unreadable + 1);
-      if (next === undefined) return;
-      index = logIndex(next.first - 1);
+      // `index` is the last entry that was read. Continue with the first piece that begins after
+      // the unreadable entry.
+      const unreadableIndex = index + 1;
+      const [nextPiece] = await repository.log.list(unreadableIndex + 1);
+      if (nextPiece === undefined) return;
+      index = logIndex(nextPiece.first - 1);
     }
   }
 }

@@ -31,6 +31,9 @@ const IDS_WARNING =
   'This cluster has processes of an older version, so it may reuse lease ids of the old cluster. Finish the upgrade before you let clients in, or restart the clients that held leases or locks there.';
 
 /**
+ * Saves a checkpoint, removes the existing keys if the request says `replace`, and then skips
+ * revisions and ids.
+ *
  * The "old cluster" is the cluster of which the backup was made. `foreign` has the last revision
  * and id that the old cluster issued. `foreign` is undefined if the backup comes from the target
  * cluster's own history.
@@ -87,6 +90,7 @@ async function removeKeys(
 ): Promise<void> {
   if (!progress.note.request.replace) return;
   progress.begin('removing', await cluster.count(range));
+  // Keys that belong to live leases are not removed. `keptKeys` is their number.
   const keptKeys = await cluster.remove(range, (keys) =>
     progress.update({ done: progress.note.state.done + keys }),
   );
@@ -104,7 +108,8 @@ async function advanceWhenEmpty(
 ): Promise<void> {
   for (let tries = 1; tries < EMPTYING_TRIES_MAX; tries++) {
     if (await options.cluster.advanceRevision(to)) return;
-    // A client has written meanwhile, or a key has just expired and is not removed yet.
+    // The cluster is not empty: a client has written meanwhile, or a key has just expired and is
+    // not removed yet. The first retry is immediate, and later ones pause.
     if (tries > 1) await sleep(EMPTYING_PAUSE_MS);
     await removeKeys(options, range);
   }

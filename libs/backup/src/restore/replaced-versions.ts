@@ -23,7 +23,10 @@ const PAGE_BYTES = 64 * 1024;
 
 type Cluster = Pick<RestoreTarget, 'count' | 'versions'>;
 
-/** `keys` are the backup's keys within `range`. Rejects with `BackupError`. */
+/**
+ * Writes the file. If the cluster has no keys in `range`, nothing will be replaced, and no file is
+ * left. `keys` are the backup's keys within `range`. Rejects with `BackupError`.
+ */
 export async function saveReplacedVersions(
   folder: string,
   keys: AsyncIterable<LiveKey>,
@@ -33,7 +36,9 @@ export async function saveReplacedVersions(
   const path = join(folder, NAME);
   try {
     if ((await cluster.count(range)) === 0) return await rm(path, { force: true });
-    await writeFile(`${path}.tmp`, pagesOf(liveVersions(keys, cluster, range)), { flush: true });
+    await writeFile(`${path}.tmp`, pagesOf(versionsInCluster(keys, cluster, range)), {
+      flush: true,
+    });
     await rename(`${path}.tmp`, path);
     const directory = await open(folder);
     await directory.sync().finally(() => directory.close());
@@ -69,21 +74,21 @@ async function* raiseVersions(
  * This is a merge join: within a namespace, the backup and the cluster both list their keys in
  * order.
  */
-async function* liveVersions(
+async function* versionsInCluster(
   keys: AsyncIterable<LiveKey>,
   cluster: Cluster,
   { prefix = new Uint8Array(0) }: KeySelection,
 ): AsyncGenerator<number> {
   let scan: { namespace: string; rest: ReturnType<Cluster['versions']> } | undefined;
-  let present: PresentVersion | undefined;
+  let clusterEntry: PresentVersion | undefined;
   for await (const { namespace, key } of keys) {
     if (scan?.namespace !== namespace) {
       scan = { namespace, rest: cluster.versions(namespace, prefix) };
-      present = (await scan.rest.next()).value;
+      clusterEntry = (await scan.rest.next()).value;
     }
-    while (present && Buffer.compare(present.key, key) < 0)
-      present = (await scan.rest.next()).value;
-    yield present && Buffer.compare(present.key, key) === 0 ? present.version : 0;
+    while (clusterEntry && Buffer.compare(clusterEntry.key, key) < 0)
+      clusterEntry = (await scan.rest.next()).value;
+    yield clusterEntry && Buffer.compare(clusterEntry.key, key) === 0 ? clusterEntry.version : 0;
   }
 }
 

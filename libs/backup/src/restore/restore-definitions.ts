@@ -54,8 +54,9 @@ export async function copyDefinitions(
 ): Promise<{ readonly warnings: readonly string[]; readonly outcomes: DefinitionOutcomes }> {
   const kinds = scratch.definitionKinds;
   const refused = await addAll(scratch, cluster);
+  // One warning for each distinct reason of refusal.
   const warnings = [...new Set(refused.map(({ why }) => why))].map((why) => {
-    const names = listOf(
+    const names = formatNames(
       refused.filter((each) => each.why === why),
       kinds,
     );
@@ -63,28 +64,30 @@ export async function copyDefinitions(
     return `Not restored: ${names}. The cluster refused: ${cause}. Once that is fixed, add what is missing by hand.`;
   });
   const outcomes: Record<string, SettingOutcome> = {};
+  // Adding never overwrites a definition. So compare the cluster with the backup, to find the
+  // definitions of which the cluster has kept a different version.
   const differing: FoundDefinition[] = [];
   for (const { name: kind, restore } of kinds.all) {
     // Skip the kinds that users do not define, which have no `isEquivalent`.
     if (restore.isEquivalent === undefined) continue;
     const present = byId(await cluster.definitions(kind), kinds);
-    let same = 0;
+    let equivalentCount = 0;
     for (const backedUp of [...pagesOf(scratch, [kind])].flat()) {
       const existing = present.get(kinds.describe(backedUp.id));
       if (existing === undefined) continue;
-      if (restore.isEquivalent(backedUp.body, existing.body)) same += 1;
+      if (restore.isEquivalent(backedUp.body, existing.body)) equivalentCount += 1;
       else differing.push(backedUp);
     }
     // `planDefinitions` assumed that nothing is refused. Correct its outcome if, after refusals,
     // the cluster has none of the backup's definitions of this kind.
-    const isNoneRestored = same === 0 && refused.some(({ id }) => id.kind === kind);
+    const isNoneRestored = equivalentCount === 0 && refused.some(({ id }) => id.kind === kind);
     if (isNoneRestored && restore.setting !== undefined) {
       outcomes[restore.setting] = present.size > 0 ? 'kept' : 'skipped';
     }
   }
   if (differing.length > 0) {
     warnings.push(
-      `Not restored, because the cluster keeps its own, which differs from the backup's: ${listOf(differing, kinds)}. To get the backup's, remove the cluster's and restore again with \`replace\`, or change it by hand.`,
+      `Not restored, because the cluster keeps its own, which differs from the backup's: ${formatNames(differing, kinds)}. To get the backup's, remove the cluster's and restore again with \`replace\`, or change it by hand.`,
     );
   }
   return { warnings, outcomes };
@@ -112,12 +115,16 @@ function byId(
   return new Map(all.map((each) => [kinds.describe(each.id), each]));
 }
 
-function listOf(all: readonly { readonly id: DefinitionId }[], kinds: DefinitionKinds): string {
+function formatNames(
+  all: readonly { readonly id: DefinitionId }[],
+  kinds: DefinitionKinds,
+): string {
   const named = all.slice(0, LISTED_MAX).map(({ id }) => kinds.describe(id));
   const more = all.length > LISTED_MAX ? `, and ${all.length - LISTED_MAX} more` : '';
   return `${named.join(', ')}${more}`;
 }
 
+/** Lets the definitions of a scratch store be listed like those of a cluster. */
 export function definitionsIn(scratch: ScratchStore): Pick<RestoreTarget, 'definitions'> {
   return { definitions: async (kind) => [...pagesOf(scratch, [kind])].flat() };
 }
@@ -130,6 +137,7 @@ export async function pauseWarnings(
   const warnings: string[] = [];
   for (const { name, restore } of kinds.all) {
     if (restore.pause === undefined) continue;
+    // A restore pauses every definition of a kind that can be paused (invariant 1).
     const paused = await store.definitions(name);
     warnings.push(...restore.pause.warnings(paused.map(({ id }) => id)));
   }

@@ -54,8 +54,11 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
   const newCluster = { clusterId: '', isNew: true, prefersOwn: false };
   const source = await sourceCluster({ target, keys, from: request.from, ...newCluster });
   const lastRevision = request.revision;
+  // The backup and its log are replayed into this store, whose files then become the new node's
+  // storage.
   const scratch = await ScratchStore.open({ ...store, backupKeys: keys, lastRevision });
   try {
+    // The steps below require a signal, but this one is never aborted.
     const { signal } = new AbortController();
     const rebuilt = await rebuild(scratch, { source, request, progress, signal });
     const { backup, revision: at } = rebuilt;
@@ -65,7 +68,10 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const definitions = await planDefinitions(scratch, { definitions: async () => [] }, true);
     const { outcome } = planSettings(settingsOf(scratch), EMPTY_CLUSTER_SETTINGS, true);
     const settings = { ...outcome, ...definitions };
-    const paused = await pauseWarnings(definitionsIn(scratch), scratch.definitionKinds);
+    const pausedDefinitionWarnings = await pauseWarnings(
+      definitionsIn(scratch),
+      scratch.definitionKinds,
+    );
     // The new cluster's revisions and ids start above all those that the original cluster is known
     // to have issued.
     const issued = await lastIssued(source, backup, scratch.machine, signal);
@@ -86,7 +92,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
         ...rebuilt.warnings,
         ...accessWarnings(settings, request),
         ...encryptionWarnings(backup, store.storage.keyring !== undefined),
-        ...paused,
+        ...pausedDefinitionWarnings,
       ],
     };
   } finally {

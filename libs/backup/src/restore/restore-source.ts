@@ -65,6 +65,7 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
   }
   const wanted = found.filter(({ id, name }) => from === undefined || from === id || from === name);
   const [first, second] = wanted;
+  // Exactly one cluster matches. The errors below are for several matches, and for none.
   if (first !== undefined && second === undefined) {
     return { ...first, warnings: await branchWarnings(options, first, found) };
   }
@@ -108,6 +109,10 @@ async function branchWarnings(
   ];
 }
 
+/**
+ * Reads the history `id`. Returns undefined if it has no backups, and throws if it has only
+ * unreadable ones.
+ */
 async function clusterOf(
   { target, keys }: SourceOptions,
   id: string,

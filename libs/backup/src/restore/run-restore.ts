@@ -37,7 +37,16 @@ export interface RestoreOptions extends Pick<SourceOptions, 'target' | 'keys' | 
 const METADATA_WARNING =
   'This cluster has processes of an older version, so restored keys begin at version 1, with the time of the restore. To keep their versions and times, finish the upgrade and restore again.';
 
-/** Rejects with `BackupError`, or with the reason of the signal. */
+/**
+ * Runs the steps of a restore:
+ *   1. Chooses the cluster whose backups are used, and rebuilds its state in the scratch store.
+ *   2. Checks that this cluster can take the keys.
+ *   3. Restores the settings, and removes the existing keys in the range.
+ *   4. Copies the keys, and also the definitions if the whole store is restored.
+ *   5. Compares the restored keys with the scratch store.
+ *
+ * Rejects with `BackupError`, or with the reason of the signal.
+ */
 export async function runRestore(options: RestoreOptions): Promise<void> {
   const { progress, scratch: scratchOptions } = options;
   // `progress.note` is the checkpoint. `isChanging` means that an earlier attempt may have modified
@@ -87,13 +96,15 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     });
     // The last revision and id that the backup's cluster issued, which this cluster must skip past,
     // because clients may still remember them. Not needed if the backup is this cluster's own,
-    // because a cluster never reuses its own revisions and ids.
+    // because a cluster never reuses its own revisions and ids. Also not needed once the range is
+    // emptied, because `makeRoom` has then already run.
     const issuedBySource =
       isEmptied === true || id === options.clusterId
         ? undefined
         : await lastIssued(source, backup, scratch.machine, options.signal);
-    // A resumed restore skips these checks: keys may already be removed, and a refusal would leave
-    // them missing.
+    // Check again that the range is empty, because clients may have written during the rebuild.
+    // These checks are skipped if an earlier attempt may have modified the cluster: keys may
+    // already be removed, and a refusal would leave them missing.
     if (isUntouched) {
       await expectEmpty(options, range);
       const nowMs = scratchOptions.clock.wallMs();
@@ -222,6 +233,7 @@ async function copy(
       if (progress.isSaveDue) await progress.save({ held: [...held], refused: copied.refused });
     },
   });
+  // `leftOut.keys` counts the keys that had a lease in the backup. Such keys are not restored.
   progress.update({ leasedKeys: keys.leftOut.keys });
   await progress.save({ held: [...held], refused });
 }

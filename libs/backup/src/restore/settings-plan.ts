@@ -41,7 +41,11 @@ const rulesSchema = z.looseObject({
 });
 type Rules = z.infer<typeof rulesSchema>;
 
-/** Throws `BackupError` REFUSED. */
+/**
+ * Compares the backup's settings with the cluster's. Returns the settings to write, and in
+ * `outcome` a report of what happens to each kind of setting. Throws `BackupError` REFUSED if the
+ * access rules cannot be read, or are too large once merged.
+ */
 export function planSettings(
   backup: Settings,
   cluster: Settings,
@@ -62,7 +66,7 @@ export function planSettings(
     hasCustomRetention(cluster),
   ];
   const restoresRetention = isFullRestore && !clusterHasRetention && backupHasRetention;
-  const isChanged =
+  const changesRules =
     restoresRules && fromBackup.users.length + fromBackup.roles.length + addedLimits.length > 0;
   const merged = {
     roles: [...fromBackup.roles, ...keptRoles],
@@ -84,7 +88,7 @@ export function planSettings(
         restoresRetention,
       ),
     },
-    document: isChanged ? encodeRules({ ...fromCluster, ...fromBackup, ...merged }) : undefined,
+    document: changesRules ? encodeRules({ ...fromCluster, ...fromBackup, ...merged }) : undefined,
     retention: restoresRetention ? { ageMs, revisions } : undefined,
   };
 }

@@ -57,7 +57,10 @@ export async function prune(
   return { backups: removed, objects, unreadable };
 }
 
-/** The backups that `prune` does not remove. Without `sharedTo`, ignores what other histories need. */
+/**
+ * Returns the backups that `prune` does not remove: those that the rule selects (`keptBackups`),
+ * the recent ones, and those that a fork needs. Without `sharedTo`, forks are ignored.
+ */
 export function retainedBackups(
   backups: readonly BackupRecord[],
   rule: RetentionRule,
@@ -69,13 +72,18 @@ export function retainedBackups(
   // A forward jump of the clock makes backups look older than they are. So the rule is also applied
   // to times with the jumps subtracted, and a backup survives if either pass keeps it.
   const withoutJumps = (timeMs: number): number =>
-    jumps.reduce((left, { atMs, ms }) => (atMs < timeMs ? left - ms : left), timeMs);
-  const steadyTime = ({ time }: BackupRecord): number => withoutJumps(Date.parse(time));
+    jumps.reduce(
+      (correctedMs, { atMs, ms }) => (atMs < timeMs ? correctedMs - ms : correctedMs),
+      timeMs,
+    );
+  const timeWithoutJumps = ({ time }: BackupRecord): number => withoutJumps(Date.parse(time));
   const recentFromMs = withoutJumps(nowMs) - RECENT_MS;
   return new Set([
     ...keptBackups(backups, rule),
-    ...(jumps.length === 0 ? [] : keptBackups(backups, rule, steadyTime)),
-    ...backups.filter((each) => steadyTime(each) > recentFromMs || each.position.index <= sharedTo),
+    ...(jumps.length === 0 ? [] : keptBackups(backups, rule, timeWithoutJumps)),
+    ...backups.filter(
+      (each) => timeWithoutJumps(each) > recentFromMs || each.position.index <= sharedTo,
+    ),
   ]);
 }
 

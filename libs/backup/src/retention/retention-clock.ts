@@ -22,6 +22,7 @@ export interface RetentionTime {
 }
 
 export interface RetentionClockOptions {
+  /** Once `isKnown` is true, the `wallMs` of this clock returns log time, not the time of this machine. */
   readonly clock: Pick<LogClock, 'isKnown' | 'wallMs' | 'monotonicMs'>;
   /** The file that keeps the last reading across restarts. */
   readonly notePath: string;
@@ -75,6 +76,7 @@ export class RetentionClock {
     const last = this.#last ?? (await this.#readBaseline());
     if (last === undefined) return UNKNOWN;
     const [nowMs, readAtMs] = [clock.wallMs(), clock.monotonicMs()];
+    // How much further log time has advanced than the monotonic clock since the last reading.
     const ms = Math.round(nowMs - last.nowMs - (readAtMs - this.#readAtMs));
     let { jumps } = last;
     if (ms >= JUMP_MS_MIN) {
@@ -101,6 +103,8 @@ export class RetentionClock {
     if (saved !== undefined) return saved;
     try {
       const times = (await backups()).map(({ time }) => Date.parse(time));
+      // Find the newest backup that was made clearly before this start. A more recent backup may
+      // already be dated after a jump, and would hide that jump.
       const newestMs = times.find((ms) => ms < startMs - JUMP_MS_MIN) ?? startMs;
       // Older versions wrote no state file, so the last backup stands in for the time of shutdown.
       // The service may have run for a day after that backup, so only a longer gap counts as a

@@ -67,6 +67,8 @@ export async function compareWith(
     // Always compare the first key. Otherwise a store with few keys might pass without any
     // comparison.
     const isSampled = random.below(RANDOM_RANGE) < rate * RANDOM_RANGE || keys === 1;
+    // Keep iterating even when nothing is compared any more, because reading every key checks the
+    // backup's files.
     if (!isSampled || isFilesOnly) continue;
     let differingPart: Difference['in'] | undefined;
     try {

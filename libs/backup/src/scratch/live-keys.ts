@@ -59,7 +59,10 @@ const PAGE_KEYS = 1_000;
  */
 const PAGE_BYTES = 1024 * 1024;
 
-/** The live keys in order of namespace and key. Can be read once. */
+/**
+ * The live keys in order of namespace and key. Keys that are attached to a lease are skipped, and
+ * counted in `leftOut`. Can be read once.
+ */
 export class LiveKeys implements AsyncIterable<LiveKey> {
   readonly leftOut: LeftOut;
   readonly #scratch: ScratchStore;

@@ -39,7 +39,10 @@ const LISTED_MAX = 5;
 /** Errors that may affect only one backup, so that an older backup is worth trying. */
 const BACKUP_SPECIFIC_CODES = ['DAMAGED', 'NOT_FOUND', 'OUT_OF_RANGE'];
 
-/** Throws `BackupError`. */
+/**
+ * If `request.backup` names a backup, only that backup is tried, and no log is replayed. Throws
+ * `BackupError`. If no backup can be used, the error is that of the newest one tried.
+ */
 export async function rebuild(scratch: ScratchStore, options: RebuildOptions): Promise<Rebuilt> {
   const { source, request } = options;
   const point = pointOf(request);
@@ -50,7 +53,7 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   // warning.
   const isLatest = point.kind === 'end' && request.backup === undefined;
   const proven = isLatest ? (await readHealth(source.repository.folder)).point : undefined;
-  let failure: unknown;
+  let firstError: unknown;
   const skipped: Skipped[] = [];
   for (const backup of backups) {
     try {
@@ -60,7 +63,7 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
       const isBackupSpecific =
         error instanceof BackupError && BACKUP_SPECIFIC_CODES.includes(error.code);
       if (!isBackupSpecific) throw error;
-      failure ??= error;
+      firstError ??= error;
       // `OUT_OF_RANGE` means that the backup is intact but newer than the restore point, so it gets
       // no warning. `backupsBefore` can select such a backup because it goes by `backup.revision`,
       // the revision of the last write. The store in the backup is at a higher revision if its
@@ -78,7 +81,7 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
     ];
     return { backup, warnings, ...replayed };
   }
-  throw failure;
+  throw firstError;
 }
 
 function skippedWarning({ backup, error }: Skipped, { revision: reached }: Replayed): string {
@@ -132,11 +135,11 @@ async function backupsBefore(
         : each.revision <= point.revision),
   );
   if (found.length > 0) return found;
-  const first = backups.at(-1) as BackupRecord;
+  const oldest = backups.at(-1) as BackupRecord;
   const [wanted, begin] =
     point.kind === 'revision'
-      ? [`revision ${point.revision}`, `revision ${first.revision}`]
-      : [time, first.time];
+      ? [`revision ${point.revision}`, `revision ${oldest.revision}`]
+      : [time, oldest.time];
   throw new BackupError(
     'OUT_OF_RANGE',
     `${wanted} is before the first backup, which is from ${begin}`,
@@ -166,6 +169,7 @@ async function loadBackup(
   const totalBytes = backup.files.reduce((sum, { bytes }) => sum + bytes, 0);
   progress.begin('reading', totalBytes);
   let completedBytes = 0;
+  // `installBackup` reads each file through this generator, starting at the byte offset `from`.
   await installBackup(scratch, repository.files, backup, async function* (sha256, from) {
     let done = from;
     for await (const part of repository.files.getSegment(sha256, from)) {

@@ -58,6 +58,11 @@ export async function replay(
   return { revision, index: scratch.applied.index, logTime: scratch.machine.logTime };
 }
 
+/**
+ * Applies entries up to `point`, and returns the revision at that point. For a time, stops before
+ * the first entry that is stamped later. For a revision, stops after the entry that reaches it.
+ * Throws if the log ends before the point.
+ */
 async function applyUpTo(
   scratch: ScratchStore,
   entries: AsyncIterable<LogEntry>,
@@ -94,7 +99,8 @@ function withLastIntactRevision(error: unknown, { machine }: ScratchStore): unkn
 
 /**
  * Returns the revision of the restore point if the store has already reached that point, as after
- * an interrupted replay.
+ * an interrupted replay. A time counts as reached only once log time is past it, because further
+ * entries may have the same stamp.
  */
 function alreadyReached(scratch: ScratchStore, point: RestorePoint): Revision | undefined {
   const { revision, logTime } = scratch.machine;
@@ -104,7 +110,10 @@ function alreadyReached(scratch: ScratchStore, point: RestorePoint): Revision | 
     : undefined;
 }
 
-/** Returns false if the store has the entry already. */
+/**
+ * Returns true if the entry is the next one to apply, and false if the store has it already. Throws
+ * on a gap, or if the chain shows that the entry is from another log.
+ */
 function isNext({ applied }: ScratchStore, { index, chain }: LogEntry): boolean {
   if (index === applied.index && chain !== applied.chain) throw foreignLogError(index);
   if (index <= applied.index) return false;

@@ -83,6 +83,7 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
       'Restore into another folder.',
     );
   }
+  // Throughout the search, the wanted revision is at least `low` and below `high`.
   let low: number = Math.max(oldest, origin.revision);
   let high = machine.revision + 1;
   while (high - low > 1) {
@@ -100,7 +101,8 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
  */
 function changeTime(scratch: ScratchStore, revision: Revision): number {
   // The empty namespace selects all namespaces. With `bytesMax: 0`, a page holds at most one
-  // change. In a position, `taken` counts the changes of its revision that were already read.
+  // change. In the cursor `at` below, `taken` counts the changes of its revision that were already
+  // read.
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   for (let at = { revision, taken: 0 }; at.revision <= scratch.machine.revision;) {
     const { changes, next } = scratch.ask({ kind: 'changes', ...all, at });

@@ -155,27 +155,34 @@ export class ScratchStore {
    * already installed, keeps it and the entries applied since.
    */
   async installSnapshot(manifest: Uint8Array, read: ReadFile): Promise<void> {
-    const id = createHash('sha256').update(manifest).digest('hex');
+    const manifestHash = createHash('sha256').update(manifest).digest('hex');
     await this.#guarded(async () => {
+      // The origin file names the installed snapshot by the hash of its manifest. The file is
+      // removed before an installation and written afterwards, so an interrupted installation is
+      // repeated.
       let origin = await readOrigin(this.#disk);
-      if (origin?.manifest !== id) {
+      if (origin?.manifest !== manifestHash) {
         const snapshot = await this.#receive(manifest);
         await receiveFiles(snapshot, read);
         await removeOrigin(this.#disk);
         this.#content = undefined;
         await snapshot.install();
         const { revision, logTime } = new StateMachine(this.#store, this.#options.features);
-        origin = { manifest: id, revision, logTime };
+        origin = { manifest: manifestHash, revision, logTime };
         await writeOrigin(this.#disk, origin);
       }
       const machine = new StateMachine(this.#store, this.#options.features, {
         lastRevision: this.#options.lastRevision,
       });
-      const guard = replayMemoryGuard(machine, containerMemory());
-      this.#content = { origin, machine, applier: new Applier(this.#store, machine, guard) };
+      const memoryGuard = replayMemoryGuard(machine, containerMemory());
+      this.#content = { origin, machine, applier: new Applier(this.#store, machine, memoryGuard) };
     });
   }
 
+  /**
+   * Prepares the store to receive the snapshot's files. If the store is to become a node's storage,
+   * the data keys in the manifest are first rewrapped with that node's master key.
+   */
   async #receive(manifest: Uint8Array): Promise<ReceivedSnapshot> {
     const { storage, backupKeys = [] } = this.#options;
     try {
@@ -233,12 +240,16 @@ export class ScratchStore {
       for (; step.done !== true; step = steps.next()) {
         const { term, chain, index: last } = store.applied;
         const index = logIndex(last + 1);
+        // The first 0 is the entry's kind (`EntryKind.opening`). The second is its size in the log,
+        // to which a synthetic entry is never written.
         store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, body) }, 0);
         if (store.stalled) await this.#awaitFlush(store.whenWritable());
       }
       await this.flush();
       const keyring = this.#options.storage?.keyring;
       if (keyring && store.files.some(({ dataKey }) => dataKey === undefined)) {
+        // A reseal rewrites the unencrypted files. The callback lists folders that were set aside,
+        // and a scratch store has none.
         await this.#awaitFlush(new SealedStore(store, keyring, () => []).reseal());
       }
       this.#throwIfFailed();
@@ -277,6 +288,8 @@ export class ScratchStore {
       await this.#store.close();
     } catch (error) {
       // A failed flush is ignored, because the unflushed entries are applied again next time.
+      // `scratchFailure` turns such failures into a `BackupError`. Any error that it does not
+      // recognize is rethrown.
       if (!(scratchFailure(this.#options.folder, error) instanceof BackupError)) throw error;
     } finally {
       this.#lock.release();
@@ -291,6 +304,10 @@ export class ScratchStore {
     return this.#content;
   }
 
+  /**
+   * Awaits `step`, which depends on the store's flushes or compactions. Rejects if those keep
+   * failing, instead of waiting forever.
+   */
   async #awaitFlush(step: Promise<void>): Promise<void> {
     const failure = (): string | undefined => {
       const { flushError, compactionError } = this.#store.statistics;
@@ -299,6 +316,10 @@ export class ScratchStore {
     await this.#guarded(() => awaitUnlessFlushesFail(step, failure));
   }
 
+  /**
+   * Runs `step` unless the content is unusable, and converts its errors into messages for the
+   * operator.
+   */
   async #guarded(step: () => Promise<void> | void): Promise<void> {
     this.#throwIfFailed();
     try {

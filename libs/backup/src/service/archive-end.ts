@@ -23,7 +23,8 @@ export async function resumePoint(
   older: readonly Base[],
 ): Promise<LogPosition> {
   const reached = await repository.log.lastArchivedIndex();
-  // Start from the newest backup that the archived log has reached.
+  // Start from the newest backup that the archived log has reached. If it has reached none, start
+  // from the oldest backup.
   const base = [newest, ...older].find(({ position }) => position.index <= reached);
   try {
     return await archiveEnd(repository, base ?? older.at(-1) ?? newest);
@@ -67,7 +68,9 @@ export async function lastEntryOf(repository: Repository): Promise<ArchivedEntry
       return await endOf(repository, piece);
     } catch (error) {
       const code = error instanceof BackupError ? error.code : undefined;
-      // NOT_FOUND means that a writer has merged the piece since it was listed.
+      // A piece that cannot be read here may still be intact, so trust the last index in its name.
+      // (NOT_FOUND means that a writer has merged the piece since it was listed.) A damaged piece
+      // is skipped instead.
       const isUnreadable = code === 'WRONG_KEY' || code === 'NEWER_FORMAT' || code === 'NOT_FOUND';
       if (isUnreadable) return { index: piece.last };
       if (code !== 'DAMAGED') throw error;

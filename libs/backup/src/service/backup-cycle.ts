@@ -99,6 +99,7 @@ export class BackupCycle {
     // could write such a date if their clock was ahead.
     const isMisdated = lastMs > clock.wallMs() + MISDATED_MS;
     const nextMs = isMisdated ? clock.wallMs() - OVERDUE_MS : schedule.nextAt(lastMs);
+    // After a failed job, no backup is due before the runner's backoff has ended.
     return nextMs && Math.max(nextMs, runner.retryAtMs);
   }
 
@@ -151,7 +152,14 @@ export class BackupCycle {
     return record;
   }
 
-  /** Runs in the background. Errors are swallowed here, because the jobs have already reported them. */
+  /**
+   * Verifies `backup` by a trial restore, and then applies retention. `failures` counts the earlier
+   * attempts that found the target unreachable. Only that error leads to a retry, and only while
+   * `backup` is the newest. After any other error, `#prune` decides from the health state whether
+   * old backups may be removed.
+   *
+   * Runs in the background. Errors are swallowed here, because the jobs have already reported them.
+   */
   async #verifyAndPrune(backup: BackupRecord, failures = 0): Promise<void> {
     if (this.#options.health !== undefined) {
       await this.#options.tryRestore(backup.id).catch((error: unknown) => {

@@ -62,6 +62,14 @@ const STOP_COPY_MS = 1_000;
 /** Interval between scans for histories that clones of the cluster have begun. */
 const FORK_SCAN_MS = 30_000;
 
+/**
+ * Connects the parts that do the work: - `#cycle` schedules and makes backups. `#cycle.last` is the
+ * newest known backup. - `#runner` runs the jobs, and records their errors. - `#archive` archives
+ * the log, and `#progress` tracks how far it has come. - `#histories` chooses the history to write
+ * to, and `#forks` looks for forks. - `#copier` copies to the second target. Each target has a
+ * monitor of its restorable ranges. - `#health` checks the primary target. `#repairer` runs that
+ * check, and repairs any fault. - `#verifier` runs the full verification of `verifyAll`.
+ */
 export class BackupService {
   readonly #options: BackupServiceOptions;
   readonly #jobs: Jobs;
@@ -74,7 +82,7 @@ export class BackupService {
   readonly #cycle: BackupCycle;
   readonly #progress: ArchiveProgress;
   readonly #forks: ForkMonitor;
-  readonly #list: CachedList;
+  readonly #cachedList: CachedList;
   /** `#health` and `#repairer` are undefined if verification is off. */
   readonly #health: DestinationHealth | undefined;
   readonly #repairer: Repairer | undefined;
@@ -126,11 +134,11 @@ export class BackupService {
       ownId: () => this.#history?.id,
     });
     const list = async (): Promise<BackupList> => (await this.#histories.lastUsed()).backups.list();
-    this.#list = new CachedList(list, options.target.name, options.timers);
+    this.#cachedList = new CachedList(list, options.target.name, options.timers);
     this.#archive = new ContinuousArchive({
       ...options,
       histories: this.#histories,
-      backups: () => this.#backups(),
+      backups: () => this.#loadBackups(),
       makeBackup: () => this.make(),
       onArchived: (last, history) => {
         if (history === this.#history) this.#onArchived(last);
@@ -177,7 +185,8 @@ export class BackupService {
         onNotice: (notice) => {
           options.onNotice(notice);
           // The copier found a damaged or missing object in the primary destination.
-          if (notice.kind === 'copy-failed' && isFault(notice.error)) this.#recheck().catch(crash);
+          if (notice.kind === 'copy-failed' && isFault(notice.error))
+            this.#runFullHealthCheck().catch(crash);
         },
       });
     this.#verifier = new Verifier({
@@ -185,6 +194,7 @@ export class BackupService {
       copier: this.#copier,
       copy: this.#copyMonitor,
       archive: {
+        // While the archive's end is unknown, report -1, which is below every log index.
         end: () => this.#progress.end ?? -1,
         error: () => this.#runner.errors.of('archive'),
         retryNow: () => this.#archive.retryNow(),
@@ -242,7 +252,7 @@ export class BackupService {
 
   /** The last list read from the target since the service started, if any. */
   get lastList(): BackupList | undefined {
-    return this.#list.last;
+    return this.#cachedList.last;
   }
 
   /**
@@ -255,18 +265,21 @@ export class BackupService {
       this.#copyMonitor?.survey.refresh('request'),
     ]);
     const surveyed = withTimeout(surveys.catch(crash), SURVEY_TIMEOUT_MS, this.#options.timers);
-    return this.#list.listWithTimeout().finally(() => surveyed);
+    // `finally` waits for the scans (surveys) of the ranges, whether or not the listing succeeds.
+    return this.#cachedList.listWithTimeout().finally(() => surveyed);
   }
 
   /** Id of the history that has the cluster's own backups. */
   async ownHistoryId(): Promise<string> {
-    // Errors are ignored: the archive reports them, and a restore does not need write access.
+    // Have a history chosen first, if possible, so that `lastUsed` returns it. Errors are ignored:
+    // the archive reports them, and a restore does not need write access.
     await this.#histories.current().catch(ignoreBackupError);
     return (await this.#histories.lastUsed()).folder.clusterId;
   }
 
   /** Whether another backup service has served this cluster since this service last ran. */
   async wasTakenOver(): Promise<boolean> {
+    // This call has a history chosen, which sets `wasTakenOver`.
     await this.ownHistoryId();
     return this.#histories.wasTakenOver === true;
   }
@@ -284,7 +297,9 @@ export class BackupService {
     return this.#runner.run('verification', async () => {
       const { repository } = await this.#histories.verifiedCurrent();
       const backup = await repository.backups.read(id);
-      const isNewest = [this.#cycle.last, this.#list.last?.backups[0]].some(
+      // `#verifier` tracks only trials of the newest backup. The health check gets the result for
+      // any backup, unless the target was unreachable, which says nothing about the backup.
+      const isNewest = [this.#cycle.last, this.#cachedList.last?.backups[0]].some(
         (each) => each?.id === id,
       );
       const compared = await verifyBackup(backup, repository, this.#options).catch(
@@ -316,7 +331,7 @@ export class BackupService {
   async #verifyAndRepairPrimary(): Promise<void> {
     await this.#jobs.allFinished;
     // Errors are ignored here, because the repairer's check hits the same error and stores it.
-    const [newest] = (await this.#backups().catch(ignoreBackupError)) ?? [];
+    const [newest] = (await this.#loadBackups().catch(ignoreBackupError)) ?? [];
     if (newest !== undefined) await this.verify(newest.id).catch(ignoreBackupError);
     await this.#repairer?.run();
     await this.#primaryMonitor.survey.rescan();
@@ -334,10 +349,10 @@ export class BackupService {
     if (health.state.fault === undefined) return;
     this.#repairer?.run().catch(this.#options.onFatal);
     // Refresh the cached list, from which `#newestIntact` picks an undamaged backup.
-    await this.#list.list();
+    await this.#cachedList.list();
   }
 
-  #recheck(): Promise<void> {
+  #runFullHealthCheck(): Promise<void> {
     return this.#checkHealth({ isFull: true })
       .catch(ignoreBackupError)
       .catch(this.#options.onFatal);
@@ -347,7 +362,7 @@ export class BackupService {
   get #newestIntact(): BackupRecord | undefined {
     if (this.#cycle.last === undefined) return undefined;
     const damaged = this.#health?.state.damagedBackups ?? [];
-    return [this.#cycle.last, ...(this.#list.last?.backups ?? [])].find(
+    return [this.#cycle.last, ...(this.#cachedList.last?.backups ?? [])].find(
       ({ id }) => !damaged.includes(id),
     );
   }
@@ -372,7 +387,8 @@ export class BackupService {
   #onHistoryChosen(history: History, isEmpty: boolean): void {
     const isNewHistory = isEmpty || history.id !== this.#history?.id;
     this.#history = history;
-    // `endMax` is the highest log index that has been archived so far.
+    // `endMax` is the highest log index archived since a history was last chosen. It starts over
+    // even if the same history is chosen again.
     this.#progress.endMax = 0;
     if (!isNewHistory) return;
     this.#verifier.resetRequiredIndex();
@@ -403,11 +419,14 @@ export class BackupService {
     if (mayRetry && this.#verifier.isRetryDue) this.#verifier.run().catch(this.#options.onFatal);
     const mayCheck =
       this.#cycle.last !== undefined && this.#jobs.isIdle && !this.#repairer?.isRunning;
+    // The periodic health check runs through the repairer, which checks first and repairs only on a
+    // fault.
     if (mayCheck && this.#health?.isCheckDue) this.#repairer?.run().catch(this.#options.onFatal);
   }
 
-  async #backups(): Promise<readonly BackupRecord[]> {
-    const { backups } = await this.#list.list();
+  /** Lists the backups, newest first. Also sets `#cycle.last` if no backup was known yet. */
+  async #loadBackups(): Promise<readonly BackupRecord[]> {
+    const { backups } = await this.#cachedList.list();
     this.#cycle.last ??= backups[0];
     return backups;
   }

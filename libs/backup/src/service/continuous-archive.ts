@@ -29,6 +29,7 @@ export interface ContinuousArchiveOptions extends LogTailOptions {
   readonly onFailure: (error: Error, againInMs: number) => void;
 }
 
+/** Holds the error of a failed periodic check, which the round throws once the tail has stopped. */
 interface Monitor {
   failure: unknown;
 }
@@ -53,7 +54,7 @@ export class ContinuousArchive {
    * The entry at which reading from the cluster last failed, because of a gap or a broken chain.
    * `isBackedUp` says whether a backup includes that entry.
    */
-  #lost: { history: string; index: number; isBackedUp: boolean } | undefined;
+  #lostEntry: { history: string; index: number; isBackedUp: boolean } | undefined;
   #isStopped = false;
   #failures = 0;
   #endPause: () => void = () => undefined;
@@ -82,7 +83,7 @@ export class ContinuousArchive {
         await this.#pause(againInMs);
         // After a gap or a broken chain, archiving can resume only from a backup that includes the
         // unreadable entry.
-        if (!(error instanceof BackupError) && !this.#lost?.isBackedUp)
+        if (!(error instanceof BackupError) && !this.#lostEntry?.isBackedUp)
           await this.#backUpAfterGap();
       }
     }
@@ -114,12 +115,14 @@ export class ContinuousArchive {
     const { histories, timers } = this.#options;
     const history = await histories.verifiedCurrent();
     const { repository } = history;
+    // If the history has no backup yet, make one, because archiving must start from a backup.
     const [newest = await this.#makeBaseBackup(), ...older] = await this.#options.backups();
+    // Another history may have been chosen in the meantime. The next round then continues that one.
     if ((await histories.current()) !== history) return;
-    const lost = this.#lost?.history === history.id ? this.#lost.index : 0;
+    const lostIndex = this.#lostEntry?.history === history.id ? this.#lostEntry.index : 0;
     // Ignore backups from before a lost entry, because archiving from there would run into the same
     // entry again.
-    const usable = older.filter(({ position }) => position.index >= lost);
+    const usable = older.filter(({ position }) => position.index >= lostIndex);
     const end = await resumePoint(repository, newest, usable);
     if (this.#isStopped) return;
     this.#recordArchived(end.index, history);
@@ -133,10 +136,18 @@ export class ContinuousArchive {
     try {
       await new LogArchiver({ repository, tail, timers, onArchived }).run();
     } catch (error) {
+      // A broken chain means that the cluster's log does not continue this history, so the history
+      // must be chosen again.
       if (error instanceof LogChainError) histories.forget(history);
       if (!(error instanceof BackupError)) {
+        // The error came from the cluster's log, not from the target. Remember the entry that could
+        // not be read.
         const index = tail.position.index + 1;
-        this.#lost = { history: history.id, index, isBackedUp: newest.position.index >= index };
+        this.#lostEntry = {
+          history: history.id,
+          index,
+          isBackedUp: newest.position.index >= index,
+        };
       }
       throw error;
     } finally {
@@ -159,8 +170,9 @@ export class ContinuousArchive {
       // Throws if this service has lost its claim to be the history's writer.
       await history.claim.check();
       this.#failures = 0;
-      // A commit index below the entries already read means that the cluster was rolled back while
-      // this service kept running. The history must then be chosen again.
+      // `marked()` returns the leader's latest mark, if any. A commit index below the entries
+      // already read means that the cluster was rolled back while this service kept running. The
+      // history must then be chosen again.
       if ((marked()?.commitIndex ?? index) >= index) return;
       histories.forget(history);
       tail.stop();

@@ -75,8 +75,12 @@ type SavedClaim = z.infer<typeof savedClaimSchema>;
 export class Histories {
   readonly #options: HistoriesOptions;
   readonly #listener: HistoryListener;
+  /**
+   * This service's identity in a claim. The token is new at each start, so a claim from the
+   * previous run is recognized by the saved token.
+   */
   readonly #writer: Writer;
-  readonly #forkIndex: Forks;
+  readonly #forkRegistry: Forks;
   #savedClaim: Promise<SavedClaim | undefined> | undefined;
   #choice: Promise<History> | undefined;
   #current: History | undefined;
@@ -93,7 +97,7 @@ export class Histories {
     this.#options = options;
     this.#listener = listener;
     this.#writer = { token: randomUUID(), location: options.location };
-    this.#forkIndex = new Forks(options.target, options.clusterId, options.keys);
+    this.#forkRegistry = new Forks(options.target, options.clusterId, options.keys);
   }
 
   /** The cluster's histories other than the first, as found by the last `readForks`. */
@@ -103,7 +107,7 @@ export class Histories {
 
   /** Throws `BackupError`. */
   async readForks(): Promise<readonly Fork[]> {
-    return (this.#forks = await this.#forkIndex.list());
+    return (this.#forks = await this.#forkRegistry.list());
   }
 
   /** Returns the current history, choosing one if none is claimed. Throws `BackupError`. */
@@ -122,6 +126,8 @@ export class Histories {
       await history.claim.check();
       return history;
     } catch (error) {
+      // If `check` finds the claim lost, the callback in `#claim` forgets the history. So if the
+      // history is still current, the check failed for another reason.
       if (this.#current === history) throw error;
       return this.current();
     }
@@ -137,13 +143,17 @@ export class Histories {
     if (this.#current === history) [this.#current, this.#choice] = [undefined, undefined];
   }
 
+  /**
+   * Examines all histories of the cluster, and claims the best one, or a new fork if none can be
+   * continued. Then saves the claim in the data directory.
+   */
   async #choose(): Promise<History> {
     const { clusterId, target, notePath } = this.#options;
     // After another service has taken the claim, choose again only if a leader confirms a commit
     // index. A node that is cut off from its cluster must not take the history back from its
     // successor.
-    const wasTaken = this.#lostClaimError?.code === 'SECOND_WRITER';
-    if (wasTaken && (await this.#options.confirmedCommit()) === undefined)
+    const lostToSecondWriter = this.#lostClaimError?.code === 'SECOND_WRITER';
+    if (lostToSecondWriter && (await this.#options.confirmedCommit()) === undefined)
       throw this.#lostClaimError;
     await this.#options.guard?.verifyDestination();
     const saved = await this.#readSavedClaim();
@@ -162,10 +172,15 @@ export class Histories {
     const history = await this.#claim(best?.id ?? randomUUID());
     if (best === undefined) await this.#fork(history, parentAmong(candidates, previous));
     else await this.#expectUnchanged(best);
-    const next = { place: target.name, clusterId, history: history.id, token: this.#writer.token };
-    await writeStateFile(notePath, next);
+    const claimToSave = {
+      place: target.name,
+      clusterId,
+      history: history.id,
+      token: this.#writer.token,
+    };
+    await writeStateFile(notePath, claimToSave);
     [this.#savedClaim, this.#current, this.#lostClaimError] = [
-      Promise.resolve(next),
+      Promise.resolve(claimToSave),
       history,
       undefined,
     ];
@@ -205,6 +220,10 @@ export class Histories {
     return begun ?? (candidates.some(({ end }) => end) ? undefined : candidates[0]);
   }
 
+  /**
+   * Takes the claim on a history. If the claim is lost while that history is current, the history
+   * is forgotten and the loss is reported.
+   */
   async #claim(id: string): Promise<History> {
     const { target, keys } = this.#options;
     const claim = new WriterClaim(this.#open(id).folder, this.#writer, (error) => {
@@ -232,10 +251,11 @@ export class Histories {
     );
   }
 
+  /** Records a new history as a fork of `parent`, and reports why `parent` could not be continued. */
   async #fork({ id }: History, parent: Candidate): Promise<void> {
     const { clock, target } = this.#options;
     const fork = { id, parent: parent.id, parentEnd: parent.end?.index ?? 0 };
-    await this.#forkIndex.add({ ...fork, sinceMs: clock.wallMs() });
+    await this.#forkRegistry.add({ ...fork, sinceMs: clock.wallMs() });
     await this.readForks();
     const why =
       parent.end?.ancestry === 'foreign'
@@ -269,6 +289,7 @@ export class Histories {
     const saved = await (this.#savedClaim ??= readStateFile(notePath, savedClaimSchema));
     if (saved?.place !== target.name) return undefined;
     if (saved.clusterId !== undefined) return saved.clusterId === clusterId ? saved : undefined;
+    // An old file names no cluster. Accept it if its history is one of this cluster's.
     if (saved.history === clusterId) return saved;
     return (await this.readForks()).some(({ id }) => id === saved.history) ? saved : undefined;
   }

@@ -64,6 +64,7 @@ const REFUSAL_MS = 2_000;
 const REFUSAL_POLL_MS = 20;
 /** Timeout for stopping: the target may hang, and the rest of the process also needs time to stop. */
 const STOP_MS = 3_000;
+/** The phases in which a restore has not changed the cluster yet. */
 const READ_ONLY_PHASES: readonly RestorePhase[] = ['waiting', 'choosing', 'reading', 'replaying'];
 
 export class RestoreService {
@@ -71,10 +72,13 @@ export class RestoreService {
   readonly #stopping = new AbortController();
   /** The running or last restore. `RestoreProgress.note` is its current checkpoint. */
   #progress: RestoreProgress | undefined;
-  /** The restore that was interrupted when the previous process exited. */
+  /**
+   * The interrupted restore that `start` has resumed. `#run` checks only this restore for a
+   * takeover by another node.
+   */
   #resumed: RestoreProgress | undefined;
-  /** The checkpoint that `load` found. */
-  #loaded: RestoreCheckpoint | undefined;
+  /** The checkpoint that `load` found. It stands in for `#progress` until `start` clears it. */
+  #checkpointBeforeStart: RestoreCheckpoint | undefined;
   #running: Promise<void> | undefined;
 
   constructor(options: RestoreServiceOptions) {
@@ -86,21 +90,21 @@ export class RestoreService {
    * `state` shows the last restore even before `start`.
    */
   async load(): Promise<void> {
-    this.#loaded = await this.#readCheckpoint();
+    this.#checkpointBeforeStart = await this.#readCheckpoint();
   }
 
   /** Resumes an interrupted restore. */
   async start(): Promise<void> {
     const { clock } = this.#options;
     const saved = await this.#readCheckpoint();
-    this.#loaded = undefined;
+    this.#checkpointBeforeStart = undefined;
     if (saved === undefined || this.#progress !== undefined) return;
     const progress = new RestoreProgress(this.#checkpointPath, saved, clock);
     this.#progress = progress;
     if (hasEnded(saved)) return;
     if (Math.abs(clock.wallMs() - saved.savedMs) < RESUME_MS_MAX) {
       this.#resumed = progress;
-      this.#begin(progress);
+      this.#enqueue(progress);
     } else await this.#end(progress, tooOldError(saved));
   }
 
@@ -114,7 +118,7 @@ export class RestoreService {
 
   /** The state of the running restore, or else of the last one. */
   get state(): RestoreState | undefined {
-    const saved = this.#progress?.note ?? this.#loaded;
+    const saved = this.#progress?.note ?? this.#checkpointBeforeStart;
     if (saved === undefined) return undefined;
     const isTicketExpired =
       hasEnded(saved) && this.#options.clock.wallMs() - saved.savedMs > TICKET_MS;
@@ -130,7 +134,9 @@ export class RestoreService {
     // The previous restore is reported as ended while it is still removing its files. Wait for that
     // cleanup, so that a request that follows at once is not refused as BUSY.
     if (this.#progress !== undefined && hasEnded(this.#progress.note)) await this.#running;
-    const isInterrupted = this.#loaded !== undefined && !hasEnded(this.#loaded);
+    // An interrupted restore that `start` has yet to resume also counts as running.
+    const isInterrupted =
+      this.#checkpointBeforeStart !== undefined && !hasEnded(this.#checkpointBeforeStart);
     if (this.#running !== undefined || isInterrupted) {
       throw new BackupError('BUSY', 'a restore is already running', 'Wait until it has finished.');
     }
@@ -139,7 +145,7 @@ export class RestoreService {
     const checkpoint = { clusterId, request, state, savedMs };
     const progress = new RestoreProgress(this.#checkpointPath, checkpoint, clock);
     this.#progress = progress;
-    this.#begin(progress, () => removeScratch(this.#scratchPath));
+    this.#enqueue(progress, () => removeScratch(this.#scratchPath));
     const deadlineMs = clock.monotonicMs() + REFUSAL_MS;
     const isPreparing = (): boolean => READ_ONLY_PHASES.includes(progress.note.state.phase);
     while (isPreparing() && clock.monotonicMs() < deadlineMs) await this.#pause();
@@ -150,6 +156,7 @@ export class RestoreService {
   async #readCheckpoint(): Promise<RestoreCheckpoint | undefined> {
     const { clusterId } = this.#options;
     const saved = await readCheckpoint(this.#checkpointPath);
+    // A checkpoint of version 0.3 or earlier has no cluster id, and counts as this cluster's.
     return (saved?.clusterId ?? clusterId) === clusterId ? saved : undefined;
   }
 
@@ -165,7 +172,7 @@ export class RestoreService {
     return new Promise((resolve) => void this.#options.timers.after(REFUSAL_POLL_MS, resolve));
   }
 
-  #begin(progress: RestoreProgress, prepare?: () => Promise<void>): void {
+  #enqueue(progress: RestoreProgress, prepare?: () => Promise<void>): void {
     this.#running = this.#options.jobs
       .run('restore', async () => {
         await prepare?.();

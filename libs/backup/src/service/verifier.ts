@@ -135,14 +135,17 @@ export class Verifier {
     return this.#reportedHealth(health, target, health.error);
   }
 
+  /** Applies conditions 2 and 3 of the invariant to `health`, which covers condition 1. */
   #reportedHealth(
     health: HealthState,
     target: BackupTarget,
     cause: BackupError | undefined,
   ): HealthState {
-    const missing = this.#requiredIndex - lastVerifiedIndex(health);
+    const unverifiedEntries = this.#requiredIndex - lastVerifiedIndex(health);
     const error =
-      target.stall ?? cause ?? (missing > 0 ? archiveBehind(target, missing) : undefined);
+      target.stall ??
+      cause ??
+      (unverifiedEntries > 0 ? archiveBehind(target, unverifiedEntries) : undefined);
     return error === undefined ? health : { ...health, isRestorable: false, error };
   }
 
@@ -153,6 +156,11 @@ export class Verifier {
     }
   }
 
+  /**
+   * Gets the commit index, waits until the log is archived that far, runs a trial restore, and
+   * verifies the copy. Without a leader, the stored data is still checked, but the verification
+   * counts as failed.
+   */
   async #verify(): Promise<void> {
     const { target, copy, copier, runTrialRestore } = this.#options;
     // Recording the previous error again postpones the next retry. Otherwise a run that fails
@@ -160,9 +168,9 @@ export class Verifier {
     this.recordTrialResult(this.#blockingError);
     const requiredIndex = await this.#commitIndex();
     await this.#untilArchived(requiredIndex ?? 0);
-    await this.#unlessStalled([target], runTrialRestore);
+    await this.#runUnlessStalled([target], runTrialRestore);
     if (copy && copier) {
-      await this.#unlessStalled([target, copy.target], async () => {
+      await this.#runUnlessStalled([target, copy.target], async () => {
         await copier.verify();
         // The copier may need a second pass, because a pass stops at pieces of the archived log
         // that are being merged.
@@ -202,8 +210,15 @@ export class Verifier {
     }
   }
 
-  /** Stops waiting if one of the targets hangs. The work then continues in the background. */
-  async #unlessStalled(targets: readonly BackupTarget[], work: () => Promise<void>): Promise<void> {
+  /**
+   * Starts `work` once, and waits for it while polling the targets. If a target hangs, stops
+   * waiting, and the work continues in the background. If one hangs already, the work is not
+   * started. A `BackupError` from the work is ignored.
+   */
+  async #runUnlessStalled(
+    targets: readonly BackupTarget[],
+    work: () => Promise<void>,
+  ): Promise<void> {
     let done: Promise<boolean> | undefined;
     while (!this.#isStopped && targets.every(({ stall }) => stall === undefined)) {
       done ??= work()

@@ -87,6 +87,8 @@ export class FolderTarget implements BackupTarget {
 
   async *list(prefix: string, after = ''): AsyncGenerator<StoredObject> {
     checkPathPrefix(prefix);
+    // The offset at which the prefix's last component begins. For `logs/ab`, this method lists the
+    // names in `logs/` that begin with `ab`.
     const name = prefix.lastIndexOf('/') + 1;
     const directory = prefix.slice(0, name);
     if (await this.#hasDirectory(directory))
@@ -137,7 +139,9 @@ export class FolderTarget implements BackupTarget {
     const entries = await this.#runFileCall('list', () =>
       readdir(absolute, { withFileTypes: true }),
     );
-    // Append the slash before sorting, because `a-b` comes before `a/b`.
+    // `isSegment` accepts only valid components of an object's path, which excludes hidden files. A
+    // directory gets its slash before sorting, so that whole paths come out in order: `a-b` comes
+    // before `a/b`.
     const names = entries
       .filter(({ name }) => name.startsWith(namePrefix) && isSegment(name))
       .flatMap((entry) =>
@@ -184,12 +188,18 @@ export class FolderTarget implements BackupTarget {
         throw new BackupError('TARGET_INVALID', `${this.name} is not a folder`, remedy);
       });
     } catch (error) {
+      // Unmounting would have left the mount point, so the folder was deleted. The guard may then
+      // accept a new folder at this path.
       if (systemCodeOf(error) === 'ENOENT') this.#mount?.recordMissing();
       throw error instanceof BackupError ? error : folderError(error, `cannot use ${this.name}`);
     }
   }
 
-  /** False if the directory does not exist. `directory` is relative, `.` for the folder itself. */
+  /**
+   * False if the directory does not exist. Throws if the backup folder is unusable, or if a part of
+   * the path is a symbolic link or a file (invariant 2). `directory` is relative, `.` for the
+   * folder itself.
+   */
   async #hasDirectory(directory: string): Promise<boolean> {
     await this.#checkRoot();
     for (const path of this.#directoriesTo(directory)) {
@@ -249,6 +259,7 @@ export class FolderTarget implements BackupTarget {
     return this.#runFileCall('sync', () => syncDirectory(directory));
   }
 
+  /** Like `#calls.run`, but turns a failure into a `BackupError`. `what` is the verb for its message. */
   async #runFileCall<Result>(what: string, call: () => Promise<Result>): Promise<Result> {
     try {
       return await this.#calls.run(call);

@@ -80,6 +80,11 @@ export class MonitoredTarget implements BackupTarget {
     }
   }
 
+  /**
+   * Passes the parts on to the target. The call has a deadline while the target handles a part
+   * (during `yield`) and after the last part. There is no deadline while the source produces the
+   * next part.
+   */
   async *#monitorUpload(parts: AsyncIterable<Uint8Array>, call: Call): AsyncGenerator<Uint8Array> {
     let bytes = 0;
     call.overdueAtMs = Infinity;
@@ -95,6 +100,10 @@ export class MonitoredTarget implements BackupTarget {
     }
   }
 
+  /**
+   * Passes the target's items on to the reader. The call is monitored only while the target
+   * produces the next item, and not while the reader handles one (during `yield`).
+   */
   async *#monitorDownload<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item> {
     const call = { overdueAtMs: this.#deadline(0) };
     this.#calls.add(call);

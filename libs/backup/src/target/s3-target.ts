@@ -53,26 +53,28 @@ class S3Target implements BackupTarget {
   /** Empty, or ends with a slash. */
   readonly #prefix: string;
   readonly #attempts: number;
-  readonly #abandoned: AbandonedUploads;
+  readonly #abandonedUploads: AbandonedUploads;
 
   constructor(access: S3Access, bucket: string, folders: readonly string[], attempts: number) {
     this.#access = access;
     this.#bucket = bucket;
     this.#prefix = folders.map((name) => `${name}/`).join('');
     this.#attempts = attempts;
-    this.#abandoned = new AbandonedUploads(access, bucket);
+    this.#abandonedUploads = new AbandonedUploads(access, bucket);
     this.name = `s3://${[bucket, ...folders].join('/')}`;
   }
 
   /** `bytes` is the estimated size of the object, from which the size of the upload's parts is chosen. */
-  async put(path: string, parts: AsyncIterable<Uint8Array>, bytes = 0): Promise<void> {
+  async put(path: string, chunks: AsyncIterable<Uint8Array>, bytes = 0): Promise<void> {
     checkObjectPath(path);
     const [folder, ...names] = path.split('/');
-    if (names.length > 0) await this.#abandoned.clean(`${this.#prefix}${folder}/`);
+    // If the path is in a folder, remove the uploads that killed processes left there (invariant
+    // 1). `clean` does nothing unless a scan is due.
+    if (names.length > 0) await this.#abandonedUploads.clean(`${this.#prefix}${folder}/`);
     let sourceFailure: unknown;
     async function* source(): AsyncGenerator<Uint8Array> {
       try {
-        yield* parts;
+        yield* chunks;
       } catch (error) {
         sourceFailure = error;
         throw error;
@@ -91,11 +93,13 @@ class S3Target implements BackupTarget {
     try {
       etag = (await upload.done()).ETag;
     } catch (error) {
-      // An error from reading `parts` is rethrown unchanged, and any other error is reported as an
+      // An error from reading `chunks` is rethrown unchanged, and any other error is reported as an
       // S3 error. It is not enough to test whether `sourceFailure` is set: a failed upload aborts
       // `source`, which sets `sourceFailure` too, but to a different error.
       throw error === sourceFailure ? error : s3Error(error, this.name);
     }
+    // S3 confirms every upload with an ETag, so success without one came from another kind of
+    // server.
     if (etag === undefined) throw notS3Error(this.name);
   }
 
@@ -124,7 +128,7 @@ class S3Target implements BackupTarget {
       ...(after && { StartAfter: this.#prefix + after }),
     };
     let ContinuationToken: string | undefined;
-    let last = '';
+    let previousPath = '';
     do {
       const command = new sdk.ListObjectsV2Command({ ...where, ContinuationToken });
       const page = await this.#withS3Errors(client.send(command));
@@ -134,8 +138,8 @@ class S3Target implements BackupTarget {
         const path = Key.slice(this.#prefix.length);
         // Skip unrelated objects, such as the empty folder markers that web consoles create.
         if (!isObjectPath(path)) continue;
-        if (path <= last) throw this.#badListingError('its listing is not sorted');
-        last = path;
+        if (path <= previousPath) throw this.#badListingError('its listing is not sorted');
+        previousPath = path;
         if (path > after) yield { path, bytes: Size };
       }
       const { IsTruncated, NextContinuationToken: next } = page;
