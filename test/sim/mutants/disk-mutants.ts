@@ -30,8 +30,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       inDisk(
         'log-recovery',
-        'this.#index.add(record.entry, segment, this.#offset, record.bytes);',
-        'if (record.entry.index > this.#index.last.index) this.#index.add(record.entry, segment, this.#offset, record.bytes);',
+        'this.#entryIndex.add(record.entry, segment, this.#offset, record.bytes);',
+        'if (record.entry.index > this.#entryIndex.last.index) this.#entryIndex.add(record.entry, segment, this.#offset, record.bytes);',
       ),
     ],
   },
@@ -67,7 +67,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
       ),
       inDisk(
         'log-recovery',
-        'if (this.#acknowledged > this.#index.last.index) {',
+        'if (this.#acknowledged > this.#entryIndex.last.index) {',
         'if (this.#offset < 0) {',
       ),
     ],
@@ -107,8 +107,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       inDisk(
         'segment-files',
-        'await this.#save(base, first.firstSequence);\n    onDurable(first);\n    await this.#dropBefore(first.firstSequence);',
-        'onDurable(first);\n    await this.#dropBefore(first.firstSequence);\n    await this.#save(base, first.firstSequence);',
+        'await this.#saveBase(base, firstKept.firstSequence);\n    onDurable(firstKept);\n    await this.#dropBefore(firstKept.firstSequence);',
+        'onDurable(firstKept);\n    await this.#dropBefore(firstKept.firstSequence);\n    await this.#saveBase(base, firstKept.firstSequence);',
       ),
     ],
   },

@@ -212,7 +212,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     id: 'M37',
     title: 'what is durable is not cut with the log',
     edits: [
-      inRaft('log/raft-log', 'this.#writes.truncate(last.index);', ''),
+      inRaft('log/raft-log', 'this.#pendingWrites.truncate(last.index);', ''),
       inRaft(
         'log/raft-log',
         'this.#durableIndex = logIndex(Math.min(this.#durableIndex, last.index));',

@@ -105,6 +105,7 @@ export class DurableNote {
       const isTransient = error instanceof DiskError && error.retryable;
       if (!isTransient) this.#onError(error);
     }
+    // A failed write is not retried, because the note is allowed to lag.
     this.#writtenSequence = sequence;
     this.#writing = undefined;
     if (this.#throttle === undefined) this.#maybeWrite();

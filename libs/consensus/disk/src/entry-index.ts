@@ -79,7 +79,11 @@ export class EntryIndex {
     return this.#cuts;
   }
 
-  /** Records the location at which an entry was written. */
+  /**
+   * Records the location at which an entry was written. The entry gets a place of its own, unless
+   * it directly follows the previous entry in the file and lies within `#spacingBytes` of the last
+   * place.
+   */
   add(entry: Entry, segment: LogSegment, offset: number, bytes: number): void {
     assert(entry.index > this.#base.index, 'an added entry must be above the base');
     assert(entry.index <= this.#last.index + 1, 'an added entry must not leave a gap in the log');

@@ -85,8 +85,17 @@ export async function openHardState(options: HardStateOptions): Promise<HardStat
 export class HardStateFile implements HardStateStore {
   readonly #slots: SlotFile;
   readonly #path: string;
+  /**
+   * The values with which the replica starts: those read from the file, as amended by `beginRepair`
+   * and `recordTornTail`.
+   */
   #recovered: Stored;
+  /** The newest state, whose save may still be in progress. */
   #state: HardState;
+  /**
+   * A counter that is stored in each slot, so that opening can tell which slot is newer. A new file
+   * starts at 1, and each save adds one.
+   */
   #generation: number;
   #failure: LogError | undefined;
   #closed = false;
@@ -161,8 +170,8 @@ export class HardStateFile implements HardStateStore {
     this.#generation += 1;
     const [payload, generation] = [this.#payloadOf(state), this.#generation];
     const extension = encodeTornTail(this.tornTail);
-    // Retry on a full disk, because a copy-on-write file system needs room even for an overwrite.
-    // The vote waits for the write.
+    // Write slot 0 first (invariant 1). Retry on a full disk, because a copy-on-write file system
+    // needs room even for an overwrite. The vote waits for the write.
     return this.#enqueue(() =>
       this.#retry.run(() => this.#slots.writeBoth(generation, payload, 0, extension)),
     );

@@ -54,6 +54,10 @@ export function basePosition({ base }: StoredBase): LogPosition {
 
 export class LogBaseFile {
   readonly #slots: SlotFile;
+  /**
+   * Starts at 1, and rises with every save. If the two slots differ, the one with the higher
+   * generation is newer.
+   */
   #generation: number;
   #stored: StoredBase;
 
@@ -70,6 +74,7 @@ export class LogBaseFile {
   /** Resolves when both copies are durable. Must not be called concurrently. */
   async save(base: LogBase, firstSequence: number, key: DataKey | undefined): Promise<void> {
     const isLater = base.position.index > basePosition(this.#stored).index;
+    // The current base may be saved again, to encrypt it under a new master key.
     assert(isLater || base === this.#stored.base, 'the base must not move backwards');
     assert(
       firstSequence >= this.#stored.firstSequence,
@@ -115,6 +120,7 @@ export async function openLogBase(
     const { generation, slot, value } = newest;
     const { base, seal } = value;
     const decrypted = base && seal && withChain(base, LogCipher.open(keys, seal, path).chain);
+    // Rewrite both slots, beginning with `slot` (invariant 2).
     await slots.writeBoth(generation, encodeStored(value), slot);
     return new LogBaseFile(slots, generation, { ...value, base: decrypted ?? base });
   });
@@ -155,6 +161,8 @@ export function decodeStored(payload: Uint8Array): StoredBase {
   const reader = new ByteReader(payload);
   const firstSequence = reader.u64();
   const base = decodeLogBase(reader);
+  // A seal follows only if bytes remain and the plain chain is the placeholder `NO_CHAIN`. In any
+  // other case, `end` rejects leftover bytes.
   if (reader.remaining === 0 || base.position.chain !== NO_CHAIN) {
     reader.end();
     return { base, firstSequence };

@@ -4,7 +4,8 @@
  * hash a guessed body and see whether it matches. The headers are not encrypted, so their chain
  * fields hold zero.
  *
- * The seal is the encryption metadata of a file. Below, `·` means "followed by", and sizes are in
+ * The seal is the encryption metadata of a file. (The methods `seal` and `open` of `FileCipher`
+ * simply mean encrypt and decrypt.) Below, `·` means "followed by", and sizes are in
  * bytes.
  *
  *   seal of a file:  u16 length · wrapped data key · salt (16) · encrypted starting chain (8) · tag (16)
@@ -60,6 +61,7 @@ export class LogCipher {
   readonly chain: Chain;
   readonly #cipher: FileCipher;
   readonly #nonce = new Uint8Array(NONCE_BYTES);
+  /** A view of the last four bytes of `#nonce`, so incrementing the counter changes the nonce. */
   readonly #counter = new DataView(this.#nonce.buffer, COUNTER_AT);
 
   private constructor(cipher: FileCipher, seal: Seal, fileChain: Chain) {
@@ -98,7 +100,7 @@ export class LogCipher {
     const { length } = entry.body;
     this.#counter.setUint32(0, this.#counter.getUint32(0) + 1);
     // Assemble the plain text in `target`, because a separate buffer costs more than the
-    // encryption.
+    // encryption. The nonce and the encrypted bytes then overwrite the plain text.
     target.set(entry.body);
     target.set(new ByteWriter(CHAIN_BYTES).u64(entry.chain).view(), length);
     const plain = target.subarray(0, length + CHAIN_BYTES);

@@ -74,8 +74,8 @@ export function recordBytes(bodyBytes: number): number {
 }
 
 /**
- * Despite the name, a record's marks are unrelated to the leader's marks: they are the header
- * fields that do not come from the entry.
+ * The header fields that do not come from the entry. They are unrelated to the marks that a leader
+ * announces.
  */
 export interface RecordMarks {
   readonly sequence: number;
@@ -98,6 +98,7 @@ export function encodeRecord(
   const record = target.subarray(offset, offset + bytes);
   const view = new DataView(record.buffer, record.byteOffset, bytes);
   view.setUint32(0, MAGIC);
+  // The multiplication shifts the kind into the high byte.
   view.setUint32(8, entry.kind * (BODY_LENGTH_MASK + 1) + entry.body.length);
   putU64(view, 16, marks.sequence);
   putU64(view, 24, marks.synced);
@@ -164,6 +165,7 @@ export function findHeader(
   fingerprint: number,
 ): RecordHeader | undefined {
   if (bytes.length - offset < RECORD_HEADER_BYTES) return undefined;
+  // The first byte of the magic rules out most offsets before any view is allocated.
   if (bytes[offset] !== MAGIC >>> 24) return undefined;
   const header = bytes.subarray(offset, offset + RECORD_HEADER_BYTES);
   const view = new DataView(header.buffer, header.byteOffset, RECORD_HEADER_BYTES);

@@ -97,6 +97,7 @@ export async function recoverSegments(
     }
     recovery.checkDurableSequenceReached();
   } catch (error) {
+    // `accept` rethrows the error, unless it is damage and the caller accepts the loss.
     await damage.accept(error);
     await recovery.cutOffDamage(names);
   }
@@ -111,7 +112,7 @@ class LogRecovery {
   readonly #durableSequence: number;
   readonly #damage: Damage;
   readonly #segments: LogSegment[] = [];
-  readonly #index: EntryIndex;
+  readonly #entryIndex: EntryIndex;
   #nextSequence: number;
   #acknowledged = 0;
   /**
@@ -122,7 +123,7 @@ class LogRecovery {
   #synced = 0;
   #groupOffset = 0;
   #offset = 0;
-  #cut: RecoveredLog['cut'];
+  #tornTail: RecoveredLog['cut'];
 
   constructor(
     { disk, directory, label, keys }: LogFiles,
@@ -136,7 +137,7 @@ class LogRecovery {
     this.#label = label;
     this.#keys = keys;
     this.#durableSequence = knownDurableSequence;
-    this.#index = new EntryIndex(PLACE_SPACING_BYTES, basePosition(stored));
+    this.#entryIndex = new EntryIndex(PLACE_SPACING_BYTES, basePosition(stored));
     this.#nextSequence = stored.firstSequence;
   }
 
@@ -178,7 +179,7 @@ class LogRecovery {
       await this.#disk.unlink(joinPath(this.#directory, name));
     }
     await this.#disk.syncDirectory(this.#directory);
-    this.#cut = undefined;
+    this.#tornTail = undefined;
     const tail = this.#segments.at(-1);
     if (tail === undefined) return;
     const file = await this.#disk.open(tail.path);
@@ -194,10 +195,10 @@ class LogRecovery {
   result(): RecoveredSegments {
     return {
       segments: this.#segments,
-      index: this.#index,
+      index: this.#entryIndex,
       nextSequence: this.#nextSequence,
       tailOffset: this.#offset,
-      cut: this.#cut,
+      cut: this.#tornTail,
     };
   }
 
@@ -229,7 +230,7 @@ class LogRecovery {
     // not in the plain header.
     const cipher = header.seal && LogCipher.open(this.#keys, header.seal, path);
     const previous = { ...header.previous, ...(cipher && { chain: cipher.chain }) };
-    if (!samePosition(previous, this.#index.last)) {
+    if (!samePosition(previous, this.#entryIndex.last)) {
       throw this.#corrupt(path, 'the segment does not continue the one before', 0);
     }
     const { firstSequence } = header;
@@ -253,24 +254,27 @@ class LogRecovery {
       // This must be damage: the key is right, because it has decrypted the segment's header, and a
       // torn record would have failed its checksum.
       if (entry === undefined) throw this.#corrupt(segment.path, 'the record cannot be decrypted');
+      // In an encrypted segment, `entry` is a decrypted copy, which replaces the stored entry.
       const record = entry === decoded.record.entry ? decoded.record : { ...decoded.record, entry };
-      const follows = entry.index === this.#index.last.index + 1;
+      // A record may go back to an earlier index: Raft's overwriting of the log's end is stored by
+      // appending the new entries.
+      const follows = entry.index === this.#entryIndex.last.index + 1;
       const previous = follows
-        ? this.#index.last
+        ? this.#entryIndex.last
         : await this.#positionBefore(segment, entry.index);
       this.#check(segment, record, previous);
-      this.#accept(record, segment);
+      this.#acceptRecord(record, segment);
     }
     return { kind: 'unused' };
   }
 
-  #accept(record: LogRecord, segment: LogSegment): void {
+  #acceptRecord(record: LogRecord, segment: LogSegment): void {
     if (record.synced !== this.#synced) {
       this.#synced = record.synced;
       this.#groupOffset = this.#offset;
     }
     this.#acknowledged = record.acknowledged;
-    this.#index.add(record.entry, segment, this.#offset, record.bytes);
+    this.#entryIndex.add(record.entry, segment, this.#offset, record.bytes);
     this.#nextSequence += 1;
     this.#offset += record.bytes;
   }
@@ -291,11 +295,12 @@ class LogRecovery {
 
   /** The position before `index`, for an entry that replaces the end of the log from there on. */
   async #positionBefore(segment: LogSegment, index: LogIndex): Promise<LogPosition | undefined> {
-    const { base, last } = this.#index;
+    const { base, last } = this.#entryIndex;
     if (index === base.index + 1) return base;
     if (index <= base.index || index > last.index) return undefined;
     const before = (index - 1) as LogIndex;
-    const { entries } = await readEntries(this.#disk, this.#index, before, before, 0);
+    // A byte limit of 0 is enough, because the first entry is always returned.
+    const { entries } = await readEntries(this.#disk, this.#entryIndex, before, before, 0);
     const entry = entries[0];
     if (entry === undefined) throw this.#corrupt(segment.path, `entry ${before} cannot be found`);
     return { index: entry.index, term: entry.term, chain: entry.chain };
@@ -312,7 +317,9 @@ class LogRecovery {
     end: DecodedRecord,
   ): Promise<void> {
     let proof: RecordHeader | undefined;
-    let lastReadable = { index: this.#index.last.index, end: this.#offset };
+    let lastReadable = { index: this.#entryIndex.last.index, end: this.#offset };
+    // Visit the intact headers in the rest of the file. Stop at one whose `synced` proves that the
+    // rejected record (`#nextSequence`) was durable.
     const usedEnd = await window.search(this.#offset, (header, at) => {
       lastReadable = { index: header.index, end: at + header.bytes };
       if (header.synced < this.#nextSequence) return false;
@@ -326,7 +333,7 @@ class LogRecovery {
     if (this.#nextSequence <= this.#durableSequence) {
       throw this.#corrupt(segment.path, `${describe(end)}; ${this.#endsTooEarlyMessage()}`);
     }
-    if (this.#acknowledged > this.#index.last.index) {
+    if (this.#acknowledged > this.#entryIndex.last.index) {
       const what = `${describe(end)}, but entry ${this.#acknowledged} had been acknowledged`;
       throw this.#corrupt(segment.path, what);
     }
@@ -336,9 +343,11 @@ class LogRecovery {
       // Compute an upper bound on the entries after the last record with a readable header. All
       // bytes from that record's end to the last non-zero byte (`usedEnd`) may be further records,
       // and a record is at least a header long.
-      const unknown = Math.ceil(Math.max(0, usedEnd - lastReadable.end) / RECORD_HEADER_BYTES);
-      await this.#damage.acceptTornTail(logIndex(lastReadable.index + unknown));
-      this.#cut = { file: segment.path, offset: this.#offset, bytes };
+      const unreadableEntriesMax = Math.ceil(
+        Math.max(0, usedEnd - lastReadable.end) / RECORD_HEADER_BYTES,
+      );
+      await this.#damage.acceptTornTail(logIndex(lastReadable.index + unreadableEntriesMax));
+      this.#tornTail = { file: segment.path, offset: this.#offset, bytes };
       await writeZeros(file, this.#offset, bytes);
     }
     await file.sync();
@@ -368,7 +377,7 @@ class LogRecovery {
     return new LogError(
       'LOG_CORRUPT',
       `the log is damaged in ${path} at byte ${offset}, record ${this.#nextSequence} ` +
-        `(entry ${this.#index.last.index + 1}): ${what}. Entries that were acknowledged may be lost here`,
+        `(entry ${this.#entryIndex.last.index + 1}): ${what}. Entries that were acknowledged may be lost here`,
     );
   }
 }

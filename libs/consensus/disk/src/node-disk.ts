@@ -41,12 +41,12 @@ export type FileSystemCalls = Pick<
 
 export class NodeDisk implements Disk {
   readonly #root: string;
-  readonly #calls: FileSystemCalls;
+  readonly #fs: FileSystemCalls;
 
   /** `makeDirectory('')` creates `root` if it does not exist. Its parent must exist. */
   constructor(root: string, calls: FileSystemCalls = nodeFileSystem) {
     this.#root = root;
-    this.#calls = calls;
+    this.#fs = calls;
   }
 
   open(path: string): Promise<DiskFile> {
@@ -59,14 +59,14 @@ export class NodeDisk implements Disk {
 
   rename(from: string, to: string): Promise<void> {
     const [source, target] = [this.#resolve(from), this.#resolve(to)];
-    return call(`rename ${source} to ${target}`, (done) =>
-      this.#calls.rename(source, target, done),
+    return callWithRetries(`rename ${source} to ${target}`, (done) =>
+      this.#fs.rename(source, target, done),
     );
   }
 
   unlink(path: string): Promise<void> {
     const absolute = this.#resolve(path);
-    return call(`unlink ${absolute}`, (done) => this.#calls.unlink(absolute, done));
+    return callWithRetries(`unlink ${absolute}`, (done) => this.#fs.unlink(absolute, done));
   }
 
   syncDirectory(directory: string): Promise<void> {
@@ -76,8 +76,8 @@ export class NodeDisk implements Disk {
   async list(directory: string): Promise<readonly string[]> {
     const absolute = this.#resolve(directory);
     try {
-      const names = await call<string[]>(`list ${absolute}`, (done) =>
-        this.#calls.readdir(absolute, done),
+      const names = await callWithRetries<string[]>(`list ${absolute}`, (done) =>
+        this.#fs.readdir(absolute, done),
       );
       return names.sort();
     } catch (error) {
@@ -115,8 +115,8 @@ export class NodeDisk implements Disk {
   /** Returns false if the directory already existed. */
   async #makeOne(absolute: string): Promise<boolean> {
     try {
-      await call<unknown>(`make directory ${absolute}`, (done) =>
-        this.#calls.mkdir(absolute, { mode: 0o700 }, done),
+      await callWithRetries<unknown>(`make directory ${absolute}`, (done) =>
+        this.#fs.mkdir(absolute, { mode: 0o700 }, done),
       );
       return true;
     } catch (error) {
@@ -126,22 +126,22 @@ export class NodeDisk implements Disk {
   }
 
   async #syncAbsolute(absolute: string): Promise<void> {
-    const descriptor = await call<number>(`open directory ${absolute}`, (done) =>
-      this.#calls.open(absolute, 'r', done),
+    const descriptor = await callWithRetries<number>(`open directory ${absolute}`, (done) =>
+      this.#fs.open(absolute, 'r', done),
     );
     try {
-      await callOnce(`sync directory ${absolute}`, (done) => this.#calls.fsync(descriptor, done));
+      await callOnce(`sync directory ${absolute}`, (done) => this.#fs.fsync(descriptor, done));
     } finally {
-      await callOnce(`close directory ${absolute}`, (done) => this.#calls.close(descriptor, done));
+      await callOnce(`close directory ${absolute}`, (done) => this.#fs.close(descriptor, done));
     }
   }
 
   async #openFile(path: string, flags: 'r+' | 'wx+'): Promise<DiskFile> {
     const absolute = this.#resolve(path);
-    const descriptor = await call<number>(`open ${absolute}`, (done) =>
-      this.#calls.open(absolute, flags, 0o600, done),
+    const descriptor = await callWithRetries<number>(`open ${absolute}`, (done) =>
+      this.#fs.open(absolute, flags, 0o600, done),
     );
-    return new NodeFile(path, absolute, descriptor, this.#calls);
+    return new NodeFile(path, absolute, descriptor, this.#fs);
   }
 
   #resolve(path: string): string {
@@ -162,7 +162,7 @@ class NodeFile implements DiskFile {
    * if the file cannot be reopened.
    */
   #durableDescriptor: Promise<number | undefined> | undefined;
-  readonly #calls: FileSystemCalls;
+  readonly #fs: FileSystemCalls;
   #syncFailure: DiskError | undefined;
   #closed = false;
 
@@ -170,13 +170,13 @@ class NodeFile implements DiskFile {
     this.path = path;
     this.#absolute = absolute;
     this.#descriptor = descriptor;
-    this.#calls = calls;
+    this.#fs = calls;
   }
 
   async size(): Promise<number> {
     this.#assertOpen();
-    const stats = await this.#call<nodeFileSystem.Stats>('stat', (done) =>
-      this.#calls.fstat(this.#descriptor, done),
+    const stats = await this.#callWhileOpen<nodeFileSystem.Stats>('stat', (done) =>
+      this.#fs.fstat(this.#descriptor, done),
     );
     return stats.size;
   }
@@ -218,8 +218,8 @@ class NodeFile implements DiskFile {
   async #openDurable(): Promise<number | undefined> {
     const reopenPath = descriptorPath(this.#descriptor);
     if (reopenPath === undefined) return undefined;
-    return call<number>(`open ${this.#absolute} again`, (done) =>
-      this.#calls.open(reopenPath, DURABLE, done),
+    return callWithRetries<number>(`open ${this.#absolute} again`, (done) =>
+      this.#fs.open(reopenPath, DURABLE, done),
     ).catch(() => undefined);
   }
 
@@ -237,7 +237,9 @@ class NodeFile implements DiskFile {
   async truncate(length: number): Promise<void> {
     this.#assertOpen();
     this.#assertSyncable();
-    await this.#call('truncate', (done) => this.#calls.ftruncate(this.#descriptor, length, done));
+    await this.#callWhileOpen('truncate', (done) =>
+      this.#fs.ftruncate(this.#descriptor, length, done),
+    );
   }
 
   async sync(): Promise<void> {
@@ -245,7 +247,7 @@ class NodeFile implements DiskFile {
     this.#assertSyncable();
     try {
       await callOnce(`sync ${this.#absolute}`, (done) =>
-        this.#calls.fdatasync(this.#descriptor, done),
+        this.#fs.fdatasync(this.#descriptor, done),
       );
     } catch (error) {
       this.#recordSyncFailure(error);
@@ -258,7 +260,7 @@ class NodeFile implements DiskFile {
     this.#closed = true;
     for (const descriptor of [await this.#durableDescriptor, this.#descriptor]) {
       if (descriptor === undefined) continue;
-      await callOnce(`close ${this.#absolute}`, (done) => this.#calls.close(descriptor, done));
+      await callOnce(`close ${this.#absolute}`, (done) => this.#fs.close(descriptor, done));
     }
   }
 
@@ -275,17 +277,20 @@ class NodeFile implements DiskFile {
     offset: number,
   ): Promise<number> {
     const rest = bytes.length - done;
-    return this.#call<number>(name, (finish) => {
+    return this.#callWhileOpen<number>(name, (finish) => {
       if (name === 'read') {
-        this.#calls.read(descriptor, bytes, done, rest, offset + done, finish);
+        this.#fs.read(descriptor, bytes, done, rest, offset + done, finish);
       } else {
-        this.#calls.write(descriptor, bytes, done, rest, offset + done, finish);
+        this.#fs.write(descriptor, bytes, done, rest, offset + done, finish);
       }
     });
   }
 
-  #call<Result = void>(what: string, start: (done: Callback<Result>) => void): Promise<Result> {
-    return call(`${what} ${this.#absolute}`, (done) => {
+  #callWhileOpen<Result = void>(
+    what: string,
+    start: (done: Callback<Result>) => void,
+  ): Promise<Result> {
+    return callWithRetries(`${what} ${this.#absolute}`, (done) => {
       // Check on each attempt, because the file may have been closed while the call waited to be
       // retried.
       if (this.#closed) done(new DiskError('IO', `${this.#absolute} is closed`));
@@ -317,7 +322,7 @@ type Callback<Result> = (error: Error | null, result?: Result) => void;
 /** Delays between retries of a call that failed for lack of memory or file descriptors. */
 const PAUSES_MS = [1, 4, 16, 64, 256, 1024];
 
-function call<Result = void>(
+function callWithRetries<Result = void>(
   what: string,
   start: (done: Callback<Result>) => void,
   pausesMs: readonly number[] = PAUSES_MS,
@@ -340,7 +345,7 @@ function call<Result = void>(
 }
 
 function callOnce(what: string, start: (done: Callback<void>) => void): Promise<void> {
-  return call(what, start, []);
+  return callWithRetries(what, start, []);
 }
 
 function checkedParts(path: string): string[] {

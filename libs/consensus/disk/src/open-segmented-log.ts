@@ -38,6 +38,8 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
   // rejects otherwise.
   const damage = new Damage(options);
   const openFiles: { close(): Promise<void> }[] = [];
+  // Passes the write errors of the `DurableNote` to the log. The note is opened before the log
+  // exists, so the real function is assigned later.
   let fail: (error: unknown) => void = () => undefined;
   try {
     // Open the durable mark first. It holds the last record number known to be durable, and so
@@ -46,8 +48,8 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
     openFiles.push(mark);
     const base = await openBase(options, names, keys, damage);
     openFiles.push(base);
-    // The note also holds the number of the last durable record. Unlike the mark, it is written
-    // without fsync, so it can be updated more often.
+    // The durable note is a second file that holds the number of the last durable record. Unlike
+    // the mark, it is written without fsync, so it can be updated more often.
     const note = await DurableNote.open(disk, directory, options.timers, (error) => fail(error));
     openFiles.push(note);
     const log = await recover({ ...options, segmentBytes }, { mark, base, note }, keys, damage);

@@ -57,6 +57,7 @@ export class SegmentFiles {
     return basePosition(this.#baseFile.stored).index;
   }
 
+  /** How many bytes of the files are plain text, and how many are encrypted under each master key. */
   get usage(): Omit<SealedUsage, 'plainLeftovers'> {
     const { base, seal } = this.#baseFile.stored;
     const files = this.#segments.map(({ cipher, bytes }) => ({ seal: cipher?.seal, bytes }));
@@ -71,6 +72,7 @@ export class SegmentFiles {
     return { plaintextBytes, bytesByMasterKey };
   }
 
+  /** The data keys of all encrypted files, including the base file. */
   get keys(): readonly WrappedKey[] {
     const { base, seal } = this.#baseFile.stored;
     const seals = [base && seal, ...this.#segments.map(({ cipher }) => cipher?.seal)];
@@ -85,15 +87,15 @@ export class SegmentFiles {
    * result is 'new-segment' if no suitable segment follows the stale ones yet.
    */
   get staleUpTo(): LogIndex | 'none' | 'new-segment' {
-    const last = this.#segments.findLastIndex(({ cipher }) => this.#isStale(cipher?.seal));
-    if (last < 0) return 'none';
-    return firstCuttable(this.#segments, last + 1)?.previous.index ?? 'new-segment';
+    const lastStale = this.#segments.findLastIndex(({ cipher }) => this.#isStale(cipher?.seal));
+    if (lastStale < 0) return 'none';
+    return firstCuttable(this.#segments, lastStale + 1)?.previous.index ?? 'new-segment';
   }
 
   /** Saves the base again if it is not under the current master key. */
   async encryptBase(): Promise<void> {
     const { base, firstSequence, seal } = this.#baseFile.stored;
-    if (base !== undefined && this.#isStale(seal)) await this.#save(base, firstSequence);
+    if (base !== undefined && this.#isStale(seal)) await this.#saveBase(base, firstSequence);
   }
 
   #isStale(seal: Seal | undefined): boolean {
@@ -123,29 +125,30 @@ export class SegmentFiles {
    * segment.
    */
   findCutIndex(limit: LogIndex, keptBytes: number, activeBytes: number): LogIndex | undefined {
-    const first = firstToKeep(this.#segments, activeBytes, limit, keptBytes);
-    return first === undefined || first.previous.index <= this.baseIndex
+    const firstKept = firstToKeep(this.#segments, activeBytes, limit, keptBytes);
+    return firstKept === undefined || firstKept.previous.index <= this.baseIndex
       ? undefined
-      : first.previous.index;
+      : firstKept.previous.index;
   }
 
   /**
    * Cuts the log right before the segment that follows `base`. `onDurable` is called when the base
    * is durable and before files are deleted, so that readers stop using them.
    */
-  async cut(base: LogBase, onDurable: (first: LogSegment) => void): Promise<void> {
-    const isFirst = ({ previous }: LogSegment): boolean => previous.index === base.position.index;
+  async cut(base: LogBase, onDurable: (firstKept: LogSegment) => void): Promise<void> {
+    const startsAfterBase = ({ previous }: LogSegment): boolean =>
+      previous.index === base.position.index;
     // Take the last match: after a conflicting suffix was replaced, two segments can begin after
     // the same index.
-    const first = this.#segments.findLast(isFirst);
-    assert(first !== undefined, 'a cut must be at a segment boundary');
+    const firstKept = this.#segments.findLast(startsAfterBase);
+    assert(firstKept !== undefined, 'a cut must be at a segment boundary');
     assert(
-      first.previous.chain === base.position.chain,
+      firstKept.previous.chain === base.position.chain,
       'the chain of the new base must match the chain before the first kept segment',
     );
-    await this.#save(base, first.firstSequence);
-    onDurable(first);
-    await this.#dropBefore(first.firstSequence);
+    await this.#saveBase(base, firstKept.firstSequence);
+    onDurable(firstKept);
+    await this.#dropBefore(firstKept.firstSequence);
   }
 
   /**
@@ -161,7 +164,7 @@ export class SegmentFiles {
     // next number, skip that number, so that the new segment gets a different name.
     const isTailEmpty = this.newest?.firstSequence === nextSequence;
     const firstSequence = isTailEmpty ? nextSequence + 1 : nextSequence;
-    await this.#save(base, firstSequence);
+    await this.#saveBase(base, firstSequence);
     onDurable(firstSequence);
     await this.#dropBefore(firstSequence);
     assert(this.#segments.length === 0, 'no segment may remain after a base is installed');
@@ -171,7 +174,7 @@ export class SegmentFiles {
     return this.#baseFile.close();
   }
 
-  async #save(base: LogBase, firstSequence: number): Promise<void> {
+  async #saveBase(base: LogBase, firstSequence: number): Promise<void> {
     const { retry, key } = this.#options;
     await retry.run(() => this.#baseFile.save(base, firstSequence, key()));
   }

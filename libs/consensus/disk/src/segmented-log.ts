@@ -91,7 +91,7 @@ export class SegmentedLog implements LogStore {
   readonly #retry: SpaceRetry;
   readonly #spare: SpareSegment;
   /** The in-memory table of where each durable entry is in the segment files. */
-  readonly #index: EntryIndex;
+  readonly #entryTable: EntryIndex;
   readonly #files: SegmentFiles;
   readonly #queue: AppendQueue;
   readonly #group = new GroupBuffer();
@@ -100,6 +100,7 @@ export class SegmentedLog implements LogStore {
    * a lower term is refused before it is written.
    */
   readonly #terms: TermSpans;
+  /** The index of the last entry, including entries that are still queued. */
   #lastIndex: LogIndex;
   /**
    * The sequence number of the next record. Records are numbered in the order of writing, so a
@@ -133,10 +134,11 @@ export class SegmentedLog implements LogStore {
     this.#options = options;
     this.#retry = new SpaceRetry(options.timers);
     this.#spare = new SpareSegment({ ...options, retry: this.#retry });
-    this.#index = recovered.index;
+    this.#entryTable = recovered.index;
     this.#queue = new AppendQueue(options.keyring === undefined ? 0 : CIPHER_OVERHEAD_BYTES);
     const files = { ...options, retry: this.#retry, key: () => this.#key() };
     this.#files = new SegmentFiles(files, base, recovered.segments);
+    // Keep encrypting if any existing file is encrypted (invariant 7).
     this.#isEncrypting = Object.keys(this.#files.usage.bytesByMasterKey).length > 0;
     this.#terms = new TermSpans(recovered.index.base, recovered.index.spans);
     this.#lastIndex = recovered.index.last.index;
@@ -190,6 +192,7 @@ export class SegmentedLog implements LogStore {
   }
 
   get sizeBytes(): number {
+    // The two slots are the file of the durable mark.
     return this.#spare.readyBytes + 2 * SLOT_BYTES + this.#files.bytes;
   }
 
@@ -224,16 +227,16 @@ export class SegmentedLog implements LogStore {
     assert(this.#options.keyring !== undefined, 'encryption needs a keyring');
     this.#isEncrypting = true;
     if (this.#files.staleUpTo === 'new-segment') await this.requestSpace();
-    let begun: Promise<void> | undefined;
+    let segmentBegun: Promise<void> | undefined;
     // Run through `#rebase`, one at a time with cuts and installations, because no segment may
     // begin during an installation.
     await this.#rebase(async () => {
       await this.#files.encryptBase();
       if (this.#files.staleUpTo !== 'new-segment') return;
-      begun = new Promise((resolve) => this.#segmentWaiters.push(resolve));
+      segmentBegun = new Promise((resolve) => this.#segmentWaiters.push(resolve));
       this.#writeLoop ??= this.#runWriteLoop();
     });
-    await begun;
+    await segmentBegun;
     this.#assertUsable();
     return this.#files.staleUpTo;
   }
@@ -252,7 +255,7 @@ export class SegmentedLog implements LogStore {
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void> {
     if (this.#closing !== undefined) return Promise.reject(logClosedError());
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    this.#assertContinues(entries);
+    this.#checkAndTrack(entries);
     const appended = this.#queue.add(entries, acknowledged);
     this.#writeLoop ??= this.#runWriteLoop();
     return appended;
@@ -262,19 +265,19 @@ export class SegmentedLog implements LogStore {
     assert(from >= 1, 'a read must begin at index 1 or above');
     for (;;) {
       this.#assertUsable();
-      if (from <= this.#index.base.index) return [];
+      if (from <= this.#entryTable.base.index) return [];
       // A concurrent cut may delete the files that are being read, so the read starts over if the
       // number of cuts changes. Queued appends take precedence over the stored entries that they
       // replace.
-      const { cutCount } = this.#index;
-      const waiting = this.#queue.overlay();
-      const lastStoredIndex = (waiting[0]?.index ?? this.#index.last.index + 1) - 1;
+      const { cutCount } = this.#entryTable;
+      const queued = this.#queue.overlay();
+      const lastStoredIndex = (queued[0]?.index ?? this.#entryTable.last.index + 1) - 1;
       const collected =
         from <= lastStoredIndex
           ? await this.#readStored(from, lastStoredIndex, maxBytes)
           : new EntryCollector(from, maxBytes);
-      if (collected === undefined || this.#index.cutCount !== cutCount) continue;
-      for (const entry of waiting) {
+      if (collected === undefined || this.#entryTable.cutCount !== cutCount) continue;
+      for (const entry of queued) {
         if (entry.index !== collected.next || collected.full) continue;
         collected.add({ ...entry, body: entry.body.slice() });
       }
@@ -285,9 +288,10 @@ export class SegmentedLog implements LogStore {
   async position(
     index: LogIndex,
   ): Promise<{ readonly term: Term; readonly chain: Chain } | undefined> {
-    const { base } = this.#index;
+    const { base } = this.#entryTable;
     if (index === base.index) return { term: base.term, chain: base.chain };
     if (index < base.index || index > this.#lastIndex) return undefined;
+    // A byte limit of 0 reads a single entry.
     const [entry] = await this.read(index, 0);
     return entry === undefined ? undefined : { term: entry.term, chain: entry.chain };
   }
@@ -303,9 +307,9 @@ export class SegmentedLog implements LogStore {
   cut(base: LogBase): Promise<void> {
     return this.#rebase(async () => {
       const { position } = base;
-      if (position.index <= this.#index.base.index) return;
+      if (position.index <= this.#entryTable.base.index) return;
       await this.#files.cut(base, (first) => {
-        this.#index.cut(position, first);
+        this.#entryTable.cut(position, first);
         if (position.index < this.#lastIndex) this.#terms.cut(position);
         else this.#terms.reset(position);
       });
@@ -321,7 +325,7 @@ export class SegmentedLog implements LogStore {
       const { position } = base;
       await this.#files.install(base, this.#nextSequence, (firstSequence) => {
         this.#nextSequence = firstSequence;
-        this.#index.reset(position);
+        this.#entryTable.reset(position);
         this.#terms.reset(position);
         this.#lastIndex = position.index;
       });
@@ -355,10 +359,14 @@ export class SegmentedLog implements LogStore {
     await this.#mark.close();
   }
 
-  #assertContinues(entries: readonly Entry[]): void {
+  /**
+   * Asserts that the entries continue the log or replace a suffix of it, and updates `#terms` and
+   * `#lastIndex` to include them.
+   */
+  #checkAndTrack(entries: readonly Entry[]): void {
     const first = entries[0];
     assert(first !== undefined, 'an append must have at least one entry');
-    assert(first.index > this.#index.base.index, 'an append must begin above the base');
+    assert(first.index > this.#entryTable.base.index, 'an append must begin above the base');
     assert(first.index <= this.#lastIndex + 1, 'an append must not leave a gap in the log');
     this.#terms.truncate(logIndex(first.index - 1));
     let next: number = first.index;
@@ -387,11 +395,17 @@ export class SegmentedLog implements LogStore {
     last: number,
     maxBytes: number,
   ): Promise<EntryCollector | undefined> {
-    const { cutCount } = this.#index;
+    const { cutCount } = this.#entryTable;
     try {
-      return await readEntries(this.#options.disk, this.#index, from, last as LogIndex, maxBytes);
+      return await readEntries(
+        this.#options.disk,
+        this.#entryTable,
+        from,
+        last as LogIndex,
+        maxBytes,
+      );
     } catch (error) {
-      if (error instanceof DiskError && this.#index.cutCount !== cutCount) return undefined;
+      if (error instanceof DiskError && this.#entryTable.cutCount !== cutCount) return undefined;
       throw error;
     }
   }
@@ -444,6 +458,8 @@ export class SegmentedLog implements LogStore {
   }
 
   async #writeGroup(): Promise<void> {
+    // Fill the group for the active segment. If no entry fits there, begin a new segment, and fill
+    // the group for that one. The call inside the second `assert` does that filling.
     const active = this.#fillGroup() ? this.#active : await this.#beginSegment();
     assert(active !== undefined, 'there must be a segment to write to');
     if (this.#group.length === 0)
@@ -452,7 +468,7 @@ export class SegmentedLog implements LogStore {
     await this.#retry.run(() => this.#writeDurably(active, group.bytes));
     if (this.#failure !== undefined) throw this.#failure;
     for (const { entry, offset, bytes } of group.records) {
-      this.#index.add(entry, active.segment, active.offset + offset, bytes);
+      this.#entryTable.add(entry, active.segment, active.offset + offset, bytes);
     }
     active.offset += group.length;
     this.#nextSequence += group.records.length;
@@ -485,8 +501,12 @@ export class SegmentedLog implements LogStore {
       // number of the last durable record, and `acknowledged` the highest log index that this
       // member has acknowledged. The format requires `acknowledged` to be below the record's own
       // index.
-      const marks = { sequence, synced, acknowledged: Math.min(acknowledged, entry.index - 1) };
-      this.#group.add(entry, marks, active.segment);
+      const recoveryFields = {
+        sequence,
+        synced,
+        acknowledged: Math.min(acknowledged, entry.index - 1),
+      };
+      this.#group.add(entry, recoveryFields, active.segment);
       sequence += 1;
     }
     return this.#group.length > 0;
@@ -504,7 +524,12 @@ export class SegmentedLog implements LogStore {
       disk,
       directory,
       spare,
-      { label, firstSequence: this.#nextSequence, previous: this.#index.last, key: this.#key() },
+      {
+        label,
+        firstSequence: this.#nextSequence,
+        previous: this.#entryTable.last,
+        key: this.#key(),
+      },
       (operation) => this.#retry.run(operation),
     );
     const file = await this.#retry.run(() => disk.open(segment.path));
@@ -545,10 +570,14 @@ export class SegmentedLog implements LogStore {
       .catch((error: unknown) => this.fail(error));
   }
 
-  /** The first failure is kept. After it nothing is written, and no append resolves. */
+  /**
+   * Fails the log, and rejects the queued appends. The first failure is kept. After it nothing is
+   * written, and no append resolves. LOG_CLOSED only rejects the appends, and does not count as a
+   * failure.
+   */
   fail(error: unknown): void {
-    const ended = error instanceof LogError && error.code === 'LOG_CLOSED';
-    if (!ended) {
+    const isClosed = error instanceof LogError && error.code === 'LOG_CLOSED';
+    if (!isClosed) {
       const isDisk = error instanceof DiskError;
       this.#failure ??= isDisk ? notDurable(this.#options.directory, error) : error;
       this.#retry.stop();

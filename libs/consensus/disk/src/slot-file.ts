@@ -201,7 +201,9 @@ export function encodeSlot(
   const writer = new ByteWriter(slotBytes);
   writer.raw(encodeUtf8(identity.magic)).bytes8(encodeUtf8(identity.label));
   writer.u64(generation).bytes16(payload);
+  // An empty extension is not written, because the zero padding reads as a length of 0.
   if (extension.length > 0) writer.bytes16(extension);
+  // The last 4 bytes of the slot are for the checksum.
   assert(writer.length <= slotBytes - 4, 'the payload must fit its slot');
   writer.raw(new Uint8Array(slotBytes - 4 - writer.length));
   return writer.u32(crc32c(writer.view())).finish();
@@ -219,6 +221,7 @@ export function decodeSlot(bytes: Uint8Array, identity: SlotIdentity): Slot {
     const label = reader.bytes8();
     const generation = reader.u64();
     const payload = reader.bytes16();
+    // A payload that fills the slot leaves no room even for the extension's length.
     const extension = reader.remaining < 2 ? NO_EXTENSION : reader.bytes16();
     const ours =
       equalBytes(magic, encodeUtf8(identity.magic)) &&

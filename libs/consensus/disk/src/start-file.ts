@@ -79,6 +79,7 @@ export async function openStarts(options: StartFileOptions): Promise<StartStore>
       // start creates the file.
       undefinedWhenFull,
     );
+    // `createSlotFile` has written generation 1.
     return new StartFile(slots, newToken, stored, 1);
   }
   const path = joinPath(directory, START_FILE);
@@ -86,6 +87,7 @@ export async function openStarts(options: StartFileOptions): Promise<StartStore>
     const stored = newest?.value ?? initialStarts();
     const next = stored.tookPart ? withNextMark(stored, options) : stored;
     const file = new StartFile(slots, newToken, next, newest?.generation ?? 0);
+    // Write `next` to the disk, without further changes.
     await file.save({});
     return file;
   });
@@ -109,6 +111,7 @@ class StartFile implements StartStore {
   readonly #slots: SlotFile | undefined;
   readonly #newToken: () => string;
   #stored: StoredStarts;
+  /** Counts the saves. Each slot is stored with this number, which tells the newer slot from the older. */
   #generation: number;
   #queueTail: Promise<void> = Promise.resolve();
 
@@ -145,7 +148,10 @@ class StartFile implements StartStore {
     return this.save({ others: new Map([...kept, [node, mark]]) });
   }
 
-  /** Gives this disk a mark later than `after`. Called before a rolled-back disk is repaired. */
+  /**
+   * Gives this disk a mark later than the given one, unless it has such a mark already. The stored
+   * field `after` does not change. Called before a rolled-back disk is repaired.
+   */
   advanceMarkPast(after: StartMark): Promise<void> {
     if (after.at < this.#stored.mark.at) return Promise.resolve();
     return this.save({ mark: { at: after.at + 1, token: this.#newToken() } });

@@ -34,6 +34,7 @@ export class Follower {
     return this.#pendingAcceptance;
   }
 
+  /** Returns the internal state, for diagnosis and for model checkers. */
   inspect(): readonly unknown[] {
     return [this.#leader, this.#pendingAcceptance];
   }
@@ -91,7 +92,10 @@ export class Follower {
     answerHeartbeat(this.#state, request.from, request.round);
   }
 
-  /** Sends the pending acceptance. Called when the term or more of the log has become durable. */
+  /**
+   * Acknowledges as much of the pending acceptance as is durable, and leaves the rest pending.
+   * Called when the term or more of the log has become durable.
+   */
   sendPendingAcceptance(): void {
     const { hardState, log } = this.#state;
     if (this.#pendingAcceptance === 0 || this.#leader === undefined) return;
@@ -112,7 +116,10 @@ export class Follower {
   }
 }
 
-/** Rejects a request from an older term. The response's term tells that leader that it was deposed. */
+/**
+ * Rejects a request from an older term. The response's term tells that leader that it was deposed,
+ * so the hint does not matter and is 0.
+ */
 export function rejectStaleAppend(state: ReplicaState, to: NodeId, rejectedIndex: LogIndex): void {
   const hint = { hintIndex: logIndex(0), hintTerm: term(0) };
   answerAppend(state, to, { kind: 'rejected', rejectedIndex, ...hint });

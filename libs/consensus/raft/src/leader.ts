@@ -65,6 +65,8 @@ export class Leader {
     this.#preference = new Preference(state, this.#tracker);
     this.#tickedAtMs = tickedAtMs;
     membership.beginLeading(log.last.index);
+    // Followers are probed from the end of the log. Tick 0, which is now, counts as their last
+    // contact.
     this.#tracker.applyConfiguration(membership.configuration, logIndex(log.last.index + 1), 0);
     log.appendNew(this.#term, EntryKind.opening, config.openingBody(this.#term));
   }
@@ -82,7 +84,7 @@ export class Leader {
     if (this.#transfer?.isOverAt(this.#tick) === true) this.#transfer = undefined;
     if (this.#transfer === undefined) {
       this.#steering.tick(this.#tick);
-      this.#maybeTransfer();
+      this.#maybeStartTransfer();
     }
     if (this.#tick % config.heartbeatTicks === 0) this.#sendHeartbeats();
     return true;
@@ -91,7 +93,8 @@ export class Leader {
   propose(body: Uint8Array): Proposed {
     if (this.#transfer !== undefined) return { kind: 'transferring', to: this.#transfer.to };
     const { config, log } = this.#state;
-    // An entry is unsettled until it is both committed and durable on this leader's disk.
+    // An entry is unsettled until it is both committed and durable on this leader's disk. If no
+    // entry is unsettled, a proposal of any size is accepted.
     const held = log.unsettledBytes;
     if (held > 0 && held + body.length + ENTRY_OVERHEAD_BYTES > config.uncommittedBytesMax) {
       return { kind: 'overloaded' };
@@ -111,7 +114,7 @@ export class Leader {
     if (to === config.id || !membership.configuration.voters.includes(to)) return 'not-a-voter';
     this.#transfer = new Transfer(to, this.#tick + config.electionTicks);
     this.#preference.resetKeepUpCounts();
-    this.#maybeHandOver();
+    this.#maybeSendTimeoutNow();
     return 'started';
   }
 
@@ -145,7 +148,7 @@ export class Leader {
     for (const voter of membership.configuration.voters) {
       const progress = this.#tracker.of(voter);
       if (progress === undefined || !this.#tracker.isActive(voter, this.#tick)) continue;
-      if (best === undefined || this.#isBetter(progress, best)) best = progress;
+      if (best === undefined || this.#isBetterSuccessor(progress, best)) best = progress;
     }
     if (best !== undefined) this.#sendTimeoutNow(best.node);
   }
@@ -154,7 +157,7 @@ export class Leader {
    * Prefers a voter that is not reluctant (fit to lead only as a last resort, as with a full disk),
    * then the longer log.
    */
-  #isBetter(one: Progress, other: Progress): boolean {
+  #isBetterSuccessor(one: Progress, other: Progress): boolean {
     const { reluctant } = this.#state;
     const isReluctant = reluctant.has(one.node);
     if (isReluctant !== reluctant.has(other.node)) return !isReluctant;
@@ -219,7 +222,7 @@ export class Leader {
       progress.recordAcknowledgement(result.matchIndex)
     ) {
       this.maybeCommit();
-      this.#maybeHandOver();
+      this.#maybeSendTimeoutNow();
     }
     return true;
   }
@@ -257,6 +260,7 @@ export class Leader {
   /** Puts the pending appends, loads and read rounds into the outbox. */
   fillOutbox(): void {
     if (this.#canStartReads) {
+      // The reads wait for the next round, which `#sendHeartbeats` starts.
       this.#reads.start(this.#round + 1, this.#state.log.commitIndex);
       this.#sendHeartbeats();
     }
@@ -286,7 +290,7 @@ export class Leader {
     for (const progress of this.#tracker.followers) progress.checkInvariants(last.index);
   }
 
-  #maybeTransfer(): void {
+  #maybeStartTransfer(): void {
     const preferred = this.#preference.tick(this.#tick);
     // `chooseHandoverTarget` names a successor if this leader is reluctant. That outranks `preferred`, a voter of
     // higher priority.
@@ -298,7 +302,7 @@ export class Leader {
   }
 
   /** Once the target of a leadership transfer has the whole log, tells it to start an election. */
-  #maybeHandOver(): void {
+  #maybeSendTimeoutNow(): void {
     const transfer = this.#transfer;
     if (transfer === undefined || transfer.isSent) return;
     if (this.#matchOf(transfer.to) !== this.#state.log.last.index) return;
@@ -323,6 +327,7 @@ export class Leader {
         from: config.id,
         to: progress.node,
         term: this.#term,
+        // A follower may commit only entries that are known to match this leader's log.
         commitIndex: logIndex(Math.min(log.commitIndex, progress.matchIndex)),
         round: this.#round,
       });
@@ -330,6 +335,11 @@ export class Leader {
     this.#confirmRounds();
   }
 
+  /**
+   * Finds the latest heartbeat round that a quorum has answered, extends the lease, and grants the
+   * reads that waited for that round. This also runs right after sending, because a sole voter is a
+   * quorum by itself.
+   */
   #confirmRounds(): void {
     const { membership, outbox } = this.#state;
     const confirmed = membership.quorum.reached((voter) => this.#confirmedRound(voter));

@@ -43,6 +43,10 @@ export class Roles {
   #role: Follower | Candidate | Leader;
   /** Monotonic time of the last tick. */
   #tickedAtMs = 0;
+  /**
+   * Counts of dropped messages, by reason. `strangers` counts responses from nodes that are not
+   * members.
+   */
   readonly #dropped = { malformed: 0, misaddressed: 0, strangers: 0, removed: 0 };
 
   constructor(state: ReplicaState) {
@@ -74,6 +78,11 @@ export class Roles {
     return [this.#role.kind, this.#voter.pendingCandidate, this.#role.inspect()];
   }
 
+  /**
+   * Advances the election timer. A leader checks that it still has a majority. Any other replica
+   * campaigns when the timer expires, if it may lead. A voter that a torn tail keeps from
+   * campaigning reports its log end instead.
+   */
   tick(nowMs: number): void {
     const { timer } = this.#state;
     this.#tickedAtMs = nowMs;
@@ -190,6 +199,11 @@ export class Roles {
     return !this.#state.log.isUnderRepair && this.#isVoter && this.#coversTornTail;
   }
 
+  /**
+   * True for a current voter, and for a former one whose removal or demotion is not known to be
+   * committed (thesis 4.2.2). Unlike `#mayLead`, `membership.mayLead` looks only at the
+   * configuration.
+   */
   get #isVoter(): boolean {
     const { config, log, membership } = this.#state;
     return membership.mayLead(config.id, log.commitIndex);
@@ -267,7 +281,10 @@ export class Roles {
     this.#applyVoteResult(candidate.startPreVote());
   }
 
-  /** Votes for itself. That vote counts once it is durable, and only then are the others asked. */
+  /**
+   * Enters the next term, and votes for this replica. That vote counts once it is durable, and only
+   * then does `onHardStateDurable` ask the others. For `forced`, see invariant 3.
+   */
   #becomeCandidate(forced: boolean): void {
     const { config, hardState, timer } = this.#state;
     hardState.enterTerm(asTerm(this.#term + 1));
@@ -313,8 +330,11 @@ export class Roles {
     const { timer, tornTail } = this.#state;
     // A pre-vote request names the term after the sender's current one.
     tornTail.recordLogEnd(from, term - 1, { index: lastIndex, term: lastTerm });
+    // Invariant 3. A request with an outdated term is still answered, so that its sender learns the
+    // current term.
     if (request.term >= this.#term && this.#ignoresVoteRequests) return;
     this.#voter.answerPreVote(request, this.leader);
+    // The sender may need this replica's log end, which no campaign of this replica will tell it.
     if (timer.isExpired && this.#role.kind !== 'leader' && !this.#mayLead)
       this.#reportLogEnd([from]);
   }
@@ -375,6 +395,10 @@ export class Roles {
     this.#follow(request).onHeartbeatRequest(request);
   }
 
+  /**
+   * Accepts the sender as the leader of its term, and becomes a follower if necessary. Returns the
+   * follower role.
+   */
   #follow({ from, term }: AppendRequest | BaseRequest | HeartbeatRequest): Follower {
     if (term > this.#term) this.#becomeFollower(term, from);
     assert(this.#role.kind !== 'leader', 'a term must not have two leaders');

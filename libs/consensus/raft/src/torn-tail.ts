@@ -37,7 +37,10 @@ export class TornTail {
     if (this.#end !== undefined && term > this.#end.term) this.#reported.set(node, end);
   }
 
-  /** Whether a log that ends at `end` contains every entry of the torn tail that may have been committed. */
+  /**
+   * Whether a log that ends at `end` contains every entry of the torn tail that may have been
+   * committed. Tests conditions 1 and 2 of the invariant.
+   */
   isCoveredBy(end: LogEnd, otherVoters: readonly NodeId[]): boolean {
     if (this.#end === undefined || reaches(end, this.#end)) return true;
     return otherVoters.every((voter) => {

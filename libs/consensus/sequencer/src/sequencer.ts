@@ -99,6 +99,7 @@ export class Sequencer {
   readonly #options: SequencerOptions;
   readonly #config: SequencerConfig;
   readonly #wire: Wire;
+  /** Sends Raft messages: at once to the followers that a quorum needs, and in batches to the others. */
   readonly #outgoing: QuorumFirst;
   readonly #raft: RaftNode;
   readonly #members: Members;
@@ -109,8 +110,12 @@ export class Sequencer {
   readonly #proposer: Proposer;
   readonly #commitTimer: CommitTimer;
   readonly #storages: Storages;
-  /** Undefined if this process has no storage. Each committed entry is then published immediately. */
+  /**
+   * Gets committed entries to the storages of other processes, and may buffer them. Undefined if
+   * this process has no storage. Each committed entry is then published immediately.
+   */
   readonly #liveLane: LiveLane | undefined;
+  /** On a follower, passes committed entries from the local log to the storage of this process. */
   readonly #feed: StorageFeed;
   readonly #cutter: LogCutter;
   readonly #leaderMonitor: LeaderMonitor;
@@ -136,7 +141,7 @@ export class Sequencer {
   /** Marks ask the storages to flush their memtables up to this index. */
   #flushTo: LogIndex = logIndex(0);
   /** Callback of the archiver while it waits for new entries. */
-  #onCommit: (() => void) | undefined;
+  #wakeArchiver: (() => void) | undefined;
   #advancing = false;
   #isUnderRepair: boolean;
   #stopped = false;
@@ -263,12 +268,12 @@ export class Sequencer {
   }
 
   /**
-   * Begins to take part in the cluster that was founded under this id. First reads the last stamp from the log, so that
-   * new stamps never go back.
+   * Begins to take part in the cluster that was founded under this id. First reads the log time of
+   * the last entry, so that the timestamps of new entries never go back.
    */
   async start(clusterId: string): Promise<void> {
     this.#clusterId = clusterId;
-    await this.#restoreHeader();
+    await this.#restoreLastHeader();
     this.#wire.start(clusterId, this.#listener());
     this.#ticker.start();
   }
@@ -375,6 +380,10 @@ export class Sequencer {
     return this.#disks.faultOf(node) === undefined && !this.#progress.isStuck('consensus', node);
   }
 
+  /**
+   * Yields the log index that each responsive consensus and storage process has reached, for
+   * detecting stuck ones.
+   */
   *#positions(): Generator<PartPosition> {
     const nowMs = this.#options.clock.monotonicMs();
     for (const { node, matchIndex } of this.#raft.status().progress) {
@@ -506,7 +515,7 @@ export class Sequencer {
     });
   }
 
-  async #restoreHeader(): Promise<void> {
+  async #restoreLastHeader(): Promise<void> {
     const { base, last: end } = this.#options.log.recovered;
     if (base !== undefined) this.#headers.recordBase(decodeBaseNote(base.note));
     if (end.index === (base?.position ?? LOG_START).index) return;
@@ -545,9 +554,11 @@ export class Sequencer {
     this.#advance();
     this.#outgoing.flush();
     this.#cutter.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
+    // The remaining steps run only on a leader, once per heartbeat interval.
     if (this.#softState.role !== Role.leader || this.#ticks % this.#config.heartbeatTicks !== 0)
       return;
     if (this.#markPace.isDue(this.#commitIndex) || this.isResting) this.#publishMark();
+    // Has no effect unless `decideRest` above has decided to rest.
     this.#ticker.beginRest();
   }
 
@@ -577,6 +588,8 @@ export class Sequencer {
   #advance(): void {
     if (this.#advancing || this.#stopped) return;
     this.#advancing = true;
+    // A `Ready` is a batch of the core's effects. A nested call of this method returns at once, and
+    // leaves its effects to this loop.
     while (this.#raft.hasReady()) this.#processReady(this.#raft.ready());
     // Write the lease to the lease board even if there was no `Ready`: heartbeat responses extend
     // the lease without producing one.
@@ -631,7 +644,8 @@ export class Sequencer {
   #commit(commitIndex: LogIndex, entries: readonly Entry[]): void {
     const { role, term } = this.#softState;
     const isLeader = role === Role.leader;
-    // Whether this is the leader's first commit in its own term.
+    // Whether this is the leader's first commit in its own term. `#commitIndex` still has its
+    // previous value here.
     const first = isLeader && this.#raft.termAt(this.#commitIndex) !== term;
     this.#commitIndex = commitIndex;
     this.counters.entriesCommitted += entries.length;
@@ -641,13 +655,15 @@ export class Sequencer {
       // Only the leader publishes the entry, because only it knows the routes (where each batch's
       // outcomes go). A follower waits for the leader's commit notice, which carries the routes.
       if (!isLeader) continue;
+      // Without a local storage, publish straight to the other processes. With one, publish to it
+      // here, and leave the others to the live lane.
       this.#wire.publishLive(this.#liveLane === undefined ? 'far' : 'near', entry, routes);
       this.#liveLane?.publish(entry, routes);
     }
     if (first) this.#publishMark();
     if (!isLeader) return;
-    const tell = this.#onCommit;
-    this.#onCommit = undefined;
+    const tell = this.#wakeArchiver;
+    this.#wakeArchiver = undefined;
     tell?.();
   }
 
@@ -673,6 +689,10 @@ export class Sequencer {
     if (soft.role !== Role.leader && wasLeader) this.#proposer.abandon();
   }
 
+  /**
+   * Reads entries from disk that the core has asked for, so that it can send them to the follower
+   * `to`.
+   */
   async #load(to: NodeId, from: LogIndex, maxBytes: number): Promise<void> {
     const previousIndex = logIndex(from - 1);
     const { log } = this.#options;
@@ -757,7 +777,7 @@ export class Sequencer {
       },
       beginEpoch: () => this.#beginEpoch(),
       onNextCommit: (callback) => {
-        this.#onCommit = callback;
+        this.#wakeArchiver = callback;
       },
       retainFrom: (from) => this.#cutter.recordArchivePosition(from),
     };
@@ -847,7 +867,10 @@ export class Sequencer {
     };
   }
 
-  /** Returns false if this log lacks entries that it has acknowledged. The process then stops. */
+  /**
+   * Passes a message to the core, and returns whether the sequencer is still running. If the
+   * message shows that this log lacks entries that it has acknowledged, the process stops.
+   */
   #step(message: Message): boolean {
     try {
       this.#raft.step(message);
@@ -873,7 +896,10 @@ export class Sequencer {
     this.#options.lanes.data.probe();
   }
 
-  /** Wakes idle followers too: a gateway that asks a follower may have had no answer from the leader. */
+  /**
+   * Requests a read index from the core for each callback. Ends this node's rest even if it is a
+   * follower: a gateway that asks a follower may have had no answer from the leader.
+   */
   #requestReads(answers: readonly ReadAnswer[]): void {
     this.#ticker.wake();
     for (const answer of answers) {
@@ -886,6 +912,7 @@ export class Sequencer {
     { from, maxBytes }: Pull,
     reply: (reply: Omit<PullReply, 'clusterTag'>) => void,
   ): Promise<void> {
+    // A pull from index 0 is only a signal (see `#listener`), and gets no answer.
     if (from === 0) return;
     try {
       const held = await this.#committedLog.read(

@@ -85,7 +85,7 @@ export class Ticker {
 
   /**
    * Ends the rest, because there is work or the leader may be down. All followers are woken at the
-   * same moment, so each resumes after random jitter.
+   * same moment, so each resumes after random jitter. A leader resumes without jitter.
    */
   wake(): void {
     const isRestingLeader = this.#restMs > 0;
@@ -105,6 +105,10 @@ export class Ticker {
     this.#schedule(this.#restsUntilMs);
   }
 
+  /**
+   * Sets the alarm for the next tick. Does nothing while `#isTicking`, because the alarm is then
+   * set afterwards, from `#restsUntilMs`.
+   */
   #schedule(earliestMs: number): void {
     if (this.#isTicking || this.#stopped) return;
     this.#alarm.set(Math.max(this.#tickedAtMs + this.#options.tickMs, earliestMs));

@@ -37,6 +37,8 @@ export function appendEntries(log: RaftLog, request: AppendRequest): AppendOutco
   let previous: LogPosition = { index: previousIndex, term: previousTerm, chain: previousChain };
   let { entries } = request;
   const base = log.base.position;
+  // If the request begins below the base, skip its entries up to the base, which are known to
+  // match. Otherwise the entry before the request must be in this log, with the same term.
   if (previousIndex < base.index) {
     const compactedCount = base.index - previousIndex;
     if (entries.length < compactedCount)
@@ -59,6 +61,8 @@ export function appendEntries(log: RaftLog, request: AppendRequest): AppendOutco
     }
     previous = entry;
   }
+  // `previous` is now the end of the request. Later entries of this log may differ from the
+  // leader's, so they are not committed.
   log.commitTo(logIndex(Math.min(request.commitIndex, previous.index)));
   return { kind: 'matched', matchIndex: previous.index };
 }

@@ -50,8 +50,8 @@ export interface LogOptions {
 export class RaftLog {
   readonly configurations: ConfigurationLog;
   readonly #options: LogOptions;
-  readonly #spans: TermSpans;
-  readonly #writes = new PendingWrites();
+  readonly #termSpans: TermSpans;
+  readonly #pendingWrites = new PendingWrites();
   /**
    * The term that this replica entered when it lost the end of its log to damage. 0 if nothing was
    * lost.
@@ -78,7 +78,7 @@ export class RaftLog {
     const { index } = base.position;
     this.#options = options;
     this.#repairTerm = restored.repairTerm;
-    this.#spans = new TermSpans(base.position, restored.spans);
+    this.#termSpans = new TermSpans(base.position, restored.spans);
     this.configurations = new ConfigurationLog(
       { index, configuration: base.configuration },
       configurations,
@@ -120,7 +120,7 @@ export class RaftLog {
   termAt(index: LogIndex): Term | undefined {
     if (index === this.#last.index) return this.#last.term;
     if (index > this.#last.index || index < this.#base.position.index) return undefined;
-    return this.#spans.termAt(index);
+    return this.#termSpans.termAt(index);
   }
 
   /** Index, term and chain of an entry, while it or the one after it is in memory. */
@@ -177,7 +177,7 @@ export class RaftLog {
 
   /** The highest index ≤ `index` with a term ≤ `termMax`: the last place where two logs may agree. */
   lastIndexWithTermAtMost(index: LogIndex, termMax: Term): LogIndex {
-    return this.#spans.lastIndexWithTermAtMost(
+    return this.#termSpans.lastIndexWithTermAtMost(
       logIndex(Math.min(index, this.#last.index)),
       termMax,
     );
@@ -202,9 +202,9 @@ export class RaftLog {
   append(entry: Entry): void {
     assert(entry.index === this.#last.index + 1, 'an appended entry does not follow the last');
     assert(entry.term >= this.#last.term, 'an appended entry is of an older term than the last');
-    if (entry.kind === EntryKind.configuration) this.#configure(entry);
+    if (entry.kind === EntryKind.configuration) this.#appendConfiguration(entry);
     this.#tail.push(entry);
-    this.#spans.extend(entry.index, entry.term);
+    this.#termSpans.extend(entry.index, entry.term);
     this.#last = positionOf(entry);
     this.#unsettledBytes += entryBytes(entry);
   }
@@ -214,10 +214,12 @@ export class RaftLog {
     assert(last.index < this.#last.index, 'a truncation must remove at least one entry');
     assert(last.index >= this.#commitIndex, 'a truncation must not remove a committed entry');
     while (this.#last.index > Math.max(last.index, this.#before.index)) this.#dropLast();
+    // After a restart, even uncommitted entries may be on disk only, so a truncation can reach
+    // below the tail.
     if (last.index < this.#before.index) this.#before = last;
     this.#last = last;
-    this.#spans.truncate(last.index);
-    this.#writes.truncate(last.index);
+    this.#termSpans.truncate(last.index);
+    this.#pendingWrites.truncate(last.index);
     this.configurations.truncate(last.index);
     this.#durableIndex = logIndex(Math.min(this.#durableIndex, last.index));
     this.#appendTaken = logIndex(Math.min(this.#appendTaken, last.index));
@@ -243,8 +245,8 @@ export class RaftLog {
     );
     const { configuration } = this.configurations.at(index);
     this.#base = { position, configuration, note };
-    if (index < this.#last.index) this.#spans.cut(position);
-    else this.#spans.reset(position);
+    if (index < this.#last.index) this.#termSpans.cut(position);
+    else this.#termSpans.reset(position);
     this.configurations.compactTo(index);
     while (this.#before.index < index) this.#dropFirst();
     return this.#base;
@@ -261,9 +263,9 @@ export class RaftLog {
     this.#base = base;
     this.#before = position;
     this.#last = position;
-    this.#spans.reset(position);
+    this.#termSpans.reset(position);
     this.configurations.reset({ index: position.index, configuration });
-    this.#writes.truncate(LOG_START.index);
+    this.#pendingWrites.truncate(LOG_START.index);
     // Nothing of the new log counts as durable until the driver has written the base
     // (`takeInstall`, then `markPersisted`).
     this.#durableIndex = LOG_START.index;
@@ -278,11 +280,14 @@ export class RaftLog {
     if (!this.#isInstallPending) return undefined;
     this.#isInstallPending = false;
     const { index, term } = this.#base.position;
-    this.#writes.add(index, term);
+    this.#pendingWrites.add(index, term);
     return this.#base;
   }
 
-  /** Raises the commit index to `index`; never lowers it. */
+  /**
+   * Raises the commit index to `index`; never lowers it. Throws `LostEntriesError` if the log ends
+   * before `index`: this replica has then lost entries that it acknowledged.
+   */
   commitTo(index: LogIndex): void {
     if (index <= this.#commitIndex) return;
     if (index > this.#last.index) throw new LostEntriesError(index, this.#last.index);
@@ -295,10 +300,14 @@ export class RaftLog {
    * whether the durable index has advanced.
    */
   markPersisted(index: LogIndex, term: Term): boolean {
-    const proven = this.#writes.complete(index, term);
-    if (proven === undefined || proven <= this.#durableIndex) return false;
-    assert(proven <= this.#appendTaken, 'entries must be handed out before they become durable');
-    this.#durableIndex = proven;
+    // The result is below `index` if the log was truncated while the write was in progress.
+    const durableUpTo = this.#pendingWrites.complete(index, term);
+    if (durableUpTo === undefined || durableUpTo <= this.#durableIndex) return false;
+    assert(
+      durableUpTo <= this.#appendTaken,
+      'entries must be handed out before they become durable',
+    );
+    this.#durableIndex = durableUpTo;
     this.#settle();
     return true;
   }
@@ -316,7 +325,7 @@ export class RaftLog {
     if (!this.hasAppend) return [];
     const entries = this.#slice(this.#appendTaken, this.#last.index);
     this.#appendTaken = this.#last.index;
-    this.#writes.add(this.#last.index, this.#last.term);
+    this.#pendingWrites.add(this.#last.index, this.#last.term);
     return entries;
   }
 
@@ -376,6 +385,10 @@ export class RaftLog {
     );
   }
 
+  /**
+   * Advances `#settledIndex`, and moves the sizes of the newly settled entries from
+   * `#unsettledBytes` to `#settledBytes`.
+   */
   #settle(): void {
     const settled = logIndex(Math.min(this.#durableIndex, this.#commitIndex));
     if (settled <= this.#settledIndex) return;
@@ -388,7 +401,7 @@ export class RaftLog {
     this.#settledIndex = settled;
   }
 
-  #configure(entry: Entry): void {
+  #appendConfiguration(entry: Entry): void {
     const configuration = this.#options.decodeConfiguration(entry.body);
     assert(configuration !== undefined, 'an appended configuration must be decodable');
     this.configurations.append(entry.index, configuration);

@@ -32,6 +32,10 @@ export type Change =
   | { readonly kind: 'remove'; readonly node: NodeId }
   | { readonly kind: 'set-priority'; readonly node: NodeId; readonly priority: number };
 
+/**
+ * A mutable copy of a configuration. Each member is in exactly one of `voters`, `learners` and
+ * `joining`.
+ */
 interface Lists {
   readonly voters: Set<NodeId>;
   readonly learners: Set<NodeId>;
@@ -40,7 +44,10 @@ interface Lists {
   readonly disks: Map<NodeId, string>;
 }
 
-/** Undefined when the changes do not fit this configuration, or change nothing. */
+/**
+ * Returns the configuration after `changes`. Returns undefined if a change of voters is still in
+ * progress (the configuration is joint), or if the changes are not allowed or have no effect.
+ */
 export function withChanges(
   configuration: Configuration,
   changes: readonly Change[],
@@ -117,7 +124,7 @@ function buildConfiguration(before: Configuration, lists: Lists): Configuration 
   const voters = [...lists.voters];
   const remaining = new Set([...voters, ...lists.learners, ...lists.joining]);
   // Outgoing voters are not counted as removed yet, because their votes count until the joint
-  // configuration is left.
+  // configuration is left. They also keep their entries in `disks` until then.
   const departed = [...before.learners, ...before.joining].filter((node) => !remaining.has(node));
   const after: Configuration = {
     voters,

@@ -114,9 +114,12 @@ export function isValidConfiguration(configuration: Configuration): boolean {
   const current = [...voters, ...learners, ...joining];
   if (current.length > MEMBERS_MAX || outgoing.length > MEMBERS_MAX) return false;
   if (removed.length > REMOVED_MAX || priorities.length > MEMBERS_MAX) return false;
+  // A configuration without voters must have no members at all (invariant 3).
   if (voters.length === 0 && current.length + outgoing.length > 0) return false;
-  const [prioritised, admitted] = [priorities, disks].map((list) => list.map(({ node }) => node));
-  for (const list of [current, outgoing, removed, prioritised, admitted]) {
+  const [nodesWithPriority, nodesWithDisk] = [priorities, disks].map((list) =>
+    list.map(({ node }) => node),
+  );
+  for (const list of [current, outgoing, removed, nodesWithPriority, nodesWithDisk]) {
     if (!list?.every(isNodeId) || new Set(list).size !== list.length) return false;
   }
   // Twice the maximum, because a joint configuration also keeps the disks of its outgoing voters.

@@ -35,17 +35,17 @@ interface LogBounds {
 
 export class Membership {
   readonly #configurations: ConfigurationLog;
-  readonly #storages = new Map<NodeId, LogIndex>();
-  #quorumConfiguration: Configuration;
-  #quorum: JointQuorum;
+  readonly #durableIndexes = new Map<NodeId, LogIndex>();
+  #cachedQuorumConfiguration: Configuration;
+  #cachedQuorum: JointQuorum;
   #cutPoint = logIndex(0);
   /** No earlier leader has published a cut point above this. */
   #earlierCutPointsMax = logIndex(0);
 
   constructor(configurations: ConfigurationLog) {
     this.#configurations = configurations;
-    this.#quorumConfiguration = configurations.latest.configuration;
-    this.#quorum = quorumFor(this.#quorumConfiguration);
+    this.#cachedQuorumConfiguration = configurations.latest.configuration;
+    this.#cachedQuorum = quorumFor(this.#cachedQuorumConfiguration);
   }
 
   get latest(): ConfigurationAt {
@@ -58,11 +58,11 @@ export class Membership {
 
   get quorum(): JointQuorum {
     const { configuration } = this;
-    if (configuration !== this.#quorumConfiguration) {
-      this.#quorumConfiguration = configuration;
-      this.#quorum = quorumFor(configuration);
+    if (configuration !== this.#cachedQuorumConfiguration) {
+      this.#cachedQuorumConfiguration = configuration;
+      this.#cachedQuorum = quorumFor(configuration);
     }
-    return this.#quorum;
+    return this.#cachedQuorum;
   }
 
   /**
@@ -77,6 +77,7 @@ export class Membership {
       .some(({ configuration }) => votesIn(configuration, node));
   }
 
+  /** Whether the removal of `node` is committed (invariant 2). */
   isRemoved(node: NodeId, commitIndex: LogIndex): boolean {
     const { index, configuration } = this.latest;
     if (configuration.removed.length === 0) return false;
@@ -91,15 +92,15 @@ export class Membership {
   recordStorageDurable(node: NodeId, index: LogIndex): void {
     const members = replicasOf(this.configuration);
     if (!members.includes(node)) return;
-    this.#storages.set(node, index);
-    if (this.#storages.size <= members.length) return;
-    for (const known of this.#storages.keys()) {
-      if (!members.includes(known)) this.#storages.delete(known);
+    this.#durableIndexes.set(node, index);
+    if (this.#durableIndexes.size <= members.length) return;
+    for (const known of this.#durableIndexes.keys()) {
+      if (!members.includes(known)) this.#durableIndexes.delete(known);
     }
   }
 
   storageOf(node: NodeId): LogIndex {
-    return this.#storages.get(node) ?? logIndex(0);
+    return this.#durableIndexes.get(node) ?? logIndex(0);
   }
 
   /**
@@ -139,6 +140,7 @@ export class Membership {
     return this.#indexStoredBy(quorumFor(next)) >= this.changePoint(log);
   }
 
+  /** The highest index that a quorum of the voters' storages holds durably. */
   #indexStoredBy(quorum: JointQuorum): number {
     return quorum.reached((voter) => this.storageOf(voter));
   }

@@ -3,9 +3,10 @@
  * elections. Any up-to-date voter may be elected; then leadership moves to a voter of higher
  * priority. So a preferred voter that is down, slow or half connected prevents no election.
  *
- * A voter keeps up if it responds and has everything that was committed at the previous tick. The
- * preferred voter must keep up for `yieldTicks` ticks in a row. The count restarts after each
- * transfer attempt and under each new leader, so leadership cannot bounce.
+ * A voter keeps up if it responds, is not reluctant (see below), and has everything that was
+ * committed at the previous tick. The preferred voter must keep up for `yieldTicks` ticks in a row.
+ * The count restarts after each transfer attempt and under each new leader, so leadership cannot
+ * bounce.
  *
  * A reluctant leader (one that should lead only as a last resort, as with a full disk) does not
  * wait that long: it hands over to any voter that keeps up and is not reluctant. If all voters are
@@ -49,7 +50,7 @@ export class Preference {
     let bestPriority = priorityOf(configuration, config.id);
     for (const node of configuration.voters) {
       const priority = priorityOf(configuration, node);
-      if (!this.#hasKeptUpLongEnough(node, tick) || priority <= bestPriority) continue;
+      if (!this.#trackAndCheckKeepUp(node, tick) || priority <= bestPriority) continue;
       best = node;
       bestPriority = priority;
     }
@@ -103,7 +104,8 @@ export class Preference {
     if (!membership.configuration.voters.includes(node)) return undefined;
     const since = this.#keepsUpSince.get(node);
     if (since !== undefined) return tick - since;
-    return this.#isFallingBehind(node, tick) ? undefined : 0;
+    // No count is running for this voter. If the voter keeps up, its count would start now, at 0.
+    return this.#failsToKeepUp(node, tick) ? undefined : 0;
   }
 
   /**
@@ -114,14 +116,18 @@ export class Preference {
     this.#keepsUpSince.clear();
   }
 
-  #isFallingBehind(node: NodeId, tick: number): boolean {
+  #failsToKeepUp(node: NodeId, tick: number): boolean {
     const progress = this.#tracker.of(node);
     const isBehind = progress === undefined || progress.matchIndex < this.#previousCommitIndex;
     return isBehind || this.#state.reluctant.has(node) || !this.#tracker.isActive(node, tick);
   }
 
-  #hasKeptUpLongEnough(node: NodeId, tick: number): boolean {
-    if (this.#isFallingBehind(node, tick)) {
+  /**
+   * Updates the tick since which the voter has kept up. Returns whether it has now done so for
+   * `yieldTicks`.
+   */
+  #trackAndCheckKeepUp(node: NodeId, tick: number): boolean {
+    if (this.#failsToKeepUp(node, tick)) {
       this.#keepsUpSince.delete(node);
       return false;
     }

@@ -33,8 +33,8 @@ export class Steering {
   }
 
   /**
-   * Proposes to make voters of the joining learners that have caught up. `tick` is the current tick
-   * count.
+   * Proposes to make voters of the joining learners that have caught up. A refusal is ignored,
+   * because a later tick tries again. `tick` is the current tick count.
    */
   tick(tick: number): void {
     this.#tick = tick;
@@ -103,6 +103,8 @@ export class Steering {
     const { config, log, membership } = this.#state;
     const body = config.configurations.encode(configuration);
     const { index, term } = log.appendNew(this.#term, EntryKind.configuration, body);
+    // A configuration takes effect when it is appended, so `membership.configuration` is already
+    // the new one. Replication to a new member starts by probing at the next index.
     this.#tracker.applyConfiguration(membership.configuration, logIndex(index + 1), this.#tick);
     return { index, term };
   }

@@ -99,6 +99,7 @@ export class Progress {
     this.#isAppendDue = false;
     this.#previous = previous;
     const last = entries[entries.length - 1];
+    // Only pipelined entries advance `next` when they are sent. A probe waits for its answer.
     if (this.#mode === 'probe' || last === undefined) return;
     let bytes = 0;
     for (const entry of entries) bytes += entryBytes(entry);
@@ -131,6 +132,8 @@ export class Progress {
   rejected(rejectedIndex: LogIndex, agreedIndex: LogIndex): void {
     if (rejectedIndex <= this.#matchIndex || rejectedIndex >= this.#nextIndex) return;
     if (this.#mode === 'probe' && rejectedIndex !== this.#nextIndex - 1) return;
+    // Probe again just after `agreedIndex`. Go back by at least one entry, but not into the entries
+    // that are known to match.
     const next = Math.min(rejectedIndex, agreedIndex + 1);
     this.#becomeProbe(logIndex(Math.max(next, this.#matchIndex + 1)));
   }
@@ -157,7 +160,10 @@ export class Progress {
     this.#isAppendDue = false;
   }
 
-  /** The log was compacted up to `base`. Entries at or below it will not be loaded any more. */
+  /**
+   * The log was compacted up to `base`. Entries at or below it will not be loaded any more, so a
+   * follower that waits for such a load is probed again.
+   */
   stopLoading(base: LogIndex): void {
     if (this.#loadingFrom === undefined || this.#loadingFrom > base) return;
     this.#becomeProbe(this.#nextIndex);

@@ -62,7 +62,10 @@ export class Replication {
         this.#sendBase(progress);
         return;
       }
+      // The position before `next`. `progress` has it if the last append determined it.
       const previous = progress.previous ?? log.positionAt(logIndex(next - 1));
+      // An append may be due even if there are no new entries, or the in-flight limits leave no
+      // room. It is then sent empty.
       const wantsEntries = next <= log.last.index && progress.hasRoom;
       // The entry at `next`, or the one before it, is no longer in memory. The driver loads them,
       // and `onLoaded` sends the append.

@@ -122,7 +122,10 @@ export class ClockMonitor {
     return all.filter(({ aheadMs }) => Math.abs(aheadMs) > JUMP_MS);
   }
 
-  /** Records the clock of a gateway or of the backup service, and returns the log time. */
+  /**
+   * Records the clock of a gateway or of the backup service, and returns the log time. The clock is
+   * compared with the majority's time, which is `logTimeMs - aheadMs`.
+   */
   exchangeTime(client: ProcessClock): ClusterTime {
     const { time } = this;
     this.#clients.recordReport(
@@ -147,12 +150,18 @@ export class ClockMonitor {
     if (this.#awaitsAnswers()) return true;
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const movedMs = Math.abs(clock.wallMs() - nowMs - this.#offsetMs);
-    if (movedMs < UNCHECKED_MS_MAX && nowMs - this.#checkedAtMs < UNCHECKED_MS_MAX) return false;
+    const wallJumpMs = Math.abs(clock.wallMs() - nowMs - this.#offsetMs);
+    if (wallJumpMs < UNCHECKED_MS_MAX && nowMs - this.#checkedAtMs < UNCHECKED_MS_MAX) return false;
     return this.#check();
   }
 
-  /** Returns whether writes have to wait. */
+  /**
+   * Compares the clocks with log time, and returns whether writes have to wait. A difference counts
+   * if it exceeds `JUMP_MS`:
+   *   - If the majority's time is ahead, an election is started.
+   *   - If the majority's time is behind, that is only reported.
+   *   - If only the local clock has jumped ahead, the other voters are asked for their time.
+   */
   #check(): boolean {
     const { clusterClock, clock } = this.#options;
     const logMs = clusterClock.now();
@@ -163,14 +172,18 @@ export class ClockMonitor {
     if (aheadMs > JUMP_MS) return this.#followJump(aheadMs);
     const ownAheadMs = wallMs - logMs;
     if (-aheadMs > JUMP_MS) this.#reportOnce({ kind: 'clocks-behind', behindMs: -aheadMs });
-    else if (-aheadMs < JUMP_MS / 2) this.#clearNotice('clocks-behind');
+    else if (-aheadMs < JUMP_MS / 2) this.#rearmNotice('clocks-behind');
     this.#knownAheadMs = Math.min(this.#knownAheadMs, ownAheadMs);
     if (ownAheadMs - this.#knownAheadMs <= JUMP_MS) return false;
     this.#askOthers().catch(crash);
     return true;
   }
 
-  /** Asks the other voters for their time: they may have slept too, and sent nothing since. */
+  /**
+   * Asks the other voters for their time: they may have slept too, and sent nothing since. Their
+   * clocks arrive with their answers to `confirmLeadership`. If no majority answers, the request is
+   * dropped, so that the next check asks again.
+   */
   async #askOthers(): Promise<void> {
     const timeRequest = { askedAtMs: this.#options.clock.monotonicMs(), isConfirmed: false };
     this.#timeRequest = timeRequest;
@@ -236,7 +249,11 @@ export class ClockMonitor {
     this.#options.onNotice(notice);
   }
 
-  #clearNotice(kind: ClockNotice['kind']): void {
+  /**
+   * Allows a notice to be reported again, provided that its last report is at least
+   * `REPORT_EVERY_MS` old.
+   */
+  #rearmNotice(kind: ClockNotice['kind']): void {
     const reportedAtMs = this.#reported.get(kind) ?? this.#checkedAtMs;
     if (this.#checkedAtMs - reportedAtMs >= REPORT_EVERY_MS) this.#reported.delete(kind);
   }

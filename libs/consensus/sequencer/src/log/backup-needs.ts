@@ -49,7 +49,7 @@ export class BackupNeeds {
     this.#reports.clear();
   }
 
-  /** Holds the whole log, for a service whose position is unknown. */
+  /** Holds the whole log for up to an hour, on behalf of a service whose position is unknown. */
   holdEverything(nowMs: number): void {
     this.#mayHaveService = true;
     this.#holdAllUntilMs = nowMs + SILENT_MS;
@@ -61,14 +61,15 @@ export class BackupNeeds {
    */
   recordReport(service: string, needs: LogIndex, nowMs: number): void {
     this.#mayHaveService = true;
-    const known = needs > 0 ? needs : this.#reports.get(service)?.needs;
-    if (known === undefined) {
+    const neededIndex = needs > 0 ? needs : this.#reports.get(service)?.needs;
+    if (neededIndex === undefined) {
       this.holdEverything(nowMs);
       return;
     }
     this.#holdAllUntilMs = -Infinity;
     this.#reports.delete(service);
-    this.#reports.set(service, { needs: known, atMs: nowMs });
+    // Deleting and setting again moves the service to the end of the map's order.
+    this.#reports.set(service, { needs: neededIndex, atMs: nowMs });
     const [oldest = service] = this.#reports.keys();
     if (this.#reports.size > SERVICES_MAX) this.#reports.delete(oldest);
   }

@@ -57,16 +57,18 @@ export class LogCutter {
   /** The highest cut point that a leader has published. */
   #cutPoint: LogIndex = logIndex(0);
   #archiveFrom: LogIndex = logIndex(0);
+  /** The index last passed to `cutWithoutReserve`, or 0 if it was never called. */
   #withoutReserveTo: LogIndex = logIndex(0);
   /**
    * The last durable index when the backup service was found absent. The service cannot have
    * archived anything later, so a cut beyond this index certainly overtakes it.
    */
   #absentAfter: LogIndex | undefined;
+  /** The readers that have been reported as overtaken, and have not caught up since. */
   readonly #overtaken = new Set<string>();
   #isFull = false;
   #isCutting = false;
-  #nextAtMs = 0;
+  #nextCheckAtMs = 0;
 
   constructor(options: LogCutterOptions, nowMs: number) {
     this.#options = options;
@@ -128,9 +130,9 @@ export class LogCutter {
    * the Raft core has reported as committed.
    */
   tick(nowMs: number, commitIndex: LogIndex): void {
-    if (this.#isCutting || nowMs < this.#nextAtMs) return;
+    if (this.#isCutting || nowMs < this.#nextCheckAtMs) return;
     const { config, log, raft } = this.#options;
-    this.#nextAtMs = nowMs + config.cutPeriodMs;
+    this.#nextCheckAtMs = nowMs + config.cutPeriodMs;
     this.#releaseIfOvertaken(nowMs);
     this.#saveBackupHold(nowMs);
     const readers = this.#readers(nowMs);
@@ -140,7 +142,7 @@ export class LogCutter {
       this.#cutIndexInReserve(limit, readers, nowMs);
     const beginsAt = logIndex((index ?? raft.status().baseIndex) + 1);
     for (const reader of readers) this.#reportIfOvertaken(reader, beginsAt);
-    this.#checkSize(index !== undefined);
+    this.#reportIfFull(index !== undefined);
     if (index === undefined) return;
     this.#isCutting = true;
     this.#cut(index)
@@ -151,6 +153,10 @@ export class LogCutter {
       .catch(crash);
   }
 
+  /**
+   * Stops retaining entries for an absent backup service once the log has been cut beyond
+   * `#absentAfter`.
+   */
   #releaseIfOvertaken(nowMs: number): void {
     if (!this.#backups.isAbsent(nowMs)) {
       this.#absentAfter = undefined;
@@ -163,7 +169,8 @@ export class LogCutter {
 
   /**
    * Stores whether entries are retained for a backup service. Called on each tick, so a save that
-   * failed on a full disk is retried.
+   * failed on a full disk is retried. While the service is absent, the answer is unknown, so
+   * nothing is stored.
    */
   #saveBackupHold(nowMs: number): void {
     if (this.#backups.isAbsent(nowMs)) return;
@@ -171,6 +178,7 @@ export class LogCutter {
     backupHold?.save(this.#backups.lowestNeededIndex(nowMs) !== undefined).catch(onError);
   }
 
+  /** Returns the configuration, with a larger reserve while a backup service is absent (invariant 5). */
   #effectiveConfig(nowMs: number): SequencerConfig {
     const { config, log } = this.#options;
     // Do not fill the log, and so block writes, for a backup service that may not exist.
@@ -179,6 +187,10 @@ export class LogCutter {
     return { ...config, logReserveBytes: Math.max(config.logReserveBytes, config.logLagBytesMax) };
   }
 
+  /**
+   * Finds the cut that `cutWithoutReserve` has asked for. This cut keeps a reserve of 0 bytes, but
+   * spares every entry that a reader needs.
+   */
   #cutIndexInReserve(
     limit: LogIndex,
     readers: readonly LogReader[],
@@ -193,6 +205,7 @@ export class LogCutter {
     return this.#options.log.findCutIndex(logIndex(Math.max(0, lastUnneeded)), 0);
   }
 
+  /** The highest index that invariant 1 allows to be dropped. */
   #limit(commitIndex: LogIndex): LogIndex {
     return logIndex(Math.min(this.#cutPoint, commitIndex, this.#options.raft.durableIndex));
   }
@@ -251,7 +264,7 @@ export class LogCutter {
     this.#options.onNotice({ kind: 'overtaken', reader: kind, node, needs, beginsAt });
   }
 
-  #checkSize(canCut: boolean): void {
+  #reportIfFull(canCut: boolean): void {
     const { log, config } = this.#options;
     const isFull = log.sizeBytes >= config.logBytesMax && !canCut;
     if (isFull && !this.#isFull) {

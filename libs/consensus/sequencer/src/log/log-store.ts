@@ -10,6 +10,7 @@ export interface RecoveredLog {
   readonly base: LogBase | undefined;
   /** The last entry; the base's position for an empty log. */
   readonly last: LogPosition;
+  /** The terms of the entries, with one span for each run of entries of the same term. */
   readonly spans: readonly TermSpan[];
   /** The configuration entries, in order. */
   readonly configurations: readonly Entry[];
@@ -45,8 +46,9 @@ export interface LogStore {
    */
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void>;
   /**
-   * Entries from `from` on: one, then as many more as fit into `maxBytes` of bodies. Sees every append that was called
-   * before. Empty when the log does not hold `from`, or not any more.
+   * Reads entries from index `from` on: always the first, and then as many as fit into `maxBytes`
+   * of bodies. Sees every append that was called before. Returns an empty list if the log does not
+   * hold `from`, or no longer does.
    */
   read(from: LogIndex, maxBytes: number): Promise<readonly Entry[]>;
   /** Chain and term of an entry or of the base, or undefined when the log does not hold it. */

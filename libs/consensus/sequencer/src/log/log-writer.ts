@@ -34,6 +34,10 @@ export class LogWriter {
     this.#onFatal = callbacks.onFatal;
   }
 
+  /**
+   * Entries alone go straight to the log if no step is pending. Anything else becomes a step that
+   * runs after the pending one. A step starts its append, but does not wait for it.
+   */
   write(effects: Effects): void {
     const { hardState, install, append } = effects;
     if (hardState === undefined && install === undefined && this.#pendingStep === undefined) {
@@ -83,6 +87,8 @@ export class LogWriter {
   #append(entries: readonly Entry[]): void {
     const last = entries[entries.length - 1];
     assert(last !== undefined, 'an append must have at least one entry');
+    // The log stores with the new records the highest index that this member has acknowledged so
+    // far.
     const acknowledged = this.#raft.durableIndex;
     this.#lastAppend = this.#log.append(entries, acknowledged).then(() => {
       this.#raft.reportLogPersisted(last.index, last.term);

@@ -64,7 +64,7 @@ const WAIT_MS_MAX = 60_000;
 /** Maximum number of waiting requests. */
 const WAITING_MAX = 64;
 const RETRY_AFTER_MS = 1_000;
-const STARTING_PAUSE_MS = 100;
+const HELLO_RETRY_MS = 100;
 
 export class MemberRequests {
   readonly #of: MemberSequencer;
@@ -120,8 +120,13 @@ export class MemberRequests {
   // --- changes ----------------------------------------------------------------------------------
 
   async #ensureRequestedState(request: ChangeRequest, deadlineMs: number): Promise<MemberReply> {
+    // Each pass of the loop does one of four things: it answers, asks a new node for its disk id,
+    // proposes the change, or waits for the next event. The change is appended at most once, which
+    // sets `hasStarted`. From then on, the loop only waits for the outcome (invariant 3).
     let hasStarted = false;
     let disk: string | undefined;
+    // The answer if the deadline passes before the change is appended. The loop updates it to name
+    // the obstacle.
     let timeoutFailure = busy('Another membership change is in progress.');
     for (;;) {
       const step = this.#nextStep(request, disk);
@@ -143,7 +148,7 @@ export class MemberRequests {
           timeoutFailure = busy(
             `${request.node} has not reached any member yet: check its initial_cluster.`,
           );
-          await new Promise<void>((resolve) => this.#of.timers.after(STARTING_PAUSE_MS, resolve));
+          await new Promise<void>((resolve) => this.#of.timers.after(HELLO_RETRY_MS, resolve));
         }
         continue;
       }
@@ -230,6 +235,8 @@ export class MemberRequests {
     for (;;) {
       const status = raft.status();
       if (status.leader === to) return this.#list();
+      // Give up if this node is stopping, or a third node leads. While no leader is known, keep
+      // waiting, because the target may still be elected.
       if (this.#stopped || (!this.#isLeader && status.leader !== undefined)) {
         return hasStarted ? { kind: 'unsettled' } : this.#notLeader;
       }

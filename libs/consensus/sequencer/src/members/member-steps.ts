@@ -175,6 +175,7 @@ export function refusalOf(
     case 'transferring':
       return 'later';
     case 'invalid':
+      // `stepTo` has ruled out the other causes of 'invalid', such as an unknown or removed node.
       return failure('INVALID_ARGUMENT', 'The cluster already has the maximum number of members.');
     case 'storages-behind':
       return reason;
@@ -232,6 +233,10 @@ function prospectOf(
   return prospect.kind === 'leads' ? { leadsInMs: prospect.inMs } : { heldBack: prospect.by };
 }
 
+/**
+ * Returns the change that a member is going through. `isVoter` is also true for the outgoing voters
+ * of a joint configuration, so a voter that is not in `voters` is leaving.
+ */
 function changeOf(
   node: NodeId,
   voters: readonly NodeId[],

@@ -31,8 +31,8 @@ interface MajorityLoss {
 export class ClusterMonitor {
   readonly #options: ClusterMonitorOptions;
   readonly #lastSeenMs = new Map<NodeId, number>();
-  /** The last leader that was known. */
-  #leader: NodeId | undefined;
+  /** Keeps its value while there is no leader. */
+  #lastKnownLeader: NodeId | undefined;
   #hasLeader = false;
   #leaderlessSinceMs: number | undefined;
   #majorityLoss: MajorityLoss | undefined;
@@ -64,9 +64,9 @@ export class ClusterMonitor {
     if (leader === undefined) return;
     this.#leaderlessSinceMs = undefined;
     this.#reportMajorityBack(leader, nowMs);
-    if (leader === this.#leader) return;
-    const before = this.#leader;
-    this.#leader = leader;
+    if (leader === this.#lastKnownLeader) return;
+    const before = this.#lastKnownLeader;
+    this.#lastKnownLeader = leader;
     // Not worth reporting for a single node.
     if (!this.#options.members.hasOtherVoters(leader)) return;
     this.#options.onNotice?.({ kind: 'leader-changed', leader, before, term });
@@ -92,11 +92,13 @@ export class ClusterMonitor {
     if (changes.length > 0) this.#options.onNotice?.({ kind: 'members-changed', changes, voters });
   }
 
+  /** Detects and reports the loss of the majority. */
   tick(nowMs: number): void {
     if (this.#hasLeader || this.#majorityLoss !== undefined) return;
     this.#leaderlessSinceMs ??= nowMs;
     if (nowMs - this.#leaderlessSinceMs < GRACE_MS) return;
     const { node, members, onNotice } = this.#options;
+    // The default `-SILENT_MS` makes a member that has never sent a message count as silent.
     const isResponsive = (other: NodeId): boolean =>
       other === node || nowMs - (this.#lastSeenMs.get(other) ?? -SILENT_MS) < SILENT_MS;
     // `reachedByMajority` returns the highest score that a majority of the voters has. A responsive

@@ -80,6 +80,11 @@ export class SilenceMonitor {
     this.#silent = silent;
   }
 
+  /**
+   * Returns the current silence of a process, or undefined if it is not silent. `reported` is the
+   * result of the previous tick. Sends a notice when a silence begins, and when a newer message
+   * ends it.
+   */
   #checkSilence(
     memberProcess: SilentPart,
     reported: Silence | undefined,

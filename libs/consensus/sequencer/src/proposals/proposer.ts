@@ -67,9 +67,9 @@ export class Proposer {
   readonly #proposals: Proposals;
   /** When the oldest batch in the queue arrived. */
   #queuedAtMs = 0;
-  #lastClockEntry: LogIndex = logIndex(0);
+  #lastClockEntryIndex: LogIndex = logIndex(0);
   #lastClockEntryAtMs = 0;
-  readonly #nextClockEntry: Alarm;
+  readonly #clockEntryAlarm: Alarm;
   #stopped = false;
 
   constructor(sequencer: ProposingSequencer) {
@@ -77,7 +77,7 @@ export class Proposer {
     this.#of = sequencer;
     this.#room = new LogRoom(log, clock, config.logBytesMax);
     this.#proposals = new Proposals(config.queueBytesMax);
-    this.#nextClockEntry = new Alarm(clock, sequencer.timers, () => {
+    this.#clockEntryAlarm = new Alarm(clock, sequencer.timers, () => {
       this.tick();
       this.#of.advance();
     });
@@ -115,20 +115,23 @@ export class Proposer {
    * term may never commit, and `tick` must not wait for it.
    */
   onBecameLeader(): void {
-    this.#lastClockEntry = logIndex(0);
+    this.#lastClockEntryIndex = logIndex(0);
   }
 
   /** Called when leadership is lost or the node stops. Pending proposals are answered with 'unknown'. */
   abandon(): void {
-    this.#nextClockEntry.cancel();
+    this.#clockEntryAlarm.cancel();
     this.#of.commitTimer.discardPending();
     this.#proposals.abandon();
   }
 
-  /** Stops appending entries, and refuses the queued batches. */
+  /**
+   * Stops appending entries, and refuses the queued batches as 'not-leader', without naming another
+   * leader.
+   */
   stop(): void {
     this.#stopped = true;
-    this.#nextClockEntry.cancel();
+    this.#clockEntryAlarm.cancel();
     this.#proposals.refuseQueue(undefined);
   }
 
@@ -138,15 +141,15 @@ export class Proposer {
     const nowMs = clock.monotonicMs();
     const commitIndex = this.#of.commitIndex();
     // At most one clock entry is uncommitted at a time.
-    if (commitIndex < this.#lastClockEntry || commitIndex === 0) return;
-    const expiry = storages.expiryStatus(clusterClock.now(), this.#lastClockEntry, nowMs);
+    if (commitIndex < this.#lastClockEntryIndex || commitIndex === 0) return;
+    const expiry = storages.expiryStatus(clusterClock.now(), this.#lastClockEntryIndex, nowMs);
     if (expiry === 'idle') return;
     // 'unheard' means that no storage has sent a beacon recently. The next expiry is then unknown,
     // so clock entries are proposed at a fixed interval.
     if (expiry === 'unheard' && nowMs - this.#lastClockEntryAtMs < CLOCK_ENTRY_PERIOD_MS) return;
     const index = this.#proposeEmpty(() => this.#of.headers.nextHeader());
     if (index === undefined) return;
-    this.#lastClockEntry = index;
+    this.#lastClockEntryIndex = index;
     this.#lastClockEntryAtMs = nowMs;
   }
 
@@ -157,15 +160,16 @@ export class Proposer {
   onBeacon(): void {
     const { clock, clusterClock, storages } = this.#of;
     const nowMs = clock.monotonicMs();
-    if (storages.expiryStatus(clusterClock.now(), this.#lastClockEntry, nowMs) !== 'due') return;
-    this.#nextClockEntry.set(Math.max(nowMs, this.#lastClockEntryAtMs + EXPIRY_PAUSE_MS));
+    if (storages.expiryStatus(clusterClock.now(), this.#lastClockEntryIndex, nowMs) !== 'due')
+      return;
+    this.#clockEntryAlarm.set(Math.max(nowMs, this.#lastClockEntryAtMs + EXPIRY_PAUSE_MS));
   }
 
   /** Whether no clock entry will be due within `ms`. */
   isIdleFor(ms: number): boolean {
     const { clock, clusterClock, storages } = this.#of;
     const then = logTimeMs(clusterClock.now() + ms);
-    return storages.expiryStatus(then, this.#lastClockEntry, clock.monotonicMs()) === 'idle';
+    return storages.expiryStatus(then, this.#lastClockEntryIndex, clock.monotonicMs()) === 'idle';
   }
 
   /** Called on a leader that has committed in its term. Does nothing if a new epoch is already pending. */

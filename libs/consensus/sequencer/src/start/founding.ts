@@ -71,6 +71,7 @@ export function decideFounding(
   const decided = fromMembers.find(({ kind }) => kind !== 'not-a-member') ?? fromMembers[0];
   if (decided !== undefined) return decided;
   const missing = required.filter((node) => node !== self && !answers.has(node));
+  // A node outside `initial` cannot be a founder, so it waits even if all nodes have answered.
   if (missing.length > 0 || !initial.includes(self)) return { kind: 'wait', missing };
   if (!mayFound) return { kind: 'needs-init' };
   const founders: Record<NodeId, string> = { [self]: disk };
@@ -121,12 +122,12 @@ export function decideRejoin(
 ): RejoinDecision {
   const { disk, clusterId, founders = {} } = own;
   const others = initial.filter((node) => node !== self);
-  const isAsConfigured =
+  const foundersMatchConfig =
     Object.keys(founders).length === others.length + 1 &&
     others.every((node) => Object.hasOwn(founders, node));
   // A disk that is no founder was admitted later, and is not checked. Its `initial` lists the
   // members at the time of its admission, which need not be the founders.
-  if (isAsConfigured || founders[self] !== disk) return { kind: 'ours' };
+  if (foundersMatchConfig || founders[self] !== disk) return { kind: 'ours' };
   const fromMembers = [...answers].filter(([, hello]) => hello.clusterId !== undefined);
   if (fromMembers.some(([, hello]) => hello.clusterId === clusterId)) return { kind: 'ours' };
   const foreign = fromMembers[0];

@@ -80,6 +80,10 @@ export async function renewStart(
   await Promise.all(others.map((member) => announceStart(options, member, false)));
 }
 
+/**
+ * Announces this start to `member`, and returns its answer, if any. `isRepaired` says that this
+ * disk is already known to be an older copy, so `member` records the start without checking it.
+ */
 async function announceStart(
   options: Parameters<typeof renewStart>[0],
   member: NodeId,
@@ -120,6 +124,7 @@ interface Answer {
   readonly forgotten: StartMark | undefined;
 }
 
+/** The state of one handshake: the members to ask, and their answers so far. */
 class MemberStart {
   readonly #options: TakePartOptions;
   readonly #members = new Set<NodeId>();
@@ -155,7 +160,7 @@ class MemberStart {
     const isOlderCopy =
       (reporter !== undefined || starts.isDoubted) && !this.#isRepaired && !isAlone;
     if (isOlderCopy) {
-      this.#report({ kind: 'older-copy', reporter });
+      this.#reportOnce({ kind: 'older-copy', reporter });
       await this.#repair();
       return false;
     }
@@ -167,14 +172,20 @@ class MemberStart {
     return false;
   }
 
+  /**
+   * Begins the repair once every member has reported its term. Until then, only reports which
+   * members are missing.
+   */
   async #repair(): Promise<void> {
     const { starts, hardStates } = this.#options;
     const answers = [...this.#answers];
-    const unknown = answers.filter(([, answer]) => answer.term === undefined).map(([node]) => node);
-    const missing = [...this.#missing, ...unknown];
+    const withoutTerm = answers
+      .filter(([, answer]) => answer.term === undefined)
+      .map(([node]) => node);
+    const missing = [...this.#missing, ...withoutTerm];
     if (missing.length > 0) return this.#reportIfLate({ kind: 'older-copy-waits', missing });
-    const highest = Math.max(...answers.map(([, answer]) => answer.term ?? 0));
-    await hardStates.beginRepair(term(highest));
+    const highestTerm = Math.max(...answers.map(([, answer]) => answer.term ?? 0));
+    await hardStates.beginRepair(term(highestTerm));
     for (const [, { forgotten }] of answers) {
       if (forgotten !== undefined) await starts.advanceMarkPast(forgotten);
     }
@@ -194,7 +205,7 @@ class MemberStart {
     const { clusterId } = this.#options;
     if (answer?.clusterId === clusterId) await this.#recordAnswer(member, answer);
     else if (answer?.clusterId !== undefined)
-      this.#report({ kind: 'foreign-member', node: member });
+      this.#reportOnce({ kind: 'foreign-member', node: member });
   }
 
   async #recordAnswer(member: NodeId, answer: MemberHello): Promise<void> {
@@ -209,10 +220,10 @@ class MemberStart {
   }
 
   #reportIfLate(notice: StartNotice): void {
-    if (this.#isLate) this.#report(notice);
+    if (this.#isLate) this.#reportOnce(notice);
   }
 
-  #report(notice: StartNotice): void {
+  #reportOnce(notice: StartNotice): void {
     if (this.#reported.has(notice.kind)) return;
     this.#reported.add(notice.kind);
     this.#options.onNotice(notice);

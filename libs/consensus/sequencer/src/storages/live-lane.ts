@@ -59,8 +59,8 @@ export class LiveLane {
   #buffered: BufferedEntry[] = [];
   #bufferedBytes = 0;
   /** For each follower that was notified early, how many of the buffered entries it already knows about. */
-  readonly #notified = new Map<NodeId, number>();
-  #sentAtMs = Number.NEGATIVE_INFINITY;
+  readonly #notifiedCounts = new Map<NodeId, number>();
+  #flushedAtMs = Number.NEGATIVE_INFINITY;
   #hasReadersUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LiveLaneOptions) {
@@ -74,7 +74,7 @@ export class LiveLane {
     this.#bufferedBytes += entry.body.length;
     const nowMs = clock.monotonicMs();
     const dueMs =
-      this.#sentAtMs + (nowMs < this.#hasReadersUntilMs ? PAUSE_MS : NO_READERS_PAUSE_MS);
+      this.#flushedAtMs + (nowMs < this.#hasReadersUntilMs ? PAUSE_MS : NO_READERS_PAUSE_MS);
     if (dueMs <= nowMs || this.#bufferedBytes > BUFFERED_BYTES_MAX) return this.flush();
     if (this.#buffered.length === 1) this.#flushAlarm.set(dueMs);
     // Each route names the home storage of a gateway that has writes in this entry. These storages
@@ -113,6 +113,10 @@ export class LiveLane {
     this.flush();
   }
 
+  /**
+   * Delivers the buffered entries: by commit notices if every follower can feed its storage, and
+   * otherwise by publishing them on `live`.
+   */
   flush(): void {
     const last = this.#buffered.at(-1);
     if (last === undefined) return;
@@ -128,19 +132,20 @@ export class LiveLane {
     this.#flushAlarm.cancel();
     this.#buffered = [];
     this.#bufferedBytes = 0;
-    this.#notified.clear();
-    this.#sentAtMs = clock.monotonicMs();
+    this.#notifiedCounts.clear();
+    this.#flushedAtMs = clock.monotonicMs();
   }
 
+  /** Whether the follower can pass this entry to its storage from its own log (invariant 2). */
   #canFeed(follower: NodeId, { index }: LogEntry): boolean {
     return this.#feeders.has(follower) && this.#options.raft.hasSent(follower, index);
   }
 
   #notify(follower: NodeId): void {
-    const first = this.#buffered[this.#notified.get(follower) ?? 0];
+    const first = this.#buffered[this.#notifiedCounts.get(follower) ?? 0];
     const last = this.#buffered.at(-1);
     if (first === undefined || last === undefined) return;
-    this.#notified.set(follower, this.#buffered.length);
+    this.#notifiedCounts.set(follower, this.#buffered.length);
     this.#options.notify(follower, {
       firstIndex: first.entry.index,
       lastIndex: last.entry.index,

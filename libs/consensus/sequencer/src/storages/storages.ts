@@ -83,6 +83,10 @@ export class Storages {
     }
   }
 
+  /**
+   * Starts, renews or ends a storage's hold. A beacon has `needs` only while its storage receives a
+   * snapshot.
+   */
   #updateHold(node: NodeId, needs: LogIndex | undefined, nowMs: number): void {
     if (needs === undefined) {
       this.#holds.delete(node);
@@ -161,12 +165,12 @@ export class Storages {
   }
 
   /**
-   * Whether a clock entry is needed at log time `now`. Returns `due` if a storage has applied the
-   * last clock entry, and still has something that expires by `now`. Returns `unheard` if no
+   * Whether a clock entry is needed at log time `logTime`. Returns `due` if a storage has applied the
+   * last clock entry, and still has something that expires by `logTime`. Returns `unheard` if no
    * storage has sent a beacon recently, and `idle` if nothing is due.
    */
   expiryStatus(
-    now: LogTimeMs,
+    logTime: LogTimeMs,
     lastClockEntry: LogIndex,
     nowMs: number,
   ): 'due' | 'unheard' | 'idle' {
@@ -174,7 +178,7 @@ export class Storages {
     for (const { beacon, atMs } of this.#lastBeacons.values()) {
       if (!isFresh(atMs, nowMs)) continue;
       heard = true;
-      const due = beacon.nextDue !== undefined && beacon.nextDue <= now;
+      const due = beacon.nextDue !== undefined && beacon.nextDue <= logTime;
       if (due && beacon.applied >= lastClockEntry) return 'due';
     }
     return heard ? 'idle' : 'unheard';

@@ -39,8 +39,8 @@ export class QuorumFirst {
   readonly #options: QuorumFirstOptions;
   readonly #bufferedAppends = new Map<NodeId, Append>();
   readonly #bufferedHeartbeats = new Map<NodeId, Extract<Message, { kind: 'heartbeat-request' }>>();
-  readonly #appendsDue: Alarm;
-  readonly #heartbeatsDue: Alarm;
+  readonly #appendAlarm: Alarm;
+  readonly #heartbeatAlarm: Alarm;
   /** When each follower was last sent an append. */
   readonly #sentAtMs = new Map<NodeId, number>();
   /**
@@ -48,7 +48,7 @@ export class QuorumFirst {
    * spare followers are not needed to commit those entries, so their appends can stay buffered
    * longer (see `#dueMs`).
    */
-  #committedAtMs = Number.NEGATIVE_INFINITY;
+  #quorumKeptUpAtMs = Number.NEGATIVE_INFINITY;
   #configuration: Configuration | undefined;
   /**
    * Appends and heartbeats are ranked separately, because a follower with a slow disk still answers
@@ -59,14 +59,19 @@ export class QuorumFirst {
 
   constructor(options: QuorumFirstOptions) {
     this.#options = options;
-    this.#appendsDue = new Alarm(options.clock, options.timers, () =>
+    this.#appendAlarm = new Alarm(options.clock, options.timers, () =>
       this.#sendBuffered(this.#bufferedAppends),
     );
-    this.#heartbeatsDue = new Alarm(options.clock, options.timers, () =>
+    this.#heartbeatAlarm = new Alarm(options.clock, options.timers, () =>
       this.#sendBuffered(this.#bufferedHeartbeats),
     );
   }
 
+  /**
+   * Sends or buffers a message. Appends are left to `#sendAppend`. A heartbeat is buffered if its
+   * follower is spare, and replaces an older buffered one. Any other message goes out at once,
+   * after everything that is buffered.
+   */
   send(message: Message): void {
     if (this.#configuration !== this.#options.configuration()) this.reset();
     const nowMs = this.#options.clock.monotonicMs();
@@ -76,7 +81,7 @@ export class QuorumFirst {
       this.#options.transmit(message);
     } else if (this.#heartbeatRanking.isSpare(message.to)) {
       if (this.#bufferedHeartbeats.size === 0)
-        this.#heartbeatsDue.set(nowMs + this.#heartbeatRanking.holdMs);
+        this.#heartbeatAlarm.set(nowMs + this.#heartbeatRanking.holdMs);
       this.#bufferedHeartbeats.set(message.to, message);
     } else {
       this.#bufferedHeartbeats.delete(message.to);
@@ -110,10 +115,10 @@ export class QuorumFirst {
 
   /** Sends the append buffered for `follower`, if it contains an entry at or below `index`. */
   flushTo(follower: NodeId, index: LogIndex): void {
-    const held = this.#bufferedAppends.get(follower);
-    if (held === undefined || held.previousIndex >= index) return;
+    const buffered = this.#bufferedAppends.get(follower);
+    if (buffered === undefined || buffered.previousIndex >= index) return;
     this.#bufferedAppends.delete(follower);
-    this.#transmit(held);
+    this.#transmit(buffered);
   }
 
   /**
@@ -123,8 +128,8 @@ export class QuorumFirst {
   flush(): void {
     this.#sendBuffered(this.#bufferedAppends);
     this.#sendBuffered(this.#bufferedHeartbeats);
-    this.#appendsDue.cancel();
-    this.#heartbeatsDue.cancel();
+    this.#appendAlarm.cancel();
+    this.#heartbeatAlarm.cancel();
   }
 
   /** Forgets who answered first: the term or the configuration has changed. */
@@ -142,20 +147,26 @@ export class QuorumFirst {
     this.#sentAtMs.clear();
   }
 
+  /**
+   * First merges `next` with the append buffered for its follower, or sends the buffered one if
+   * they cannot be merged. The resulting append is buffered if the follower is spare, the deadline
+   * has not passed, and the append is small enough. Otherwise it is sent.
+   */
   #sendAppend(next: Append, nowMs: number): void {
     const { to } = next;
-    const held = this.#bufferedAppends.get(to);
+    const buffered = this.#bufferedAppends.get(to);
     this.#bufferedAppends.delete(to);
     const canMerge =
-      held !== undefined && areContiguous(held, next) && bytesOf(next) <= HELD_BYTES_MAX;
-    if (held !== undefined && !canMerge) this.#transmit(held);
-    const append = canMerge ? mergeAppends(held, next) : next;
-    if (canMerge && next.commitIndex >= next.previousIndex) this.#committedAtMs = nowMs;
+      buffered !== undefined && areContiguous(buffered, next) && bytesOf(next) <= HELD_BYTES_MAX;
+    if (buffered !== undefined && !canMerge) this.#transmit(buffered);
+    const append = canMerge ? mergeAppends(buffered, next) : next;
+    if (canMerge && next.commitIndex >= next.previousIndex) this.#quorumKeptUpAtMs = nowMs;
     let dueMs = this.#dueMs(to);
     const isSpare = this.#appendRanking.isSpare(to);
     if (isSpare && nowMs < dueMs && bytesOf(append) <= HELD_BYTES_MAX) {
+      // One alarm serves all followers, so set it to the earliest deadline.
       for (const other of this.#bufferedAppends.keys()) dueMs = Math.min(dueMs, this.#dueMs(other));
-      this.#appendsDue.set(dueMs);
+      this.#appendAlarm.set(dueMs);
       this.#bufferedAppends.set(to, append);
       return;
     }
@@ -171,14 +182,14 @@ export class QuorumFirst {
    */
   #dueMs(follower: NodeId): number {
     const sentAtMs = this.#sentAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;
-    const lateAtMs = Math.max(sentAtMs, this.#committedAtMs) + this.#appendRanking.holdMs;
+    const lateAtMs = Math.max(sentAtMs, this.#quorumKeptUpAtMs) + this.#appendRanking.holdMs;
     return Math.min(lateAtMs, sentAtMs + HOLD_MS_MAX);
   }
 
-  #sendBuffered(held: Map<NodeId, Message>): void {
-    if (held.size === 0) return;
-    for (const message of held.values()) this.#transmit(message);
-    held.clear();
+  #sendBuffered(buffered: Map<NodeId, Message>): void {
+    if (buffered.size === 0) return;
+    for (const message of buffered.values()) this.#transmit(message);
+    buffered.clear();
   }
 
   #transmit(message: Message): void {

@@ -69,7 +69,7 @@ export function encodeMessage(
   message: Message,
 ): Uint8Array {
   const writer = ByteWriter.pooled(capacityOf(message)).u64(clusterTag).u64(wallMs);
-  const head = (kind: number): ByteWriter =>
+  const writeHeader = (kind: number): ByteWriter =>
     writer
       .u8(FORMAT)
       .u16(restMs)
@@ -79,23 +79,23 @@ export function encodeMessage(
       .u64(message.term);
   switch (message.kind) {
     case 'pre-vote-request':
-      return head(Kind.preVoteRequest).u64(message.lastIndex).u64(message.lastTerm).finish();
+      return writeHeader(Kind.preVoteRequest).u64(message.lastIndex).u64(message.lastTerm).finish();
     case 'pre-vote-response':
-      return head(Kind.preVoteResponse)
+      return writeHeader(Kind.preVoteResponse)
         .u8(message.granted ? 1 : 0)
         .finish();
     case 'vote-request':
-      return head(Kind.voteRequest)
+      return writeHeader(Kind.voteRequest)
         .u64(message.lastIndex)
         .u64(message.lastTerm)
         .u8(message.forced ? 1 : 0)
         .finish();
     case 'vote-response':
-      return head(Kind.voteResponse)
+      return writeHeader(Kind.voteResponse)
         .u8(message.granted ? 1 : 0)
         .finish();
     case 'append-request':
-      head(Kind.appendRequest)
+      writeHeader(Kind.appendRequest)
         .u64(message.previousIndex)
         .u64(message.previousTerm)
         .u64(message.previousChain)
@@ -104,16 +104,19 @@ export function encodeMessage(
       for (const entry of message.entries) encodeEntry(writer, entry);
       return writer.finish();
     case 'append-response':
-      encodeResult(head(Kind.appendResponse), message.result);
+      encodeResult(writeHeader(Kind.appendResponse), message.result);
       return writer.finish();
     case 'heartbeat-request':
-      return head(Kind.heartbeatRequest).u64(message.commitIndex).u64(message.round).finish();
+      return writeHeader(Kind.heartbeatRequest)
+        .u64(message.commitIndex)
+        .u64(message.round)
+        .finish();
     case 'heartbeat-response':
-      return head(Kind.heartbeatResponse).u64(message.round).finish();
+      return writeHeader(Kind.heartbeatResponse).u64(message.round).finish();
     case 'base-request':
-      return encodeLogBase(head(Kind.baseRequest), message.base).finish();
+      return encodeLogBase(writeHeader(Kind.baseRequest), message.base).finish();
     case 'timeout-now':
-      return head(Kind.timeoutNow).finish();
+      return writeHeader(Kind.timeoutNow).finish();
     default:
       return assertNever(message);
   }
@@ -170,14 +173,14 @@ function decodeFields(reader: ByteReader, kind: number, address: Address): Messa
   const { from, to, term } = address;
   switch (kind) {
     case Kind.preVoteRequest:
-      return { kind: 'pre-vote-request', ...address, ...lastPosition(reader) };
+      return { kind: 'pre-vote-request', ...address, ...decodeLastPosition(reader) };
     case Kind.preVoteResponse:
       return { kind: 'pre-vote-response', ...address, granted: reader.flag() };
     case Kind.voteRequest:
       return {
         kind: 'vote-request',
         ...address,
-        ...lastPosition(reader),
+        ...decodeLastPosition(reader),
         forced: reader.flag(),
       };
     case Kind.voteResponse:
@@ -206,7 +209,7 @@ function decodeFields(reader: ByteReader, kind: number, address: Address): Messa
   }
 }
 
-function lastPosition(reader: ByteReader) {
+function decodeLastPosition(reader: ByteReader) {
   return { lastIndex: logIndex(reader.u64()), lastTerm: term(reader.u64()) };
 }
 

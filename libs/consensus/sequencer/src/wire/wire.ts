@@ -79,12 +79,12 @@ export interface ReceivedEnvelope extends Omit<Envelope, 'clusterTag'> {
 
 const HELLO_TIMEOUT_MS = 500;
 /**
- * The codes by which a follower reports a full or faulty disk, in the `restMs` field of a heartbeat
- * response. Code 2 is taken by `FEEDS_STORAGE`. Releases before 0.4.0 know only `disk-full`.
+ * The `restMs` field of a Raft message has two uses. In a heartbeat request, it says how long the
+ * leader will be silent. In a follower's response, it carries a status code instead. Older builds
+ * such as `66b2b92` ignore the field in responses, so this reuse keeps the format compatible.
  *
- * `restMs` is a duration only in a heartbeat request, where it says how long the leader will be
- * silent. Older builds such as `66b2b92` ignore the field in responses, so reusing it there keeps
- * the format compatible.
+ * The codes below report a full or faulty disk in a heartbeat response. Code 2 is taken by
+ * `FEEDS_STORAGE`. Releases before 0.4.0 know only `disk-full`.
  */
 const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'disk-full': 1,
@@ -143,11 +143,11 @@ export class Wire {
     const { node } = this.#options;
     const ownSubject = (operation: ConsensusOperation): string =>
       this.#subjects.consensus(node, operation);
-    const raft = (message: BusMessage): void => {
+    const onRaftSubject = (message: BusMessage): void => {
       // Commit notices share the subject of appends, because a notice must not overtake the entries
       // that it names.
       if (claimedKind(message.payload) === FrameKind.commitNotice)
-        this.#onNotice(message, listener);
+        this.#onCommitNotice(message, listener);
       else this.#onRaft(message, listener);
     };
     this.#listen('data', ownSubject(ConsensusOperation.propose), (m) =>
@@ -157,8 +157,8 @@ export class Wire {
       this.#onReadIndex(m, listener),
     );
     this.#listen('data', ownSubject(ConsensusOperation.pull), (m) => this.#onPull(m, listener));
-    this.#listen('data', ownSubject(ConsensusOperation.raft), raft);
-    this.#listen('control', ownSubject(ConsensusOperation.vote), raft);
+    this.#listen('data', ownSubject(ConsensusOperation.raft), onRaftSubject);
+    this.#listen('control', ownSubject(ConsensusOperation.vote), onRaftSubject);
     this.#listen('control', this.#subjects.beacon, (m) => this.#onBeacon(m, listener));
     this.#listen('control', this.#subjects.mark, (m) => this.#onMark(m, listener));
   }
@@ -173,20 +173,20 @@ export class Wire {
    * heartbeats carry `disk`.
    */
   send(message: Message, restMs: number, disk: DiskState): void {
-    const bulk =
+    const isBulk =
       message.kind === 'append-request' ||
       message.kind === 'append-response' ||
       message.kind === 'base-request';
-    const operation = bulk ? ConsensusOperation.raft : ConsensusOperation.vote;
+    const operation = isBulk ? ConsensusOperation.raft : ConsensusOperation.vote;
     this.#publish(
-      bulk ? 'data' : 'control',
+      isBulk ? 'data' : 'control',
       this.#subjects.consensus(message.to, operation),
       FrameKind.raft,
       encodeMessage(
         {
           clusterTag: this.#clusterTag,
           wallMs: this.#options.clock.wallMs(),
-          restMs: this.#restField(message, restMs, disk),
+          restMs: this.#encodeRestField(message, restMs, disk),
         },
         message,
       ),
@@ -273,7 +273,7 @@ export class Wire {
     else listener.onForeignCluster(received.frame.sender.name);
   }
 
-  #onNotice(message: BusMessage, listener: WireListener): void {
+  #onCommitNotice(message: BusMessage, listener: WireListener): void {
     const received = this.frames.receive(
       message.payload,
       FrameKind.commitNotice,
@@ -297,17 +297,21 @@ export class Wire {
       this.frames.recordRefusal(FrameRefusal.former);
       return;
     }
-    const isAnswer = isFollowerResponse(raftMessage);
+    const isResponse = isFollowerResponse(raftMessage);
     listener.raft(raftMessage, {
       wallMs,
-      restMs: isAnswer ? 0 : restMs,
+      restMs: isResponse ? 0 : restMs,
       disk:
         raftMessage.kind === 'heartbeat-response' ? (DISK_STATES.get(restMs) ?? 'ok') : undefined,
-      feedsStorage: isAnswer ? restMs === FEEDS_STORAGE : undefined,
+      feedsStorage: isResponse ? restMs === FEEDS_STORAGE : undefined,
     });
   }
 
-  #restField(message: Message, restMs: number, disk: DiskState): number {
+  /**
+   * Returns the value for the message's `restMs` field: a duration, one of `DISK_CODES`,
+   * `FEEDS_STORAGE`, or 0. A follower with a disk problem never reports `FEEDS_STORAGE`.
+   */
+  #encodeRestField(message: Message, restMs: number, disk: DiskState): number {
     if (message.kind === 'heartbeat-request') return restMs;
     if (disk !== 'ok') return message.kind === 'heartbeat-response' ? DISK_CODES[disk] : 0;
     const hasStorage = this.#options.storageLanes !== undefined;
@@ -325,6 +329,10 @@ export class Wire {
     this.#options.lanes[lane].publish(subject, this.#seal(kind, body));
   }
 
+  /**
+   * Builds a signed frame at once. In contrast, `frames.wrap` encodes and signs a frame only if it
+   * leaves this thread.
+   */
   #seal(kind: FrameKind, body: Uint8Array): Uint8Array {
     return this.frames.seal(kind, this.#term(), body);
   }
