@@ -34,6 +34,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   const { prefix, revision, field, group_by: groupBy, cursor } = request;
   const totals = new Totals(request);
   const query = entriesQuery(request);
+  // A cursor is valid only for a request with these same parameters.
   const cursorScope = ['aggregate', query.namespace, prefix, field, groupBy, revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
   // A paged request returns a cursor when its deadline is near (`isNearDeadline`).
@@ -73,6 +74,8 @@ class Totals {
 
   constructor({ field, group_by: groupBy }: AggregateRequest) {
     this.#groupBy = groupBy === '' ? undefined : pointerOf(groupBy, 'group_by');
+    // With `group_by`, an empty `field` asks only for counts. Without `group_by`, it is the JSON
+    // pointer to the whole value.
     const onlyCounts = field === '' && groupBy !== '';
     this.#field = onlyCounts ? undefined : pointerOf(field, 'field');
   }
@@ -97,6 +100,8 @@ class Totals {
 
   /** Counts the value, or returns the reason for skipping it. */
   #count(json: unknown): Reason | undefined {
+    // If values are only counted, 0 is a placeholder: `#summarize` then reports nothing but the
+    // count.
     const value = this.#field === undefined ? 0 : valueAt(json, this.#field);
     if (value === undefined || value === null) return 'no_field';
     if (typeof value !== 'number' || !Number.isFinite(value)) return 'not_a_number';

@@ -22,7 +22,7 @@ interface Window {
 const WINDOW_MS = 10_000;
 const COVERED_MS = 60_000;
 const STRIDE_MAX = 64;
-const SAMPLES_PER_STRIDE = 256;
+const SAMPLES_PER_DOUBLING = 256;
 const KEYS_MAX = 512;
 
 export class KeySampler implements KeyMonitor {
@@ -33,7 +33,7 @@ export class KeySampler implements KeyMonitor {
   #windows: Window[] = [];
   #stride = 1;
   /** The number of accesses until the next sample. */
-  #gap = 1;
+  #untilNextSample = 1;
   #threads: ThreadChannel<undefined, SampledKeys> | undefined;
 
   constructor(nowMs = () => performance.now(), random = Math.random) {
@@ -49,25 +49,35 @@ export class KeySampler implements KeyMonitor {
   }
 
   read(namespace: string, key: Uint8Array): void {
-    if (--this.#gap === 0) this.#sample(namespace, key, 'reads');
+    if (--this.#untilNextSample === 0) this.#sample(namespace, key, 'reads');
   }
 
+  /**
+   * Counts an access for each single key that the request writes, and for each `get` of a plain
+   * transaction. Ranges and nested branches are not counted. Nor is `upload-begin`, because the put
+   * that ends the upload is.
+   */
   recordWrite(request: WriteRequest): void {
     const { namespace } = request;
     if (request.kind === 'transaction') {
       // Only the state machine knows which branch runs. Assume `success`, as most transactions
       // succeed.
       for (const { kind, key } of request.success) {
-        if (--this.#gap === 0) this.#sample(namespace, key, kind === 'get' ? 'reads' : 'writes');
+        if (--this.#untilNextSample === 0)
+          this.#sample(namespace, key, kind === 'get' ? 'reads' : 'writes');
       }
     } else if (request.kind === 'nested-transaction') {
       for (const each of request.success) {
         if (each.kind !== 'put' && each.kind !== 'delete') continue;
         const isRange = each.kind === 'delete' && each.end !== undefined;
         if (isRange) continue;
-        if (--this.#gap === 0) this.#sample(namespace, each.key, 'writes');
+        if (--this.#untilNextSample === 0) this.#sample(namespace, each.key, 'writes');
       }
-    } else if ('key' in request && request.kind !== 'upload-begin' && --this.#gap === 0) {
+    } else if (
+      'key' in request &&
+      request.kind !== 'upload-begin' &&
+      --this.#untilNextSample === 0
+    ) {
       this.#sample(namespace, request.key, 'writes');
     }
   }
@@ -103,11 +113,11 @@ export class KeySampler implements KeyMonitor {
       window.keys.set(id, (accesses = { namespace, key, reads: 0, writes: 0 }));
     }
     accesses[kind] += this.#stride;
-    if (++window.samples % SAMPLES_PER_STRIDE === 0) {
+    if (++window.samples % SAMPLES_PER_DOUBLING === 0) {
       this.#stride = Math.min(2 * this.#stride, STRIDE_MAX);
     }
     // The gap is uniform from 1 to 2 × stride − 1, so its mean is the stride.
-    this.#gap = 1 + Math.floor(this.#random() * (2 * this.#stride - 1));
+    this.#untilNextSample = 1 + Math.floor(this.#random() * (2 * this.#stride - 1));
   }
 
   /** Starts a new window if one is due, and returns the current window. */
@@ -117,7 +127,7 @@ export class KeySampler implements KeyMonitor {
     const fromMs = this.#coveredFromMs(nowMs);
     const window = { startMs: this.#windowStartMs(nowMs), keys: new Map(), samples: 0 };
     this.#windows = [...this.#windows.filter(({ startMs }) => startMs >= fromMs), window];
-    this.#stride = this.#gap = 1;
+    this.#stride = this.#untilNextSample = 1;
     return window;
   }
 
@@ -125,6 +135,10 @@ export class KeySampler implements KeyMonitor {
     return Math.floor(nowMs / WINDOW_MS) * WINDOW_MS;
   }
 
+  /**
+   * The start of the oldest window that a report covers, which is `COVERED_MS` before the end of
+   * the current window.
+   */
   #coveredFromMs(nowMs: number): number {
     return this.#windowStartMs(nowMs) + WINDOW_MS - COVERED_MS;
   }

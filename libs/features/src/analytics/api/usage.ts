@@ -31,6 +31,10 @@ const GROUPS_MAX = 1_000;
  * adding to it still gives exact integers.
  */
 const COUNT_MAX = 2 ** 52;
+/**
+ * The open group before any group has been read. Adding it to `LargestGroups` has no effect,
+ * because it is empty.
+ */
 const NO_GROUP: UsageGroup = { name: new Uint8Array(0), keys: 0, bytes: 0 };
 
 /** Where a scan continues. */
@@ -52,6 +56,7 @@ export const usage: Handler<'Usage'> = async (request, context) => {
   const largest = new LargestGroups(limitOf(request.limit, GROUPS_DEFAULT, GROUPS_MAX));
   const query = queryOf(request);
   const cursorScope = ['usage', query.namespace, prefix, delimiter, request.revision];
+  // The string is the advice in the error message if the scan exceeds its timeout.
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
   const start = cursor === '' ? undefined : decodeCursor(cursor, cursorScope, decodePosition);
   // A paged request returns a cursor when its deadline is near (`isNearDeadline`).
@@ -143,6 +148,7 @@ class LargestGroups {
     this.totalBytes += bytes;
     if (bytes <= this.#thresholdBytes) return;
     this.#groups.push({ name: decodeKey(name), keys, bytes });
+    // Sort and trim the list only when it reaches twice the limit, instead of after every group.
     if (this.#groups.length < 2 * this.#limit) return;
     this.#groups = this.sorted();
     this.#thresholdBytes = this.#groups.at(-1)?.bytes ?? 0;

@@ -18,7 +18,7 @@ import { ETCD_VERSION } from './version.ts';
 
 /** How long Status waits for a member that is down. */
 const STATUS_MS = 250;
-const NO_ALARMS = etcdError(
+const CANNOT_RAISE_ALARM = etcdError(
   'INVALID_ARGUMENT',
   'Alarms cannot be raised here. To limit writes, use `kvstore quota set`.',
   GrpcStatus.unimplemented,
@@ -31,8 +31,10 @@ export function serveCluster(
   const { keyspace, alarm } = registry;
   const headerFor = async (context: OperationContext) =>
     keyspace.header((await historyOf(keyspace, context, keyspace.serializableReadOptions)).present);
+  // The action GET lists the alarm if it is on, and DEACTIVATE tries to turn it off. A response
+  // with only a header lists no alarm.
   registry.unary('Alarm', async (request, context) => {
-    if (request.action === AlarmAction.ACTIVATE) return NO_ALARMS;
+    if (request.action === AlarmAction.ACTIVATE) return CANNOT_RAISE_ALARM;
     const header = await headerFor(context);
     if (request.alarm === AlarmType.CORRUPT) return { header };
     if (!(await alarm.isOn(context.timeoutMs))) return { header };
@@ -50,7 +52,7 @@ export function serveCluster(
   registry.unary('Defragment', async (_, context) => ({ header: await headerFor(context) }));
   registry.unary('MemberList', async (_, context) => {
     const clientURLs = clientUrls ?? [urlOfConnection(context.call)];
-    // There is no port for peers, but clients expect the field.
+    // There is no port for peers, but clients expect `peerURLs`, so it repeats the client URLs.
     const member = {
       ID: keyspace.memberId,
       name: context.identity.gateway,
@@ -93,7 +95,10 @@ async function checkDisarmPermission(
   return context.client.refusalOfNeeds(needs, context.timeoutMs);
 }
 
-/** These figures describe the whole store, so only a caller with `cluster:read` gets them. */
+/**
+ * These figures describe the whole store, so only a caller with `cluster:read` gets them. For other
+ * callers `client.status` fails, and the result is empty.
+ */
 async function storeStatsFor({ client, timeoutMs }: OperationContext): Promise<StatusResponse> {
   const nodes = await client.status(Math.min(timeoutMs, STATUS_MS));
   if (isFailure(nodes)) return {};

@@ -11,11 +11,11 @@ export interface EtcdStatus {
 }
 
 /** The gRPC status of each of etcd's error texts. */
-const statuses = new Map<string, number>();
+const statusByText = new Map<string, number>();
 
 /** Declares an etcd error. Call it only at module level, because the text is registered permanently. */
 export function etcdError(code: ErrorCode, text: string, status?: number): Failure {
-  statuses.set(text, status ?? errorRow(code).grpc);
+  statusByText.set(text, status ?? errorRow(code).grpc);
   return failure(code, text);
 }
 
@@ -60,6 +60,7 @@ export const EtcdErrors = {
   ),
 } as const;
 
+/** etcd's errors by our error code. A match in `REASONS` takes precedence. */
 const EQUIVALENTS: Partial<Record<ErrorCode, Failure>> = {
   KEY_NOT_FOUND: EtcdErrors.keyNotFound,
   LEASE_NOT_FOUND: EtcdErrors.leaseNotFound,
@@ -81,6 +82,7 @@ const REASONS = new Map<unknown, Failure>([
   ['duplicate-key', EtcdErrors.duplicateKey],
 ]);
 
+/** Go's name for the gRPC status of each access refusal, for `cancelReasonOf`. */
 const ACCESS_STATUS_NAMES = new Map([
   [EtcdErrors.permissionDenied.detail, 'PermissionDenied'],
   [EtcdErrors.invalidToken.detail, 'Unauthenticated'],
@@ -89,15 +91,16 @@ const ACCESS_STATUS_NAMES = new Map([
 
 /**
  * Converts a failure to the status for an etcd client. A failure with no etcd equivalent keeps its
- * own message.
+ * own message. If it is about an exceeded size limit, etcd's text for a request that is too large
+ * is put in front.
  */
 export function etcdStatusOf(cause: Failure): EtcdStatus {
   const reason = cause.extra?.['reason'];
   const equivalent = REASONS.get(reason) ?? EQUIVALENTS[cause.code] ?? cause;
   // A failure that already has one of etcd's error texts is not translated.
-  const { code, detail } = statuses.has(cause.detail) ? cause : equivalent;
-  const known = statuses.get(detail);
-  if (known !== undefined) return { code: known, message: detail };
+  const { code, detail } = statusByText.has(cause.detail) ? cause : equivalent;
+  const knownStatus = statusByText.get(detail);
+  if (knownStatus !== undefined) return { code: knownStatus, message: detail };
   const isOverLimit =
     code === 'KEY_TOO_LONG' || code === 'VALUE_TOO_LARGE' || reason === 'too-many-keys';
   const message = isOverLimit ? `${EtcdErrors.tooLarge.detail}: ${detail}` : detail;

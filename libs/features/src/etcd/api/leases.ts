@@ -23,7 +23,7 @@ export const TTL_SECONDS_MAX = 9_000_000_000;
  * renewal is a write.
  */
 const CONCURRENT_RENEWALS_MAX = 256;
-/** The memory of a listed lease, with its encoding. */
+/** The memory reserved for each lease in a listing, including its encoded form. */
 const LEASE_BYTES = 128;
 /**
  * The memory reserved for a lease's keys, as a multiple of their size. The keys are all encoded at
@@ -38,6 +38,8 @@ export function serveLeases(registry: EtcdRegistry): void {
     const TTL = Math.max(request.TTL, TTL_SECONDS_MIN);
     const lease = { ttlMs: TTL * 1_000, wide: { id: request.ID } };
     const grant = { kind: 'lease-grant', ...keyspace.commandFields(context), ...lease } as const;
+    // The outcome for a wide lease has the field `wide`, with the lease's id and the store's
+    // revision.
     const { wide } = orThrow(await context.kv.write(grant, context.timeoutMs));
     return { header: keyspace.header(wide?.revision ?? 0), ID: wide?.id, TTL };
   });
@@ -103,7 +105,11 @@ async function timeToLive(
   }
 }
 
-/** Responses are sent in request order. */
+/**
+ * Serves the stream `LeaseKeepAlive`. Each message runs as a separate call named `LeaseRenew`, with
+ * its own limits, metrics and audit record. Renewals run concurrently, but their responses are sent
+ * in request order.
+ */
 function serveKeepAlive(registry: EtcdRegistry): void {
   const { keyspace } = registry;
   const renew = registry.streamRequestRunner<LeaseId, LeaseResponse>(
@@ -123,21 +129,23 @@ function serveKeepAlive(registry: EtcdRegistry): void {
     },
   );
   registry.bidiStream('LeaseKeepAlive', (stream) => {
-    let answered = Promise.resolve();
-    let unanswered = 0;
+    // Resolves when all requests so far are answered. Chaining each response to this promise keeps
+    // the order.
+    let lastResponseSent = Promise.resolve();
+    let pendingRenewals = 0;
     return {
       message(request) {
         const renewing = renew(request, stream);
-        answered = answered.then(async () => {
+        lastResponseSent = lastResponseSent.then(async () => {
           const response = await renewing;
           if (isFailure(response)) stream.end(response);
           else if (!stream.send(response)) await drained(stream);
-          unanswered -= 1;
+          pendingRenewals -= 1;
         });
         // Backpressure: returning a promise holds back the stream's next message until it resolves.
-        return ++unanswered < CONCURRENT_RENEWALS_MAX ? undefined : answered;
+        return ++pendingRenewals < CONCURRENT_RENEWALS_MAX ? undefined : lastResponseSent;
       },
-      onHalfClose: () => answered.then(() => stream.end()),
+      onHalfClose: () => lastResponseSent.then(() => stream.end()),
     };
   });
 }

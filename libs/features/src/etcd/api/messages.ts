@@ -134,6 +134,10 @@ export const ResponseOp = union({
 });
 export type ResponseOp = MessageOf<typeof ResponseOp>;
 
+/**
+ * The types of `TxnRequest` and `TxnResponse` are written out, because recursive types cannot be
+ * inferred.
+ */
 export interface TxnRequest {
   readonly compare: readonly Compare[];
   readonly success: readonly RequestOp[];

@@ -36,6 +36,8 @@ export function serveMigration(registry: EtcdRegistry): void {
     );
     const denied = await client.refusalOfNeeds(needs, timeoutMs);
     if (denied !== undefined) return denied;
+    // A low feature level is an obstacle only if some processes (`upgradePending`) keep it from
+    // rising.
     if (client.featureLevel < LEASE_IMPORT_LEVEL && client.upgradePending.length > 0) {
       return failure(
         'CONDITION_FAILED',
@@ -135,6 +137,7 @@ async function isInUse(
   revision: number,
   { client, timeoutMs }: OperationContext,
 ): Promise<boolean> {
+  // Pass `keys: 0`, so that the revision alone decides.
   if (!isUnusedStore({ revision, keys: 0 })) return true;
   const sinks = { kind: 'definitions', prefix: [SINK_KIND], resumeAt: undefined } as const;
   const { result } = orThrow(await client.query(sinks, LINEARIZABLE, timeoutMs));

@@ -50,7 +50,10 @@ export const bool = (number: number): Field<boolean> => ({ number, kind: 'bool' 
 export const bytes = (number: number): Field<Uint8Array> => ({ number, kind: 'bytes' });
 export const text = (number: number): Field<string> => ({ number, kind: 'text' });
 
-/** An enum field. Its value is a number, and a client may send one that is not in `values`. */
+/**
+ * An enum field. Its value is a number, and a client may send one that is not in `values`. `values`
+ * must list the names in the order of their numbers, from 0 and without gaps.
+ */
 export function choice(number: number, values: Readonly<Record<string, number>>): Field<number> {
   return { number, kind: 'enum', names: Object.keys(values) };
 }
@@ -71,7 +74,7 @@ export function message<Of extends Fields>(fields: Of): Schema<Values<Of>> {
   return { fields, isOneOf: false };
 }
 
-/** Declares a message whose fields are optional. */
+/** Like `message`, but the inferred type makes every field optional. There is no difference at run time. */
 export function reply<Of extends Fields>(fields: Of): Schema<Optional<Values<Of>>> {
   return { fields, isOneOf: false };
 }

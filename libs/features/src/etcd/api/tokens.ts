@@ -50,6 +50,10 @@ interface TokenUse {
   readonly atMs: number;
 }
 
+/**
+ * The evidence of a successful login that goes into a token: one variant for each of the three
+ * forms above.
+ */
 export type Proof =
   AuthenticateRequest | LdapSession | { readonly name: string; readonly passwordId: string };
 
@@ -57,11 +61,13 @@ export class EtcdTokens {
   /** The second secret is accepted during a rotation. */
   readonly #secrets: readonly [Uint8Array, Uint8Array?];
   /** The decrypted tokens, in order of expiry. */
-  readonly #decrypted = new Map<string, Login>();
+  readonly #cache = new Map<string, Login>();
   readonly #threads: ThreadChannel<TokenUse> | undefined;
 
   constructor(secret: FrameSecret, thread?: GatewayThread) {
     this.#secrets = secret instanceof Uint8Array ? [secret] : secret;
+    // The callback runs when another thread reports the use of a token. Setting `sharedExpiryMs`
+    // keeps `#extend` from broadcasting that use again.
     this.#threads = thread?.channel<TokenUse>('etcd tokens', ({ token, atMs }) => {
       const login = this.#loginOf(token);
       if (login !== undefined)
@@ -86,13 +92,13 @@ export class EtcdTokens {
     const login = this.#loginOf(token);
     if (login === undefined || login.expiresAtMs <= nowMs) return `Bearer ${token}`;
     const wasJustExtended =
-      this.#decrypted.has(token) && login.expiresAtMs > nowMs + LIFETIME_MS - EXTEND_MS;
+      this.#cache.has(token) && login.expiresAtMs > nowMs + LIFETIME_MS - EXTEND_MS;
     if (!wasJustExtended) this.#extend(token, login, nowMs);
     return login.authorization;
   }
 
   #loginOf(token: string): Login | undefined {
-    let login = this.#decrypted.get(token);
+    let login = this.#cache.get(token);
     for (const secret of this.#secrets) login ??= secret && this.#decrypt(token, secret);
     return login;
   }
@@ -101,15 +107,16 @@ export class EtcdTokens {
     const expiryMs = nowMs + LIFETIME_MS;
     const shouldBroadcast = expiryMs - sharedExpiryMs >= SHARE_MS;
     if (shouldBroadcast) this.#threads?.askOthers({ token, atMs: nowMs }).catch(crash);
-    this.#decrypted.delete(token);
-    this.#decrypted.set(token, {
+    // Delete first, so that the token moves to the end, and the map stays in order of expiry.
+    this.#cache.delete(token);
+    this.#cache.set(token, {
       authorization,
       expiresAtMs: expiryMs,
       sharedExpiryMs: shouldBroadcast ? expiryMs : sharedExpiryMs,
     });
-    for (const [oldest, { expiresAtMs }] of this.#decrypted) {
-      if (expiresAtMs > nowMs && this.#decrypted.size <= CACHED_TOKENS_MAX) break;
-      this.#decrypted.delete(oldest);
+    for (const [oldest, { expiresAtMs }] of this.#cache) {
+      if (expiresAtMs > nowMs && this.#cache.size <= CACHED_TOKENS_MAX) break;
+      this.#cache.delete(oldest);
     }
   }
 
@@ -142,7 +149,8 @@ function encodeProof(proof: Proof): string {
 
 /**
  * Converts a login to an `Authorization` value. The argument is the result of `encodeProof`, split
- * at its commas.
+ * at its commas. `join()` puts back the commas within a name or within JSON. A `Basic` login has no
+ * commas, so `head` is all of it.
  */
 function credentialsOf([head = '', ...fields]: readonly string[]): string {
   if (head === 'Ldap') return ldapLoginOf(JSON.parse(fields.join()) as LdapSession);

@@ -68,6 +68,8 @@ export function isAhead(a: Cursor, b: Cursor): boolean {
     return (a.revision - b.revision || a.taken - b.taken) > 0;
   }
   if (a.snapshot === undefined || a.snapshot.run !== b.snapshot?.run) return false;
+  // Both cursors belong to the same snapshot, and at least one is still within it. A cursor that
+  // has finished the snapshot is ahead. If neither has, the one that has read more events is ahead.
   return !isInSnapshot(a) || (isInSnapshot(b) && a.snapshot.sent > b.snapshot.sent);
 }
 
@@ -93,12 +95,12 @@ export function isCursor(text: string): boolean {
  * the text was received, or a valid cursor could seem to be in the future.
  */
 export function parseCursor(text: string, cluster: string, present: Revision): Cursor | Failure {
-  const [, cursorCluster, digits, n, run, sent, next = ''] = TEXT.exec(text) ?? [];
-  const revision = Number(digits) as Revision;
-  const hasPlace = n !== undefined || run !== undefined;
+  const [, cursorCluster, revisionDigits, n, run, sent, next = ''] = TEXT.exec(text) ?? [];
+  const revision = Number(revisionDigits) as Revision;
+  const namesChangeOrSnapshot = n !== undefined || run !== undefined;
   if (
     !isCount(revision) ||
-    (hasPlace && cursorCluster === undefined) ||
+    (namesChangeOrSnapshot && cursorCluster === undefined) ||
     (n !== undefined && revision === 0)
   ) {
     return invalid('is not a cursor: pass a page’s `next`, the id of a change, or a revision');

@@ -124,13 +124,14 @@ export class Feed {
     const askedMs = clock.monotonicMs();
     const next = await client.nextChanges(at, WAIT_MS);
     if (next.kind === 'changes') {
-      const page = await this.#pageBeforeDemotion(from, next.result, limit);
+      const page = await this.#pageBeforeWithheldExpiry(from, next.result, limit);
       return { ...page, hasMore: page.isLast !== true && page.next.revision < next.revision };
     }
     if (next.kind === 'unreadable') {
       // Repeat the read as a query, because only its reply gives the reason for the failure.
+      // `bytesMax: 0` asks for just one change.
       const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
-      return this.#pageBeforeDemotion(
+      return this.#pageBeforeWithheldExpiry(
         from,
         await this.#ask({ kind: 'changes', ...all, at }),
         limit,
@@ -147,17 +148,24 @@ export class Feed {
    * Builds a page, and cuts it before the first expiry that invariant 3 withholds. A demoted store
    * changes only through expiry, so a page without expiries needs no check.
    */
-  async #pageBeforeDemotion(from: Cursor, result: ChangesResult, limit: number): Promise<Page> {
+  async #pageBeforeWithheldExpiry(
+    from: Cursor,
+    result: ChangesResult,
+    limit: number,
+  ): Promise<Page> {
     const page = this.#pageOf(from, result, limit);
     if (!page.events.some(({ type }) => type === 'expire')) return page;
     const { expiryLimit, timers } = this.#parts;
     const state = await this.#ask({ kind: 'mirror' });
     const isDemoted = state.role === 'demoted';
-    const allowed = expiryLimit === undefined ? Infinity : await expiryLimit(state);
+    const limitRevision = expiryLimit === undefined ? Infinity : await expiryLimit(state);
     // `changedRevision` is the revision at which the store took its current role.
-    const last = Math.min(allowed ?? 0, isDemoted ? state.changedRevision : Infinity);
+    const lastExpiryRevision = Math.min(
+      limitRevision ?? 0,
+      isDemoted ? state.changedRevision : Infinity,
+    );
     const withheld = page.events.find(
-      (event) => event.type === 'expire' && revisionOf(event) > last,
+      (event) => event.type === 'expire' && revisionOf(event) > lastExpiryRevision,
     );
     if (withheld === undefined) return page;
     const end = (revisionOf(withheld) - 1) as Revision;
@@ -169,6 +177,11 @@ export class Feed {
     return { events, next: from, isLast: isDemoted };
   }
 
+  /**
+   * Builds a page from the first `limit` changes that are in the range. In the loop and in the
+   * storage's `next`, `revision` is the revision being read. A cursor instead names the last
+   * revision that was read completely, hence the + 1 and - 1.
+   */
   #pageOf(from: Cursor, { changes, next }: ChangesResult, limit: number): Page {
     const cluster = clusterOf(this.#parts.client);
     const events: FeedEvent[] = [];
@@ -218,14 +231,17 @@ export class Feed {
     // Read without a log time, which includes expired keys: their `expire` events follow the
     // snapshot.
     const at = { revision: from.revision, logTime: undefined };
-    let { namespace, key } = readPlace(place);
+    let { namespace, key } = decodePlace(place);
+    // A snapshot of all namespaces reads them one after another. The next namespace is looked up at
+    // the start (`namespace` is empty), and whenever one is finished (`key` is `AFTER_ALL_KEYS`,
+    // which is longer than any real key).
     if (onlyNamespace !== '') namespace = onlyNamespace;
     else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
       const resumeAt = namespace === '' ? undefined : { namespace, key };
       const found = await this.#ask({ kind: 'namespaces', at, resumeAt });
-      const first = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
-      if (first === undefined) return page([], END);
-      [namespace, key] = [first, NOTHING];
+      const nextNamespace = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
+      if (nextNamespace === undefined) return page([], END);
+      [namespace, key] = [nextNamespace, NOTHING];
     }
     const { entries, resumeAt } = await this.#ask({
       kind: 'range',
@@ -245,7 +261,7 @@ export class Feed {
       this.#eventOf({ namespace, key, record: record as Change['record'] }, idOf(sent + n)),
     );
     const isLast = resumeAt === undefined && onlyNamespace !== '';
-    return page(events, isLast ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
+    return page(events, isLast ? END : encodePlace(namespace, resumeAt ?? AFTER_ALL_KEYS));
   }
 
   #eventOf(change: Change, id: string): FeedEvent {
@@ -270,11 +286,11 @@ function revisionOf(event: FeedEvent): number {
  * Encodes the position at which a snapshot continues. The key `AFTER_ALL_KEYS` means "at the next
  * namespace".
  */
-function placeOf(namespace: string, key: Uint8Array): string {
+function encodePlace(namespace: string, key: Uint8Array): string {
   return Buffer.concat([Buffer.from(`${namespace}/`), key]).toString('base64url');
 }
 
-function readPlace(place: string): { readonly namespace: string; readonly key: Uint8Array } {
+function decodePlace(place: string): { readonly namespace: string; readonly key: Uint8Array } {
   const bytes = Buffer.from(place, 'base64url');
   const namespace = /^[a-z0-9][a-z0-9._-]{0,62}(?=\/)/.exec(bytes.toString('latin1'))?.[0];
   if (namespace !== undefined) return { namespace, key: bytes.subarray(namespace.length + 1) };

@@ -58,15 +58,19 @@ export class SinkRequest {
     return orThrow(await client.query({ kind: 'retention' }, LINEARIZABLE, this.leftMs)).result;
   }
 
-  cursor(after: string, present: Revision): Cursor {
-    return orThrow(parseCursor(after, clusterOf(this.#context.gateway.client), present));
+  cursor(after: string, currentRevision: Revision): Cursor {
+    return orThrow(parseCursor(after, clusterOf(this.#context.gateway.client), currentRevision));
   }
 
   async find(name: string, definitions = this.stored): Promise<FoundDefinition | undefined> {
     return orThrow(await definitions.get(sinkId(sinkName(name)), this.leftMs));
   }
 
-  /** Updates the sink by compare-and-set. Nothing is written if `change` returns its argument. */
+  /**
+   * Updates the sink by compare-and-set. Nothing is written if `change` returns its argument. The
+   * sink is read without access checks, and written through `definitions`: pass
+   * `guardedDefinitions` to check the caller's permissions, or else `stored`.
+   */
   async update(
     name: string,
     definitions: Definitions,
@@ -104,6 +108,7 @@ export function rangeOf(request: { only_namespace: string; prefix: string }): Fe
 
 /** Validates the name of a sink, which has the same syntax as a node id. */
 export function sinkName(name: string): string {
+  // `refuseField` puts "The field" before the text.
   return isNodeId(name)
     ? name
     : refuseField('with the name of a sink must match [a-z0-9][a-z0-9-]{0,31}');

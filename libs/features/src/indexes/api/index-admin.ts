@@ -52,6 +52,8 @@ export const add: Handler<'IndexAdd'> = async (request, context) => {
   const isNameTaken = existing !== undefined && phaseOf(existing) !== 'failed';
   if (isNameTaken && !equalBytes(existing.body, body)) return nameConflict(id.name);
 
+  // Write only if the definition still has the version that was read. Version 0 means that it must
+  // not exist.
   const stored = await definitions.set(id, body, existing?.version ?? 0, Math.max(timeLeft.ms, 1));
   // CONDITION_FAILED is not an error yet: a concurrent request may have added the same index.
   // `waitForBuild` fails if its settings differ.
@@ -104,6 +106,7 @@ async function readIndex(
 
 async function replyWithWarnings(found: FoundDefinition, context: OperationContext) {
   const index = await describeIndex(found, context);
+  // Warn of standbys whose feature level is too low to copy this index.
   const warnings = await warningsOfDefinition(context.gateway.client, found);
   if (index.warning) warnings.push(index.warning);
   return { index: { ...index, warning: warnings.join(' ') || undefined } };
@@ -163,6 +166,10 @@ async function describeIndex(
   return { ...index, detail: describeFailedBuild(state, mayReadKeys) };
 }
 
+/**
+ * `key` is the key at which the build failed. If it is a duplicate in a unique index, `otherKey` is
+ * the key that it conflicts with. Otherwise `otherKey` is empty.
+ */
 function describeFailedBuild({ key, otherKey, problem }: IndexState, mayReadKeys: boolean): string {
   const quotedKeys = [otherKey, key]
     .filter(({ length }) => length > 0)

@@ -63,6 +63,10 @@ async function countOf(run: QueryRun, query: IndexQuery): Promise<ReplyOf<'Index
   return { entries: [], count, revision: at.revision };
 }
 
+/**
+ * Queries a storage repeatedly, until the page is full, the matches end or the deadline is near.
+ * `room` tracks how many entries and bytes still fit.
+ */
 async function pageOf(
   run: QueryRun,
   firstQuery: IndexQuery,
@@ -141,6 +145,7 @@ export function prefixOf(request: { readonly prefix: string }): Uint8Array | und
 }
 
 export function indexName(name: string, field = 'name'): string {
+  // Index names follow the same rule as namespaces.
   const isValid = checkNamespace(name) === undefined;
   return isValid ? name : refuseField(`${field} must match [a-z0-9][a-z0-9._-]{0,62}`);
 }
@@ -170,6 +175,7 @@ function failureOf(query: IndexQuery, { status, readyAt, detail }: IndexResult):
         `The index ${name} was built later: it can be read from revision ${readyAt} on.`,
         { extra: { oldest: readyAt } },
       );
+    // 'found' never gets here. It is listed only to make the switch exhaustive.
     case 'found':
     case 'invalid':
       return failure('INVALID_ARGUMENT', `The query does not match the index ${name}: ${detail}.`);
@@ -190,6 +196,10 @@ export function checkValues({
   }
 }
 
+/**
+ * Validates the request, and builds its query. `limit` and `bytesMax` are left at 0, for the sender
+ * of each query to set as needed.
+ */
 function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
   const { eq: equal, from, to } = request;
   checkValues(request);

@@ -86,6 +86,7 @@ export function invalidIndexSpec({ prefix, fields }: IndexSpec): string | undefi
 
 /** Returns the rule that the field violates, or undefined if it is valid. */
 function invalidField({ type, path, isArray, ignoresCase }: IndexField): string | undefined {
+  // An option written after the type, as in `number:each:/scores`, was parsed as part of the path.
   if (OPTIONS.test(path)) {
     return 'each: and nocase: come before the type, as in each:number:/scores';
   }
@@ -111,6 +112,7 @@ function invalidField({ type, path, isArray, ignoresCase }: IndexField): string 
  * Returns undefined if both are valid.
  */
 export function invalidIndex(id: DefinitionId, body: Uint8Array): string | undefined {
+  // The name of an index has the same syntax as a namespace.
   if (id.namespace === '' || !isNamespace(id.name)) {
     return 'an index has a namespace, and a name that matches [a-z0-9][a-z0-9._-]{0,62}';
   }

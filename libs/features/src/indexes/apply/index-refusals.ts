@@ -28,7 +28,7 @@ export function refusedByIndex(
   namesOperations: boolean,
 ): Rejected | undefined {
   // The terms that the writes checked so far have in unique indexes.
-  const claims = new Set<string>();
+  const claimedTerms = new Set<string>();
   const written = new WrittenKeys(writes);
   for (const [position, write] of writes.entries()) {
     // Skip deletes, and operations that write nothing.
@@ -47,18 +47,22 @@ export function refusedByIndex(
       }
       if (row === undefined || !index.spec.isUnique) continue;
 
-      const added = termsOnlyIn(row, indexed.row);
-      const isTakenByEarlierWrite = writes.length > 1 && !claimTerms(claims, index, row.terms);
+      // A duplicate can come from an earlier write of this command, or from a stored key that the
+      // command does not write. Stored keys are searched only for the terms that this key did not
+      // have before.
+      const newTerms = termsOnlyIn(row, indexed.row);
+      const isTakenByEarlierWrite =
+        writes.length > 1 && !claimTerms(claimedTerms, index, row.terms);
       const isTakenByOtherKey = (term: Uint8Array) =>
         holderOf(keyspace, index, term, written) !== undefined;
-      if (isTakenByEarlierWrite || added.some(isTakenByOtherKey)) {
+      if (isTakenByEarlierWrite || newTerms.some(isTakenByOtherKey)) {
         // Keep the index name at the end of this text: `violatedIndex` parses it from there.
         const detail = `${where}another key has the same value in the unique index ${index.name}`;
         return rejected(RejectCode.uniqueViolation, keyspace.revision, detail);
       }
       // This index was ready in the former primary region, so users rely on its uniqueness. Here it
       // is still being built, and a key that is not indexed yet may already have this term.
-      if (added.length > 0 && isInheritedBuild(index)) {
+      if (newTerms.length > 0 && isInheritedBuild(index)) {
         const detail = `${where}the unique index ${index.name} is still being built after the promotion of this region`;
         return rejected(RejectCode.indexBuilding, keyspace.revision, detail);
       }
@@ -71,12 +75,16 @@ function isInheritedBuild({ state }: Index): boolean {
   return state.isInherited === true && state.phase === 'building';
 }
 
-/** Adds the terms to `claims`. Returns false if one of them was claimed already. */
-function claimTerms(claims: Set<string>, { name }: Index, terms: readonly Uint8Array[]): boolean {
+/** Adds the terms to `claimedTerms`. Returns false if one of them was claimed already. */
+function claimTerms(
+  claimedTerms: Set<string>,
+  { name }: Index,
+  terms: readonly Uint8Array[],
+): boolean {
   for (const term of terms) {
     const claim = `${name} ${termText(term)}`;
-    if (claims.has(claim)) return false;
-    claims.add(claim);
+    if (claimedTerms.has(claim)) return false;
+    claimedTerms.add(claim);
   }
   return true;
 }

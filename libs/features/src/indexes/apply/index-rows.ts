@@ -54,7 +54,11 @@ export interface Row {
  * must never change.
  */
 const SMALL_VALUE_BYTES_MAX = 2_048;
-/** The first byte of a reverse row. No term begins with this byte. */
+/**
+ * The first byte of a reverse row's key. No term begins with this byte, so reverse rows sort after
+ * all other rows. In a reverse row's value, the same byte distinguishes a list of terms from a
+ * single term.
+ */
 const REVERSE = Uint8Array.of(0xff);
 const NO_TIME = 0 as LogTimeMs;
 
@@ -62,7 +66,10 @@ export function needsReverse(valueLength: number): boolean {
   return valueLength > SMALL_VALUE_BYTES_MAX;
 }
 
-/** The terms of `row` that are not in `other`. */
+/**
+ * The terms of `row` that are not in `other`. Both lists are sorted, so the search in `other`
+ * continues where the search for the previous term stopped.
+ */
 export function termsOnlyIn(row: Row | undefined, other: Row | undefined): readonly Uint8Array[] {
   if (row === undefined || other === undefined) return row?.terms ?? [];
   let at = 0;
@@ -239,6 +246,7 @@ export class RowWalk {
     slice: Slice,
   ) {
     const from = newestVersionKey(rowNamespace, within.from);
+    // Without an upper bound, stop where the reverse rows begin.
     const to = newestVersionKey(rowNamespace, within.to ?? REVERSE);
     const point = { revision: at, logTime: undefined };
     this.#walk = new KeyWalk(store, { from, to, reverse: within.reverse }, point, slice);
@@ -250,12 +258,12 @@ export class RowWalk {
     return this.#walk.next();
   }
 
-  /** A copy of the key of the current row. */
+  /** A copy of the current row's own key: the term, followed by the indexed key. */
   get rowKey(): Uint8Array {
     return userKeyOf(this.#walk.versionKey, this.#keyOffset);
   }
 
-  /** A copy of the key that the current row points to. */
+  /** A copy of the indexed key that the current row points to. */
   get key(): Uint8Array {
     const record = decodeRecord(this.#walk.record as Uint8Array);
     assert(record.kind === 'value', 'the walk must not stop at a removed row');

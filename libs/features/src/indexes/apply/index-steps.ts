@@ -76,8 +76,10 @@ export function stepIndexes(keyspace: Keyspace): void {
 }
 
 /**
- * Whether the index was copied from a source region, where its build had already succeeded.
- * `isInherited` marks such an index that was still being built here when this standby was promoted.
+ * Whether the index was copied from a source region, where its build had already succeeded. That
+ * holds for every index of a standby. After the standby is promoted, it still holds for the indexes
+ * that were being built at that time (`isInherited`).
+ *
  * A standby's keys may violate such an index temporarily, for example with duplicates in a unique
  * index. That happens during a resync, or while the copied keys are older than the copied
  * definition. Such a violation must not fail the build.
@@ -105,16 +107,21 @@ function buildPage(keyspace: Keyspace, index: Index): void {
       firstDuplicate(keyspace, index, rows) ??
       overloadedLease(keyspace, index, leased));
   if (failed !== undefined) return indexes.update(index, { phase: 'failed', ...failed });
-  const at = rows.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
-  for (const { key, row } of rows) indexes.write(index, key, at, undefined, row);
+  const revision = rows.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
+  for (const { key, row } of rows) indexes.write(index, key, revision, undefined, row);
   indexes.countLeftOut(index, leftOut);
   for (const { key, lease, work } of leased) {
     keyspace.leases.setWorkOfKey(lease, { namespace: index.namespace, key }, work);
   }
   if (next !== undefined) return indexes.update(index, { key: next });
-  indexes.update(index, { phase: 'ready', readyAt: at, key: NOTHING });
+  indexes.update(index, { phase: 'ready', readyAt: revision, key: NOTHING });
 }
 
+/**
+ * Reads the keys of one build step, from the build's cursor (`index.state.key`) on. The page ends
+ * at `StepMax` keys, where a key with several terms counts once per term. A page that has leased
+ * keys also ends when the step's work budget is spent.
+ */
 function readPage(keyspace: Keyspace, index: Index): Page {
   const { prefix, isUnique } = index.spec;
   const page: Page = {
@@ -125,13 +132,13 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     unreadable: undefined,
     next: undefined,
   };
-  let remainingBudget: number = isUnique ? StepMax.uniqueBuild : StepMax.build;
+  let keysLeft: number = isUnique ? StepMax.uniqueBuild : StepMax.build;
   const end = prefixEnd(prefix, prefix.length);
   for (const stored of keyspace.storedKeys(index.namespace, index.state.key, end)) {
     const { key } = stored;
-    if (remainingBudget <= 0 || (page.leased.length > 0 && keyspace.work.isStepBudgetSpent))
+    if (keysLeft <= 0 || (page.leased.length > 0 && keyspace.work.isStepBudgetSpent))
       return { ...page, next: key };
-    remainingBudget -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_KEY);
+    keysLeft -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_KEY);
     const record = stored.record && decodeRecord(stored.record);
     if (record?.kind !== 'value') continue;
     if (!stored.isLive) {
@@ -143,12 +150,14 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     const row = rowFor(index, record, keyspace.work);
     if (typeof row === 'object') {
       page.rows.push({ key, row });
-      remainingBudget -= row.terms.length - 1;
+      keysLeft -= row.terms.length - 1;
     } else {
       page.leftOut += 1;
       if (row !== undefined) page.unreadable ??= { key, otherKey: NOTHING, problem: row };
     }
     if (record.lease === undefined || !keyspace.work.isEnforced) continue;
+    // The cost of removing this key later: the deletion itself, finding its terms in this index,
+    // and removing its rows.
     const work =
       leasedWork(keyspace, keyspace.loadFromRecord(index.namespace, key, stored.record)) +
       lookupWork(record.value.length) +
@@ -197,20 +206,24 @@ function overloadedLease(
   return undefined;
 }
 
+/**
+ * Runs one step of removing a dropped index's rows, starting at `from`. The rows are stored as keys
+ * in a namespace of their own, which `rows` names.
+ */
 function drop(keyspace: Keyspace, id: number, from: Uint8Array): void {
   const rows = rowsNamespace(id);
   const live: Uint8Array[] = [];
   let next: Uint8Array | undefined;
-  let remainingBudget: number = StepMax.drop;
+  let keysLeft: number = StepMax.drop;
   for (const { key, isLive } of keyspace.storedKeys(rows, from, undefined)) {
-    if (remainingBudget === 0) {
+    if (keysLeft === 0) {
       next = key;
       break;
     }
-    remainingBudget -= 1;
+    keysLeft -= 1;
     if (isLive) live.push(key);
   }
-  const at = live.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
-  for (const key of live) keyspace.table(IndexTable).rows.remove(rows, key, at);
+  const revision = live.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
+  for (const key of live) keyspace.table(IndexTable).rows.remove(rows, key, revision);
   keyspace.table(IndexTable).recordDropProgress(id, next);
 }

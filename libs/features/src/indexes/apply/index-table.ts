@@ -65,6 +65,7 @@ export class IndexTable {
       this.#insert(id, body, decodeIndexState(new Uint8Array(this.storedState(id))));
     }
     for (const { key, value } of store.scan(DROPPED_ROWS)) {
+      // In the store key, the dropped index's id follows a prefix of two bytes.
       this.#dropped.set(readU64(key, 2), new Uint8Array(value));
     }
   }
@@ -131,9 +132,12 @@ export class IndexTable {
       id: version,
       phase: 'building',
       rows: 0,
+      // An index that is created below this feature level does not count the keys that it leaves
+      // out.
       leftOut: featureLevel >= INDEX_OPTIONS_LEVEL ? 0 : undefined,
       readyAt: 0 as Revision,
       key: new Uint8Array(decodeIndexSpec(body).prefix),
+      // `otherKey` and `problem` describe the cause if the build fails.
       otherKey: NOTHING,
       problem: '',
     });
@@ -198,6 +202,8 @@ export class IndexTable {
   ): readonly IndexedKey[] | undefined {
     const indexes = this.#byNamespace.get(namespace);
     if (indexes === undefined) return undefined;
+    // `lookedUp` is shared by all indexes that cover the key, so that the record is copied at most
+    // once.
     let lookedUp: LookedUpKey | undefined;
     let found: IndexedKey[] | undefined;
     for (const index of indexes) {
@@ -222,6 +228,10 @@ export class IndexTable {
     }
   }
 
+  /**
+   * Replaces a key's rows in one index, and updates the count of keys that have rows. A `Row`
+   * stands for all the rows of one key, and is undefined if the key has none.
+   */
   write(index: Index, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
     this.rows.replace(index.rows, key, at, before, after);
     const hadRow = before !== undefined;

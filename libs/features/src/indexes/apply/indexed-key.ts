@@ -61,7 +61,10 @@ export class IndexedKey {
     return this.isMaintained && this.#lookup.record !== undefined && this.row === undefined;
   }
 
-  /** Like `rowFor`, for a new value of the key. */
+  /**
+   * Returns the row for a new value of the key, undefined if the value has no term, or a string
+   * that says why it cannot be indexed.
+   */
   nextRowOrProblem(content: Indexable): Row | string | undefined {
     if (this.#next?.content !== content) {
       this.#next = { content, row: rowFor(this.index, content, this.#lookup.work) };
@@ -69,7 +72,10 @@ export class IndexedKey {
     return this.#next.row;
   }
 
-  /** The key's row after `content` is written. Undefined `content` means that the key is removed. */
+  /**
+   * The key's row after `content` is written. Undefined `content` means that the key is removed. A
+   * value that cannot be indexed has no row.
+   */
   nextRow(content: Indexable | undefined): Row | undefined {
     const row = content && this.nextRowOrProblem(content);
     return typeof row === 'string' ? undefined : row;
@@ -91,7 +97,10 @@ export class IndexedKey {
   }
 }
 
-/** The indexes that cover a key, as found by `IndexTable.lookUp`. */
+/**
+ * Returns the key's state in each index that covers it. `IndexTable.lookUp` builds this list, which
+ * the state machine carries untyped in `derived`.
+ */
 export function indexedOf({ derived }: LoadedKey): readonly IndexedKey[] {
   return (derived as readonly IndexedKey[] | undefined) ?? [];
 }

@@ -80,7 +80,8 @@ export function runIndexTerms(
   for (const version of query.versions) {
     if (slice.isSpent) break;
     const terms = termsAt(store, index, version, slice);
-    // The terms of one key take less than 200 KiB, so the first key always fits.
+    // The count of terms and the length of each term take 2 bytes each. The terms of one key take
+    // less than 200 KiB, so the first key always fits.
     room -= terms.reduce((bytes, term) => bytes + 2 + term.length, 2);
     if (room < 0) break;
     writer.u16(terms.length);
@@ -109,7 +110,7 @@ function changeFilter(
 ): (key: Uint8Array, revision: Revision) => boolean {
   const isInRange = (term: Uint8Array): boolean =>
     compareBytes(term, range.from) >= 0 && compareBytes(term, range.to) < 0;
-  const matches = (key: Uint8Array, revision: Revision): boolean =>
+  const hadTermInRange = (key: Uint8Array, revision: Revision): boolean =>
     termsAt(store, index, { key, revision }, slice).some(isInRange);
   let examined = 0;
   let candidates: ReadonlySet<string> | undefined;
@@ -122,10 +123,14 @@ function changeFilter(
       candidates = keys && new Set(keys.map(termText));
     }
     if (candidates?.has(termText(key)) === false) return false;
-    return matches(key, revision) || matches(key, (revision - 1) as Revision);
+    return hadTermInRange(key, revision) || hadTermInRange(key, (revision - 1) as Revision);
   };
 }
 
+/**
+ * Computes the terms that a key had at `revision`, from its newest version at or before that
+ * revision. Charges the work to `slice`.
+ */
 function termsAt(
   store: OrderedStore,
   index: Index,
@@ -134,9 +139,9 @@ function termsAt(
 ): readonly Uint8Array[] {
   const { prefix } = index.spec;
   if (!sharesPrefix(key, prefix, prefix.length)) return [];
-  const probe = newestVersionKey(index.namespace, key);
-  setRevision(probe, revision);
-  const stored = store.newest(probe, versionPrefixLength(probe));
+  const lookupKey = newestVersionKey(index.namespace, key);
+  setRevision(lookupKey, revision);
+  const stored = store.newest(lookupKey, versionPrefixLength(lookupKey));
   const terms = stored === undefined ? [] : index.terms.termsOfRecord(decodeRecord(stored));
   slice.spend(readSteps(stored?.length ?? 0) + terms.length);
   return terms;

@@ -1,6 +1,7 @@
 /**
  * Iterates over the keys that match an index query, at one read point (a revision and a log time).
- * A key can have several index rows, one for each element of an indexed array.
+ * An index row consists of a term (the encoded fields of a value), followed by the key. A key can
+ * have several rows, one for each element of an indexed array.
  *
  * Invariants
  *   1. Only live keys with the prefix of the query are visited. The values of other keys are not read.
@@ -80,6 +81,7 @@ export class MatchWalk {
       this.#seen?.add(termText(key));
       const record = recordAt(this.#store, this.#index.namespace, key, at.revision);
       this.#slice.spend(readSteps(record.length));
+      // If the read point has no log time, no key counts as expired.
       const hasExpired = (readExpiresAt(record) ?? Infinity) <= (at.logTime ?? 0);
       if (hasExpired) continue;
       if (!mayRepeat || this.#isFirstRowOf(record)) return { key, record };
@@ -87,8 +89,13 @@ export class MatchWalk {
     return undefined;
   }
 
+  /**
+   * Whether the current row is the key's first one in the whole query (invariant 2). `#seen` cannot
+   * tell, because it covers only this page.
+   */
   #isFirstRowOf(record: Uint8Array): boolean {
     const terms = this.#index.terms.termsOf(decodeRecord(record) as ValueRecord);
+    // `termsOf` returns a string if the value cannot be indexed.
     assert(typeof terms !== 'string', 'an index has a row for a value that it cannot read');
     this.#slice.spend(terms.length);
     const first = firstTermWithin(terms, this.#selection.bounds);
@@ -121,8 +128,8 @@ function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {
   // the range. Without `to`, the range ends where row keys begin with 0xff, so a `resumeAt` from
   // there on is ignored. The 0xff range holds the index's key-to-term mappings (called "reverse
   // rows", unrelated to `reverse`), which must not be visited.
-  const isBefore = to === undefined ? resumeAt[0] !== 0xff : compareBytes(resumeAt, to) < 0;
-  return isBefore ? { ...bounds, to: resumeAt } : bounds;
+  const narrowsRange = to === undefined ? resumeAt[0] !== 0xff : compareBytes(resumeAt, to) < 0;
+  return narrowsRange ? { ...bounds, to: resumeAt } : bounds;
 }
 
 /** Returns the stored record that `key` had at revision `at`. */

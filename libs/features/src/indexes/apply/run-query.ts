@@ -39,6 +39,8 @@ export function runIndexQuery(
   if (typeof range === 'string') return writeRefusal(writer, index, 'invalid', range);
   const bounds = { from: range.from, to: range.to, reverse: query.reverse };
 
+  // A query is partial if its prefix selects only some of the index's keys. Its result omits
+  // `leftOut`, which is a count for the whole index.
   const isPartial = excludesKeys(query, index.spec);
   writeIndexResultHead(writer, {
     status: 'found',
@@ -50,7 +52,8 @@ export function runIndexQuery(
   });
   const { resumeAt, prefix = NONE, equal } = query;
   // A key has one row for each element of an array field, so it can match several times. That
-  // cannot happen if the array field is among the leading fields, whose values `equal` fixes.
+  // cannot happen if the array field is among the leading fields, whose values `equal` fixes, or if
+  // there is no array field (`findIndex` returns -1).
   const mayRepeat = index.spec.fields.findIndex(({ isArray }) => isArray) >= equal.length;
   const walk = new MatchWalk(store, index, { bounds, resumeAt, prefix, mayRepeat, at }, slice);
   try {
@@ -59,9 +62,9 @@ export function runIndexQuery(
     const nextRow = nextMatch ?? walk.rows.nextRowKey;
     writer.bytes16(resumePosition(nextRow, query.reverse));
     // The next page resumes at a match, unless the work budget (`slice`) ran out before one was
-    // found. It then resumes at a row whose key may be outside the query's prefix. The result flags
-    // that case, because the resume position contains the key, which the caller may not be allowed
-    // to see.
+    // found. The page then resumes at the next unread row. In a partial query, that row's key may
+    // be outside the query's prefix. The result flags that case, because the resume position
+    // contains the key, which the caller may not be allowed to see.
     const resumesOutside = nextRow !== nextMatch;
     if (isPartial) writer.u8(resumesOutside ? 1 : 0);
   } finally {
@@ -117,6 +120,7 @@ function writeMatches(
     if (!countOnly) {
       const { key, record } = match;
       room -= ITEM_BYTES + key.length + (keysOnly ? 0 : record.length);
+      // The first item is written whatever its size, so that paging makes progress.
       if (count > 0 && room < 0) break;
       if (keysOnly) items.writeKey(key, key.length, record, 0);
       else items.writeEntry(key, key.length, record, 0, record.length);

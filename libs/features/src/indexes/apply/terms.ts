@@ -79,8 +79,11 @@ interface ArrayField {
   readonly place: number;
 }
 
-/** A missing or empty array is read as one null, so that the other fields are still checked. */
-const NO_ELEMENTS: readonly Uint8Array[] = [encodeUtf8('null')];
+/**
+ * A missing or empty array is read as one null, so that the other fields are still checked. An
+ * index without an array field uses this list too, so that `termsOf` runs its loop once.
+ */
+const SINGLE_NULL: readonly Uint8Array[] = [encodeUtf8('null')];
 
 export class TermReader {
   readonly #fields: readonly IndexField[];
@@ -109,7 +112,7 @@ export class TermReader {
   termsOf(content: Indexable): Uint8Array[] | string {
     const unreadable = this.#scan(content);
     if (unreadable !== undefined) return `the value ${unreadable}`;
-    const elements = this.#array ? this.#elementsOf(this.#array, content.value) : NO_ELEMENTS;
+    const elements = this.#array ? this.#elementsOf(this.#array, content.value) : SINGLE_NULL;
     if (typeof elements === 'string') return elements;
     const terms: Uint8Array[] = [];
     for (const element of elements) {
@@ -133,6 +136,7 @@ export class TermReader {
     const last = this.termOfTexts(query.to === undefined ? equal : [...equal, query.to]);
     if (typeof from === 'string') return from;
     if (typeof last === 'string') return last;
+    // Without an upper bound, the range ends after all terms that begin with the fields in `equal`.
     const to = query.to === undefined ? prefixEnd(last, last.length) : last;
     return { from, to: to ?? ABOVE_ALL_TERMS };
   }
@@ -167,13 +171,13 @@ export class TermReader {
   ): readonly Uint8Array[] | string {
     const from = this.#scanner?.starts[place] as number;
     const found = jsonTypeAt(value, from);
-    if (found === 'null') return NO_ELEMENTS;
+    if (found === 'null') return SINGLE_NULL;
     if (found !== 'array') {
       return `${elements.pointer || 'the value'} has the type ${found}, not array`;
     }
     const values = elements.valuesOf(value.subarray(from, this.#scanner?.ends[place]));
     if (typeof values === 'string') return `${path} ${values}`;
-    return values.length === 0 ? NO_ELEMENTS : values;
+    return values.length === 0 ? SINGLE_NULL : values;
   }
 
   /**
@@ -183,6 +187,7 @@ export class TermReader {
   #termWith({ value, tags }: Indexable, element: Uint8Array): Uint8Array | string | undefined {
     const term = this.#term.clear();
     let isComplete = true;
+    // The field's position among the scanner's JSON pointers. Tags have no pointer.
     let place = 0;
     for (const field of this.#fields) {
       let added: boolean | string;
@@ -226,6 +231,7 @@ function addJson(
   if (found === 'null') return false;
   if (found !== field.type) return `has the type ${found}, not ${field.type}`;
   if (found === 'number') return addNumber(term, json, from, to);
+  // Only strings and booleans remain. The length tells `true` from `false`.
   if (json[from] !== QUOTE) return addBoolean(term, to - from === 'true'.length);
   let at = from;
   while (at < to && json[at] !== BACKSLASH) at += 1;
@@ -275,7 +281,9 @@ function addNumber(term: ByteWriter, bytes: Uint8Array, from: number, to: number
   let exponent = 0;
   let isFraction = false;
   let at = isNegative ? from + 1 : from;
-  // Reads the digits and the dot. An `e` or `E` sorts above '9', and ends the loop.
+  // Collects the digits without leading zeros, and finds the exponent of the form 0.d1d2… × 10^e.
+  // Each collected digit before the dot raises the exponent, and each leading zero after the dot
+  // lowers it. An `e` or `E` sorts above '9', and ends the loop.
   for (; at < to && (bytes[at] as number) <= ZERO + 9; at++) {
     if (bytes[at] === DOT) isFraction = true;
     else if (digits.length > 0 || bytes[at] !== ZERO) {

@@ -120,14 +120,17 @@ export class QuotaTable {
   }
 
   /**
-   * Adds the change of one key to the usage, unless counting has yet to reach that key. `keys` and
+   * Adds the change of one key to the usage, unless counting has yet to reach that key.
+   * `versionKey` is the key as the store encodes it, with its namespace and a revision. `keys` and
    * `bytes` are differences, and may be negative.
    */
   recordKeyChange(namespace: string, versionKey: Uint8Array, keys: number, bytes: number): void {
     const entry = this.#entries.get(namespace);
     if (entry === undefined) return;
     const { cursor } = entry;
-    // A later counting step will pick up this key.
+    // Skip a key at or after the cursor, because a later counting step will pick it up.
+    // `newestVersionKey` encodes the cursor so that it sorts before all versions of the cursor's
+    // key.
     if (cursor && compareBytes(versionKey, newestVersionKey(namespace, cursor)) >= 0) return;
     this.#add(namespace, entry, keys, bytes);
   }

@@ -34,6 +34,11 @@ const NONE_PERSISTS_WARNING =
 const OLD_STANDBY_WARNING =
   'Version 0.2.0 cannot enforce this schema. A standby of that version stops following until it is upgraded, or the schema is replaced.';
 
+/**
+ * Reads the stored versions, checks the new schema against the newest one, and stores it. Only a
+ * changed text gets a new version number. A change of the compatibility rule alone replaces the
+ * newest version, and if neither has changed, nothing is written.
+ */
 export const set: Handler<'SchemaSet'> = async (request, context) => {
   const time = new TimeLeft(context.timeoutMs);
   const needs = [{ service: 'cluster', verb: 'write' }] as const;
@@ -45,8 +50,10 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
     refuseField(`compatibility must be one of ${COMPATIBILITIES.join(', ')}`);
   }
   for (let attempt = 1; ; attempt++) {
-    const writes = await context.featureState.get(SchemaGate).open();
-    const all = await writes.listSchemas(id.namespace, Math.max(time.ms, 1));
+    // `open` loads the gateway's schema validation on first use. Here it serves only to list the
+    // namespace's schemas.
+    const validatedWrites = await context.featureState.get(SchemaGate).open();
+    const all = await validatedWrites.listSchemas(id.namespace, Math.max(time.ms, 1));
     if (isFailure(all)) return all;
     const found = all.find((each) => each.id.name === id.name);
     if (found === undefined && all.length >= SCHEMAS_PER_NAMESPACE_MAX) {
@@ -60,9 +67,11 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
       const detail = `A condition does not hold: the schema has version ${version}, not ${request.if_version}.`;
       return failure('CONDITION_FAILED', detail, { extra: { version } });
     }
+    // `compatibility` is the rule to store. `force` turns the comparison off for this change only.
+    // The validator takes the rule to apply from `previous`.
     const compatibility = requestedRule ?? newest?.compatibility ?? 'backward';
-    const rule = request.force ? 'none' : compatibility;
-    const previous = newest && { ...newest, compatibility: rule };
+    const ruleForThisChange = request.force ? 'none' : compatibility;
+    const previous = newest && { ...newest, compatibility: ruleForThisChange };
     const accepted = await validateSchema({ schema: request.schema, previous }, context, time);
     const { schema, dialect } = accepted;
     const next = {

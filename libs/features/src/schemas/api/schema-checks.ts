@@ -41,9 +41,9 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const time = new TimeLeft(timeoutMs);
   const id = idOf(request);
   const { namespace, name: prefix } = id;
-  const listing = ['schema-check', namespace, prefix];
+  const cursorScope = ['schema-check', namespace, prefix];
   const from =
-    request.cursor === '' ? bytesOf('') : decodeCursor(request.cursor, listing, (key) => key);
+    request.cursor === '' ? bytesOf('') : decodeCursor(request.cursor, cursorScope, (key) => key);
   const query: RangeQuery = {
     kind: 'range',
     namespace,
@@ -58,6 +58,8 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     at: undefined,
     resumeAt: undefined,
   };
+  // The caller needs two permissions: to read the cluster's status, and to read the keys of the
+  // prefix.
   const denied = await client.refusalOfNeeds(
     [...needsOfStatus(), ...needsOfQuery(query, client.definitionKinds)],
     timeoutMs,
@@ -67,6 +69,7 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     request.schema === ''
       ? undefined
       : await validateSchema({ schema: request.schema }, context, time);
+  // A proposed schema has no version yet, so it gets 0. Stored versions are listed newest first.
   const schema = proposed
     ? { ...proposed, version: 0 }
     : ((await storedVersions(id, context))[0] as SchemaVersion);
@@ -93,9 +96,16 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
       // A failure means that the value was not validated, for example for lack of time. The next
       // page starts at its key.
       const isUnchecked = isFailure(verdict);
+      // Fail if not even the first value was validated, because a cursor would make no progress.
       if (isUnchecked && checked === 0) return verdict;
       if (isUnchecked || violations.length === VIOLATIONS_MAX) {
-        return { checked, violations, revision, warnings, next_cursor: encodeCursor(listing, key) };
+        return {
+          checked,
+          violations,
+          revision,
+          warnings,
+          next_cursor: encodeCursor(cursorScope, key),
+        };
       }
       checked += 1;
       if (verdict !== undefined) violations.push(violationOf(key, { prefix, version }, verdict));
@@ -126,8 +136,9 @@ export const validate: Handler<'SchemaValidate'> = async (request, context) => {
     checkValue(value) ??
     (await client.refusalOfNeeds(needsOfWrite(put, client.definitionKinds), timeoutMs));
   if (refusal !== undefined) return refusal;
-  const writes = await context.featureState.get(SchemaGate).open();
-  const dryRun = await writes.validatePut(put, Math.max(time.ms, 1));
+  const schemaGate = await context.featureState.get(SchemaGate).open();
+  // The result is undefined if no schema covers the key.
+  const dryRun = await schemaGate.validatePut(put, Math.max(time.ms, 1));
   if (isFailure(dryRun)) return dryRun;
   return { has_schema: dryRun !== undefined, violation: dryRun?.violation };
 };

@@ -90,8 +90,8 @@ export class ValidatedWrites {
     NamespaceSchemas | Promise<NamespaceSchemas | Failure>
   >();
   /**
-   * Keeps each sender's writes in order while they are validated. Keyed by `senderKeyOf`. An entry
-   * exists only while a write is waiting.
+   * Keeps each sender's writes in order while they are validated. A sender is one user in one
+   * namespace. Keyed by `senderKeyOf`. An entry exists only while a write is waiting.
    */
   readonly #orders = new Map<string, WriteOrder>();
   /** Runs the patches of one key one at a time. */
@@ -103,7 +103,12 @@ export class ValidatedWrites {
 
   /**
    * Makes one attempt, with the cached schemas. `allowedBy` is the revision of the access rules
-   * that authorized the write.
+   * that authorized the write. There are three cases:
+   *   1. The write is sent unchanged if its kind needs no digest, or if no schemas are cached and
+   *      no earlier write of its sender is waiting.
+   *   2. The write is sent at once with the digest if the schemas are loaded, none covers its keys,
+   *      no earlier write is waiting, and it is not a patch.
+   *   3. Any other write is validated, and sent in order.
    */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
     const namespaceSchemas = this.#cachedSchemas.get(request.namespace);
@@ -173,6 +178,11 @@ export class ValidatedWrites {
     return isFailure(finding) ? finding : { violation: finding };
   }
 
+  /**
+   * Starts the validation at once, and sends the write when its turn comes among its sender's
+   * writes. A deferred patch is validated only at its turn. For such a patch `send` returns a
+   * promise, which makes later writes of the same key wait.
+   */
   #validateAndWrite(request: WriteRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
     const senderKey = senderKeyOf(request);
     const order = this.#orders.get(senderKey) ?? new WriteOrder();
@@ -235,34 +245,44 @@ export class ValidatedWrites {
     const found = await this.#client.get(read, Math.max(1, Math.floor(endMs - performance.now())));
     if (isFailure(found)) return found;
     const entry = found.kind === 'found' ? found.entry : undefined;
-    const applies = entry !== undefined && firstFailed(conditions, entry) === undefined;
-    const merged = applies ? mergePatch(entry, patch) : undefined;
+    const conditionsHold = entry !== undefined && firstFailed(conditions, entry) === undefined;
+    const merged = conditionsHold ? mergePatch(entry, patch) : undefined;
     // If the patch cannot be merged, there is nothing to validate: the state machine refuses it for
     // the same reason.
-    const results: ValueWrite[] =
+    const patchedValues: ValueWrite[] =
       merged?.kind === 'merged' ? [{ kind: 'put', key, value: merged.value }] : [];
-    const stage = await this.#validateValues(request, results, namespaceSchemas, endMs);
+    const stage = await this.#validateValues(request, patchedValues, namespaceSchemas, endMs);
     const validationResult = 'now' in stage ? stage.now : await stage.later;
+    // The state machine rejects the patch if the key no longer has this revision. 0 means that the
+    // key did not exist.
     const validatedFor = entry?.modRevision ?? 0;
     return this.#send({ ...request, validatedFor }, validationResult, endMs, allowedBy);
   }
 
+  /**
+   * Validates each value against each schema that covers its key, and reports the first problem.
+   * Each pair of value and schema gets a verdict, which is undefined if the value is valid. The
+   * result is in `now` if all verdicts are ready, and otherwise in `later`.
+   */
   async #validateValues(
     request: WriteRequest,
     values: readonly ValueWrite[],
-    reading: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
+    schemasOrPromise: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
     endMs: number,
   ): Promise<Stage<ValidationResult>> {
-    const namespaceSchemas = 'digest' in reading ? reading : await until(endMs, reading);
+    const namespaceSchemas =
+      'digest' in schemasOrPromise ? schemasOrPromise : await until(endMs, schemasOrPromise);
     if (isFailure(namespaceSchemas))
       return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
     const covered = coveredBy(namespaceSchemas, values);
     const validationResult = (verdicts: readonly Verdict[]): ValidationResult => {
       const at = verdicts.findIndex((verdict) => verdict !== undefined);
-      const [verdict, first] = [verdicts[at], covered[at]];
-      if (verdict === undefined || first === undefined)
+      const [verdict, writeAndSchema] = [verdicts[at], covered[at]];
+      if (verdict === undefined || writeAndSchema === undefined)
         return { ...namespaceSchemas, finding: undefined };
-      const finding = isFailure(verdict) ? verdict : violationOf(first[0].key, first[1], verdict);
+      const finding = isFailure(verdict)
+        ? verdict
+        : violationOf(writeAndSchema[0].key, writeAndSchema[1], verdict);
       return { ...namespaceSchemas, finding };
     };
     const stages = await Promise.all(
@@ -313,15 +333,15 @@ export class ValidatedWrites {
   }
 
   #reload(namespace: string): void {
-    const reading = this.#readSchemas(namespace, READ_MS).then((namespaceSchemas) => {
+    const schemasOrPromise = this.#readSchemas(namespace, READ_MS).then((namespaceSchemas) => {
       if (isFailure(namespaceSchemas) || namespaceSchemas.digest === NO_SCHEMAS)
         this.#cachedSchemas.delete(namespace);
       else this.#cachedSchemas.set(namespace, namespaceSchemas);
       return namespaceSchemas;
     });
     // An exception is reported by the writes that await this read.
-    reading.catch(() => this.#cachedSchemas.delete(namespace));
-    this.#cachedSchemas.set(namespace, reading);
+    schemasOrPromise.catch(() => this.#cachedSchemas.delete(namespace));
+    this.#cachedSchemas.set(namespace, schemasOrPromise);
   }
 
   async #readSchemas(namespace: string, timeoutMs: number): Promise<NamespaceSchemas | Failure> {
@@ -340,10 +360,11 @@ const EMPTY_SCHEMAS: NamespaceSchemas = { digest: NO_SCHEMAS, schemas: [] };
  */
 async function deferPatch(
   { key }: PatchRequest,
-  reading: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
+  schemasOrPromise: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
   endMs: number,
 ): Promise<Stage<ValidationResult>> {
-  const namespaceSchemas = 'digest' in reading ? reading : await until(endMs, reading);
+  const namespaceSchemas =
+    'digest' in schemasOrPromise ? schemasOrPromise : await until(endMs, schemasOrPromise);
   if (isFailure(namespaceSchemas))
     return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
   const validationResult = { digest: namespaceSchemas.digest, finding: undefined };

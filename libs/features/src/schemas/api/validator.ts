@@ -56,6 +56,10 @@ export class Validator {
    * thread's verdict.
    */
   readonly #overruns = new Map<string, number>();
+  /**
+   * The first callback decides whether the quick thread tries a value (invariant 2). The second is
+   * called when a value overruns.
+   */
   readonly #quick = new ValidationThread(
     QUICK_MS,
     ({ flow }) => (this.#overruns.get(flow) ?? 0) < SLOW_VALUES_PER_FLOW,
@@ -74,6 +78,8 @@ export class Validator {
     if (typeof verdict !== 'string') return { now: verdict };
     const later = this.validateOnSlowThread(job);
     return {
+      // An overrun stays counted in `#overruns` until the slow thread's verdict. A declined value
+      // was never counted.
       later: verdict === 'declined' ? later : later.finally(() => this.#addOverruns(job.flow, -1)),
     };
   }
@@ -87,6 +93,7 @@ export class Validator {
   /** Whether a schema may be used, and may replace the previous one. */
   async vet(task: Omit<VetTask, 'kind'>, endMs: number): Promise<Vetted | Failure> {
     const vetted = await until(endMs, this.#slow.run<Vetted>({ kind: 'vet', ...task }, endMs));
+    // No result means that the thread ran out of memory.
     return vetted ?? { kind: 'invalid', why: `it needs more than ${HEAP_MB} MB to compile` };
   }
 
@@ -185,13 +192,14 @@ class ValidationThread {
 
   async #drain(): Promise<void> {
     /** After the thread ran out of memory, this many values are validated one at a time, to find the cause. */
-    let singles = 0;
+    let singleValueBatchesLeft = 0;
     while (this.#queue.length > 0) {
-      const batch = this.#takeBatch(singles-- > 0 ? 1 : BATCH.values);
+      const batch = this.#takeBatch(singleValueBatchesLeft-- > 0 ? 1 : BATCH.values);
       if (batch.length === 0) continue;
       try {
+        // Without a deadline, `run` never returns a `Failure`.
         const reply = (await this.run(taskOf(batch, this.#limitMs))) as Validated | undefined;
-        if (reply === undefined && batch.length > 1) singles = batch.length;
+        if (reply === undefined && batch.length > 1) singleValueBatchesLeft = batch.length;
         // No reply means that the thread ran out of memory. If the batch had one value, that value
         // is the cause, and counts as an overrun. In a larger batch the cause is unknown, so no job
         // gets a verdict.
@@ -212,6 +220,10 @@ class ValidationThread {
     this.#isDraining = false;
   }
 
+  /**
+   * Removes the next batch from the queue. Jobs that have timed out or are declined are settled on
+   * the way, so the batch may be empty.
+   */
   #takeBatch(valuesMax: number): readonly Queued[] {
     const batch: Queued[] = [];
     const nowMs = performance.now();

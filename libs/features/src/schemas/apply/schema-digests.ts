@@ -33,7 +33,8 @@ type Digested = Pick<Definition, 'id' | 'body'>;
 const HASH_MODULUS = 2 ** 52;
 /**
  * The first bytes of a stored schema whose newest version uses dialect 2 of the validation rules,
- * or a later one. Gateways below `SCHEMA_DIALECT_LEVEL` cannot enforce such a schema.
+ * or dialect 3, which is stored as dialect 2 with an extra flag. Gateways below
+ * `SCHEMA_DIALECT_LEVEL` cannot enforce such a schema.
  */
 const DIALECT_2 = encodeUtf8('[{"dialect":2,');
 
@@ -79,6 +80,7 @@ export class SchemaDigests {
     revision: Revision,
   ): Rejected | undefined {
     const { kind, namespace, schemas = NO_SCHEMAS } = command;
+    // The current digest, named after the field that carries it in the rejection.
     const version = this.#digests.get(namespace) ?? NO_SCHEMAS;
     if (schemas === version || schemas === EXEMPT || !needsSchemaDigest(kind)) return undefined;
     const detail = `the schemas of the namespace ${namespace} have changed`;
@@ -93,6 +95,10 @@ function hashOf({ id, body }: Digested): number {
   return (xxh32(body, xxh32(name, 1)) & 0xf_ffff) * 2 ** 32 + xxh32(body, xxh32(name, 2));
 }
 
+/**
+ * Adds the hashes, so that their order does not matter. The offset keeps the digest above the
+ * reserved values.
+ */
 function combine(hashes: readonly number[]): number {
   if (hashes.length === 0) return NO_SCHEMAS;
   return EXEMPT + 1 + hashes.reduce((sum, hash) => (sum + hash) % HASH_MODULUS);

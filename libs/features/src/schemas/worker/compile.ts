@@ -77,6 +77,8 @@ export function compileStored({ schema, dialect }: SchemaSource): Compiled {
 /** Throws if the schema is malformed. */
 export function compile({ root, definitions }: NormalForm, dialect: Dialect): Validate {
   const compiled = new Map<string, ValidateFunction>();
+  // The callback runs only during validation, after `compiled` has been filled below. Only dialect
+  // 3 compares large integers exactly.
   const ajv = ajvWith(
     new Unevaluated(definitions, (name, value) =>
       faultOf(compiled.get(name) as ValidateFunction, value),
@@ -107,6 +109,8 @@ function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
   // Turn off ajv's tracking of evaluated members, which `Unevaluated` replaces. An option would not
   // work, because the constructor overrides it.
   ajv.opts.unevaluated = false;
+  // ajv sees only rounded numbers, so exact comparison needs our own versions of bounds such as
+  // `minimum`.
   for (const [keyword, bound] of isExact ? BOUNDS : []) {
     replaceKeyword(ajv, { keyword, type: 'number' }, (schema) =>
       boundCheck(bound, schema[keyword] as JsonNumber),
@@ -122,6 +126,8 @@ function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
   replaceKeyword(
     ajv,
     {
+      // An exact large integer is represented as an object (`ExactNumber`), so the divisor may have
+      // that type.
       keyword: 'multipleOf',
       type: 'number',
       schemaType: isExact ? ['number', 'object'] : 'number',
@@ -168,10 +174,11 @@ function faultOf(validate: ValidateFunction, value: Json): Fault | undefined {
 function mismatchOf({ instancePath = '', params = {}, message = 'is not valid' }: Fault): Mismatch {
   const given = params as Readonly<Record<string, unknown>>;
   const missing = given['missingProperty'];
-  const unknown = given['additionalProperty'];
+  const unexpected = given['additionalProperty'];
   let [path, why] = [instancePath, message];
   if (typeof missing === 'string') [path, why] = [below(path, missing), 'is required'];
-  else if (typeof unknown === 'string') [path, why] = [below(path, unknown), 'is not allowed'];
+  else if (typeof unexpected === 'string')
+    [path, why] = [below(path, unexpected), 'is not allowed'];
   else if (message === 'boolean schema is false') why = 'is not allowed';
   const hint = FORMAT_HINTS.get(given['format']);
   if (hint !== undefined) why += ` (${hint})`;

@@ -76,12 +76,16 @@ export function hasMember(json: Json | undefined, test: (name: string) => boolea
   return Object.entries(json).some(([name, each]) => test(name) || hasMember(each, test));
 }
 
-function exceededLimit(json: Json | undefined, levels: number): string | undefined {
+/**
+ * Returns the reason to refuse a value that is nested too deeply, or that has a number which
+ * overflowed in parsing.
+ */
+function exceededLimit(json: Json | undefined, levelsLeft: number): string | undefined {
   if (json === Infinity || json === -Infinity) return 'has a number beyond the range of a double';
   if (typeof json !== 'object' || json === null) return undefined;
-  if (levels === 0) return `has more than ${DEPTH_MAX} levels`;
+  if (levelsLeft === 0) return `has more than ${DEPTH_MAX} levels`;
   for (const each of Object.values(json)) {
-    const excess = exceededLimit(each, levels - 1);
+    const excess = exceededLimit(each, levelsLeft - 1);
     if (excess !== undefined) return excess;
   }
   return undefined;

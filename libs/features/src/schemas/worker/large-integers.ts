@@ -47,7 +47,10 @@ export function unrounded<Value>(
   return ((exactTwins.get(parent) ?? parent) as Record<string, Value>)[name] ?? json;
 }
 
-/** Converts a number so that `<` and `>` between converted numbers are exact. */
+/**
+ * Converts a number so that `<` and `>` between converted numbers are exact. A large double becomes
+ * the integer that it prints as.
+ */
 export function comparable(number: number | ExactNumber): number | bigint {
   if (typeof number === 'number' && Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number;
   const { digits, exponent } = decimalOf(number);
@@ -69,6 +72,8 @@ export function hasLargeInteger(json: unknown): boolean {
 function restored(parsed: unknown, written: unknown): unknown {
   if (isExactNumber(written)) {
     const [, digits] = INTEGER.exec(written.rawJSON) ?? [];
+    // Keep the plain number if the text is not a long integer, or if the double prints as that same
+    // integer.
     if (digits === undefined || BigInt(digits) === BigInt(comparable(parsed as number)))
       return parsed;
     // Drop a trailing `.0`, so that the integer has only one representation.

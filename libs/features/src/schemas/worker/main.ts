@@ -28,13 +28,18 @@ const COMPILED_CHARACTERS_MAX = 1024 * 1024;
 const sandbox = createContext({ work: (): void => undefined });
 const callWork = new Script('work()');
 /** A cache of compiled schemas, least recently used first. */
-const compiled = new Map<string, Compiled>();
+const compiledCache = new Map<string, Compiled>();
 let compiledCharacters = 0;
 
 parentPort?.on('message', (task: Task) => {
   parentPort?.postMessage(task.kind === 'vet' ? vetWithTimeout(task) : validate(task), []);
 });
 
+/**
+ * Returns a verdict for each of `items`, in order. An item names a schema and a byte range of
+ * `values`, and has `limitMs` to be validated. Throughout the loop, `verdicts.length` is the index
+ * of the next item.
+ */
 function validate({ limitMs, schemas, values, items }: ValidateTask): Validated {
   const validators = schemas.map(compiledFor);
   const verdicts: Validated[number][] = [];
@@ -45,7 +50,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
   let interrupted = { at: -1, attempts: 0, cpuMs: 0 };
   while (verdicts.length < items.length) {
     const before = process.threadCpuUsage();
-    const isDone = runWithTimeout(limitMs + SLICE_MS, () => {
+    const wasUninterrupted = runWithTimeout(limitMs + SLICE_MS, () => {
       const endMs = performance.now() + SLICE_MS;
       do {
         const { schema, start, end } = items[verdicts.length] as ValidateTask['items'][number];
@@ -54,7 +59,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
         verdicts.push('json' in read ? (validators[schema] as Validate)(read.json) : read);
       } while (verdicts.length < items.length && performance.now() < endMs);
     });
-    if (isDone || verdicts.length === items.length) continue;
+    if (wasUninterrupted || verdicts.length === items.length) continue;
     if (interrupted.at !== verdicts.length)
       interrupted = { at: verdicts.length, attempts: 0, cpuMs: 0 };
     interrupted.attempts += 1;
@@ -72,6 +77,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
 
 /** Checks that a new schema is valid, and compatible with the previous one. */
 function vetWithTimeout(task: VetTask): Vetted {
+  // This result stands if `vet` is interrupted.
   let vetted: Vetted = {
     kind: 'invalid',
     why: `it takes more than ${VET_MS} ms to compile and to compare`,
@@ -84,14 +90,16 @@ function vetWithTimeout(task: VetTask): Vetted {
 
 function compiledFor(source: SchemaSource): Validate {
   const key = `${source.dialect} ${source.schema}`;
-  const found = compiled.get(key) ?? compileStored(source);
-  if (!compiled.delete(key)) compiledCharacters += found.characters;
-  for (const [oldest, { characters }] of compiled) {
+  const found = compiledCache.get(key) ?? compileStored(source);
+  // A cached schema is deleted here and set again below, which makes it the most recently used.
+  // Only a new schema adds to the total size.
+  if (!compiledCache.delete(key)) compiledCharacters += found.characters;
+  for (const [oldest, { characters }] of compiledCache) {
     if (compiledCharacters <= COMPILED_CHARACTERS_MAX) break;
-    compiled.delete(oldest);
+    compiledCache.delete(oldest);
     compiledCharacters -= characters;
   }
-  compiled.set(key, found);
+  compiledCache.set(key, found);
   return found.validate;
 }
 
@@ -102,8 +110,8 @@ function runWithTimeout(timeout: number, work: () => void): boolean {
     callWork.runInContext(sandbox, { timeout });
     return true;
   } catch (error) {
-    const isLate = (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
-    if (isLate || error instanceof RangeError) return false;
+    const isTimeout = (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
+    if (isTimeout || error instanceof RangeError) return false;
     throw error;
   }
 }

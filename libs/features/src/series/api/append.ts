@@ -26,6 +26,7 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
     const limit = `the limit is ${Limits.seriesHoursMax}: send them in several appends`;
     refuse(`The samples span ${hours.size} different hours, ${limit}.`);
   }
+  // A sample replaces stored samples of the same time, unless it has `keep_others`.
   const replacing = samples.filter((sample) => !sample.keep_others);
   const keeping = samples.filter((sample) => sample.keep_others);
   // A block's key contains a hash of its samples and of a number, the salt. Here the retention
@@ -36,7 +37,8 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
     checkDistinct(keeping);
     // Samples with `keep_others` are stored in addition to earlier ones of the same time. So their
     // block must not overwrite an equal block, and needs a unique salt. Deriving the salt from the
-    // idempotency key makes a retry produce the same command.
+    // idempotency key makes a retry produce the same command. The argument `true` picks the salt
+    // from the range that marks a block as `keep_others`.
     const salt = uniqueSalt(`${principal} ${request.idempotency_key || randomUUID()}`, true);
     puts.push(...byHour(keeping).map((hour) => putOf(prefix, hour, retention, salt)));
   }

@@ -33,21 +33,21 @@ export class BlockScan {
   readonly #scan: Scan;
   readonly #prefix: string;
   readonly #query: RangeQuery;
-  #at: ReadPoint | undefined;
+  #readPoint: ReadPoint | undefined;
 
   constructor(scan: Scan, prefix: string, query: RangeQuery) {
     this.#scan = scan;
     this.#prefix = prefix;
     this.#query = query;
-    this.#at = query.at;
+    this.#readPoint = query.at;
   }
 
   get readPoint(): ReadPoint {
     assert(
-      this.#at !== undefined,
+      this.#readPoint !== undefined,
       'the read point must not be used before the first query of the scan',
     );
-    return this.#at;
+    return this.#readPoint;
   }
 
   get isLate(): boolean {
@@ -62,31 +62,42 @@ export class BlockScan {
   /** The blocks that may have samples in the range, ordered by the start of their period. */
   async *slices({ from, to }: TimeRange): AsyncGenerator<BlockSlice, void> {
     for (const [start, end] of keyRanges(this.#prefix, from, to)) {
-      yield* this.#slices(start, end, this.#query);
+      yield* this.#slicesOfKeyRange(start, end, this.#query);
     }
   }
 
   /**
    * Returns the time at which the last `limit` blocks of the range begin, or undefined if the range
-   * has no blocks.
+   * has no blocks. Reads backwards, and stops at the first slice that has blocks, even if it has
+   * fewer than `limit`.
    */
   async startOfLast(limit: number, { from, to }: TimeRange): Promise<number | undefined> {
+    // One query spans all key ranges, from the first bound to the last. An empty bound means
+    // unbounded.
     const bounds = keyRanges(this.#prefix, from, to).flat();
     const query = { ...this.#query, reverse: true, limit };
-    for await (const { blocks } of this.#slices(bounds[0] ?? '', bounds.at(-1) ?? '', query)) {
+    for await (const { blocks } of this.#slicesOfKeyRange(
+      bounds[0] ?? '',
+      bounds.at(-1) ?? '',
+      query,
+    )) {
       const earliest = [...blocks].at(-1);
       if (earliest !== undefined) return periodStart(earliest.samples);
     }
     return undefined;
   }
 
-  async *#slices(start: string, end: string, query: RangeQuery): AsyncGenerator<BlockSlice, void> {
+  async *#slicesOfKeyRange(
+    start: string,
+    end: string,
+    query: RangeQuery,
+  ): AsyncGenerator<BlockSlice, void> {
     const [from, to] = [bytesOf(start), end === '' ? undefined : bytesOf(end)];
     let resumeAt: Uint8Array | undefined;
     do {
-      const next = { ...query, from, to, at: this.#at, resumeAt };
+      const next = { ...query, from, to, at: this.#readPoint, resumeAt };
       const slice: RangeResult = await this.#scan.readSlice(next, footprintOf);
-      this.#at = slice.at;
+      this.#readPoint = slice.at;
       ({ resumeAt } = slice);
       try {
         yield { blocks: this.#blocks(slice), isLate: resumeAt !== undefined && this.isLate };

@@ -56,9 +56,11 @@ export function uniqueSalt(seed: string, keepsOthers: boolean): number {
   return min + hash('sha256', seed, 'buffer').readUIntBE(0, 6);
 }
 
-/** `samples` must be non-empty and in ascending order of time. */
+/** `samples` must be non-empty and in strictly ascending order of time. */
 export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Array {
   const [first, last] = [samples[0]?.time_ms ?? 0, samples.at(-1)?.time_ms ?? 0];
+  // Find the fewest decimal places that represent all values exactly. If no number of places does,
+  // `scale` is undefined, and the values are stored as floats.
   const digits = SCALES.findIndex((scale) => samples.every(({ value }) => isExact(value, scale)));
   const scale = SCALES[digits];
   const writer = new ByteWriter(32 + 4 * samples.length).u8(FORMAT);
@@ -93,7 +95,7 @@ export class BlockReader {
   readonly first: number;
   readonly last: number;
   readonly keepsOthers: boolean;
-  /** The time and value of the current sample. `next` sets them. */
+  /** The time and value of the current sample. `next` sets them. Before its first call, `time` is -1. */
   time = -1;
   value = 0;
   readonly #reader: ByteReader;

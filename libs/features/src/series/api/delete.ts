@@ -47,6 +47,7 @@ const BYTES_PER_TURN = 64 * 1024;
 const PASSES_MAX = 32;
 /** Zero, or a time from 2001 to 2286. */
 const PLAUSIBLE_MILLISECONDS = /^(?:0|[1-9]\d{12})$/;
+/** An unspecified consistency means the default, which is linearizable. */
 const LINEARIZABLE = { consistency: 'CONSISTENCY_UNSPECIFIED', min_revision: 0 } as const;
 
 /** The deletion or rewrite of one block. */
@@ -104,7 +105,7 @@ class Deletion {
   readonly #prefix: string;
   readonly #range: TimeRange;
   readonly #context: OperationContext;
-  readonly #time: TimeLeft;
+  readonly #timeLeft: TimeLeft;
   #hasConflict = false;
 
   constructor(request: SeriesDeleteRequest, context: OperationContext) {
@@ -112,10 +113,13 @@ class Deletion {
     this.#prefix = prefixOf(request.name);
     this.#range = rangeOf(request);
     this.#context = context;
-    this.#time = new TimeLeft(context.timeoutMs);
+    this.#timeLeft = new TimeLeft(context.timeoutMs);
   }
 
-  /** Throws `FailureException`. */
+  /**
+   * Makes passes over the range, until one finds no block that was changed concurrently. Throws
+   * `FailureException`.
+   */
   async run(): Promise<void> {
     const [namespace, prefix] = [this.#namespace, this.#prefix];
     // This transaction changes no key: it has no comparisons, so its failure branch, which holds
@@ -136,6 +140,10 @@ class Deletion {
     );
   }
 
+  /**
+   * Scans the range once. Collects a change for each affected block in `held`, and commits those
+   * changes in groups.
+   */
   async #runPass(scan: BlockScan): Promise<void> {
     const heldBytesMax = Math.min(HELD_BYTES_MAX, this.#context.memory.budget.answerBytesMax / 2);
     const held: Change[] = [];
@@ -154,7 +162,7 @@ class Deletion {
         // sorted together (invariant 3).
         const isStepComplete = hour > lastHour && held.length >= STEP_CHANGES_MAX;
         if (isStepComplete || heldBytes > heldBytesMax) {
-          await this.#commit(held.splice(0));
+          await this.#commitInStampOrder(held.splice(0));
           heldBytes = 0;
         }
         held.push(change);
@@ -164,7 +172,7 @@ class Deletion {
       // Keep the uncommitted changes counted against the request's memory budget.
       scan.retain(heldBytes);
     }
-    await this.#commit(held);
+    await this.#commitInStampOrder(held);
     scan.retain(0);
   }
 
@@ -173,6 +181,7 @@ class Deletion {
     const { stamp, samples, expiresAt } = block;
     const rest: Sample[] = [];
     let deleted = 0;
+    // `samples` is a cursor, which `nextSample` advances.
     while (nextSample(block)) {
       if (samples.time >= this.#range.from && samples.time < this.#range.to) deleted++;
       else rest.push({ time_ms: samples.time, value: samples.value });
@@ -186,6 +195,7 @@ class Deletion {
       operand: block.modRevision,
     };
     const operations: Operation[] = [{ kind: 'delete', key }];
+    // A fixed overhead, plus a key each for the comparison, the delete and the put.
     let bytes = BLOCK_BYTES + 3 * key.length;
     if (rest.length > 0) {
       // A block's key contains a hash of its bytes. So the remainder would overwrite any other
@@ -207,7 +217,7 @@ class Deletion {
     return { stamp, compare, operations, deleted, bytes };
   }
 
-  async #commit(changes: readonly Change[]): Promise<void> {
+  async #commitInStampOrder(changes: readonly Change[]): Promise<void> {
     const step: Change[] = [];
     let bytes = 0;
     for (const change of changes.toSorted((a, b) => compareStamps(a.stamp, b.stamp))) {
@@ -221,7 +231,11 @@ class Deletion {
     await this.#commitStep(step);
   }
 
-  /** Blocks that have changed or expired meanwhile are left to another pass. */
+  /**
+   * Commits the changes in one transaction. If some blocks have changed or expired meanwhile, the
+   * transaction writes nothing, and is repeated without those blocks. They are left to another
+   * pass. `place` is the index of a failed comparison, and so of its change.
+   */
   async #commitStep(changes: readonly Change[]): Promise<void> {
     if (changes.length === 0) return;
     const { failed } = await this.#transact(
@@ -253,7 +267,7 @@ class Deletion {
           success,
           failure: otherwise,
         },
-        Math.max(this.#time.ms, 1),
+        Math.max(this.#timeLeft.ms, 1),
       ),
     );
     this.revision = outcome.revision;

@@ -44,11 +44,13 @@ export class Merge {
 
   /** Adds the block's samples at or after `from`. Throws `FailureException`. */
   add(block: Block, from: number): void {
+    // Skip the samples before `from`, and drop the block if it has no others.
     do if (!this.#advance(block)) return;
     while (block.samples.time < from);
     this.#heldBytes += block.bytes + BLOCK_BYTES;
     if (this.#heldBytes > HELD_BYTES_MAX) throw tooManyBlocks(block.key);
     const heap = this.#heap;
+    // Insert the block at the end of the heap, and sift it up.
     let at = heap.length;
     for (let parent = (at - 1) >> 1; at > 0; at = parent, parent = (at - 1) >> 1) {
       if (!isBefore(block, heap[parent] as Block)) break;
@@ -68,13 +70,18 @@ export class Merge {
     return true;
   }
 
+  /**
+   * Consumes all samples at `time`, newest append first. Their values go into `#ties`, up to and
+   * including the first one without `keepsOthers`, which replaces the rest. Exhausted blocks leave
+   * the heap.
+   */
   #takeAllAt(time: number): void {
     const heap = this.#heap;
-    let isReplaced = false;
+    let areOlderReplaced = false;
     this.time = time;
     for (let block = heap[0]; block?.samples.time === time; block = heap[0]) {
-      if (!isReplaced) this.#ties.push(block.samples.value);
-      isReplaced ||= !block.samples.keepsOthers;
+      if (!areOlderReplaced) this.#ties.push(block.samples.value);
+      areOlderReplaced ||= !block.samples.keepsOthers;
       if (this.#advance(block)) this.#siftDown(block);
       else {
         this.#heldBytes -= block.bytes + BLOCK_BYTES;
@@ -114,7 +121,8 @@ export function nextSample({ key, samples }: Block): boolean {
 
 /**
  * Orders blocks by the time of their current sample, and then newest append first. Blocks of two
- * regions may share a stamp, so the key breaks the last tie, and all reads agree.
+ * regions may share a stamp, in which case a block with `keepsOthers` comes first. The key breaks
+ * the last tie, so that all reads agree.
  */
 function isBefore(a: Block, b: Block): boolean {
   const order =

@@ -64,14 +64,20 @@ export async function descendingPage(
   const { stepMs } = bucketing;
   let samples: readonly Sample[] = [];
   const hasMadeProgress = (): boolean => samples.length > 0;
+  // The exclusive end of the next window. If the page ends early, the next page therefore begins at
+  // `to - 1`.
   let { to } = range;
   let blocks = WINDOW_BLOCKS_MIN;
   while (to > range.from) {
     // `isLate` means that the request's deadline is near.
     if (scan.isLate && hasMadeProgress()) return { samples, next: to - 1 };
+    // The window covers the last `blocks` blocks before `to`. It is extended back to the start of a
+    // bucket, so that no bucket is split between two windows.
     const start = await scan.startOfLast(blocks, { from: range.from, to });
     if (start === undefined) break;
     const from = Math.max(bucketStart(start, stepMs), range.from);
+    // Only the window's latest buckets are needed. One more than `limit` shows whether there is a
+    // next page.
     const buckets = new LastBuckets(bucketing, limit + 1);
     if (!(await fillBuckets(buckets, scan, { from, to }, hasMadeProgress)))
       return { samples, next: to - 1 };
@@ -99,9 +105,11 @@ async function fillBuckets(
   hasMadeProgress: () => boolean,
 ): Promise<boolean> {
   const { from, to } = range;
+  // Yields the samples of overlapping blocks in time order.
   const merge = new Merge();
   for await (const { blocks, isLate } of scan.slices(range)) {
     for (const block of blocks) {
+      // All samples before this block's period have arrived, so move them into buckets.
       while (!drain(merge, buckets, periodStart(block.samples))) await nextTurn();
       if (buckets.isFull) return false;
       if (block.samples.last >= from && block.samples.first < to) merge.add(block, from);

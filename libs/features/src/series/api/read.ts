@@ -56,18 +56,30 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const bucketing = bucketingOf(request);
   const kind = reverse ? 'series-reverse' : 'series';
   // A cursor is valid only for a request with these same parameters.
-  const listing = [kind, query.namespace, name, range.from, range.to, step, aggregate, revision];
+  const cursorScope = [
+    kind,
+    query.namespace,
+    name,
+    range.from,
+    range.to,
+    step,
+    aggregate,
+    revision,
+  ];
   const position =
     cursor === ''
       ? undefined
-      : decodeCursor(cursor, listing, (bytes) => readPosition(bytes, range, reverse));
+      : decodeCursor(cursor, cursorScope, (bytes) => readPosition(bytes, range, reverse));
   const { at = query.at, skip = 0 } = position ?? {};
-  const rest = position === undefined ? range : restOf(range, position.time, reverse);
+  const remainingRange =
+    position === undefined ? range : remainingRangeOf(range, position.time, reverse);
 
   const scan = new Scan(request, context, 'raise it, or ask for a shorter step');
   const blocks = new BlockScan(scan, prefix, { ...query, at });
   const readPage = reverse ? descendingPage : ascendingPage;
-  const { samples, next } = await readPage(blocks, rest, bucketing, skip + limit);
+  // The first `skip` samples are read again, and left out of the answer. `next` is the time at
+  // which the next page begins.
+  const { samples, next } = await readPage(blocks, remainingRange, bucketing, skip + limit);
   // Report to the memory accounting that no blocks are held any more.
   scan.retain(0);
   const { readPoint } = blocks;
@@ -77,16 +89,18 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
     next_cursor:
       next === undefined
         ? undefined
-        : encodeCursor(listing, writePosition(readPoint, next, samples)),
+        : encodeCursor(cursorScope, writePosition(readPoint, next, samples)),
     reversed: reverse || undefined,
     warning: rangeWarning(request),
   };
 };
 
-function restOf({ from, to }: TimeRange, time: number, reverse: boolean): TimeRange {
+/** Returns the part of the range that is left to read, including `time` itself. `to` is exclusive. */
+function remainingRangeOf({ from, to }: TimeRange, time: number, reverse: boolean): TimeRange {
   return reverse ? { from, to: Math.min(time + 1, to) } : { from: Math.max(time, from), to };
 }
 
+/** A request without a step gets `stepMs: 0`, which means that samples are not grouped into intervals. */
 function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
   const given = aggregate === 'SERIES_AGGREGATE_UNSPECIFIED' ? undefined : aggregate;
   if (step === '') {
@@ -100,7 +114,12 @@ function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
   return { stepMs, aggregate: given ?? 'AVG' };
 }
 
-/** Layout: read point · u64 time · u16 skip (omitted if 0) */
+/**
+ * Encodes the position of the next page, which begins at `time`. `page` still includes the samples
+ * that this page has skipped, so the new `skip` counts those too.
+ *
+ * Layout: read point · u64 time · u16 skip (omitted if 0)
+ */
 function writePosition(at: ReadPoint, time: number, page: readonly Sample[]): Uint8Array {
   const writer = writePoint(new ByteWriter(), at).u64(time);
   const skip = page.filter((sample) => sample.time_ms === time).length;

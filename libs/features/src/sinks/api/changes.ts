@@ -62,11 +62,14 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const wait = new TimeLeft(request.wait_seconds * 1_000);
   const sink = name === '' ? undefined : await authorizedPullSink(request, sinkRequest, context);
   const range = sink?.settings ?? rangeOf(request);
+  // The store's current revision. A reader that has reached it has caught up.
   const present = await sinkRequest.authorizeAndReadRevision(range);
-  const refusal = accessCheck(range, sink, context);
-  orThrow(await refusal());
+  const checkAccess = accessCheck(range, sink, context);
+  orThrow(await checkAccess());
 
   const requestedCursor = after === '' ? undefined : sinkRequest.cursor(after, present);
+  // Without a cursor in the request, the page begins at the sink's stored cursor. If there is no
+  // sink either, only future changes are read.
   const start =
     sink === undefined
       ? { from: requestedCursor ?? cursorAfter(present), run: undefined }
@@ -75,7 +78,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   // primary. `expiryLimit` keeps a sink from reporting those expiries.
   const region = regionOf(context);
   const { client } = context.gateway;
-  const parts = {
+  const feedParts = {
     client,
     show: eventOf,
     clock: systemClock,
@@ -84,10 +87,12 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   };
   const limit = request.limit || LIMIT_MAX;
   const read = () => {
-    const feed = new Feed(parts, range, refusal, start.run);
+    const feed = new Feed(feedParts, range, checkAccess, start.run);
     return readPage(feed, { from: start.from, present, limit, wait }, sinkRequest, context);
   };
   const timeoutMs = sinkRequest.leftMs + Math.max(wait.ms, 0);
+  // `memory.read` reserves memory for the page. If the page does not fit, `read` is called again
+  // once there is room.
   const page = orThrow(
     await context.memory.read(read, ({ events }) => footprint(events), timeoutMs),
   );
@@ -100,6 +105,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   if (isSinkDrained && (await region.mirror?.follower.isReplaced()))
     throw new FailureException(failure('NOT_PRIMARY', SINK_MOVED_DETAIL));
   const next = cursorText(clusterOf(client), page.next);
+  // `large_value` requires a limit of 1, so `first` is then the only event.
   const events = request.large_value && first ? [await withValue(first, context)] : page.events;
   return { changes: events, next, more };
 };
@@ -173,8 +179,8 @@ async function withValue(event: FeedEvent, context: OperationContext): Promise<F
   const { gateway, timeoutMs } = context;
   const { omitted_bytes: omitted, ...others } = event;
   if (!omitted) return event;
-  const { id, namespace, key_base64: exact } = event;
-  const key = exact ? Buffer.from(exact, 'base64') : Buffer.from(event.key);
+  const { id, namespace, key_base64: keyBase64 } = event;
+  const key = keyBase64 ? Buffer.from(keyBase64, 'base64') : Buffer.from(event.key);
   // Use the revision in the event id, which begins with `cluster:revision:`. In a snapshot,
   // `mod_revision` may be older than the oldest readable revision.
   const atRevision = Number(id.split(':')[1]) as Revision;

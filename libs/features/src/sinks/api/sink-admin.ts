@@ -38,6 +38,10 @@ import { gapText, rollbackText, sinkDocument } from './sink-state.ts';
 const SINKS_MAX = 100;
 const READER_LENGTH_MAX = 255;
 
+/**
+ * Adds a sink. Safe to repeat: if the sink already exists with the same settings, the request
+ * succeeds.
+ */
 export const add: Handler<'SinkAdd'> = async (request, context) => {
   const sinkRequest = await authorizeChange(context);
   const id = sinkId(sinkName(request.name));
@@ -102,9 +106,14 @@ export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
 };
 
 /**
- * Resumes a sink at its cursor, at the position `after`, or with `resync` from a new snapshot of
- * its range. The cursor cannot be used after a rollback (the store has lost writes), or if there is
- * a gap (changes after the cursor are no longer in the history).
+ * Resumes a sink. The first case that applies decides where it continues:
+ *
+ *   1. With `after`, at that position.
+ *   2. With `resync`, from a new snapshot of its range.
+ *   3. After a rollback (the store has lost writes), the request fails.
+ *   4. If there is a gap (changes after the cursor are no longer in the history), the sink resyncs
+ *      if its `onGap` says so. Otherwise `compacted` throws REVISION_COMPACTED.
+ *   5. Otherwise, at its cursor.
  */
 export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, context) => {
   const sinkRequest = await authorizeChange(context);
@@ -163,6 +172,10 @@ function settingsOf(
   return { ...rangeOf(request), destination, onGap, reader, snapshot, after };
 }
 
+/**
+ * Parses `after` as a cursor. Throws if it lies within a snapshot, or if the changes after it are
+ * no longer in the history.
+ */
 async function readableCursor(sinkRequest: SinkRequest, after: string): Promise<Cursor> {
   const { revision, oldest } = await sinkRequest.readRetention();
   const cursor = sinkRequest.cursor(after, revision);

@@ -29,7 +29,10 @@ export async function sinkDocument(
   const { id, claim } = found;
   const sink = decodeSink(found);
   const { settings, cursor } = sink;
+  // The gateway that delivers the sink's changes, if one holds an unexpired claim on the sink.
   const gateway = claim !== undefined && claim.expiresAt > logTimeMs ? claim.holder : undefined;
+  // Build the access check and run it at once. The result is a failure if the sink's owner may no
+  // longer read the sink's keys.
   const denied = await ownerAccessCheck(stores, sink)();
   const stopped = stoppedState(id.name, sink, history);
   const deniedState = denied && { state: 'denied', detail: denied.detail };
@@ -89,6 +92,12 @@ function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | u
   return mode === 'paused' ? { state: 'paused' } : undefined;
 }
 
+/**
+ * Returns the state of a sink that is neither stopped nor denied. The first case that applies wins:
+ * 1. The sink retains history for a standby that has stopped asking for changes. 2. No gateway has
+ * claimed the sink. A pull sink needs none, as its reader fetches the changes. 3. A `problem` is
+ * stored with the sink. 4. The sink is sending its snapshot, or running normally.
+ */
 function activeState(
   name: string,
   sink: Sink,

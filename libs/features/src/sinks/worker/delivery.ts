@@ -62,17 +62,21 @@ const AHEAD_MAX = { events: 4_000, pages: 8 } as const;
 
 export class Delivery {
   readonly #parts: DeliveryParts;
-  readonly #stop = new AbortController();
+  readonly #stopController = new AbortController();
   /** Aborted when the delivery stops, or earlier if the pages are dropped. */
   readonly #dropped = new AbortController();
   readonly #memory: PageMemory;
   readonly #queuedPages: Page[] = [];
   /** The read and send loops wait on this promise for a change of the page queue. */
-  #changed = Promise.withResolvers<void>();
-  #stored: Sink;
+  #queueChanged = Promise.withResolvers<void>();
+  #storedSink: Sink;
   /** The version of the stored sink, or undefined once the claim is lost. */
   #version: number | undefined;
   #writing = Promise.resolve();
+  /**
+   * The position up to which the receiver has acknowledged events. The read loop runs ahead with a
+   * cursor of its own.
+   */
   #cursor: Cursor;
   #problem: Problem | undefined;
 
@@ -80,7 +84,7 @@ export class Delivery {
   constructor(parts: DeliveryParts, sink: Sink, version: number) {
     this.#parts = parts;
     this.#memory = new PageMemory(parts.pools);
-    this.#stored = sink;
+    this.#storedSink = sink;
     this.#version = version;
     this.#cursor = sink.cursor;
     this.#problem = sink.problem;
@@ -107,7 +111,7 @@ export class Delivery {
   }
 
   stop(): void {
-    this.#stop.abort();
+    this.#stopController.abort();
     this.#dropPages();
   }
 
@@ -119,10 +123,10 @@ export class Delivery {
   }
 
   async #readLoop(): Promise<void> {
-    const { signal } = this.#stop;
+    const { signal } = this.#stopController;
     for (let cursor = this.#cursor; !signal.aborted;) {
       if (!this.#mayReadAhead) {
-        await this.#changed.promise;
+        await this.#queueChanged.promise;
         continue;
       }
       const read = await this.#readPage(cursor);
@@ -133,6 +137,10 @@ export class Delivery {
     }
   }
 
+  /**
+   * Whether another page may be read (invariant 4). A failing sink reads no further page while it
+   * holds reserved memory.
+   */
   get #mayReadAhead(): boolean {
     if (this.#dropped.signal.aborted || (this.isFailing && !this.#memory.isEmpty)) return false;
     const waiting = this.#queuedPages.reduce((sum, { events }) => sum + events.length, 0);
@@ -142,7 +150,7 @@ export class Delivery {
   /**
    * Reads and queues the page at `cursor`. Returns where to read next, and how long to pause first.
    * `next` is still `cursor` if no page was queued. Returns undefined if the page is no longer in
-   * history.
+   * history, which ends the turn.
    */
   async #readPage(
     cursor: Cursor,
@@ -156,6 +164,8 @@ export class Delivery {
       this.#memory.cancelWait();
       return { next: cursor, pauseMs: CHECKPOINT_MS };
     }
+    // A page that gets no memory is discarded. Its reservation keeps waiting, and the read loop
+    // reads the page again after `waitForRoom`.
     const page = this.#memory.tryReserve(found, this.isFailing);
     if (page === undefined) return { next: cursor, pauseMs: 0 };
     this.#queuedPages.push(page);
@@ -187,7 +197,9 @@ export class Delivery {
     });
     while (!signal.aborted) await this.#sendPages(sender);
     await sender.close();
-    await sleep(timers, Math.max(lastPauseMs, DROPPED_PAUSE_MS_MIN), this.#stop.signal);
+    // The pages were dropped, so the turn ends after this pause (invariant 5). After `stop`, the
+    // pause is skipped.
+    await sleep(timers, Math.max(lastPauseMs, DROPPED_PAUSE_MS_MIN), this.#stopController.signal);
   }
 
   async #sendPages(sender: Sender): Promise<void> {
@@ -196,18 +208,19 @@ export class Delivery {
     const isReset = this.#queuedPages[0]?.events[0]?.type === 'reset';
     const pages = this.#queuedPages.splice(0, isReset ? 1 : Infinity);
     const last = pages.at(-1);
-    if (last === undefined) return this.#changed.promise;
+    if (last === undefined) return this.#queueChanged.promise;
     this.#wakeLoops();
     if (!(await sender.send(pages.flatMap(({ events }) => events)))) return;
     for (const page of pages) this.#memory.release(page);
     this.#cursor = last.next;
+    // Clear a denial here too, because pages without events do not trigger `onSent`.
     if (this.#problem?.state === 'denied') this.#setProblem(undefined);
     this.#wakeLoops();
     if (isReset) await this.#storeProgress();
   }
 
   async #checkpointLoop(): Promise<void> {
-    const { signal } = this.#stop;
+    const { signal } = this.#stopController;
     for (let round = 1; ; round++) {
       await sleep(this.#parts.timers, CHECKPOINT_MS, signal);
       if (signal.aborted) return;
@@ -221,10 +234,10 @@ export class Delivery {
     return this.#write((version) => {
       const cursor = this.#cursor;
       const problem = this.#problem;
-      const stored = this.#stored;
+      const stored = this.#storedSink;
       if (cursor === stored.cursor && problem === stored.problem) return undefined;
-      this.#stored = { ...stored, cursor, problem };
-      return definitions.set(sinkId(name), encodeSink(this.#stored), version, WRITE_TIMEOUT_MS);
+      this.#storedSink = { ...stored, cursor, problem };
+      return definitions.set(sinkId(name), encodeSink(this.#storedSink), version, WRITE_TIMEOUT_MS);
     });
   }
 
@@ -235,7 +248,11 @@ export class Delivery {
     );
   }
 
-  /** Writes are serialized, because each needs the version that the previous one returned. */
+  /**
+   * Runs `change`, which writes to the stored sink, or returns undefined if there is nothing to
+   * write. Writes are serialized, because each needs the version that the previous one returned. A
+   * failed write ends the turn (invariant 2), and later writes are skipped.
+   */
   #write(
     change: (version: number) => Promise<DefinitionChangedOutcome | Failure> | undefined,
   ): Promise<void> {
@@ -260,7 +277,7 @@ export class Delivery {
   }
 
   #wakeLoops(): void {
-    this.#changed.resolve();
-    this.#changed = Promise.withResolvers();
+    this.#queueChanged.resolve();
+    this.#queueChanged = Promise.withResolvers();
   }
 }

@@ -87,7 +87,7 @@ export class Dispatcher {
     observe('failing', '1 while this gateway has the sink and cannot deliver.', ({ turn }) =>
       Number(turn?.delivery.isFailing === true),
     );
-    this.#polling = this.#run();
+    this.#polling = this.#pollLoop();
   }
 
   /** Stores the cursors, and releases the claims. */
@@ -98,7 +98,7 @@ export class Dispatcher {
     await Promise.all([this.#polling, ...turns.map(({ ended }) => ended)]);
   }
 
-  async #run(): Promise<void> {
+  async #pollLoop(): Promise<void> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
       await this.#poll().catch((error: unknown) => this.#logBug(error));
@@ -110,6 +110,8 @@ export class Dispatcher {
     const { client } = this.#parts;
     const found = await this.#definitions.list(SINK_KIND, POLL_MS, EVENTUAL);
     if (isFailure(found)) return;
+    // Forget the sinks that were deleted. A running delivery is stopped first, and a later poll
+    // forgets its sink.
     for (const [name, { turn }] of this.#trackedSinks) {
       if (found.some(({ id }) => id.name === name)) continue;
       if (turn === undefined) this.#trackedSinks.delete(name);
@@ -121,6 +123,11 @@ export class Dispatcher {
     await Promise.all(found.map((each) => this.#reconcile(each, history.result)));
   }
 
+  /**
+   * Starts or stops the delivery of one sink. The delivery stops if the sink is not active, or if
+   * changes that it needs were compacted away. Otherwise, unless some gateway is already
+   * delivering, this gateway claims the sink and starts a delivery.
+   */
   async #reconcile(found: FoundDefinition, history: Retained): Promise<void> {
     const { destinations, gateway, clock, log } = this.#parts;
     const { id, version, claim } = found;
@@ -143,15 +150,20 @@ export class Dispatcher {
     if (isLost || sink.mode !== 'active') {
       tracked.turn?.delivery.stop();
       if (sink.mode !== 'active' || sink.settings.onGap === 'stop') return;
-      // The sink is lost, and is configured to resync from the current keys.
+      // The sink is lost, and is configured to resync from the current keys. A later poll starts
+      // the delivery, or repeats this write if it has failed.
       const body = encodeSink(resynced(sink, history.revision, clock.wallMs()));
       await this.#definitions.set(id, body, version, WRITE_TIMEOUT_MS);
       return;
     }
     const isHeldByOther = claim !== undefined && claim.holder !== gateway;
     const isOtherClaimValid = isHeldByOther && claim.expiresAt > clock.wallMs();
-    const isSilent = clock.monotonicMs() - tracked.sinceMs >= CLAIM_IDLE_MS;
-    if (tracked.turn !== undefined || (isOtherClaimValid && !isSilent) || this.#stop.signal.aborted)
+    const isHolderSilent = clock.monotonicMs() - tracked.sinceMs >= CLAIM_IDLE_MS;
+    if (
+      tracked.turn !== undefined ||
+      (isOtherClaimValid && !isHolderSilent) ||
+      this.#stop.signal.aborted
+    )
       return;
     const claimed = await this.#definitions.claim(
       id,

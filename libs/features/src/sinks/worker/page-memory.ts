@@ -43,7 +43,8 @@ export class PageMemory {
   }
 
   /**
-   * Returns the page to send, or undefined if the caller must drop it and read it again after
+   * Returns a copy of the page, which the caller sends and then passes to `release`. Returns
+   * undefined if there is no room: the caller must then drop the page and read it again after
    * `waitForRoom`.
    */
   tryReserve(page: Page, isFailing: boolean): Page | undefined {
@@ -53,6 +54,8 @@ export class PageMemory {
     const hold = (this.#pendingHold ??= this.#pools[isFailing ? 'failing' : 'working'].hold(bytes));
     if (!hold.isGranted) return undefined;
     this.#pendingHold = undefined;
+    // A page that was read again may differ in size from the one for which the memory was
+    // requested.
     hold.resize(bytes);
     const kept = withCopiedValues(page);
     this.#held.set(kept, { hold, bytes });
@@ -81,12 +84,13 @@ export class PageMemory {
     return [...this.#held.values()].every(({ hold }) => hold.isGranted);
   }
 
-  /** Gives up the reservation for a refused page. */
+  /** Gives up the pending reservation for a page that did not fit. */
   cancelWait(): void {
     this.#pendingHold?.release();
     this.#pendingHold = undefined;
   }
 
+  /** Releases all reservations. The object can still be used afterwards. */
   close(): void {
     this.cancelWait();
     for (const page of this.#held.keys()) this.release(page);

@@ -45,7 +45,8 @@ export class Sender {
       await this.#untilAllowed();
       if (signal.aborted) return false;
       const outcome = await this.#batches.sendBatch(
-        (countMax, until) => this.#makeBatch(events.slice(at, at + countMax), until),
+        (countMax, attemptSignal) =>
+          this.#makeBatch(events.slice(at, at + countMax), attemptSignal),
         signal,
       );
       if (outcome.kind === 'acknowledged') {
@@ -53,9 +54,12 @@ export class Sender {
         onSent(outcome.count);
         continue;
       }
+      // Drop the connection after a failed attempt. The next batch opens a new one.
       await this.close();
       // `split` means that the batch was refused, and the next attempt uses a smaller one.
       if (outcome.kind === 'split') continue;
+      // If `outcome.refusal` is set, the receiver has refused this event even when it was sent
+      // alone.
       const event = events[at] as FeedEvent;
       const smaller = outcome.refusal === 'too-large' ? withoutValue(event) : undefined;
       if (smaller !== undefined) events[at] = smaller;
@@ -94,6 +98,8 @@ export class Sender {
     const { sink, destination } = this.#parts;
     if (refusal === undefined)
       return { state: 'failing', detail: `${destination.place}: ${reason}` };
+    // Only the id of a change can serve as a cursor. An event of a snapshot cannot be skipped this
+    // way.
     const skip = isCursor(id)
       ? `, or skip it with \`kvstore sink resume ${sink} --after ${id}\``
       : '';
@@ -114,15 +120,18 @@ export class Sender {
     const batch: SinkEvent[] = [];
     let bytes = 0;
     for (const event of events) {
-      let sent = cloudEventOf(event, cluster);
+      let encoded = cloudEventOf(event, cluster);
       // An event that is too large is sent without its value. The first test avoids measuring short
       // events: a UTF-16 code unit takes at most three bytes in UTF-8.
-      if (sent.json.length * 3 > eventBytesMax && Buffer.byteLength(sent.json) > eventBytesMax) {
-        sent = cloudEventOf(withoutValue(event) ?? event, cluster);
+      if (
+        encoded.json.length * 3 > eventBytesMax &&
+        Buffer.byteLength(encoded.json) > eventBytesMax
+      ) {
+        encoded = cloudEventOf(withoutValue(event) ?? event, cluster);
       }
-      bytes += sent.json.length;
+      bytes += encoded.json.length;
       if (bytes > BATCH_MAX.bytes && batch.length > 0) break;
-      batch.push(sent);
+      batch.push(encoded);
     }
     return batch;
   }

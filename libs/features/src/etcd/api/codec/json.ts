@@ -22,6 +22,7 @@ import { pagedRowsOf, type Piece } from './paged-message.ts';
 const ITEMS_MAX = 200_000;
 const BASE64 = /^[\w+/-]*={0,2}$/;
 const INTEGER = /^-?\d{1,19}$/;
+/** Finds a JSON number of 16 or more digits, which `JSON.parse` might round. */
 const LONG_NUMBER = /[:[,]\s*-?\d{16}/;
 const EXPECTED = {
   int: 'a 64-bit integer',
@@ -53,7 +54,10 @@ export function jsonPieces(layout: Layout, message: Message): Piece[] {
   return enclosed('{', members, '}');
 }
 
-/** Encodes one field, or returns undefined if it has its default value. */
+/**
+ * Encodes one field, or returns undefined if it has its default value. The field holds a scalar,
+ * paged rows, one nested message, or a list of messages.
+ */
 function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
   const { name, of, isList } = slot;
   const value = message[name];
@@ -81,6 +85,8 @@ async function* largeRowParts(
 ): AsyncGenerator<Buffer> {
   const others = encodeJson(layout, row).slice(0, -'}'.length);
   yield Buffer.from(`${isFirst ? '' : ','}${others},"value":"`);
+  // Despite its name, this decoder turns bytes into base64. It carries an incomplete group of three
+  // bytes over to the next part.
   const base64 = new StringDecoder('base64');
   for await (const part of parts) yield Buffer.from(base64.write(part));
   yield Buffer.from(`${base64.end()}"}`);
@@ -92,6 +98,7 @@ function enclosed(open: string, items: readonly Piece[][], close: string): Piece
 }
 
 function parse(text: string): unknown {
+  // An item takes at least one character, so a short text needs no counting.
   if (text.length > ITEMS_MAX && itemsIn(text) > ITEMS_MAX) {
     throw new FailureException(EtcdErrors.tooManyOperations);
   }

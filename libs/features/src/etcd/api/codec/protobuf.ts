@@ -31,6 +31,10 @@ export function encodeProtobuf(layout: Layout, message: object): Buffer {
 /**
  * Encodes a response that may be too large for memory ("paged"). Each piece is either finished
  * bytes, or rows that are read and encoded while the response is sent.
+ *
+ * A field of a paged message is one of three cases. A field with the paged rows becomes one piece
+ * that is encoded later. A scalar field is encoded now. A nested message is split recursively,
+ * because it may contain paged rows itself.
  */
 export function protobufPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [encodeProtobuf(layout, message)];
@@ -48,6 +52,7 @@ export function protobufPieces(layout: Layout, message: Message): Piece[] {
       ];
     }
     if (of === undefined) return [encode(message[name])];
+    // Treat a missing message, a single one and a list alike, as a list.
     return [message[name] ?? []].flat().flatMap((item) => {
       const pieces = protobufPieces(of, item as Message);
       return [fieldHead(number, protobufLength(pieces)), ...pieces];
@@ -99,6 +104,7 @@ function read(layout: Layout, reader: ProtoReader, limit: NestingLimit, depth: n
       if (!reader.matchOrSkip(WireType.bytes)) continue;
       assign(message, layout, slot, read(slot.of, reader.message(), limit, depth + 1));
     } else if (slot.kind === 'enum' && slot.isList && reader.wireType === WireType.bytes) {
+      // A packed list: the enum values follow each other within one length-prefixed field.
       const packed = reader.message();
       while (!packed.done) assign(message, layout, slot, packed.int64());
     } else {
@@ -118,6 +124,10 @@ function readScalar({ kind }: Slot, reader: ProtoReader): unknown {
   return kind === 'id' ? reader.bigInt64() : reader.int64();
 }
 
+/**
+ * Writes a message's fields. As usual in protobuf, default values (0, false, empty text or bytes)
+ * are omitted, except as items of a list.
+ */
 function write(writer: ProtoWriter, { slots }: Layout, message: Message): void {
   for (const slot of slots) {
     const value = message[slot.name];

@@ -29,9 +29,13 @@ export function serveElection(registry: EtcdRegistry, kv: KvService): void {
   const queueOf = (name: Uint8Array, context: OperationContext): Queue =>
     new Queue(kv, registry.keyspace, name, context);
   registry.waiting('Campaign', async ({ name, lease, value }, context, signal) => {
-    const { header, kv: own } = await queueOf(name, context).acquire(lease, value, signal);
-    if (own === undefined) return EtcdErrors.leaseNotFound;
-    return { header, leader: { name, key: own.key, rev: own.create_revision, lease: own.lease } };
+    const { header, kv: candidate } = await queueOf(name, context).acquire(lease, value, signal);
+    // The candidate's key was removed during the wait, as happens when its lease ends.
+    if (candidate === undefined) return EtcdErrors.leaseNotFound;
+    return {
+      header,
+      leader: { name, key: candidate.key, rev: candidate.create_revision, lease: candidate.lease },
+    };
   });
   registry.unary('Proclaim', async ({ leader, value }, context) => {
     if (leader === undefined) return NO_LEADER_KEY;
@@ -84,6 +88,8 @@ async function observe(
   let { revision, key, drained } = first;
   for (;;) {
     await drained;
+    // Wait for a change of the leader's key. If there is no leader, wait for any change in the
+    // queue.
     revision = await queue.nextChange(
       revision,
       (change) => key === undefined || hasKey(change, key),
@@ -95,7 +101,11 @@ async function observe(
   }
 }
 
-/** Sends the leader, if there is one. Unsent bytes count toward the memory of watches. */
+/**
+ * Sends the leader, if there is one: `holder.kv` is the leader's key-value pair. If `stream.send`
+ * returns false, the stream's buffer is full, and the unsent bytes count toward the memory of
+ * watches.
+ */
 function announce(
   holder: Holder,
   stream: EtcdStream<m.LeaderResponse>,

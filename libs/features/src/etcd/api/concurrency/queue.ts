@@ -67,10 +67,12 @@ export class Queue {
 
   /** Joins the queue and waits to be first. The result has no `kv` if the caller's key was removed meanwhile. */
   async acquire(requestedLease: bigint, value: Uint8Array, signal: AbortSignal): Promise<Holder> {
-    const lease = requestedLease || (await this.#grant());
+    const lease = requestedLease || (await this.#grantLease());
     const key = suffixed(this.#oldestFirst.key, lease.toString(16));
     const request_put = { ...blank(m.PutRequest), key, value, lease };
     const request_range = { ...this.#oldestFirst, keys_only: true };
+    // One transaction writes the caller's key and lists the candidates. The listing is its second
+    // response.
     const enter = { compare: [], success: [{ request_put }, { request_range }], failure: [] };
     const entered = await this.#kv.txn(enter, this.#context);
     let { header } = entered;
@@ -82,6 +84,8 @@ export class Queue {
           kv && kvs?.findLast((each) => each.create_revision < kv.create_revision);
         // Either the caller's key is the oldest, or that key was removed and `kv` is undefined.
         if (predecessor === undefined) return { header, kv };
+        // Wait until the predecessor or the caller's own key is removed. Then list the candidates
+        // again, because older ones may remain.
         const isRelevant = (change: Change): boolean =>
           isRemoval(change) && (hasKey(change, predecessor.key) || hasKey(change, key));
         await this.nextChange(header?.revision ?? 0, isRelevant, signal);
@@ -111,6 +115,7 @@ export class Queue {
         open: () => undefined,
         deliver({ revision, changes }) {
           if (changes.some(isRelevant)) resolve(revision);
+          // True tells the watch to keep delivering.
           return true;
         },
         end: resolve,
@@ -125,7 +130,7 @@ export class Queue {
     return result;
   }
 
-  async #grant(): Promise<bigint> {
+  async #grantLease(): Promise<bigint> {
     const { kv, timeoutMs } = this.#context;
     const write = {
       ...this.#keyspace.commandFields(this.#context),

@@ -57,6 +57,8 @@ export class KvService {
     try {
       if (at !== undefined) {
         const history = await historyOf(keyspace, context, options);
+        // `history` has the bounds of the readable revisions. After `follow`, reads skip the leader
+        // and use a storage that has reached the present revision.
         checkReadable(revision, history);
         reads.follow(history.present);
       }
@@ -91,9 +93,11 @@ export class KvService {
   }
 
   async txn(request: m.TxnRequest, context: OperationContext): Promise<m.TxnResponse> {
+    // `root` is the Txn in the state machine's form: its comparisons and both branches, which may
+    // nest further Txns.
     const { root, isWrite } = commandOf(request);
     if (!isWrite) {
-      const read = this.#readOnly(request, root, context);
+      const read = this.#readOnlyTxn(request, root, context);
       return isSerializable(request) ? read : ifRegionIsCurrent(context, read);
     }
     const { namespace } = this.#keyspace;
@@ -140,7 +144,11 @@ export class KvService {
     return { header: this.#keyspace.header(marked.revision) };
   }
 
-  async #readOnly(
+  /**
+   * Runs a Txn without writes. Nothing is committed: the gateway evaluates the comparisons itself,
+   * by reading.
+   */
+  async #readOnlyTxn(
     request: m.TxnRequest,
     root: Branch,
     context: OperationContext,

@@ -21,7 +21,7 @@ import { RANK_BYTES, sortedByValue } from './value-order.ts';
 
 type Order = (a: Row, b: Row) => number;
 
-const ORDERS: Readonly<Record<number, Order>> = {
+const COMPARATORS: Readonly<Record<number, Order>> = {
   [SortTarget.KEY]: byKey,
   [SortTarget.VERSION]: (a, b) => a.version - b.version,
   [SortTarget.CREATE]: (a, b) => a.create_revision - b.create_revision,
@@ -32,7 +32,7 @@ const ORDERS: Readonly<Record<number, Order>> = {
 /** Throws `FailureException`. */
 export function checkRange({ key, sort_order: order, sort_target: target }: RangeRequest): void {
   if (key.length === 0) throw new FailureException(EtcdErrors.emptyKey);
-  if (order < 0 || order > SortOrder.DESCEND || !(target in ORDERS))
+  if (order < 0 || order > SortOrder.DESCEND || !(target in COMPARATORS))
     throw new FailureException(EtcdErrors.invalidSort);
 }
 
@@ -61,13 +61,15 @@ export async function readRange(
   // A small result has `rows`. For a large result, `found` is instead the `ReadPoint`: the point in
   // history at which all its pages are then read.
   if ('rows' in found) return rangeResponse(request, found, header, reads);
+  // A span without an end is a single key, which needs no sorting.
   const isInKeyOrder = request.sort_target === SortTarget.KEY || span.end === undefined;
-  const pagedInOrder = request.sort_target === SortTarget.VALUE ? pagedByValue : pagedByAttribute;
+  const pagedWithSort = request.sort_target === SortTarget.VALUE ? pagedByValue : pagedByAttribute;
   return reads.runSerially(() =>
-    (isInKeyOrder ? pagedByKey : pagedInOrder)(request, found, header, reads),
+    (isInKeyOrder ? pagedByKey : pagedWithSort)(request, found, header, reads),
   );
 }
 
+/** Serves a large range in key order. The scan has that order already, so its pages are streamed. */
 async function pagedByKey(
   request: RangeRequest,
   at: ReadPoint,
@@ -76,24 +78,24 @@ async function pagedByKey(
 ): Promise<RangeResponse & MaybePaged> {
   const limit = limitOf(request);
   let count = 0;
-  let passed = 0;
+  let matchCount = 0;
   // The generator runs twice, to measure and to send, so it resets the counters. `count` is the
-  // number of keys in the range, and `passed` the number of rows that match the filters.
+  // number of keys in the range, and `matchCount` the number of rows that match the filters.
   const paged = await reads.paged(async function* () {
     count = 0;
-    passed = 0;
+    matchCount = 0;
     for await (const page of reads.pages(spanOf(request), at, scanOf(request))) {
-      const passing = page.rows.filter((row) => matchesFilters(request, row));
-      const rows = passing.slice(0, Math.max(0, limit - passed));
+      const matching = page.rows.filter((row) => matchesFilters(request, row));
+      const rows = matching.slice(0, Math.max(0, limit - matchCount));
       count += page.count;
-      passed += passing.length;
+      matchCount += matching.length;
       yield request.keys_only ? rows.map(withoutValue) : rows;
       // Empty the arrays, so that the rows can be garbage collected while the read of the next page
       // waits for memory.
-      passing.length = rows.length = 0;
+      matching.length = rows.length = 0;
     }
   });
-  return { header, paged, more: (hasFilter(request) ? passed : count) > limit, count };
+  return { header, paged, more: (hasFilter(request) ? matchCount : count) > limit, count };
 }
 
 /**
@@ -126,8 +128,8 @@ async function pagedByValue(
   const found = await reads.scanIfSmall(span, at, scan, reads.sortedBytesMax);
   if ('rows' in found) return rangeResponse(request, found, header, reads);
   const { rows, count } = await reads.scan(span, at, { ...scan, give: 'attributes' });
-  const passing = rows.filter((row) => matchesFilters(request, row));
-  await reads.reserve(passing.length * RANK_BYTES);
+  const matching = rows.filter((row) => matchesFilters(request, row));
+  await reads.reserve(matching.length * RANK_BYTES);
   async function* valuesOf(keys: readonly Row[]): AsyncGenerator<Uint8Array> {
     for await (const batch of reads.batches(keys, at)) {
       for await (const { value } of reads.eachWithValue(batch)) yield value;
@@ -135,14 +137,19 @@ async function pagedByValue(
   }
   const direction = request.sort_order === SortOrder.DESCEND ? -1 : 1;
   const limit = limitOf(request);
-  const kvs = (await sortedByValue(passing, valuesOf, direction)).slice(0, limit);
+  const kvs = (await sortedByValue(matching, valuesOf, direction)).slice(0, limit);
   const paged = await reads.paged(() =>
     request.keys_only ? [kvs.map(withoutValue)] : reads.batches(kvs, at),
   );
-  return { header, paged, more: (hasFilter(request) ? passing.length : count) > limit, count };
+  return { header, paged, more: (hasFilter(request) ? matching.length : count) > limit, count };
 }
 
-/** `scanned` was read by `scanOf(request)`. Chunked values are read only if the response needs them. */
+/**
+ * Builds the response from rows in memory, which were read by `scanOf(request)`. A large value is
+ * stored in chunks, which the scan has not read. `reads.whole` reads them: for all rows if they are
+ * sorted by value, and otherwise only for the selected rows. If the selected rows turn out too
+ * large, the response is paged after all.
+ */
 export async function rangeResponse(
   request: RangeRequest,
   scanned: Scanned,
@@ -175,7 +182,7 @@ export function selectRows(
   // tells whether there are more.
   const more = (kvs === rows ? count : kvs.length) > limit;
   if (target !== SortTarget.KEY) {
-    const ascending = ORDERS[target] as Order;
+    const ascending = COMPARATORS[target] as Order;
     kvs = kvs.toSorted(order === SortOrder.DESCEND ? (a, b) => ascending(b, a) : ascending);
   }
   if (kvs.length > limit) kvs = kvs.slice(0, limit);

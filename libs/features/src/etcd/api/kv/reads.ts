@@ -100,7 +100,10 @@ export class Reads {
    * from `#memory`, because their memory is reserved only when they are read.
    */
   #admittedChunkedBytes = 0;
-  /** In a large request the timeout applies to each read, and only the client limits the total time. */
+  /**
+   * Set once a scan has proved too large for memory, or the response is paged. The timeout then
+   * applies to each read, and only the client limits the total time.
+   */
   #isLarge = false;
   #isClosed = false;
   #isSending = false;
@@ -160,10 +163,11 @@ export class Reads {
     scan: Scan,
     bytesMax = this.#smallBytesMax,
   ): Promise<Scanned | ReadPoint> {
+    // A span without an end is a single key. The scan gives up only if there is a row to send.
     if (span.end === undefined) {
-      const page = await this.#get(span.key, at);
+      const page = await this.#readKey(span.key, at);
       return this.#memory.bytes > bytesMax && page.count > 0 && scan.give !== 'count'
-        ? this.#drop([page])
+        ? this.#abandonSmallScan([page])
         : page;
     }
     const pages: Page[] = [];
@@ -172,7 +176,7 @@ export class Reads {
       pages.push(page);
       if (scan.give === 'entries') chunkedBytes += chunkedBytesOf(page.rows);
       if (page.rows.length > 0 && this.#memory.bytes + chunkedBytes > bytesMax)
-        return this.#drop(pages);
+        return this.#abandonSmallScan(pages);
     }
     return joined(pages);
   }
@@ -207,13 +211,14 @@ export class Reads {
       const bytes = sentBytesOf(rows);
       protobufBytes += bytes;
       this.#pagedBytes += bytes;
+      // Leave room for the unpaged part of the response.
       if (this.#pagedBytes + SMALL_BYTES_MAX > RESPONSE_BYTES_MAX)
         throw new FailureException(RESPONSE_TOO_LARGE);
     }
     return { protobufBytes, pages: () => this.#readAgain(read, protobufBytes) };
   }
 
-  /** Reads the values that are in chunks. */
+  /** Returns the rows with their complete values, by reading the values that are stored in chunks. */
   async whole(rows: readonly Row[]): Promise<readonly Row[]> {
     await this.reserve(chunkedBytesOf(rows));
     const all: Row[] = [];
@@ -245,7 +250,9 @@ export class Reads {
   /** Reads a span at one point. A page is released when the next one is asked for. */
   async *pages(span: Span, at: ReadPoint, scan: Scan): AsyncGenerator<Scanned> {
     const pages =
-      span.end === undefined ? [await this.#get(span.key, at)] : this.#rangePages(span, at, scan);
+      span.end === undefined
+        ? [await this.#readKey(span.key, at)]
+        : this.#rangePages(span, at, scan);
     for await (const page of pages) {
       try {
         yield page;
@@ -257,13 +264,13 @@ export class Reads {
 
   /** Reads these keys in batches. A batch is released when the next one is asked for. */
   async *batches(keys: readonly Row[], at: ReadPoint): AsyncGenerator<readonly Row[]> {
-    const width = this.#memory.budget.maxConcurrentReads(
+    const concurrency = this.#memory.budget.maxConcurrentReads(
       Limits.inlineBytesMax,
       READ_CONCURRENCY_MAX,
     );
-    for (let start = 0; start < keys.length; start += width) {
+    for (let start = 0; start < keys.length; start += concurrency) {
       const pages = await Promise.all(
-        keys.slice(start, start + width).map(({ key }) => this.#get(key, at)),
+        keys.slice(start, start + concurrency).map(({ key }) => this.#readKey(key, at)),
       );
       const rows = pages.flatMap((page) => page.rows);
       try {
@@ -280,10 +287,15 @@ export class Reads {
     return Math.min(SMALL_BYTES_MAX, this.#memory.budget.answerBytesMax * SMALL_SHARE);
   }
 
-  #drop(pages: readonly Page[]): ReadPoint {
+  /**
+   * Frees the pages of a scan that has proved too large. Returns their read point, at which the
+   * span must be read again.
+   */
+  #abandonSmallScan(pages: readonly Page[]): ReadPoint {
     for (const page of pages) this.#release(page);
     this.#isLarge = true;
     const { at } = pages[0] as Page;
+    // The first read has fixed the revision, so the repeated reads can skip the leader.
     this.follow(this.revision);
     return at;
   }
@@ -307,7 +319,7 @@ export class Reads {
   }
 
   /** Reads one key, and reserves memory for it. */
-  async #get(key: Uint8Array, point: ReadPoint | undefined): Promise<Page> {
+  async #readKey(key: Uint8Array, point: ReadPoint | undefined): Promise<Page> {
     const get = (timeoutMs: number, isRepeat: boolean) => {
       const { consistency, minRevision, isFollowUp } = this.#optionsOf(isRepeat);
       const request = {
@@ -326,6 +338,7 @@ export class Reads {
     const bytes = foundBytesOf(found);
     if (found.kind === 'not-found') return { rows: [], count: 0, at, bytes };
     const { entry } = found;
+    // A get at a revision ignores expiry, so check it here, if the read point has a log time.
     const hasExpired = (entry.expiresAt ?? Infinity) <= (at.logTime ?? 0);
     if (hasExpired) return { rows: [], count: 0, at, bytes };
     const row = keyValueOf(key, entry);
@@ -338,7 +351,7 @@ export class Reads {
   }
 
   /** Reads one page, and reserves memory for it. */
-  async #page(query: RangeQuery): Promise<Page & Pick<RangeResult, 'resumeAt'>> {
+  async #readPage(query: RangeQuery): Promise<Page & Pick<RangeResult, 'resumeAt'>> {
     const read = async (timeoutMs: number, isRepeat: boolean) => {
       const { result } = orThrow(
         await this.#context.client.query(query, this.#optionsOf(isRepeat), timeoutMs),
@@ -352,6 +365,11 @@ export class Reads {
     return orThrow(await this.#memory.read(read, ({ bytes }) => bytes, this.#remainingMs));
   }
 
+  /**
+   * Yields the pages of a range, all at one read point: `point`, or else that of the first page.
+   * Once `scan.limit` rows are read, the remaining keys are only counted. Each page stays reserved
+   * in memory until the caller releases it.
+   */
   async *#rangePages(
     { key, end }: Span,
     point: ReadPoint | undefined,
@@ -379,7 +397,7 @@ export class Reads {
         resumeAt: undefined,
         countsRest: true,
       };
-      const page = await this.#page(query);
+      const page = await this.#readPage(query);
       if (at === undefined) this.follow(page.at.revision);
       ({ at } = page);
       count += page.count;
@@ -396,6 +414,10 @@ export class Reads {
     }
   }
 
+  /**
+   * The timeout for the next read. Throws if the request has timed out or, for a large request, if
+   * its client has disconnected.
+   */
   get #remainingMs(): number {
     const { call, timeoutMs } = this.#context;
     if (this.#isLarge) {
@@ -435,7 +457,7 @@ export class Reads {
     let leftBytes = protobufBytes;
     try {
       for await (const page of read()) {
-        for (const rows of batchesOf(page)) {
+        for (const rows of encodingBatchesOf(page)) {
           const bytes = sentBytesOf(rows);
           leftBytes -= bytes;
           assert(leftBytes >= 0, 'a range has grown within one revision');
@@ -488,7 +510,7 @@ function joined(pages: readonly Page[]): Scanned {
 }
 
 /** A row whose value is in chunks is a batch of its own. */
-function* batchesOf(rows: readonly Row[]): Generator<Row[]> {
+function* encodingBatchesOf(rows: readonly Row[]): Generator<Row[]> {
   let start = 0;
   let bytes = 0;
   for (let end = 1; end <= rows.length; end++) {

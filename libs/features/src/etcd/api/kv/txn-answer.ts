@@ -61,7 +61,7 @@ export class TxnAnswer {
   /** The spans (single keys or key ranges) of the operations that changed something, in order. */
   readonly #written: Span[] = [];
   /** The reads that are still needed. Each fills in one response. */
-  readonly #pending: (() => Promise<void>)[] = [];
+  readonly #pendingReads: (() => Promise<void>)[] = [];
   #nextBranchIndex = 0;
   #nextDeleteIndex = 0;
 
@@ -70,12 +70,16 @@ export class TxnAnswer {
     this.#reads = reads;
   }
 
-  /** Builds the response to `request`. Throws `FailureException`. */
+  /**
+   * Builds the response to `request` in two passes. The first walks the operations in order,
+   * creates their responses, and queues the reads that they need. The second runs those reads,
+   * which fill in the responses. Throws `FailureException`.
+   */
   async buildResponse(request: TxnRequest, header: ResponseHeader): Promise<TxnResponse> {
     const response = this.#answerTxn(request, header);
-    while (this.#pending.length > 0)
+    while (this.#pendingReads.length > 0)
       await Promise.all(
-        this.#pending.splice(0, this.#reads.rangeConcurrency).map((read) => read()),
+        this.#pendingReads.splice(0, this.#reads.rangeConcurrency).map((read) => read()),
       );
     return response;
   }
@@ -100,13 +104,15 @@ export class TxnAnswer {
     this.#written.push(span);
     const response: Draft<ResponseOp['response_put'] & MaybePaged> = { header: this.#header };
     if (withPrevious) {
-      this.#pending.push(async () => {
+      this.#pendingReads.push(async () => {
         const { kvs, paged } = await readRange(
           { ...PLAIN_RANGE, key },
           this.#decision.before,
           () => ({}),
           this.#reads,
         );
+        // A read returns its rows in `kvs`, or as `paged` if they are to be read while the response
+        // is sent.
         response.prev_kv = kvs?.[0];
         response.paged = paged;
       });
@@ -116,7 +122,7 @@ export class TxnAnswer {
 
   #answerDelete(request: DeleteRangeRequest): ResponseOp {
     const span = spanOf(request);
-    const writes = this.#written.length;
+    const writeCount = this.#written.length;
     const deleted = this.#decision.deleted[this.#nextDeleteIndex++];
     if (deleted !== 0) this.#written.push(span);
     const response: Draft<ResponseOp['response_delete_range'] & MaybePaged> = {
@@ -124,9 +130,9 @@ export class TxnAnswer {
       deleted,
     };
     if (request.prev_kv && deleted !== 0) {
-      this.#pending.push(async () => {
+      this.#pendingReads.push(async () => {
         const range = { ...PLAIN_RANGE, key: request.key, range_end: request.range_end };
-        const { kvs, paged } = await this.#readAfter(writes, range, {});
+        const { kvs, paged } = await this.#readAfterWrites(writeCount, range, {});
         response.prev_kvs = kvs;
         response.paged = paged;
       });
@@ -138,13 +144,13 @@ export class TxnAnswer {
     const header = this.#header;
     const known = scannedFromResult(this.#decision.results?.[index], request.key);
     if (known !== undefined) return { response_range: selectRows(request, known, header) };
-    const writes = this.#written.length;
+    const writeCount = this.#written.length;
     const response: Draft<ResponseOp> = { response_range: undefined };
-    this.#pending.push(async () => {
+    this.#pendingReads.push(async () => {
       const revision = request.revision as Revision;
       response.response_range = await (revision > 0
         ? readRange(request, { revision, logTime: undefined }, () => header, this.#reads)
-        : this.#readAfter(writes, request, header));
+        : this.#readAfterWrites(writeCount, request, header));
     });
     return response;
   }
@@ -158,22 +164,28 @@ export class TxnAnswer {
     return { revision: this.#written.length === 0 ? before.revision : revision };
   }
 
-  /** Reads a range as it was after the first `writes` writes of the Txn. */
-  async #readAfter(
-    writes: number,
+  /**
+   * Reads a range as it was after the first `writeCount` writes of the Txn. If none of those writes
+   * touches the range, the state before the Txn is read. If no later write touches it, the state
+   * after the Txn is read. Otherwise the two states are combined.
+   */
+  async #readAfterWrites(
+    writeCount: number,
     request: RangeRequest,
     header: ResponseHeader,
   ): Promise<RangeResponse & MaybePaged> {
     const span = spanOf(request);
     const { before, revision } = this.#decision;
-    const earlier = this.#written.filter((each, index) => index < writes && overlap(each, span));
+    const earlier = this.#written.filter(
+      (each, index) => index < writeCount && overlap(each, span),
+    );
     if (earlier.length === 0) return readRange(request, before, () => header, this.#reads);
     const after = { revision, logTime: before.logTime };
     const changesLater = this.#written.some(
-      (each, index) => index >= writes && overlap(each, span),
+      (each, index) => index >= writeCount && overlap(each, span),
     );
     if (!changesLater) return readRange(request, after, () => header, this.#reads);
-    const scanned = await this.#scanBetween(earlier, after, span, scanOf(request));
+    const scanned = await this.#scanMidway(earlier, after, span, scanOf(request));
     return rangeResponse(request, scanned, header, this.#reads);
   }
 
@@ -181,18 +193,18 @@ export class TxnAnswer {
    * Reconstructs a span as it was midway through the Txn. Keys within the `earlier` writes come
    * from the state after the Txn, and all others from the state before.
    */
-  async #scanBetween(
+  async #scanMidway(
     earlier: readonly Span[],
     after: ReadPoint,
     span: Span,
     scan: Scan,
   ): Promise<Scanned> {
     const all: Scan = scan.give === 'entries' ? EVERYTHING : { ...EVERYTHING, give: 'attributes' };
-    const { rows: old } = await this.#reads.scan(span, this.#decision.before, all);
-    const { rows: recent } = await this.#reads.scan(span, after, all);
+    const { rows: rowsBefore } = await this.#reads.scan(span, this.#decision.before, all);
+    const { rows: rowsAfter } = await this.#reads.scan(span, after, all);
     const rows = [
-      ...filterBySpans(old, earlier, false),
-      ...filterBySpans(recent, earlier, true),
+      ...filterBySpans(rowsBefore, earlier, false),
+      ...filterBySpans(rowsAfter, earlier, true),
     ].sort(byKey);
     if (scan.reverse) rows.reverse();
     return { rows: rows.slice(0, scan.limit), count: rows.length };

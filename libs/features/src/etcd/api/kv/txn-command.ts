@@ -38,6 +38,8 @@ export function commandOf(request: TxnRequest): {
   readonly isWrite: boolean;
 } {
   const root = branchOf(request);
+  // `leaves` lists the puts, deletes and ranges at all depths. `branches` is the number of nested
+  // Txns, each of which also counts as an operation.
   const { compares, leaves, branches } = partsOf(root);
   if (Math.max(leaves.length + branches, compares.length) > NestedLimits.operationsMax)
     throw new FailureException(TOO_MANY);

@@ -42,6 +42,7 @@ export async function sortedByValue<Item>(
     // Push the groups of tied ranks from the last to the first, so that the first is popped next.
     for (let last = ranks.at(-1); last !== undefined; last = ranks.at(-1)) {
       const rank = last;
+      // Remove the ranks at the end of the array that tie with the last one.
       const ties = ranks.splice(ranks.findLastIndex((each) => compareRanks(each, rank) !== 0) + 1);
       // An excerpt shorter than `EXCERPT_BYTES` reaches the end of its value. The tied values are
       // then equal, and need no further pass.
@@ -54,6 +55,7 @@ export async function sortedByValue<Item>(
   return sorted;
 }
 
+/** Makes one pass: ranks each item against the pivot, which is the value of the middle item. */
 async function ranksOf<Item>(
   items: readonly Item[],
   valuesOf: ValuesOf<Item>,

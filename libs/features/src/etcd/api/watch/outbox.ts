@@ -1,7 +1,8 @@
 /**
- * The send queue of one watch stream. Also fetches the data that is missing from events (the key's
- * previous entry, and values that are stored in chunks). It does so for up to `batchEvents` queued
- * events at a time, called a batch.
+ * The send queue of one watch stream, which carries the responses of several watches. Throughout
+ * this file, `to` is the watch that an event or response is for. Also fetches the data that is
+ * missing from events (the key's previous entry, and values that are stored in chunks). It does so
+ * for up to `batchEvents` queued events at a time, called a batch.
  *
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
@@ -87,7 +88,7 @@ type Item<Watch> =
   Events<Watch> | { readonly to: Watch | undefined; readonly response: StreamResponse };
 
 const EVENT_BYTES = 256;
-const DELETION_BYTES = 128;
+const DELETE_EVENT_BYTES = 128;
 const ATTEMPTS_MAX = 10;
 const PAUSE_MS = 200;
 
@@ -146,14 +147,17 @@ export class Outbox<Watch extends Recipient> {
     this.#enqueue({ to, response });
   }
 
-  /** If this returns false, add no more events until `onRoomAvailable` is called. */
+  /**
+   * Adds the events of one revision. A small, new revision with no data to fetch bypasses an idle
+   * queue. If this returns false, add no more events until `onRoomAvailable` is called.
+   */
   addEvents(to: Watch, revision: number, changes: readonly Change[]): boolean {
     const bytes = bytesOf(changes);
     const isSmall = bytes <= Math.min(SMALL_MESSAGE_BYTES, this.#limits.fragmentBytes);
-    const isComplete =
+    const isReadyToSend =
       isSmall && changes.every((change) => !needsPrevious(to, change) && !hasChunks(change));
     const isLive = revision > to.createdAt;
-    if (this.isIdle && isLive && isComplete) {
+    if (this.isIdle && isLive && isReadyToSend) {
       const events = changes.map(({ key, record }) => ({ key, record, previous: undefined }));
       this.#send({ id: to.id, revision, events });
       return true;
@@ -220,8 +224,8 @@ export class Outbox<Watch extends Recipient> {
     // A response can span several batches, but only its first batch reserves memory: `reserve` has
     // no effect while a reservation is held. So if more items are queued, reserve enough for the
     // largest possible batch.
-    const isFinal = this.#items.length === 0;
-    const bytes = isFinal
+    const isQueueEmpty = this.#items.length === 0;
+    const bytes = isQueueEmpty
       ? worstCaseBytes(batch, fragmentBytes)
       : batchEvents * Limits.inlineBytesMax + fragmentBytes;
     if (bytes > SMALL_MESSAGE_BYTES) await this.#memory.reserve(bytes);
@@ -237,7 +241,7 @@ export class Outbox<Watch extends Recipient> {
       else await this.#sendEvents(item, previous[at] ?? []);
     }
     // `hasWaiters` means that other watches wait for the memory that this stream holds.
-    if (isFinal || this.#memory.hasWaiters) await this.#sendGathered();
+    if (isQueueEmpty || this.#memory.hasWaiters) await this.#sendGathered();
     if (this.#partialEvents.length === 0 && this.#gathered === undefined) this.#memory.release();
   }
 
@@ -272,6 +276,12 @@ export class Outbox<Watch extends Recipient> {
     return Promise.all(item.changes.map(read));
   }
 
+  /**
+   * Adds the events of one item to `#partialEvents`, and sends fragments on the way if the watch
+   * allows them. After the last slice of a revision, a past revision is gathered, and a new one is
+   * sent. `previous` has the result of `#readPrevious` for each change. A failed read or an
+   * oversized response fails the watch.
+   */
   async #sendEvents(
     { to, revision, changes, isLast }: Events<Watch>,
     previous: readonly (KvEntry | Failure | undefined)[],
@@ -288,6 +298,8 @@ export class Outbox<Watch extends Recipient> {
         // can be watched.
         if (this.#partialEvents.length > 0 && this.#partialBytes > responseBytes)
           throw new FailureException(tooLarge(responseBytes));
+        // The response has outgrown the batch's reservation, so reserve memory for a response of
+        // the maximum size.
         if (this.#partialBytes > fragmentBytes && !this.#isClosed) await this.#memory.enlarge();
         if (this.#isClosed) return;
         this.#partialEvents.push(await this.#eventOf(change, before));
@@ -302,6 +314,8 @@ export class Outbox<Watch extends Recipient> {
       else this.#send({ id: to.id, revision, events: this.#takePartialEvents() });
     } catch (error) {
       if (!(error instanceof FailureException)) throw error;
+      // Discard the events of the failed revision. The gathered revisions before it are complete,
+      // and are still sent.
       this.#takePartialEvents();
       await this.#sendGathered();
       const response = this.#owner.onWatchFailed(to, error.failure, revision);
@@ -367,6 +381,10 @@ export class Outbox<Watch extends Recipient> {
     return events;
   }
 
+  /**
+   * Writes a response. If that fills the output (`send` returns false), later responses wait for
+   * `resume`.
+   */
   #send(response: StreamResponse): void {
     if (this.#isClosed || this.#output.send(response)) return;
     this.#drained = Promise.withResolvers();
@@ -381,6 +399,7 @@ function canShareResponse<Watch extends Recipient>(
   return 'changes' in item && item.to === to && item.revision <= to.createdAt;
 }
 
+/** Whether the watch asks for previous entries, and the key existed before the change. */
 function needsPrevious({ withPrevious }: Recipient, { record }: Change): boolean {
   return (
     withPrevious && (record.kind === 'tombstone' || record.createRevision < record.modRevision)
@@ -403,7 +422,7 @@ function bytesOf(changes: readonly Pick<Change, 'key' | 'record'>[]): number {
 function eventBytesOf({ key, record }: Change, before: KvEntry | undefined): number {
   const valueBytes = ({ chunks, value }: KvEntry): number => chunks?.bytes ?? value.length;
   const own =
-    key.length + (record.kind === 'value' ? EVENT_BYTES + valueBytes(record) : DELETION_BYTES);
+    key.length + (record.kind === 'value' ? EVENT_BYTES + valueBytes(record) : DELETE_EVENT_BYTES);
   return before === undefined ? own : own + key.length + EVENT_BYTES + valueBytes(before);
 }
 

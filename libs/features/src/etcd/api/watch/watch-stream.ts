@@ -41,10 +41,10 @@ const MIB = 1024 * 1024;
 const WAITING_BYTES_MAX = 4 * MIB;
 const REQUEST_BYTES = 256;
 /**
- * The maximum size of `#ended`: the ids of watches that the server has canceled. As in etcd, such
+ * The maximum size of `#retiredIds`: the ids of watches that the server has canceled. As in etcd, such
  * an id stays taken until the client cancels the watch too.
  */
-const ENDED_MAX = 1_000;
+const RETIRED_IDS_MAX = 1_000;
 /**
  * A progress request is dropped if the watches have not caught up within this time. Clients retry,
  * as they must with etcd.
@@ -58,13 +58,17 @@ export class WatchStream {
   readonly #outbox: Outbox<StreamWatch>;
   readonly #failureOf: (error: unknown) => Failure;
   readonly #watches = new Map<bigint, StreamWatch>();
-  readonly #ended = new Set<bigint>();
+  readonly #retiredIds = new Set<bigint>();
   readonly #paused = new Set<StreamWatch>();
   #nextId = 0n;
   /** The highest revision that a response has named. */
   #revision = 0;
-  #lastRequest: Promise<void> = Promise.resolve();
+  #requestQueueTail: Promise<void> = Promise.resolve();
   #waitingBytes = 0;
+  /**
+   * The state of `#answerProgress`. 'asked-again' means that a request waits for the next round of
+   * its loop. The first request enters the loop in this state too.
+   */
   #progress: 'idle' | 'answering' | 'asked-again' = 'idle';
   /** Set while a request waits for room in the outbox. */
   #outboxSpace: PromiseWithResolvers<void> | undefined;
@@ -92,12 +96,16 @@ export class WatchStream {
     );
   }
 
+  /**
+   * Queues a request. Requests are handled one at a time, each once the outbox has room. The answer
+   * to a progress request is not awaited, so it does not hold up the later requests.
+   */
   receive(request: StreamRequest): void {
     const keyBytes = request.kind === 'create' ? request.key.length + request.rangeEnd.length : 0;
     this.#waitingBytes += REQUEST_BYTES + keyBytes;
     if (this.#waitingBytes > WAITING_BYTES_MAX) return this.end(tooManyRequests());
-    this.#lastRequest = this.#endStreamOnError(
-      this.#lastRequest.then(async () => {
+    this.#requestQueueTail = this.#endStreamOnError(
+      this.#requestQueueTail.then(async () => {
         if (this.#outbox.isFull && !this.#isClosed) {
           await (this.#outboxSpace = Promise.withResolvers()).promise;
         }
@@ -120,7 +128,7 @@ export class WatchStream {
     this.#isClosed = true;
     this.#outbox.close();
     this.#outboxSpace?.resolve();
-    for (const watch of this.#watches.values()) this.#stop(watch);
+    for (const watch of this.#watches.values()) this.#closeStoreWatch(watch);
   }
 
   end(why: Failure): void {
@@ -162,7 +170,7 @@ export class WatchStream {
     if (startRevision < oldest) return this.#cancelAsCompacted(watch, present, oldest);
     // A watch from a future revision opens now, and skips the events before its start.
     const after = Math.min(startRevision - 1, present) as Revision;
-    const why = await this.#open(watch, range, after, present);
+    const why = await this.#openStoreWatch(watch, range, after, present);
     if (why === undefined) return;
     if (why.code !== 'REVISION_COMPACTED') return this.#refuse(why);
     this.#cancelAsCompacted(watch, present, oldestOf(why, startRevision));
@@ -176,7 +184,7 @@ export class WatchStream {
   }
 
   /** Resolves when the watch is open and announced, or with the failure that prevented it. */
-  #open(
+  #openStoreWatch(
     watch: StreamWatch,
     range: WatchRange,
     after: Revision,
@@ -189,7 +197,7 @@ export class WatchStream {
       format: undefined,
       open: () => {
         isOpen = true;
-        if (this.#isClosed) this.#stop(watch);
+        if (this.#isClosed) this.#closeStoreWatch(watch);
         else this.#announce(watch, present);
         resolve(undefined);
       },
@@ -213,6 +221,10 @@ export class WatchStream {
     this.#outbox.add({ id: watch.id, revision: present, isCreated: true });
   }
 
+  /**
+   * Refuses to create a watch, with one response that is both `created` and `canceled`. A transient
+   * failure ends the stream instead.
+   */
   #refuse(why: string | Failure): void {
     // RATE_LIMITED is retryable, but does not count as transient here: a watch that exceeds its
     // user's limit must not end the stream's other watches.
@@ -226,11 +238,15 @@ export class WatchStream {
   /** etcd does not answer for an id that it does not know. */
   #cancel(id: bigint): void {
     const watch = this.#watches.get(id);
-    if (watch !== undefined) this.#stop(watch);
-    if (!this.#watches.delete(id) && !this.#ended.delete(id)) return;
+    if (watch !== undefined) this.#closeStoreWatch(watch);
+    if (!this.#watches.delete(id) && !this.#retiredIds.delete(id)) return;
     this.#outbox.add({ id, revision: this.#revision, isCanceled: true });
   }
 
+  /**
+   * Queues the events of one revision. Returns false if the outbox is now full, which pauses the
+   * store's watch until `#resumeWatches`.
+   */
   #deliver(watch: StreamWatch, watched: WatchedRevision): boolean {
     const { revision } = watched;
     if (revision < watch.startRevision) return true;
@@ -328,23 +344,25 @@ export class WatchStream {
     return { ...canceled, compactRevision: oldestOf(why, next) };
   }
 
+  /** Removes a watch that the server has canceled, and keeps its id taken (see `RETIRED_IDS_MAX`). */
   #retire(watch: StreamWatch): void {
-    this.#stop(watch);
+    this.#closeStoreWatch(watch);
     if (this.#watches.get(watch.id) !== watch) return;
     this.#watches.delete(watch.id);
-    this.#ended.add(watch.id);
-    const [first] = this.#ended;
-    if (this.#ended.size > ENDED_MAX && first !== undefined) this.#ended.delete(first);
+    this.#retiredIds.add(watch.id);
+    const [first] = this.#retiredIds;
+    if (this.#retiredIds.size > RETIRED_IDS_MAX && first !== undefined)
+      this.#retiredIds.delete(first);
   }
 
-  #stop(watch: StreamWatch): void {
+  #closeStoreWatch(watch: StreamWatch): void {
     watch.open?.close();
     watch.open = undefined;
     this.#paused.delete(watch);
   }
 
   #isTaken(id: bigint): boolean {
-    return id === NO_WATCH || this.#watches.has(id) || this.#ended.has(id);
+    return id === NO_WATCH || this.#watches.has(id) || this.#retiredIds.has(id);
   }
 
   #nextFreeId(): bigint {

@@ -38,19 +38,25 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
   const { client, call, memory, timeoutMs } = context;
   const { depth, nodes: nodesMax } = limitsOf(request);
   const follow = followedField(request.follow);
-  // Reject invalid start nodes before querying a storage.
+  // Reject invalid start nodes before querying a storage. The result is dropped, because a node's
+  // identity depends on the index's case sensitivity, which is not known yet.
   startNodes(request, new EdgeReader(follow));
   const query = queryOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  // The first query fixes the revision, and fails if the index cannot be used.
+  // The first query is only a probe, whose edge is not used. It fixes the revision, returns the
+  // index's definition, and fails if the index cannot be used.
   const equal = [request.start[0] as string, ...request.eq];
-  const index = await askIndex(run, { ...query, equal }, memory);
-  const { at } = index.page;
-  const reader = new EdgeReader(withCaseSensitivityOf(index, follow));
+  const probe = await askIndex(run, { ...query, equal }, memory);
+  const { at } = probe.page;
+  const reader = new EdgeReader(withCaseSensitivityOf(probe, follow));
   let edges = 0;
   let skipped = 0;
-  let warning: string | undefined;
+  let skipWarning: string | undefined;
 
+  /**
+   * Yields the targets of a page's edges, and then frees the page. Also updates the counts and the
+   * warning above.
+   */
   function* edgesIn(found: FoundResult): EdgePage['edges'] {
     for (const { key, record } of found.page.entries) {
       const targets = reader.targetsOf(record as ValueRecord);
@@ -61,23 +67,23 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
         continue;
       }
       skipped += 1;
-      warning ??= `Some edges have no valid target and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targets}.`;
+      skipWarning ??= `Some edges have no valid target and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targets}.`;
     }
     memory.release(pageFootprint(found));
     found.page.release();
   }
 
-  const read = async (page: IndexQuery): Promise<EdgePage | 'timed-out'> => {
+  const readEdgePage = async (page: IndexQuery): Promise<EdgePage | 'timed-out'> => {
     if (run.isNearDeadline || call.hasDisconnected()) return 'timed-out';
     const found = await askIndex(run, page, memory);
     const { resumeAt } = found.page;
-    const next = resumeAt && (() => read({ ...page, ...NEXT_PAGE, resumeAt }));
+    const next = resumeAt && (() => readEdgePage({ ...page, ...NEXT_PAGE, resumeAt }));
     return { edges: edgesIn(found), next };
   };
 
   const { nodes, truncatedBy } = await search(
     startNodes(request, reader),
-    (id) => read({ ...query, ...FIRST_PAGE, at, equal: [id, ...request.eq] }),
+    (id) => readEdgePage({ ...query, ...FIRST_PAGE, at, equal: [id, ...request.eq] }),
     {
       depth,
       nodes: nodesMax,
@@ -86,14 +92,16 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
     },
     (bytes) => memory.forceReserve(bytes),
   );
-  const warnings = [warning, leftOutWarning(index, request)].filter((each) => each !== undefined);
+  const warnings = [skipWarning, leftOutWarning(probe, request)].filter(
+    (each) => each !== undefined,
+  );
   return {
     nodes,
     truncated: truncatedBy !== undefined,
     truncated_by: truncatedBy,
     edges,
     skipped_edges: skipped,
-    left_out_keys: index.leftOut,
+    left_out_keys: probe.leftOut,
     warning: warnings.join(' ') || undefined,
     revision: at.revision,
   };
@@ -158,6 +166,7 @@ function followedField(follow: string): IndexField {
       'follow must be a JSON pointer to a string such as /to, or number:/to, or tag:to, or each:/to',
     );
   }
+  // Validate the field as if it were the only field of an index.
   const invalid = invalidIndexSpec({ prefix: new Uint8Array(0), fields: [field], isUnique: false });
   return invalid === undefined ? field : refuseField(`follow is invalid: ${invalid}`);
 }
@@ -186,6 +195,7 @@ function queryOf(request: RequestOf<'Traverse'>): IndexQuery {
     reverse: false,
     keysOnly: false,
     limit: 1,
+    // A page includes its first entry even if that exceeds the byte limit.
     bytesMax: 0,
     resumeAt: undefined,
     at: revision && { revision, logTime: undefined },

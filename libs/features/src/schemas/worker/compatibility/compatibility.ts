@@ -82,7 +82,10 @@ class Comparison {
    * as passed, so the comparison of recursive schemas terminates.
    */
   readonly #pairs = new Set<string>();
-  /** The entries of `#pairs`, in the order in which their comparisons began. */
+  /**
+   * The entries of `#pairs`, in the order in which their comparisons began, so that `#attempt` can
+   * roll back the latest ones.
+   */
   readonly #trail: string[] = [];
   #steps = 0;
 
@@ -115,16 +118,18 @@ class Comparison {
       (written) => branchesOf(written) && !reader.some((read) => this.#isSame(written, read)),
     );
     if (union === undefined)
-      return firstLoss(changed, (each) => this.#compareConstraint(writer, each, pointer));
+      return firstLoss(changed, (each) => this.#compareOneConstraint(writer, each, pointer));
     const others = writer.filter((each) => each !== union);
     return firstLoss(branchesOf(union) ?? [], (branch) =>
       this.#compareConstraints([...others, ...this.#writerConstraints(branch)], changed, pointer),
     );
   }
 
-  #compareConstraint(writer: Constraints, reader: Constraint, pointer: string): Loss {
+  #compareOneConstraint(writer: Constraints, reader: Constraint, pointer: string): Loss {
     const { kind, keywords } = reader;
     if (!constraintApplies(kind, writer)) return undefined;
+    // Assertions are keywords without subschemas, such as `type` or `minimum`. `narrowing`
+    // describes how the reader's is stricter, if it is.
     if (ASSERTIONS.has(kind)) {
       const how = narrowing(writer, reader);
       return how && this.#describeLoss(pointer, how);
@@ -145,6 +150,8 @@ class Comparison {
           below(pointer, kind),
         );
       }
+      // Other keywords pass only if they are unchanged. An `unevaluated*` keyword depends on its
+      // siblings, so a change to any of them ends up here too.
       default:
         return undecidable(
           pointer,
@@ -197,10 +204,11 @@ class Comparison {
     const groups = ofKind(writer, 'properties');
     const required = requiredOf(writer);
     const patterns = patternsOf(reader);
-    if ((groups.length > 0 ? groups : [{}]).every((each) => !hasPatterns(each, patterns))) {
+    // A writer without groups counts as having one empty group, which has no patterns.
+    if ((groups.length > 0 ? groups : [{}]).every((each) => !hasExactPatterns(each, patterns))) {
       return undecidable(pointer, 'patternProperties');
     }
-    const samePatternGroups = groups.filter((each) => hasPatterns(each, patterns));
+    const samePatternGroups = groups.filter((each) => hasExactPatterns(each, patterns));
     const names = new Set(
       [reader, ...samePatternGroups].flatMap((each) => Object.keys(each.properties ?? {})),
     );
@@ -217,7 +225,11 @@ class Comparison {
       this.assumed.push(place);
       return undefined;
     };
-    const comparePart = (partOf: (group: Keywords) => Subschema | undefined, place: string): Loss =>
+    // `partOf` selects a group's schema for one pattern, or its `additionalProperties`.
+    const compareUnnamedProperties = (
+      partOf: (group: Keywords) => Subschema | undefined,
+      place: string,
+    ): Loss =>
       this.findLoss(
         samePatternGroups.map((each) => partOf(each) ?? true),
         partOf(reader) ?? true,
@@ -226,12 +238,15 @@ class Comparison {
     return (
       firstLoss(names, compareProperty) ??
       firstLoss(patterns, (pattern) =>
-        comparePart(
+        compareUnnamedProperties(
           (each) => each.patternProperties?.[pattern],
           below(below(pointer, 'patternProperties'), pattern),
         ),
       ) ??
-      comparePart((each) => each.additionalProperties, below(pointer, 'additionalProperties'))
+      compareUnnamedProperties(
+        (each) => each.additionalProperties,
+        below(pointer, 'additionalProperties'),
+      )
     );
   }
 
@@ -251,7 +266,12 @@ class Comparison {
     });
   }
 
-  /** True only if no value matches both. */
+  /**
+   * True only if no value matches both. Three proofs are tried:
+   *   1. The two allow no common type.
+   *   2. The reader has a union whose branches are all disjoint from the writer.
+   *   3. Their only common type is object, and their schemas for a required property are disjoint.
+   */
   #areDisjoint(writer: Constraints, reader: Constraints, depth: number): boolean {
     const both = [...writer, ...reader];
     const types = typesOf(both);
@@ -269,7 +289,10 @@ class Comparison {
     );
   }
 
-  /** Runs a tentative comparison. If it finds a loss, the assumptions that it made are rolled back. */
+  /**
+   * Runs a tentative comparison. If it finds a loss, its additions to `#pairs` and `assumed` are
+   * rolled back.
+   */
   #attempt(comparison: () => Loss): Loss {
     const [pairs, assumed] = [this.#trail.length, this.assumed.length];
     const loss = comparison();
@@ -310,7 +333,7 @@ function firstLoss<Item>(items: Iterable<Item>, lossOf: (item: Item) => Loss): L
 /** Schemas that a property of this name is certain to match. Patterns are not evaluated. */
 function memberSchemas(constraints: Constraints, name: string): readonly Subschema[] {
   return ofKind(constraints, 'properties').map((group) => {
-    const additional = hasPatterns(group, []) ? group.additionalProperties : undefined;
+    const additional = hasExactPatterns(group, []) ? group.additionalProperties : undefined;
     return declared(group, name) ?? additional ?? true;
   });
 }
@@ -318,7 +341,9 @@ function memberSchemas(constraints: Constraints, name: string): readonly Subsche
 function allowsAnyValueFor(group: Keywords, name: string): boolean {
   const { additionalProperties = true } = group;
   return (
-    declared(group, name) === undefined && hasPatterns(group, []) && additionalProperties === true
+    declared(group, name) === undefined &&
+    hasExactPatterns(group, []) &&
+    additionalProperties === true
   );
 }
 
@@ -331,7 +356,7 @@ function patternsOf({ patternProperties = {} }: Keywords): readonly string[] {
 }
 
 /** Whether the group has exactly these property patterns. */
-function hasPatterns(group: Keywords, patterns: readonly string[]): boolean {
+function hasExactPatterns(group: Keywords, patterns: readonly string[]): boolean {
   return JSON.stringify(patternsOf(group)) === JSON.stringify(patterns);
 }
 

@@ -131,6 +131,10 @@ function declaredTypes(constraints: Constraints): readonly string[] {
   );
 }
 
+/**
+ * Returns the value's entry in `TYPES`. In schemas, an `ExactNumber` is always an integer that a
+ * double would round.
+ */
 function typeOf(json: Json): string {
   if (json === null) return 'null';
   if (Array.isArray(json)) return 'array';

@@ -114,6 +114,8 @@ export function numbersOf(constraints: Constraints, kind: string): readonly Json
  * divisor 1, this tests whether `writer` allows only integers.
  */
 function impliesMultiple(writer: Constraints, divisor: JsonNumber): boolean {
+  // Without the type `number`, the writer's numbers are integers. They are all multiples of
+  // `divisor` if 1 is.
   if (!typesOf(writer).includes('number') && isMultiple(1, divisor)) return true;
   return numbersOf(writer, 'multipleOf').some((each) => isMultiple(each, divisor));
 }
@@ -123,20 +125,25 @@ function impliesBound(writer: Constraints, kind: string, bound: Size): boolean {
   const isLower = LOWER_BOUNDS.includes(kind);
   const meetsInclusive = (size: Size): boolean => (isLower ? size >= bound : size <= bound);
   const meetsExclusive = (size: Size): boolean => (isLower ? size > bound : size < bound);
-  const passes = kind.startsWith('exclusive') ? meetsExclusive : meetsInclusive;
+  const meetsReaderBound = kind.startsWith('exclusive') ? meetsExclusive : meetsInclusive;
   const boundsOf = (keyword: string) => numbersOf(writer, keyword).map(comparable);
   // If the writer's values can be listed, as with `enum`, test each of them.
-  if (choicesOf(writer)?.every((each) => passes(sizeOf(each)))) return true;
-  // The other kinds bound a length or a count, which always satisfies a lower bound of 0.
-  if (!NUMBER_KINDS.includes(kind)) return (isLower && bound === 0) || boundsOf(kind).some(passes);
-  const inclusive = boundsOf(isLower ? 'minimum' : 'maximum');
-  const exclusive = boundsOf(isLower ? 'exclusiveMinimum' : 'exclusiveMaximum');
-  if (!impliesMultiple(writer, 1)) return inclusive.some(passes) || exclusive.some(meetsInclusive);
+  if (choicesOf(writer)?.every((each) => meetsReaderBound(sizeOf(each)))) return true;
+  // Kinds such as `minLength` and `maxItems` bound a length or a count, which always satisfies a
+  // lower bound of 0.
+  if (!NUMBER_KINDS.includes(kind))
+    return (isLower && bound === 0) || boundsOf(kind).some(meetsReaderBound);
+  const writerInclusive = boundsOf(isLower ? 'minimum' : 'maximum');
+  const writerExclusive = boundsOf(isLower ? 'exclusiveMinimum' : 'exclusiveMaximum');
+  // If the writer allows fractions, compare the bounds themselves. An exclusive bound of the writer
+  // may equal the reader's bound, because no value reaches it.
+  if (!impliesMultiple(writer, 1))
+    return writerInclusive.some(meetsReaderBound) || writerExclusive.some(meetsInclusive);
   // The writer allows only integers, so test the first integer within each of its bounds. For
   // example, that integer is 1 for `> 0`, `>= 0.5` and `>= 1` alike.
   return (
-    inclusive.some((each) => passes(isLower ? ceil(each) : floor(each))) ||
-    exclusive.some((each) => passes(isLower ? floor(each) + 1n : ceil(each) - 1n))
+    writerInclusive.some((each) => meetsReaderBound(isLower ? ceil(each) : floor(each))) ||
+    writerExclusive.some((each) => meetsReaderBound(isLower ? floor(each) + 1n : ceil(each) - 1n))
   );
 }
 

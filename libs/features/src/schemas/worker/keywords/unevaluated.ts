@@ -35,22 +35,28 @@ export class Unevaluated {
     this.#checkDefinition = checkDefinition;
   }
 
+  /**
+   * Checks each property that is not evaluated elsewhere against `unevaluatedProperties`. That
+   * keyword is first split off from its siblings, because it would itself count as evaluating every
+   * property.
+   */
   checkProperties(schema: Keywords, value: JsonObject): Fault | undefined {
     const { unevaluatedProperties = true, ...siblings } = schema;
-    const applied = this.#matchingSchemas(siblings, value);
+    const matching = this.#matchingSchemas(siblings, value);
     for (const [name, member] of Object.entries(value)) {
-      if (applied.some((each) => this.#evaluatesProperty(each, name))) continue;
+      if (matching.some((each) => this.#evaluatesProperty(each, name))) continue;
       const fault = this.#check(unevaluatedProperties, member as Json);
       if (fault !== undefined) return prefixFaultPath(name, fault);
     }
     return undefined;
   }
 
+  /** Like `checkProperties`, for `unevaluatedItems`. */
   checkItems(schema: Keywords, value: readonly Json[]): Fault | undefined {
     const { unevaluatedItems = true, ...siblings } = schema;
-    const applied = this.#matchingSchemas(siblings, value);
+    const matching = this.#matchingSchemas(siblings, value);
     for (const [index, item] of value.entries()) {
-      if (applied.some((each) => this.#evaluatesItem(each, index, item))) continue;
+      if (matching.some((each) => this.#evaluatesItem(each, index, item))) continue;
       const fault = this.#check(unevaluatedItems, item);
       if (fault !== undefined) return prefixFaultPath(index, fault);
     }
@@ -77,6 +83,9 @@ export class Unevaluated {
   #matchingSchemas(schema: Subschema, value: Json): readonly Keywords[] {
     if (typeof schema === 'boolean') return [];
     const matches = (each: Subschema): boolean => this.#check(each, value) === undefined;
+    // A value that matches `schema` also matches its `$ref` and every member of `allOf`, so only
+    // the alternatives need a test. Without a `$ref`, `referredBy` returns `true`, which adds
+    // nothing.
     const inner = [
       referredBy(schema, this.#definitions),
       ...(schema.allOf ?? []),

@@ -101,6 +101,10 @@ class Normalizer implements Normalized {
     checkExpansion(this.definitions, pointers);
   }
 
+  /**
+   * Returns a `$ref` to the definition for this subschema and scope. A new target is only
+   * registered here: the loop in the constructor translates it.
+   */
   #referenceTo(at: Located, scope: DynamicScope): Keywords {
     const anchors = Array.from(scope.values(), ({ pointer }) => pointer).sort();
     const key = JSON.stringify([at.pointer, anchors]);
@@ -135,6 +139,11 @@ class Normalizer implements Normalized {
     return respell(Object.fromEntries(entries), (part) => this.#addDefinition(part));
   }
 
+  /**
+   * Returns the normal form of one keyword's value. A reference becomes a `$ref` to a definition. A
+   * value without subschemas is kept. Any other value is a subschema, or a list or map of them, and
+   * each subschema is translated.
+   */
   #translateKeyword(keyword: string, parent: Located, scope: DynamicScope): Json {
     const at = this.#references.child(parent, keyword);
     const value = at.schema;
@@ -142,6 +151,9 @@ class Normalizer implements Normalized {
       if (typeof value !== 'string')
         throw new UnusableSchema(`${shortPointer(at.pointer)} must be string`);
       const isDynamic = keyword === '$dynamicRef';
+      // A resource is the root schema, or a subschema with an `$id` of its own. Every reference
+      // counts as new, except a `$ref` in the root resource whose value is a JSON pointer (`#` or
+      // `#/…`).
       const isInRoot = parent.resource === this.#references.root.resource;
       this.hasNewReferences ||= isDynamic || !isInRoot || !/^#(\/|$)/.test(value);
       return this.#referenceTo(
@@ -149,8 +161,10 @@ class Normalizer implements Normalized {
         scope,
       );
     }
+    // A very large integer is parsed into an object that keeps all its digits. For a count,
+    // `rounded` converts that object to a plain number.
     if (!WITH_SUBSCHEMAS.has(keyword)) return COUNT_KEYWORD.test(keyword) ? rounded(value) : value;
-    const translate = (inner: Located): Json => {
+    const translateChild = (inner: Located): Json => {
       // In `dependencies` and `dependentRequired`, a list of names means that they are required.
       if (keyword.startsWith('dependen') && Array.isArray(inner.schema))
         return { required: inner.schema };
@@ -159,9 +173,9 @@ class Normalizer implements Normalized {
         ? this.#addDefinition(schema)
         : schema;
     };
-    if (!isCollection(keyword, value)) return translate(at);
+    if (!isCollection(keyword, value)) return translateChild(at);
     const entries = Object.keys(value).map(
-      (name) => [name, translate(this.#references.child(at, name))] as const,
+      (name) => [name, translateChild(this.#references.child(at, name))] as const,
     );
     return isObject(value) ? Object.fromEntries(entries) : entries.map(([, each]) => each);
   }

@@ -60,6 +60,8 @@ export class References {
         `$ref ${quoted(reference)} at ${shortPointer(from.pointer)} is not a pointer to a part of this schema, such as #/$defs/name, nor one of its $id or $anchor: remote references are not fetched`,
       );
     }
+    // If a `$dynamicRef` names a dynamic anchor, the outermost anchor of that name in `scope`
+    // replaces the target.
     return target.resource.dynamicAnchors.has(fragment) ? (scope?.get(fragment) ?? target) : target;
   }
 
@@ -101,6 +103,7 @@ export class References {
     return root;
   }
 
+  /** Records the location and names of a schema and, recursively, of all its subschemas. */
   #index(given: Located): Located {
     const { schema } = given;
     if (!isObject(schema)) return given;
@@ -122,6 +125,8 @@ export class References {
     const hasId = typeof $id === 'string' && !(outer.draft === '7' && '$ref' in schema);
     const [uri, fragment] = splitUri(hasId ? $id : '', outer.uri);
     let located = given;
+    // An `$id` with an address begins a new resource. An `$id` such as `#name` only declares an
+    // anchor.
     if (hasId && /^[^#]/.test($id)) {
       const resource = { uri, draft: draftOf(schema, outer.draft), dynamicAnchors: new Map() };
       located = { ...given, resource };

@@ -109,6 +109,7 @@ export class StreamPublisher implements Connection {
       if (code !== JetStreamApiCodes.StreamNotFound) throw error;
       return manager.streams.add({ ...stream.config, name: stream.name });
     });
+    // A limit that is not positive is unknown or not set.
     const limits = [nats.info?.max_payload ?? 0, config.max_msg_size].filter((each) => each > 0);
     const publisher = new StreamPublisher(
       { nats, socket, manager, stream },
@@ -137,19 +138,23 @@ export class StreamPublisher implements Connection {
     return this.#parts.nats.close();
   }
 
+  /**
+   * Publishes the events in batches that have each key at most once. A reset is published by
+   * itself, after all earlier events are acknowledged.
+   */
   async #deliver(events: readonly SinkEvent[]): Promise<void> {
-    const inFlight = new Set<string>();
+    const keysInBatch = new Set<string>();
     for (const event of events) {
       const key = `${event.namespace}/${event.key}`;
-      if (event.type === 'reset' || inFlight.has(key)) {
+      if (event.type === 'reset' || keysInBatch.has(key)) {
         await this.#flush();
-        inFlight.clear();
+        keysInBatch.clear();
       }
       if (event.type === 'reset') {
         await this.#reset(event);
         continue;
       }
-      inFlight.add(key);
+      keysInBatch.add(key);
       this.#unsent.push({
         subject: this.#subjectOf(event.namespace),
         id: event.id,
@@ -173,6 +178,8 @@ export class StreamPublisher implements Connection {
       for (const each of Object.keys(state.subjects ?? {})) subjects.add(each);
     }
     for (const each of subjects) {
+      // Append the subject's namespace part to the id, or the server would drop all copies but the
+      // first as duplicates.
       this.#unsent.push({ subject: each, id: id + each.slice(subject.length), json });
     }
     await this.#flush();
@@ -229,6 +236,8 @@ export class StreamPublisher implements Connection {
   async #publish(messages: readonly Message[]): Promise<Duplicate[]> {
     if (this.#failure !== undefined) throw this.#failure;
     if (messages.length === 0) return [];
+    // HPUB is the NATS command to publish with headers. The reply subject ends in the message's
+    // position, by which `#onReply` identifies the message.
     const commands = messages.map(({ subject, id, json }, at) => {
       const header = `NATS/1.0\r\nNats-Msg-Id: ${id}\r\n\r\n`;
       const bytes = header.length + Buffer.byteLength(json);
@@ -253,7 +262,8 @@ export class StreamPublisher implements Connection {
 
   /**
    * The server reports a missing permission as a connection error, and never acknowledges the
-   * affected message.
+   * affected message. So such an error fails the publisher. The exception is a denied read, which
+   * `#isStored` handles.
    */
   async #monitor(): Promise<void> {
     for await (const status of this.#parts.nats.status()) {

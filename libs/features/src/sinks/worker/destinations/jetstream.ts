@@ -56,6 +56,7 @@ export const jetstream: DestinationType = {
       place: `${stream.name} at ${place}`,
       isPlain,
       async open(sink, signal) {
+        // Set by `onSocket` during the dial, before `connecting` resolves.
         let socket: Socket;
         const onSocket = (dialed: Socket): void => void (socket = dialed);
         const connecting = connectOnce({ ...options, name: `kvstore sink ${sink}`, onSocket });
@@ -65,6 +66,7 @@ export const jetstream: DestinationType = {
             signal,
           );
         } catch (error) {
+          // Close the connection, even if it is established only after an abort.
           connecting.then((nats) => nats.close()).catch(() => undefined);
           throw error;
         }

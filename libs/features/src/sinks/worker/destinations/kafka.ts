@@ -19,9 +19,9 @@ import {
 import type { DestinationType, SinkEvent } from './destination.ts';
 import { abortable, serversOf } from './servers.ts';
 
-const REQUEST_MS = 8_000;
+const REQUEST_TIMEOUT_MS = 8_000;
 /** An upper bound for a record's framing and header. `KEY_BYTES_MAX` bounds its key. */
-const RECORD_BYTES = 128;
+const RECORD_OVERHEAD_BYTES = 128;
 const KEY_BYTES_MAX = 2_048;
 const HEADERS = new Map([
   [Buffer.from('content-type'), Buffer.from('application/cloudevents+json')],
@@ -39,12 +39,12 @@ export const kafka: DestinationType = {
     const { addresses, hasTls, place, isPlain } = serversOf(fields, 'kafka', 9092);
     const topic = fields.text('topic');
     if (!/^[\w.-]{1,249}$/.test(topic)) fields.refuse('topic does not match [A-Za-z0-9._-]{1,249}');
-    const requestBytes = fields.size('max_event_size', '1MB');
+    const requestBytesMax = fields.size('max_event_size', '1MB');
     const tls = reloading((read) => fields.tlsFiles(hasTls, read), fields.origin, log);
     const options = {
       retries: 0,
       repeatOnStaleMetadata: false,
-      timeout: REQUEST_MS,
+      timeout: REQUEST_TIMEOUT_MS,
       ...saslOf(fields),
     };
     return {
@@ -70,26 +70,31 @@ export const kafka: DestinationType = {
         );
         const producer = await firstToAnswer(candidates, topic, signal);
         const close = async (): Promise<void> => discard(producer);
+        // Returns the topic's number of partitions, and checks that all brokers in the metadata are
+        // allowed hosts. `forceUpdate` bypasses the library's cached metadata.
         const partitionCount = async (forceUpdate: boolean): Promise<number> => {
           const { brokers, topics } = await producer.metadata({ topics: [topic], forceUpdate });
           await checkHosts([...brokers.values()]);
           return topics.get(topic)?.partitionsCount ?? 0;
         };
         const send = async (events: readonly SinkEvent[]): Promise<void> => {
+          // A `reset` event goes to every partition (see `messagesOf`), so it needs an up-to-date
+          // count.
           const partitions = await partitionCount(events.some(({ type }) => type === 'reset'));
-          for (const part of splitBySize(events, requestBytes)) {
+          for (const part of splitBySize(events, requestBytesMax)) {
             const messages = part.flatMap((event) => messagesOf(event, topic, partitions));
             await producer.send({ messages, acks: ProduceAcks.ALL });
           }
         };
         try {
+          // Called only for its check of the brokers' hosts.
           await abortable(partitionCount(false).catch(throwFailure), signal);
         } catch (error) {
           await close();
           throw error;
         }
         return {
-          eventBytesMax: requestBytes - RECORD_BYTES - KEY_BYTES_MAX,
+          eventBytesMax: requestBytesMax - RECORD_OVERHEAD_BYTES - KEY_BYTES_MAX,
           deliver: (events, deliverySignal) =>
             abortable(send(events).catch(throwFailure), deliverySignal),
           close,
@@ -156,7 +161,8 @@ function* splitBySize(
 ): Generator<readonly SinkEvent[]> {
   let [first, bytes] = [0, 0];
   for (const [at, { namespace, key, json }] of events.entries()) {
-    const size = RECORD_BYTES + namespace.length + Buffer.byteLength(key) + Buffer.byteLength(json);
+    const size =
+      RECORD_OVERHEAD_BYTES + namespace.length + Buffer.byteLength(key) + Buffer.byteLength(json);
     if (at > first && bytes + size > bytesMax) {
       yield events.slice(first, at);
       [first, bytes] = [at, 0];
@@ -181,7 +187,11 @@ function messagesOf({ type, namespace, key, json }: SinkEvent, topic: string, pa
   return Array.from({ length: partitions }, (_, partition) => ({ ...message, partition }));
 }
 
-/** The library wraps errors in several layers, of which the innermost says what happened. */
+/**
+ * Throws `RefusedError` if the broker has refused the records, and otherwise a plain error. The
+ * library wraps errors in several layers, of which the innermost say what happened. So the message
+ * is taken from the last two causes.
+ */
 function throwFailure(error: unknown): never {
   const causes = causesOf(error);
   const message = [...new Set(causes.slice(-2).map((each) => each.message))].join(' ');
