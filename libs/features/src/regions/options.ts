@@ -158,9 +158,9 @@ function failoverConflict(config: RegionConfig): OptionConflict | undefined {
     failoverKeyFile: key,
   } = config;
   if (witness === undefined) {
-    const isUnused =
+    const hasWitnessOptions =
       (config.failoverTokenFile ?? config.failoverCaFile ?? cert ?? key) !== undefined;
-    return isUnused
+    return hasWitnessOptions
       ? conflict('the options under failover have no effect without failover.witness')
       : undefined;
   }
@@ -174,11 +174,11 @@ function failoverConflict(config: RegionConfig): OptionConflict | undefined {
   if ((cert === undefined) !== (key === undefined)) {
     return conflict('failover.cert_file and failover.key_file must be set together');
   }
-  const waitMs = Math.ceil(config.failoverPromise * WAIT_PER_PROMISE_MIN);
-  if (config.failoverWait >= waitMs) return undefined;
+  const waitMsMin = Math.ceil(config.failoverPromise * WAIT_PER_PROMISE_MIN);
+  if (config.failoverWait >= waitMsMin) return undefined;
   return conflict(
     'failover.wait is too short: both regions could serve at once',
-    `Set at least ${waitMs}ms, a quarter more than failover.promise.`,
+    `Set at least ${waitMsMin}ms, a quarter more than failover.promise.`,
   );
 }
 

@@ -1,6 +1,9 @@
 /**
  * The handlers that show and change a store's role, such as primary or standby, and serve pages to
- * its mirrors. `context.client` checks the caller's permissions, while `gateway.client` does not.
+ * its mirrors.
+ *
+ * `context.client` checks the caller's permissions, while `gateway.client` does not. The members
+ * named `refusalOf…` only check a permission, and give a failure if the caller lacks it.
  */
 import type { MirrorPlan } from '@kvstore/api';
 import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
@@ -59,6 +62,11 @@ export const followPeer: Handler<'MirrorFollow'> = async (
   return mirrorReply(await follow(gateway.client, linkOf(context), options), context);
 };
 
+/**
+ * Makes this store the primary. By default, this is a switchover that is coordinated with the peer.
+ * With `force`, the store is promoted without the peer. A dry run only returns the plan for either
+ * case.
+ */
 export const promoteStore: Handler<'MirrorPromote'> = async (request, context) => {
   const { force, incomplete, skip_sinks: skipsSinks } = request;
   const { client, gateway, timeoutMs } = context;
@@ -83,11 +91,11 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
     const how = { kind: incomplete ? 'incomplete' : 'forced' } as const;
     return promotionReply(await promote(gateway.client, how, timeoutMs), context);
   }
-  const left = new TimeLeft(timeoutMs);
+  const timeLeft = new TimeLeft(timeoutMs);
   const promoted = orThrow(await switchOver(gateway.client, linkOf(context).peer, options));
   // Wait until the other region has recorded this promotion. If this region is lost next and the
   // other is promoted by force, that record shows which promotion is the later one.
-  await failover?.untilPeerYields(left.ms / 2);
+  await failover?.untilPeerYields(timeLeft.ms / 2);
   return promotionReply(promoted, context);
 };
 
@@ -135,6 +143,7 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   const leaseRefusal = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
   if (leaseRefusal && orThrow(await mirrorState(gateway.client, timeoutMs)).role === 'primary')
     return leaseRefusal;
+  // `room` reserves the gateway's memory for the page.
   const room = new PageRoom(context.memory, timeoutMs);
   const page = await readPage(gateway.client, request, range, ownerOf(client), room);
   orThrow(await refusal());
@@ -176,6 +185,10 @@ async function dryRunFollow(context: OperationContext) {
   };
 }
 
+/**
+ * Lists the users, roles and rate limits of the access rules as pairs of label and JSON, for
+ * comparison with the peer's.
+ */
 function accessSettings(document: Uint8Array): Setting[] {
   const { users, roles, limits = [] } = decodeDocument(document) ?? NO_DOCUMENT;
   const named = (kind: string, name: string, each: object): Setting => [
@@ -206,12 +219,17 @@ async function mirrorReply(
 ) {
   const { gateway } = context;
   const state = orThrow(found);
-  const shared = await sharedRevision(gateway.client, state);
-  const shown = regionOf(context).mirror?.follower.withProblem(state) ?? state;
+  const lastCommonRevision = await sharedRevision(gateway.client, state);
+  const stateWithProblem = regionOf(context).mirror?.follower.withProblem(state) ?? state;
   const warnings =
     state.role === 'primary' ? await standbyWarnings(gateway.client, state.lineage) : [];
   const document = withWarnings(
-    mirrorDocument(shown, clusterOf(gateway.client), gateway.client.logTimeMs, shared),
+    mirrorDocument(
+      stateWithProblem,
+      clusterOf(gateway.client),
+      gateway.client.logTimeMs,
+      lastCommonRevision,
+    ),
     warnings,
   );
   return { mirror: { ...document, known_peer: await knownPeer(gateway.client, state), plan } };

@@ -39,6 +39,8 @@ export function applyActiveAction(
   if ('step' in action && (state?.phase !== 'running' || state.step !== action.step)) {
     return rejected(RejectCode.conditionFailed, keyspace.revision, 'another step came first');
   }
+  // `state` is undefined if the namespace is not active-active. `remove` and `offer` then succeed
+  // without effect.
   const refusal =
     action.kind === 'add'
       ? add(keyspace, namespace, action)
@@ -48,7 +50,10 @@ export function applyActiveAction(
   return { kind: 'mirrored', turn: active.find(namespace)?.step ?? 0 };
 }
 
-/** Returns the reason if the action is refused. */
+/**
+ * Executes `offer`, `remove`, or one of the two steps: `merge` applies a part, and `report` records
+ * a problem with the exchange. Returns the reason if the action is refused.
+ */
 function executeAction(
   keyspace: Keyspace,
   state: ActiveState,
@@ -73,6 +78,8 @@ function executeAction(
     return undefined;
   }
   const refusal = action.kind === 'merge' ? merge(keyspace, state, action.part) : undefined;
+  // This result is not a refusal: the part has exceeded the work budget. Skip a step number, so
+  // that the gateway fetches again.
   if (refusal === PARTIALLY_APPLIED) {
     active.update(namespace, {
       problem: '',
@@ -145,6 +152,8 @@ function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): st
     isBehind: false,
     conflicts: 0,
     upload: undefined,
+    // The action `offer` does not exist below this feature level. `offered` then stays undefined
+    // until the first offer.
     offered: keyspace.featureLevel >= REGION_CHECKS_LEVEL ? 0 : undefined,
   });
   return undefined;

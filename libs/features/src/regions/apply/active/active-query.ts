@@ -78,7 +78,8 @@ class Page {
 
   /**
    * Reads the writes with stamps above `acknowledged` and up to `clock`. The peer has confirmed all
-   * writes up to `acknowledged`, and `clock` is the highest stamp so far.
+   * writes up to `acknowledged`, and `clock` is the highest stamp so far. Asks for one write more
+   * than a page holds, to find out whether `more` must be set.
    */
   readBacklog({ namespace, acknowledged, clock }: ActiveState): void {
     const { active, store } = this.#source;
@@ -91,7 +92,7 @@ class Page {
     )) {
       const probe = newestVersionKey(namespace, key);
       const record = store.newest(probe, versionPrefixLength(probe)) ?? NOTHING;
-      this.more = !this.#add({ stamp, key, record });
+      this.more = !this.#tryAdd({ stamp, key, record });
       if (this.more) return;
       this.next = { stamp, key: undefined };
     }
@@ -99,10 +100,12 @@ class Page {
 
   /**
    * Reads the initial copy. `since` is the revision at which the namespace became active-active.
-   * Keys written later are skipped: they are in the backlog, or came from the peer.
+   * Keys written later are skipped: they are in the backlog, or came from the peer. The copied keys
+   * have stamp 0, because they predate all stamped writes.
    */
   readCopy({ namespace, isSeed, since }: ActiveState, from: Uint8Array, slice: Slice): void {
     const { store, state } = this.#source;
+    // Unless keys remain to be copied, the next page begins at the start of the backlog.
     this.next = { stamp: 0, key: undefined };
     // Even after the last key of the initial copy, the backlog remains to be read.
     this.more = true;
@@ -111,24 +114,26 @@ class Page {
     if (!isSeed) return;
     const bounds = { from: newestVersionKey(namespace, from), to: namespaceEnd(namespace) };
     const walk = new KeyWalk(store, { ...bounds, reverse: false }, state, slice);
-    const keyAt = namespacePrefix(namespace).length;
+    const userKeyOffset = namespacePrefix(namespace).length;
     let resumeKey: Uint8Array | undefined;
     try {
       while (resumeKey === undefined && walk.next()) {
         const { versionKey, record = NOTHING } = walk;
         if (readModRevision(record) > since) continue;
-        if (!this.#add({ stamp: 0, key: userKeyOf(versionKey, keyAt), record }))
+        if (!this.#tryAdd({ stamp: 0, key: userKeyOf(versionKey, userKeyOffset), record }))
           resumeKey = versionKey;
       }
+      // The walk also stops when `slice`, the work limit of one page, is used up. `nextVersionKey`
+      // is undefined only if no key remains.
       resumeKey ??= walk.nextVersionKey;
     } finally {
       walk.close();
     }
-    this.next = { stamp: 0, key: resumeKey && userKeyOf(resumeKey, keyAt) };
+    this.next = { stamp: 0, key: resumeKey && userKeyOf(resumeKey, userKeyOffset) };
   }
 
   /** Returns false if the page is full. */
-  #add(write: StampedWrite<Uint8Array>): boolean {
+  #tryAdd(write: StampedWrite<Uint8Array>): boolean {
     const { key, record } = write;
     const { length } = this.writes;
     this.#bytesLeft -= key.length + record.length;

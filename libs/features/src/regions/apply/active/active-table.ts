@@ -52,14 +52,14 @@ const NOTHING = new Uint8Array(0);
 
 const ActivePart = { state: 0, stamp: 1, backlog: 2 } as const;
 
-type Mutable = { -readonly [Field in keyof ActiveState]: ActiveState[Field] };
+type MutableState = { -readonly [Field in keyof ActiveState]: ActiveState[Field] };
 
 export class ActiveTable {
   readonly #store: OrderedStore;
   readonly #system: SystemState;
   readonly #mirror: MirrorTable;
-  readonly #states = new Map<string, Mutable>();
-  readonly #dirty = new Set<Mutable>();
+  readonly #states = new Map<string, MutableState>();
+  readonly #dirty = new Set<MutableState>();
   #isReceiving = false;
 
   /** Throws `DecodeError`. */
@@ -68,6 +68,8 @@ export class ActiveTable {
     this.#system = system;
     this.#mirror = mirror;
     if (system.featureLevel < ACTIVE_LEVEL) return;
+    // This range holds the states of all namespaces, because `ActivePart.stamp` directly follows
+    // `ActivePart.state`.
     const bounds = { from: stateKey(''), to: activeKey(ActivePart.stamp, '', NOTHING) };
     for (const { value } of store.scan(bounds)) {
       const state = readActiveState(new ByteReader(value.slice()));
@@ -99,6 +101,7 @@ export class ActiveTable {
 
   set(state: ActiveState): void {
     const present = this.#states.get(state.namespace);
+    // Update an existing object in place, because callers of `find` may hold it.
     const stored = Object.assign(present ?? {}, state);
     this.#states.set(state.namespace, stored);
     this.#dirty.add(stored);
@@ -129,10 +132,10 @@ export class ActiveTable {
   /** Records that a client has written or deleted the key, even if the key did not exist. */
   recordLocalWrite(namespace: string, key: Uint8Array): void {
     if (!this.isRunning(namespace) || this.#isReceiving) return;
-    const state = this.#states.get(namespace) as Mutable;
-    const before = this.#storedStamp(namespace, key);
-    if (before === undefined) state.backlog += 1;
-    else this.#store.delete(backlogKey(namespace, before));
+    const state = this.#states.get(namespace) as MutableState;
+    const previousStamp = this.#storedStamp(namespace, key);
+    if (previousStamp === undefined) state.backlog += 1;
+    else this.#store.delete(backlogKey(namespace, previousStamp));
     const timeMs = Math.min(this.#system.logTime, TIME_MS_MAX);
     state.clock = Math.max(state.clock + 1, timeMs * STAMPS_PER_MS);
     this.#store.put(stampKey(namespace, key), u64Bytes(state.clock));
@@ -156,7 +159,7 @@ export class ActiveTable {
   }
 
   removeBacklogEntry(namespace: string, { key, stamp }: BacklogEntry): void {
-    const state = this.#states.get(namespace) as Mutable;
+    const state = this.#states.get(namespace) as MutableState;
     this.#store.delete(stampKey(namespace, key));
     this.#store.delete(backlogKey(namespace, stamp));
     state.backlog -= 1;
@@ -175,14 +178,19 @@ export class ActiveTable {
     return entries;
   }
 
-  /** Called at the end of every log entry. */
+  /**
+   * Called at the end of every log entry. Frees some acknowledged backlog entries, and stores the
+   * changed states.
+   */
   endEntry(hasCommands: boolean): void {
     if (this.#states.size === 0) return;
-    let work: number = hasCommands ? FREED_MAX.withCommands : FREED_MAX.without;
+    let freeingBudget: number = hasCommands ? FREED_MAX.withCommands : FREED_MAX.without;
     for (const state of this.all) {
+      // The lineage counts how often the store has started over. If it differs from the one that
+      // the namespace recorded, the store has been restored since.
       const isRestored = state.phase === 'running' && state.lineage !== this.#mirror.state.lineage;
       if (isRestored) this.stop(state, 'restored');
-      if (work > 0 && hasGarbage(state)) work -= this.#free(state, work);
+      if (freeingBudget > 0 && hasGarbage(state)) freeingBudget -= this.#free(state, freeingBudget);
     }
     this.#flush();
   }
@@ -236,6 +244,10 @@ function backlogKey(namespace: string, stamp: number): Uint8Array {
   return activeKey(ActivePart.backlog, namespace, u64Bytes(stamp));
 }
 
+/**
+ * Builds a store key: the byte 0 of all system keys, `System.active`, `part`, the namespace, and
+ * `rest`.
+ */
 function activeKey(part: number, namespace: string, rest: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(3 + asciiTextLength(namespace) + rest.length);
   bytes[1] = System.active;

@@ -37,16 +37,18 @@ export function merge(
   state: ActiveState,
   bytes: Uint8Array,
 ): string | typeof PARTIALLY_APPLIED | undefined {
-  const active = keyspace.table(ActiveTable);
+  const activeTable = keyspace.table(ActiveTable);
   const { namespace } = state;
   const part = tryDecodePart(bytes);
   if (part === undefined) return 'its writes cannot be decoded';
   const refusal = refusalOf(state, part);
   if (refusal === ROLLED_BACK && keyspace.featureLevel >= REGION_CHECKS_LEVEL) {
-    active.stop(state, 'rolled-back');
+    activeTable.stop(state, 'rolled-back');
   }
   if (refusal !== undefined) return refusal;
-  active.update(namespace, { peerEpoch: part.epoch, acknowledged: part.acknowledged });
+  activeTable.update(namespace, { peerEpoch: part.epoch, acknowledged: part.acknowledged });
+  // A part holds either writes, or a single chunk of a large value. The chunks are collected in an
+  // upload, until the write that uses them arrives.
   const slot = uploadSlotOf(keyspace, state);
   const [first] = part.items;
   if (first?.kind === 'chunk') return addChunk(keyspace, namespace, first.bytes, slot);
@@ -57,20 +59,24 @@ export function merge(
   const writes = room.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
     // The stamp of the conflicting local write, or undefined if there is no conflict.
-    const own = active.stampOf(state, change.key);
+    const own = activeTable.stampOf(state, change.key);
     const wins = own === undefined || stamp > own || (stamp === own && !state.winsTies);
     return { change, own, wins };
   });
   const winners = writes.filter(({ wins }) => wins);
   const changes = winners.map(({ change }) => change);
-  const invalid = active.applyFromPeer(() => applyChanges(keyspace, changes, slot));
+  const applyRefusal = activeTable.applyFromPeer(() => applyChanges(keyspace, changes, slot));
+  // Clear the slot. If its upload is still unused, as when its write lost a conflict, the chunks
+  // are dropped.
   discardUpload(keyspace, slot);
-  if (invalid !== undefined) return invalid;
+  if (applyRefusal !== undefined) return applyRefusal;
+  // A local write that has lost its conflict no longer needs to be sent to the peer.
   for (const { change, own } of winners) {
-    if (own !== undefined) active.removeBacklogEntry(namespace, { key: change.key, stamp: own });
+    if (own !== undefined)
+      activeTable.removeBacklogEntry(namespace, { key: change.key, stamp: own });
   }
   const cursor = firstOmitted ? positionAfter(part, writes.length, firstOmitted) : part.next;
-  active.update(namespace, {
+  activeTable.update(namespace, {
     cursor,
     clock: Math.max(state.clock, cursor.stamp),
     conflicts: state.conflicts + writes.filter(({ own }) => own !== undefined).length,
@@ -91,13 +97,13 @@ function positionAfter({ stamps }: Part, writes: number, next: MirroredChange): 
 
 /** The slot remembers the upload that receives the chunks of the peer's next large value. */
 export function uploadSlotOf(keyspace: Keyspace, { namespace }: ActiveState): UploadSlot {
-  const active = keyspace.table(ActiveTable);
+  const activeTable = keyspace.table(ActiveTable);
   return {
     get state() {
-      const id = active.find(namespace)?.upload;
+      const id = activeTable.find(namespace)?.upload;
       return { upload: id === undefined ? undefined : { namespace, id } };
     },
-    update: ({ upload }) => active.update(namespace, { upload: upload?.id }),
+    update: ({ upload }) => activeTable.update(namespace, { upload: upload?.id }),
   };
 }
 
@@ -119,8 +125,9 @@ function refusalOf(state: ActiveState, part: Part): string | undefined {
   }
   if (part.isSeed && state.isSeed) return 'both regions had keys when the namespace was added';
   // The peer has received this region's writes up to the stamp `part.acknowledged`. `state.offered`
-  // is the highest stamp that this region may have sent. If the peer has received more, this region
-  // must have lost writes after sending them.
+  // is the highest stamp that this region may have sent (where that is not recorded yet,
+  // `state.clock` is an upper bound). If the peer has received more, this region must have lost
+  // writes after sending them.
   if (part.acknowledged > (state.offered ?? state.clock)) return ROLLED_BACK;
   if (part.acknowledged < state.acknowledged) return 'the other region has lost writes';
   const isChunk = items.length === 1 && items[0]?.kind === 'chunk';

@@ -72,7 +72,9 @@ export function addChunk(
   if (!isNamespace(namespace) || bytes.length === 0 || bytes.length > CHUNK_BYTES_MAX) {
     return 'an invalid chunk';
   }
-  const upload = uploadOf(keyspace, slot) ?? uploads.begin(namespace, 0);
+  // The 0 is the size of the value being replaced, which a quota would credit. A chunk does not
+  // name its key, so that size is unknown.
+  const upload = uploadInSlot(keyspace, slot) ?? uploads.begin(namespace, 0);
   if (upload.chunks === UPLOAD_CHUNKS_MAX) return 'a value with too many chunks';
   uploads.add(upload, bytes);
   slot.update({ upload: { namespace: upload.namespace, id: upload.id } });
@@ -88,6 +90,8 @@ export function attachChunks(
   change: Extract<MirroredChange, { kind: 'put-chunks' }>,
 ): MirroredChange {
   const mirror = keyspace.table(MirrorTable);
+  // No upload has the id 0. So if no chunks have arrived, `invalidChanges` later refuses the
+  // change.
   const upload = mirror.state.upload?.id ?? 0;
   mirror.update({ upload: undefined });
   return { ...change, kind: 'put-upload', upload };
@@ -101,7 +105,7 @@ export function discardIncomplete(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
   for (let part = 0; part < mirror.state.stagedParts; part++) {
     for (const change of mirror.stagedPart(part)) {
-      const upload = change.kind === 'put-upload' && chunksOf(keyspace, change, mirror);
+      const upload = change.kind === 'put-upload' && uploadOfChange(keyspace, change, mirror);
       if (upload) keyspace.uploads.discard(upload);
     }
   }
@@ -109,13 +113,14 @@ export function discardIncomplete(keyspace: Keyspace): void {
   discardUpload(keyspace, mirror);
 }
 
+/** Empties the slot, and drops its upload unless that has been completed. */
 export function discardUpload(keyspace: Keyspace, slot: UploadSlot): void {
-  const upload = uploadOf(keyspace, slot);
+  const upload = uploadInSlot(keyspace, slot);
   if (upload !== undefined) keyspace.uploads.discard(upload);
   slot.update({ upload: undefined });
 }
 
-function uploadOf({ uploads }: Keyspace, slot: UploadSlot): Upload | undefined {
+function uploadInSlot({ uploads }: Keyspace, slot: UploadSlot): Upload | undefined {
   const { upload } = slot.state;
   return upload && uploads.find(upload.namespace, upload.id);
 }
@@ -124,15 +129,20 @@ function uploadOf({ uploads }: Keyspace, slot: UploadSlot): Upload | undefined {
  * Finds the chunks of a large value. 'put-upload' names its upload, and 'put-chunks' uses the one
  * in `slot`.
  */
-function chunksOf(
+function uploadOfChange(
   keyspace: Keyspace,
   change: MirroredChange,
   slot: UploadSlot,
 ): Upload | undefined {
   if (change.kind === 'put-upload') return keyspace.uploads.find(change.namespace, change.upload);
-  return change.kind === 'put-chunks' ? uploadOf(keyspace, slot) : undefined;
+  return change.kind === 'put-chunks' ? uploadInSlot(keyspace, slot) : undefined;
 }
 
+/**
+ * Writes one change. There are four cases: a delete; a value that expired in transit, which
+ * normally becomes a delete; an inline value; and a large value, whose upload `invalidChanges` has
+ * already checked.
+ */
 function writeChange(
   keyspace: Keyspace,
   loadedKey: LoadedKey,
@@ -147,17 +157,19 @@ function writeChange(
   if (ttlMs === 0 && !shouldWriteExpiredKey(keyspace, loadedKey)) {
     keyspace.delete(loadedKey, 'expire');
     if (change.kind === 'put-upload')
-      keyspace.uploads.discard(chunksOf(keyspace, change, slot) as Upload);
+      keyspace.uploads.discard(uploadOfChange(keyspace, change, slot) as Upload);
   } else if (change.kind === 'put') {
     keyspace.put(loadedKey, valueOf(change.content, ttlMs));
   } else {
-    const chunks = keyspace.uploads.complete(chunksOf(keyspace, change, slot) as Upload);
+    const chunks = keyspace.uploads.complete(uploadOfChange(keyspace, change, slot) as Upload);
     keyspace.put(loadedKey, {
       ...valueOf(change.content, ttlMs),
       chunks,
       checksum: change.checksum,
     });
   }
+  // Empty the slot. The chunks are dropped only if the value had expired: a completed upload
+  // belongs to its key, and `discardUpload` no longer finds it.
   if (change.kind === 'put-chunks') discardUpload(keyspace, slot);
 }
 
@@ -191,7 +203,7 @@ function invalidChanges(
     const invalid = invalidContent(valueOf(change.content, undefined));
     if (invalid !== undefined) return invalid;
     if (change.kind === 'put') continue;
-    const upload = chunksOf(keyspace, change, slot);
+    const upload = uploadOfChange(keyspace, change, slot);
     const isWhole = upload?.namespace === change.namespace && upload.bytes === change.bytes;
     if (change.kind === 'put-chunks') valuesInSlot += 1;
     // A large value must have all its bytes in its upload, and none inline. The slot holds only one

@@ -50,6 +50,7 @@ import { type Backlog, MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
  * largest revision has 512 values with 16 tags each, which takes fewer than 20 parts.
  */
 const StagedPartsMax = { upToLevel16: 64, later: 255 } as const;
+/** The common fields of the commands that the mirror runs itself, such as a range delete. */
 const ORIGIN = {
   namespace: 'default',
   principal: 'mirror',
@@ -93,6 +94,7 @@ export function continueBacklog(keyspace: Keyspace): boolean {
   const backlog = mirror.takeBacklog();
   if (backlog === undefined) return false;
   mirror.update({ claimExpiresAt: after(keyspace.logTime, MIRROR_CLAIM_MS) });
+  // The outcome is dropped, because no gateway waits for it. An invalid item still ends the turn.
   new Step(keyspace).apply(backlog);
   return true;
 }
@@ -126,19 +128,25 @@ class Step {
     return invalid === undefined ? this.#outcome : refuseStep(this.#keyspace, invalid);
   }
 
-  /** Stops at the first invalid item, and returns the reason. */
+  /**
+   * Applies the items in order, then stages the changes that are still pending. If the entry's work
+   * budget runs out, the remaining items become the backlog. The first item is tried regardless of
+   * the budget, so that every entry makes progress.
+   *
+   * Stops at the first invalid item, and returns the reason.
+   */
   #applyItems(items: readonly MirrorItem[]): string | undefined {
-    for (const [place, item] of items.entries()) {
-      const stop =
-        place > 0 && this.#keyspace.work.isStepBudgetSpent ? UNFINISHED : this.#applyItem(item);
-      if (stop === UNFINISHED) return this.#postpone(items.slice(place));
-      if (stop !== undefined) return stop;
+    for (const [itemIndex, item] of items.entries()) {
+      const stopReason =
+        itemIndex > 0 && this.#keyspace.work.isStepBudgetSpent ? UNFINISHED : this.#applyItem(item);
+      if (stopReason === UNFINISHED) return this.#moveToBacklog(items.slice(itemIndex));
+      if (stopReason !== undefined) return stopReason;
     }
-    const stop = this.#stagePending();
-    return stop === UNFINISHED ? this.#postpone([]) : stop;
+    const stopReason = this.#stagePending();
+    return stopReason === UNFINISHED ? this.#moveToBacklog([]) : stopReason;
   }
 
-  #postpone(items: readonly MirrorItem[]): undefined {
+  #moveToBacklog(items: readonly MirrorItem[]): undefined {
     this.#keyspace.table(MirrorTable).setBacklog({ pending: this.#pending, items });
     return undefined;
   }
@@ -165,9 +173,9 @@ class Step {
         return addChunk(keyspace, item.namespace, item.bytes);
       case 'commit': {
         if (copy !== undefined || item.revision <= this.#cursor) return 'a revision out of order';
-        const stop = this.#flush();
-        if (stop === undefined) this.#cursor = item.revision;
-        return stop;
+        const stopReason = this.#flush();
+        if (stopReason === undefined) this.#cursor = item.revision;
+        return stopReason;
       }
       // A full copy has four kinds of items. 'copy' begins it, 'copied' writes a batch of keys,
       // 'sweep' deletes the keys that the copy has not written, and 'copy-end' finishes it.
@@ -180,9 +188,9 @@ class Step {
         return undefined;
       case 'copied': {
         if (copy === undefined) return 'keys without a copy';
-        const stop = this.#flush();
-        if (stop === undefined) mirror.update({ copy: { ...copy, place: item.place } });
-        return stop;
+        const stopReason = this.#flush();
+        if (stopReason === undefined) mirror.update({ copy: { ...copy, place: item.place } });
+        return stopReason;
       }
       case 'sweep': {
         const { namespace, from } = item;
@@ -234,11 +242,16 @@ class Step {
     return outcome.kind === 'rejected' ? outcome.detail : undefined;
   }
 
-  /** Writes the staged and pending changes in one revision, or as many of them as fit. */
+  /**
+   * Writes the staged and pending changes in one revision, or as many of them as fit. Returns
+   * `UNFINISHED` if some are left, or the reason from `applyChanges` if they are invalid.
+   */
   #flush(): StopReason {
     const keyspace = this.#keyspace;
     const mirror = keyspace.table(MirrorTable);
     const { copy, stagedParts } = mirror.state;
+    // A revision of the source should stay whole (invariant 2), so it may use the full work limit.
+    // The keys of a full copy can be split anywhere, and get only the usual budget, `STEP_WORK`.
     const room = new ChangeRoom(keyspace, copy ? STEP_WORK : keyspace.work.limit.bytes);
     for (let part = 0; part < stagedParts; part++) {
       // `acceptWhileFitting` adds the changes that fit the work limit to `room.changes`, and returns the others.

@@ -45,7 +45,7 @@ function executeAction(keyspace: Keyspace, action: MirrorAction): string | undef
       if (holder !== '' && holder !== action.holder && claimExpiresAt > logTime) {
         return `the mirror is claimed by ${holder}`;
       }
-      endTurn(keyspace);
+      beginNextTurn(keyspace);
       mirror.update({ holder: action.holder, claimExpiresAt: after(logTime, MIRROR_CLAIM_MS) });
       return undefined;
     case 'promote':
@@ -57,6 +57,8 @@ function executeAction(keyspace: Keyspace, action: MirrorAction): string | undef
       if (role === 'primary') changeRole(keyspace, { role: 'demoted', cursor: action.copied });
       else if (cursor === 0) mirror.update({ cursor: action.copied });
       return undefined;
+    // A restore is about to remove all keys. The new lineage keeps mirrors from copying that
+    // removal.
     case 'restore':
       mirror.startNewLineage();
       return undefined;
@@ -75,8 +77,9 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
   const { keys, revision: currentRevision, retention, leases } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   const { role, source, sourceLineage, namespace, base } = action;
-  const discards = action.discards && mirror.state.role !== 'primary';
-  if (keys > 0 && !discards) return `the store is not empty (keys: ${keys})`;
+  // A primary must be empty to become a mirror, even if the action allows discarding keys.
+  const mayDiscardKeys = action.discards && mirror.state.role !== 'primary';
+  if (keys > 0 && !mayDiscardKeys) return `the store is not empty (keys: ${keys})`;
   if (base <= currentRevision)
     return `revision ${base} is not above the present one, ${currentRevision}`;
   retention.beginAt(base);
@@ -109,6 +112,11 @@ function advance(keyspace: Keyspace, base: Revision): string | undefined {
   return undefined;
 }
 
+/**
+ * Makes a standby or a demoted store the primary, or returns the reason for refusing. `how.kind`
+ * says how much data may be missing: none (`drained`), the source's latest writes (`forced`), or
+ * even the rest of a full copy that is in progress (`incomplete`).
+ */
 function promote(keyspace: Keyspace, how: Promotion): string | undefined {
   const { role, source, sourceLineage, cursor, sourceRevision, syncedAt, drained, copy } =
     keyspace.table(MirrorTable).state;
@@ -132,6 +140,8 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
     sourceLineage,
     sourceRevision,
     syncedAt,
+    // A promoted standby remembers how far it had copied its source. During a full copy, it holds
+    // no revision of the source completely.
     cursor: copy === undefined ? cursor : revision(0),
     isForced: how.kind !== 'drained',
   });
@@ -142,14 +152,14 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
 export function changeRole(keyspace: Keyspace, state: Partial<MirrorState>): void {
   const { logTime: changedAt, revision: changedRevision } = keyspace;
   const mirror = keyspace.table(MirrorTable);
-  endTurn(keyspace);
+  beginNextTurn(keyspace);
   const { role, lineage, turn } = mirror.state;
   const isPromotion = role === 'standby' && state.role === 'primary';
   if (isPromotion && keyspace.featureLevel >= REGION_CHECKS_LEVEL) keyspace.features.promoted();
   mirror.update({ ...NO_MIRROR, lineage, turn, changedAt, changedRevision, ...state });
 }
 
-function endTurn(keyspace: Keyspace): void {
+function beginNextTurn(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
   // Discard the backlog (the unapplied rest of a mirror command). Normally there is none, because
   // commands, including this one, wait until the backlog is applied. The only exception is a

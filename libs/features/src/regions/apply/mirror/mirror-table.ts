@@ -3,9 +3,10 @@
  * without this record is a primary. In the record, `cursor` is the last copied revision of the
  * source, and `copy` is set during a full copy of the keys.
  *
- * One gateway claims the job of copying. That gateway sends the source's changes in numbered
- * commands, called steps, each with a list of items. The changes of one revision are staged (stored
- * without taking effect) until the revision's `commit` item arrives.
+ * One gateway (the `holder`) claims the job of copying, which begins a new `turn`. That gateway
+ * sends the source's changes in numbered commands, called steps, each with a list of items. The
+ * changes of one revision are staged (stored without taking effect) until the revision's `commit`
+ * item arrives.
  *
  * If a step is too much work for one log entry, its remaining items are stored as the backlog.
  *
@@ -60,7 +61,10 @@ export const NO_MIRROR: MirrorState = {
   upload: undefined,
 };
 
-/** The rest of an accepted step, which exceeded the work limit of its entry. Stored as two lists of items. */
+/**
+ * The rest of an accepted step, which exceeded the work limit of its entry. A change is a kind of
+ * item, so both lists are stored in the same encoding.
+ */
 export interface Backlog {
   /**
    * Changes that were read from the step, but are not staged yet. They come after the staged
@@ -155,6 +159,7 @@ function encodeItems(items: readonly MirrorItem[]): Uint8Array {
   return writer.finish();
 }
 
+/** The part number fits in one byte, because at most 255 parts are staged (`StagedPartsMax`). */
 function mirrorPartKey(n: number): Uint8Array {
   return Uint8Array.of(Space.system, System.mirrorPart, n);
 }

@@ -36,7 +36,7 @@ interface ExchangeParts extends Pick<TurnParts, 'client' | 'log'> {
 
 interface ObservedState {
   readonly state: ActiveState;
-  /** Unix time at which this gateway first saw the namespace. */
+  /** The log time at which this gateway first saw the namespace. */
   readonly firstAt: number;
   /** The timestamp (`performance.now()`) at which this gateway first saw the current step. */
   readonly stepMs: number;
@@ -59,14 +59,14 @@ const ALL_NAMESPACES_QUERY = { kind: 'active', namespace: '', after: undefined }
 
 export class Exchange {
   readonly skew: ClockSkew;
-  readonly #parts: ExchangeParts;
+  readonly #dependencies: ExchangeParts;
   readonly #signal: AbortSignal;
   readonly #conflicts: ReturnType<MetricRegistry['counter']>;
   readonly #pulls = new Map<string, Promise<void>>();
   #observed: readonly ObservedState[] = [];
 
   constructor(parts: ExchangeParts, signal: AbortSignal) {
-    this.#parts = parts;
+    this.#dependencies = parts;
     this.#signal = signal;
     this.skew = new ClockSkew(parts.metrics, parts.log);
     this.#conflicts = parts.metrics.counter(
@@ -83,16 +83,16 @@ export class Exchange {
   /** The active-active namespaces as of the last `poll`. */
   get documents(): readonly Draft<ActiveNamespace>[] {
     return this.#observed.map(({ state }) =>
-      activeDocument(state, this.#parts.client.logTimeMs, this.skew.warning),
+      activeDocument(state, this.#dependencies.client.logTimeMs, this.skew.warning),
     );
   }
 
   /** Reads the current status of the active-active namespaces. Throws `FailureException`. */
   async readDocuments(): Promise<readonly Draft<ActiveNamespace>[]> {
     if (!this.#isSupported) return [];
-    const { states } = await ask(this.#parts.client, ALL_NAMESPACES_QUERY);
+    const { states } = await ask(this.#dependencies.client, ALL_NAMESPACES_QUERY);
     return states.map((state) =>
-      activeDocument(state, this.#parts.client.logTimeMs, this.skew.warning),
+      activeDocument(state, this.#dependencies.client.logTimeMs, this.skew.warning),
     );
   }
 
@@ -101,9 +101,12 @@ export class Exchange {
     return this.#observed.map(({ state }) => state.peer);
   }
 
-  /** The replication lag of the namespace that lags most, or 0 without active-active namespaces. */
+  /**
+   * The replication lag of the namespace that lags most, or 0 without active-active namespaces. A
+   * namespace that has never been in sync counts from `firstAt`.
+   */
   get ageMs(): number {
-    const { logTimeMs } = this.#parts.client;
+    const { logTimeMs } = this.#dependencies.client;
     const ages = this.#observed.map(
       ({ state, firstAt }) => logTimeMs - (state.syncedAt || firstAt),
     );
@@ -115,7 +118,7 @@ export class Exchange {
    * gateway that made the last step, or empty if there is none.
    */
   async poll(mayPull: boolean): Promise<void> {
-    const { client, gateway, log } = this.#parts;
+    const { client, gateway, log } = this.#dependencies;
     if (!this.#isSupported) return;
     const found = await client.query(ALL_NAMESPACES_QUERY, EVENTUAL, RETRY_MS);
     if (isFailure(found) || this.#signal.aborted) return;
@@ -142,8 +145,12 @@ export class Exchange {
     await Promise.all(this.#pulls.values());
   }
 
+  /**
+   * False if the feature level is too low, or if this store is an edge, which only copies a key
+   * range from its peer.
+   */
   get #isSupported(): boolean {
-    const { client, link } = this.#parts;
+    const { client, link } = this.#dependencies;
     return link.edge === undefined && (client.featureLevel ?? 0) >= ACTIVE_LEVEL;
   }
 
@@ -155,17 +162,17 @@ export class Exchange {
     const oldProblem = before && problemOf(before.state);
     const newProblem = problemOf(state);
     if (newProblem && !oldProblem)
-      this.#parts.log.event(
+      this.#dependencies.log.event(
         'warn',
         `the active-active namespace ${namespace} is not replicating: ${newProblem}`,
       );
     if (oldProblem && !newProblem)
-      this.#parts.log.event(
+      this.#dependencies.log.event(
         'info',
         `the active-active namespace ${namespace} is replicating again`,
       );
     if (before === undefined)
-      return { state, firstAt: this.#parts.client.logTimeMs, stepMs: performance.now() };
+      return { state, firstAt: this.#dependencies.client.logTimeMs, stepMs: performance.now() };
     // Ignore a stale state: this storage may lag behind the one that answered the previous poll.
     if (state.step < before.state.step) return before;
     this.#conflicts.add(state.conflicts - before.state.conflicts);
@@ -179,23 +186,27 @@ export class Exchange {
   }
 
   /**
+   * Fetches and applies pages, starting at the stored cursor, until the signal is aborted or a
+   * fetch or a step fails. A failed fetch or a refused part is stored in the namespace's state as
+   * its `problem`. The next successful step clears that problem.
+   *
    * Returns `cut-short` if the state machine reached its work limit and applied only the first
    * writes of a part.
    */
   async #pullFromCursor(namespace: string): Promise<'cut-short' | void> {
-    const { client, gateway: holder } = this.#parts;
+    const { client, gateway: holder } = this.#dependencies;
     const state = await stateOf(client, namespace);
     if (state?.phase !== 'running') return;
-    let { step, problem: reported } = state;
-    const report = async (why: string): Promise<void> => {
+    let { step, problem: storedProblem } = state;
+    const storeProblem = async (why: string): Promise<void> => {
       const problem = why.slice(0, PROBLEM_LENGTH_MAX);
-      if (problem === reported || this.#signal.aborted) return;
+      if (problem === storedProblem || this.#signal.aborted) return;
       await change(client, namespace, { kind: 'report', step, holder, problem });
     };
     for (let position = positionText(state.cursor); !this.#signal.aborted;) {
       const [askedAt, askedWallMs] = [client.logTimeMs, Date.now()];
       const page = await this.#fetch(state, position).catch(failureOf);
-      if (isFailure(page)) return report(page.detail);
+      if (isFailure(page)) return storeProblem(page.detail);
       if (page.time !== undefined) this.skew.measure(askedWallMs, page.time);
       for (const [n, text] of page.parts.entries()) {
         // After the last part of the peer's last page, this region is in sync as of `askedAt`.
@@ -203,15 +214,18 @@ export class Exchange {
         const syncedAt = n === page.parts.length - 1 && !page.more ? askedAt : 0;
         const part = Buffer.from(text, 'base64');
         const action = { kind: 'merge', step, holder, isFirst: n === 0, syncedAt, part } as const;
+        // `next` is the number of the next step, or a failure. CONDITION_FAILED means that the part
+        // itself was refused. Other failures, such as another gateway making this step first, only
+        // end this pull.
         const next = await change(client, namespace, action).catch(failureOf);
         if (typeof next !== 'number') {
           return next.code === 'CONDITION_FAILED'
-            ? report(`${next.detail} ${REJOIN_REMEDY}`)
+            ? storeProblem(`${next.detail} ${REJOIN_REMEDY}`)
             : undefined;
         }
         // The state machine signals a partially applied part by skipping a step number.
         if (next !== step + 1) return 'cut-short';
-        [step, reported] = [next, ''];
+        [step, storedProblem] = [next, ''];
       }
       position = page.next;
       if (!page.more) await this.#pause(BATCH_DELAY_MS);
@@ -219,7 +233,7 @@ export class Exchange {
   }
 
   async #fetch({ namespace, peer }: ActiveState, position: string) {
-    const { client, link } = this.#parts;
+    const { client, link } = this.#dependencies;
     const fields = { namespace, cluster: clusterOf(client), if_cluster: peer, position };
     const {
       parts,

@@ -74,6 +74,9 @@ export async function readActivePage(
   const endMs = performance.now() + PAGE.ms;
   const parts: string[] = [];
   const from = parsePosition(position);
+  // Each pass reads one batch of writes and adds it to the page. While there is nothing to send,
+  // the loop polls until `endMs`. The page is returned when no writes are left, time is up, the
+  // page is full, or there is no memory for another batch.
   for (let after = from, bytes = 0; ;) {
     const result = await ask(client, { kind: 'active', namespace, after });
     const [state] = result.states;
@@ -84,6 +87,8 @@ export async function readActivePage(
       await delay(POLL_MS);
       continue;
     }
+    // A large value, which is stored in chunks, ends its batch. So only the last write can have
+    // one.
     const last = writes.at(-1)?.record;
     const largeBytes = last?.kind === 'value' ? (last.chunks?.bytes ?? 0) : 0;
     const pageBytes = bytes + inlineBytesOf(writes) + largeBytes;
@@ -123,16 +128,28 @@ export async function emptyAt(
   client: MirrorClient,
   namespace: string,
 ): Promise<Revision | undefined> {
-  const all = { kind: 'range', namespace, prefix: NOTHING, from: NOTHING, to: undefined } as const;
-  const first = {
+  const wholeNamespace = {
+    kind: 'range',
+    namespace,
+    prefix: NOTHING,
+    from: NOTHING,
+    to: undefined,
+  } as const;
+  const firstKeyOnly = {
     give: 'keys',
     reverse: false,
     delimiter: undefined,
     limit: 1,
     bytesMax: 1,
   } as const;
+  // A range query may end early without having found a key, so continue to the end of the range.
   for (let page: ResultOf<RangeQuery> | undefined; ;) {
-    page = await ask(client, { ...all, ...first, at: page?.at, resumeAt: page?.resumeAt });
+    page = await ask(client, {
+      ...wholeNamespace,
+      ...firstKeyOnly,
+      at: page?.at,
+      resumeAt: page?.resumeAt,
+    });
     if (page.entries.length > 0) return undefined;
     if (page.resumeAt === undefined) return page.at.revision;
   }
@@ -158,7 +175,8 @@ function parsePosition(text: string): ActivePosition {
  */
 async function hasKeysForNewPeer(client: MirrorClient, namespace: string, requester: string) {
   const [state] = (await ask(client, { kind: 'active', namespace, after: undefined })).states;
-  // `peerEpoch` is 0 until something has been received from the peer.
+  // An existing state is accepted only if it belongs to the pairing that is being set up now: it is
+  // running, names the requester as its peer, and has received nothing yet (`peerEpoch` is 0).
   if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== requester)) {
     refuse(`The namespace is still active-active here, from an earlier pairing. ${REJOIN_REMEDY}`);
   }
@@ -167,6 +185,10 @@ async function hasKeysForNewPeer(client: MirrorClient, namespace: string, reques
   return (await emptyAt(client, namespace)) === undefined;
 }
 
+/**
+ * Refuses the request unless the namespace is being replicated with `requester`, and neither region
+ * has lost writes. `after` is the position that the requester has reached.
+ */
 function expectRunning(
   state: ActiveState | undefined,
   requester: string,
@@ -192,6 +214,7 @@ function expectRunning(
   }
 }
 
+/** Reads the chunks of a large value. Returns an empty list for any other record. */
 async function chunksOf(client: MirrorClient, record: StoredRecord | undefined) {
   const { upload = 0, count = 0 } = (record?.kind === 'value' && record.chunks) || {};
   const chunks: Uint8Array[] = [];

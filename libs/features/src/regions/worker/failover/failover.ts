@@ -47,11 +47,12 @@ export class Failover {
   readonly client: FencedClient;
   readonly #parts: FailoverParts;
   readonly #protocol: Protocol;
+  /** The latest problem with the peer and with the witness. Undefined means that there is none. */
   readonly #problems: Record<'peer' | 'witness', string | undefined> = {
     peer: NOT_ASKED,
     witness: NOT_ASKED,
   };
-  #logged: string | undefined;
+  #lastLoggedSummary: string | undefined;
   #timer: Timer | undefined;
   #round: Promise<void> | undefined;
   #isStopped = false;
@@ -104,14 +105,14 @@ export class Failover {
   async untilPeerYields(timeoutMs: number): Promise<void> {
     const { clock, timers } = this.#parts;
     const endMs = clock.monotonicMs() + timeoutMs;
-    const isPending = () => this.#protocol.answers.peer?.state.phase === 'established';
-    while (isPending() && !this.#isStopped && clock.monotonicMs() + POLL_MS < endMs) {
+    const isPeerEstablished = () => this.#protocol.answers.peer?.state.phase === 'established';
+    while (isPeerEstablished() && !this.#isStopped && clock.monotonicMs() + POLL_MS < endMs) {
       await new Promise<void>((resolve) => timers.after(POLL_MS, resolve));
     }
   }
 
   start(): void {
-    this.#round = this.#run();
+    this.#round = this.#runRound();
   }
 
   async stop(): Promise<void> {
@@ -125,7 +126,7 @@ export class Failover {
     return whyNotServing(this.#protocol.region, this.#parts.hasActiveNamespaces());
   }
 
-  async #run(): Promise<void> {
+  async #runRound(): Promise<void> {
     const { times, timers, log } = this.#parts;
     const steps = this.#protocol.round();
     for (let step = steps.next(); step.done !== true && !this.#isStopped;) {
@@ -134,13 +135,13 @@ export class Failover {
     if (this.#isStopped) return;
     const { refusal, summary } = this;
     if (refusal !== undefined) this.client.endWatches(refusal);
-    if (summary !== this.#logged) {
+    if (summary !== this.#lastLoggedSummary) {
       const isHealthy = Object.values(this.#problems).every((problem) => problem === undefined);
       log.event(isHealthy ? 'info' : 'warn', `failover: ${summary}`);
-      this.#logged = summary;
+      this.#lastLoggedSummary = summary;
     }
     this.#timer = timers.after(times.promiseMs / ROUNDS_PER_LEASE, () => {
-      this.#round = this.#run();
+      this.#round = this.#runRound();
     });
   }
 
@@ -157,7 +158,7 @@ export class Failover {
         return isFailure(region) ? undefined : region;
       }
       case 'ask':
-        return this.#ask();
+        return this.#askPeerAndWitness();
       case 'store':
         return home.store(...request.with);
       case 'swap':
@@ -168,6 +169,8 @@ export class Failover {
       case 'promote':
       case 'demote':
         return this.#logChange(request.kind, await home[request.kind]());
+      // `advance` moves a primary to a later generation of revisions. The log calls that
+      // "reinstated".
       case 'advance':
         return this.#logChange('reinstate', await home.advance(...request.with));
     }
@@ -181,8 +184,9 @@ export class Failover {
     return why === undefined;
   }
 
-  async #ask(): Promise<Answers> {
+  async #askPeerAndWitness(): Promise<Answers> {
     const { peer, witness, timeoutMs } = this.#parts;
+    // A round reaches the step `ask` only after it has read the local region.
     const region = this.#protocol.region as NonNullable<Protocol['region']>;
     const recordOutcome = async <Answer>(
       name: 'peer' | 'witness',

@@ -93,6 +93,11 @@ export class FencedClient implements KvClient {
     return mayBeStale || UNFENCED_QUERY_KINDS.has(query.kind) ? read() : this.#fenced(read);
   };
 
+  /**
+   * Opens a watch, which can finish in three ways. The caller may `close` it, without notice to the
+   * sink. The underlying client may end it. Or the local function `end` closes it and notifies the
+   * sink, because the gateway has no lease. Each way removes the watch from `#endWatchCallbacks`.
+   */
   watch(request: WatchRequest, sink: WatchSink): Watch {
     const refusal = this.#refusal();
     let watch: Watch | undefined;
@@ -128,10 +133,12 @@ export class FencedClient implements KvClient {
     };
   }
 
+  /** Ends all open watches. Called after a round that leaves the gateway without a lease. */
   endWatches(why: Failure): void {
     for (const end of this.#endWatchCallbacks) end(why);
   }
 
+  /** Checks the lease both before and after the read, because it may expire in between. */
   async #fenced<Result>(read: () => Promise<Result>): Promise<Result | Failure> {
     const result = this.#refusal() ?? (await read());
     return this.#refusal() ?? result;

@@ -54,6 +54,8 @@ export class Home {
     const generation = generationOf(mirror.revision);
     const { name } = this.#idOf({ cluster, generation });
     const found = all.find(({ id }) => id.name === name);
+    // 'copying' stands for any store that lacks some of its source's data: an edge (a mirror of one
+    // prefix), or a standby whose copy is incomplete.
     const isCopying = role === 'edge' || isIncomplete(mirror.result);
     return {
       cluster,
@@ -67,8 +69,9 @@ export class Home {
   }
 
   /**
-   * Returns the new version, or undefined if the state was changed concurrently or the outcome is
-   * unknown.
+   * Stores `state` by compare-and-set against `region.version`, which is 0 if no state is stored
+   * yet. Returns the new version, or undefined if the state was changed concurrently or the outcome
+   * is unknown.
    */
   async store(region: Region, state: FailoverState): Promise<number | undefined> {
     const body = encodeUtf8(JSON.stringify(state));

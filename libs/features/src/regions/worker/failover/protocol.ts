@@ -83,19 +83,19 @@ export class Protocol {
   readonly #randomId: () => string;
   #lease: (Moment & { readonly lastsMs: number }) | undefined;
   /**
-   * `#wait` is the start of a takeover's wait. `#silentSinceMs` is the primary's last sign of life,
-   * and `#beatSeenMs` is when the lock was last seen to change. All three use the monotonic clock,
+   * `#takeoverWait` is the start of a takeover's wait. `#silentSinceMs` is the primary's last sign of life,
+   * and `#lockChangedAtMs` is when the lock was last seen to change. All three use the monotonic clock,
    * and are reset by a restart.
    */
-  #wait: { readonly generation: number; readonly sinceMs: number } | undefined;
+  #takeoverWait: { readonly generation: number; readonly sinceMs: number } | undefined;
   #silentSinceMs: number;
-  #beatSeenMs: number;
+  #lockChangedAtMs: number;
 
   constructor(times: FailoverTimes, clock: Clock, randomId: () => string) {
     this.#times = times;
     this.#clock = clock;
     this.#randomId = randomId;
-    this.#silentSinceMs = this.#beatSeenMs = clock.monotonicMs();
+    this.#silentSinceMs = this.#lockChangedAtMs = clock.monotonicMs();
   }
 
   /** Checked before a client's request is carried out, and again before it is answered. */
@@ -109,7 +109,13 @@ export class Protocol {
     );
   }
 
-  /** Must not be called while another round is in progress. */
+  /**
+   * Reads the local region, asks the peer and the witness, and takes the next step for the region's
+   * phase. The first primary goes from 'new' to 'established'. A standby stays 'new' until a
+   * failover, and then goes through 'taking-over' to 'established'. Any phase can end in 'yielded'.
+   *
+   * Must not be called while another round is in progress.
+   */
   *round(): Steps {
     const roundStart = this.#now();
     const region = yield* request('read');
@@ -117,10 +123,10 @@ export class Protocol {
     if (region === undefined) return;
     if (region.role !== 'primary' || region.state.phase !== 'established') this.#lease = undefined;
     if (region.state.phase === 'taking-over') this.#startOrMeasureWait(region);
-    else this.#wait = undefined;
+    else this.#takeoverWait = undefined;
     const answers = yield* request('ask');
     this.#observe(region, answers);
-    if (isSuperseded(region, answers)) return yield* this.#yield(region, answers);
+    if (isSuperseded(region, answers)) return yield* this.#giveWay(region, answers);
     switch (region.state.phase) {
       case 'new':
         return yield* this.#prepare(region, answers);
@@ -138,6 +144,7 @@ export class Protocol {
     return { monotonicMs: this.#clock.monotonicMs(), wallMs: this.#clock.wallMs() };
   }
 
+  /** Records the answers, and any sign of life from the primary that they show. */
   #observe({ state }: Region, answers: Answers): void {
     const nowMs = this.#clock.monotonicMs();
     const { peer, lock } = answers;
@@ -149,12 +156,16 @@ export class Protocol {
       lock.beat === before.beat;
     // A change of the lock is a sign of life from the primary, and resets the timers. A missing
     // reply from the witness resets them too, because this region may be the one that is cut off.
-    if (!isLockUnchanged) this.#silentSinceMs = this.#beatSeenMs = nowMs;
+    if (!isLockUnchanged) this.#silentSinceMs = this.#lockChangedAtMs = nowMs;
     if (peer?.isServing === true && peer.state.pair === state.pair) this.#silentSinceMs = nowMs;
     this.answers = answers;
   }
 
-  *#yield(region: Region, answers: Answers): Steps {
+  /**
+   * Handles a superseded region: stores the phase 'yielded', and demotes the region if it is a
+   * primary. The exception is a region that an operator has promoted again.
+   */
+  *#giveWay(region: Region, answers: Answers): Steps {
     this.#lease = undefined;
     const { state, role, turn } = region;
     const { pair, times, yieldedTurn = turn } = state;
@@ -211,24 +222,34 @@ export class Protocol {
    */
   #startOrMeasureWait({ generation }: Region): number {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#wait?.generation !== generation) this.#wait = { generation, sinceMs: nowMs };
-    return nowMs - this.#wait.sinceMs;
+    if (this.#takeoverWait?.generation !== generation)
+      this.#takeoverWait = { generation, sinceMs: nowMs };
+    return nowMs - this.#takeoverWait.sinceMs;
   }
 
   /** The first primary chooses the pair id, once it has a standby that belongs to no other pair. */
   #newPairState(region: Region, peer?: Report): FailoverState | undefined {
     const { role, state } = region;
     const isFirst = role === 'primary' && state.pair === undefined;
-    const isFree = peer !== undefined && follows(peer, region) && peer.state.pair === undefined;
-    return isFirst && isFree ? { ...state, pair: this.#randomId(), times: this.#times } : undefined;
+    const hasUnpairedStandby =
+      peer !== undefined && follows(peer, region) && peer.state.pair === undefined;
+    return isFirst && hasUnpairedStandby
+      ? { ...state, pair: this.#randomId(), times: this.#times }
+      : undefined;
   }
 
+  /**
+   * Handles the phase 'taking-over': waits until the old primary's leases have expired, then
+   * promotes and establishes this region.
+   */
   *#takeOver(region: Region, { peer }: Answers): Steps {
     // A promoted region may skip the wait once the old primary has yielded. A standby always waits,
     // because it may still copy the last writes in that time.
-    const isFenced = region.role === 'primary' && hasYielded(region, peer);
+    const maySkipWait = region.role === 'primary' && hasYielded(region, peer);
+    // Gateways may be configured differently, so the pair's stored `times` bound them all: no wait
+    // is shorter than stored there, and no lease is longer.
     const waitMs = Math.max(this.#times.waitMs, region.state.times?.waitMs ?? 0);
-    if (this.#startOrMeasureWait(region) < waitMs && !isFenced) return;
+    if (this.#startOrMeasureWait(region) < waitMs && !maySkipWait) return;
     if (region.role === 'standby' && !(yield* request('promote', region))) return;
     yield* request('store', region, { ...region.state, phase: 'established', isConfirmed: true });
   }
@@ -257,15 +278,17 @@ export class Protocol {
       const next = { lock: lock.id, serial: (binding?.serial ?? 0) + 1 };
       yield* request('store', region, { ...state, binding: next, isConfirmed: false });
     } else if (!isConfirmed && isGrantedByPeer) {
-      const isCopied = hasYielded(region, peer) || (peer && isSameBinding(peer.state, state));
-      if (isCopied === true) yield* request('store', region, { ...state, isConfirmed: true });
+      const isBindingAgreed =
+        hasYielded(region, peer) || (peer && isSameBinding(peer.state, state));
+      if (isBindingAgreed === true)
+        yield* request('store', region, { ...state, isConfirmed: true });
     } else if (lock.generation < generation || this.#isBeatDue()) {
       yield* request('swap', lock, { ...lock, generation, beat: lock.beat + 1 });
     }
   }
 
   #isBeatDue(): boolean {
-    const sinceMs = this.#clock.monotonicMs() - this.#beatSeenMs;
+    const sinceMs = this.#clock.monotonicMs() - this.#lockChangedAtMs;
     return sinceMs >= this.#times.promiseMs / HEARTBEATS_PER_LEASE;
   }
 }
@@ -299,6 +322,7 @@ function isPartner({ state }: Region, peer: Report | undefined): peer is Report 
   return state.pair !== undefined && peer?.state.pair === state.pair;
 }
 
+/** Whether the region that sent the report is a standby of `region`. */
 function follows({ role, source, generation }: Report, region: Region): boolean {
   const isMirror = role === 'standby' || role === 'copying';
   return isMirror && source === region.cluster && generation > region.generation;
@@ -313,6 +337,10 @@ function hasYielded(region: Region, peer: Report | undefined): boolean {
   return peer.state.phase === 'yielded' && peer.role === 'demoted';
 }
 
+/**
+ * Returns the generation to which a superseded region yields: the highest one known from its state,
+ * the lock or the peer. That is always at least one above the region's own.
+ */
 function newestGeneration(region: Region, { peer, lock }: Answers): number {
   const { generation, state } = region;
   const lockGeneration = typeof lock === 'object' && lock.pair === state.pair ? lock.generation : 0;
@@ -345,6 +373,7 @@ function stateFromSource(
 ): FailoverState | undefined {
   if (peer?.cluster !== source || peer.generation >= generation) return undefined;
   const { pair, times, binding } = peer.state;
+  // Copy nothing if the source has no pair yet, or if this region already belongs to another pair.
   if (pair === undefined || pair !== (state.pair ?? pair)) return undefined;
   const isCurrent = pair === state.pair && isSameBinding(peer.state, state);
   return isCurrent ? undefined : { ...state, pair, times, binding };

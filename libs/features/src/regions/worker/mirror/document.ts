@@ -67,20 +67,31 @@ function fieldsOfRole(
     : mirrorFields(state, logTimeMs);
 }
 
+/**
+ * For a primary that was promoted by force, reports which writes of its former source may be lost.
+ * `cursor` is the last revision that it copied, and `syncedAt` the last time that it was caught up
+ * (0 for never).
+ */
 function primaryFields(
   { isForced, source, cursor, syncedAt, problem }: MirrorState,
   commonRevision: number = cursor,
 ): Status {
   if (!isForced) return { detail: problem || undefined };
+  // If the two histories differ even before `cursor`, `syncedAt` does not limit the loss, and is
+  // left out of the message.
   const hasDiverged = commonRevision < cursor;
-  const since =
+  const timeBound =
     syncedAt === 0 || hasDiverged
       ? ''
       : `, but none from before ${new Date(syncedAt).toISOString()}`;
-  const detail = `This store was promoted by force. Writes of the cluster ${source} from revision ${commonRevision + 1} on may be lost${since}.`;
+  const detail = `This store was promoted by force. Writes of the cluster ${source} from revision ${commonRevision + 1} on may be lost${timeBound}.`;
   return { lost_from: commonRevision + 1, detail: `${problem} ${detail}`.trim() };
 }
 
+/**
+ * For a former primary, reports which of its writes the other region may lack. `changedRevision` is
+ * this store's revision at its demotion.
+ */
 function demotedFields({ cursor, changedRevision }: MirrorState, commonRevision = 0): Status {
   // The last revision that the other region has copied. `cursor` and `commonRevision` are 0 if
   // unknown. If both are unknown, assume that nothing was copied, and use the revision at which

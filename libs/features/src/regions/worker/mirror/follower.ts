@@ -33,6 +33,10 @@ import { ask, catchFailure, TIMEOUT_MS } from './store.ts';
 import { Turn, type TurnParts } from './turn.ts';
 
 export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
+  /**
+   * The configured link to the other region. `link.edge` is set if this gateway is configured for
+   * an edge, whatever role the store currently has.
+   */
   readonly link: MirrorLink;
   readonly gateway: string;
   readonly metrics: MetricRegistry;
@@ -62,14 +66,14 @@ export class Follower {
   readonly #parts: FollowerParts;
   /** The channel to the main thread, which does the copying. Undefined in the main thread. */
   readonly #mainThread: ThreadChannel<undefined, CopyReport> | undefined;
-  readonly #stop = new AbortController();
+  readonly #stopController = new AbortController();
   #state: MirrorState | undefined;
   /** When this gateway last saw the turn or the step change. */
   #lastProgressMs = 0;
   /** When this gateway saw the role change. */
   #roleChangedMs: number | undefined;
   #turn: Turn | undefined;
-  #work: Promise<void> | undefined;
+  #roleWork: Promise<void> | undefined;
   #polling: Promise<void> | undefined;
   /**
    * The reason why this gateway cannot copy, if that reason cannot be stored in the cluster. Empty
@@ -85,10 +89,10 @@ export class Follower {
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
-    this.active = new Exchange(parts, this.#stop.signal);
+    this.active = new Exchange(parts, this.#stopController.signal);
     this.monitor = new PeerMonitor(
       parts,
-      this.#stop.signal,
+      this.#stopController.signal,
       () => this.active.documents.length > 0,
     );
     const { metrics, thread } = parts;
@@ -108,7 +112,7 @@ export class Follower {
         labels: { role },
       })),
     );
-    const gauge = (name: string, help: string, read: (state: MirrorState) => number): void =>
+    const mirrorGauge = (name: string, help: string, read: (state: MirrorState) => number): void =>
       metrics.gauge(
         `kvstore_gateway_mirror_${name}`,
         `${help} 0 unless the store is a mirror.`,
@@ -117,7 +121,7 @@ export class Follower {
           return state && (isMirror(state) ? read(this.withProblem(state)) : 0);
         },
       );
-    gauge('lag_revisions', 'Known revisions of the source that are not copied.', lagOf);
+    mirrorGauge('lag_revisions', 'Known revisions of the source that are not copied.', lagOf);
     metrics.gauge(
       'kvstore_gateway_mirror_age_seconds',
       'Time since a mirror last had all writes of its source, or since it became a mirror. For other roles: the highest age of an active-active namespace, or 0.',
@@ -128,7 +132,7 @@ export class Follower {
         return (ageMsOf(state, logTimeMs) ?? Math.max(logTimeMs - state.changedAt, 0)) / 1_000;
       },
     );
-    gauge('failing', '1 while the mirror cannot copy its source.', ({ problem }) =>
+    mirrorGauge('failing', '1 while the mirror cannot copy its source.', ({ problem }) =>
       Number(problem !== ''),
     );
   }
@@ -276,39 +280,43 @@ export class Follower {
     // client's timers do not keep it alive.
     const keepAlive = setInterval(() => undefined, TIMEOUT_MS);
     const refusal = await this.#becomeEdge().finally(() => clearInterval(keepAlive));
+    // A failed request does not prevent the start, because `#runRole` tries again.
     if (refusal === undefined || isFailure(refusal)) return;
     throw new StartError('CONFIGURATION', refusal.cause, 'Give the edge a data_dir of its own.');
   }
 
   start(): void {
-    this.#polling = this.#run();
+    this.#polling = this.#pollLoop();
   }
 
   async stop(): Promise<void> {
-    this.#stop.abort();
+    this.#stopController.abort();
     this.#turn?.stop();
     this.#parts.link.peer.close();
     await this.#polling;
-    await this.#work;
+    await this.#roleWork;
     await this.active.waitUntilStopped();
   }
 
-  async #run(): Promise<void> {
+  async #pollLoop(): Promise<void> {
     const { client, log } = this.#parts;
-    const { signal } = this.#stop;
+    const { signal } = this.#stopController;
     while (!signal.aborted) {
       const state = await mirrorState(client, POLL_MS, EVENTUAL);
       if (!isFailure(state) && client.clusterTag !== undefined && !signal.aborted) {
         this.#updateState(state);
-        // An error is only logged: reads do not depend on copying, and the next turn resumes at the
-        // stored cursor.
-        this.#work ??= (
+        // Start the work for the role, unless it is still running from an earlier poll, as copying
+        // does for a whole turn. An error is only logged: reads do not depend on copying, and the
+        // next turn resumes at the stored cursor.
+        this.#roleWork ??= (
           this.#mainThread
             ? this.#syncFromMainThread(state, this.#mainThread)
             : this.#runRole(state)
         )
           .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
-          .finally(() => (this.#work = undefined));
+          .finally(() => (this.#roleWork = undefined));
+        // Every thread reads the state of the active-active namespaces, but only the main thread of
+        // a primary pulls the peer's writes.
         await this.active.poll(state.role === 'primary' && this.#mainThread === undefined);
         this.#hasPolled = true;
       }
@@ -327,13 +335,19 @@ export class Follower {
       this.#parts.log.event('info', `the role of this store is ${state.role}`);
   }
 
+  /**
+   * Does the main thread's work for the store's role. A gateway that is configured for an edge
+   * makes the store an edge, connects it to its source, and then copies. Any other gateway copies
+   * in a standby, watches the peer in a primary or a demoted store, and reports a wrong
+   * configuration in an edge.
+   */
   async #runRole(state: MirrorState): Promise<void> {
     const { client, link } = this.#parts;
     if (link.edge !== undefined) {
       const refusal = await this.#becomeEdge();
       if (refusal !== undefined) return this.#setProblem(isFailure(refusal) ? '' : refusal.cause);
       // `source` is empty until the edge has first reached the store that it copies.
-      if (state.source !== '') return this.#copy(state);
+      if (state.source !== '') return this.#claimAndCopy(state);
       // `discards: false` forbids replacing keys whose writes the source lacks. `isProtected` is
       // checked only for standbys, so its value does not matter here.
       const done = await follow(client, link, {
@@ -343,13 +357,17 @@ export class Follower {
       });
       return this.#setProblem(isFailure(done) ? done.detail : '');
     }
-    if (state.role === 'standby') return this.#copy(state);
+    if (state.role === 'standby') return this.#claimAndCopy(state);
     this.#setProblem(
       state.role === 'edge' ? 'This store is an edge: start it with follow, not mirror.peer.' : '',
     );
     if (state.role !== 'edge') await this.#checkPeer(state);
   }
 
+  /**
+   * Replaces `#runRole` in the other threads. Fetches the status of copying from the main thread
+   * (thread 0). Each thread still watches the peer by itself.
+   */
   async #syncFromMainThread(
     state: MirrorState,
     mainThread: ThreadChannel<undefined, CopyReport>,
@@ -373,18 +391,18 @@ export class Follower {
     }
   }
 
-  async #copy({ holder, claimExpiresAt }: MirrorState): Promise<void> {
+  async #claimAndCopy({ holder, claimExpiresAt }: MirrorState): Promise<void> {
     const { client, link, gateway, log } = this.#parts;
     const isClaimedByOther =
       holder !== '' && holder !== gateway && claimExpiresAt > client.logTimeMs;
     if (isClaimedByOther && performance.now() - this.#lastProgressMs < CLAIM_IDLE_MS)
       return this.#setProblem('');
     const state = await control(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
-    if (isFailure(state) || state.holder !== gateway || this.#stop.signal.aborted) return;
+    if (isFailure(state) || state.holder !== gateway || this.#stopController.signal.aborted) return;
     // When an edge's source fails, this looks for the region that has replaced the source. Resolves
     // with true if the edge now follows that region.
     const moveOn = async () =>
-      link.edge !== undefined && moveEdge(client, link, state, this.#stop.signal);
+      link.edge !== undefined && moveEdge(client, link, state, this.#stopController.signal);
     this.#turn = new Turn(
       {
         client,
@@ -395,9 +413,9 @@ export class Follower {
       },
       state,
     );
-    const why = await this.#turn.run();
-    if (why?.code === 'INVALID_ARGUMENT')
-      this.#setProblem(`This store refuses what its source sends: ${why.detail}.`);
+    const turnFailure = await this.#turn.run();
+    if (turnFailure?.code === 'INVALID_ARGUMENT')
+      this.#setProblem(`This store refuses what its source sends: ${turnFailure.detail}.`);
   }
 
   /**
@@ -411,6 +429,8 @@ export class Follower {
     if (isFailure(found)) return found;
     let state: MirrorState | Failure = found.result;
     if (state.role === 'primary') {
+      // The edge's own revisions continue above `base`, which must exceed the current revision. The
+      // source is left empty until `#runRole` has reached it.
       const range = { namespace, prefix: encodeUtf8(prefix), base: revision(found.revision + 1) };
       const unknownSource = { source: '', sourceLineage: 0, discards: false };
       state = await control(
@@ -426,13 +446,13 @@ export class Follower {
     }
     this.#state ??= state;
     if (state.role !== 'edge') return { cause: `follow: the role of this store is ${state.role}` };
-    const [copied, wanted] = [
+    const [storedRange, configuredRange] = [
       `${state.namespace}/${decodeUtf8(state.prefix)}`,
       `${namespace}/${prefix}`,
     ];
-    if (copied === wanted) return undefined;
+    if (storedRange === configuredRange) return undefined;
     return {
-      cause: `follow: this store is an edge of ${JSON.stringify(copied)}, not of ${JSON.stringify(wanted)}`,
+      cause: `follow: this store is an edge of ${JSON.stringify(storedRange)}, not of ${JSON.stringify(configuredRange)}`,
     };
   }
 

@@ -87,6 +87,7 @@ function credentialsOf(login: Login, readFile: ReadFile): Credentials {
     const cause = `${section}.cert_file and ${section}.key_file cannot be used (${errorCode(error)})`;
     refuse(cause, 'Provide a certificate and its matching key.');
   }
+  // `allowsPinning` lets `ca` be the other store's own certificate instead of a CA.
   return { ca, cert, key, allowsPinning: true, authorization: authorizationOf(login, readFile) };
 }
 
@@ -96,6 +97,7 @@ function authorizationOf(
 ): string | undefined {
   if (passwordFile !== undefined) {
     const text = read(`${section}.password_file`, passwordFile, readFile).toString();
+    // Remove a byte order mark and a final line break, which editors may add.
     const password = text.replace(/^\uFEFF/, '').replace(/\r?\n$/, '');
     return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
   }
@@ -110,6 +112,10 @@ function authorizationOf(
   }
 }
 
+/**
+ * Reads the file of the option `name`, or returns undefined if the option is not set. Throws
+ * `StartError` unless the file is PEM.
+ */
 function pemOf(name: string, path: string | undefined, readFile: ReadFile): Buffer | undefined {
   const pem = path === undefined ? undefined : read(name, path, readFile);
   if (pem?.includes('-----BEGIN ') !== false) return pem;

@@ -39,7 +39,7 @@ interface Parts {
 type Replaced = 'own' | 'peer' | 'unknown' | undefined;
 
 const TWO_PRIMARIES = 'The other region is a primary too, and the two diverge: demote one of them.';
-const REPLACED = {
+const RECREATED_ALARMS = {
   own: 'The other region was paired with a different store. Run `kvstore mirror follow` here, after `kvstore mirror promote --force` there if that is not a primary. To use this store by itself, promote it with --force.',
   peer: 'The other region is not the store that this one was paired with, and has no copy of the keys. Run `kvstore mirror follow` there.',
 } as const;
@@ -105,7 +105,8 @@ export class PeerMonitor {
   /** Asks the peer if a check is due. Called for a primary or a demoted store. */
   async poll(state: MirrorState): Promise<void> {
     const isUrgent = state.role === 'primary' && !this.isConfirmed(state);
-    if (isUrgent || performance.now() - this.#askedMs >= ASK_PEER_MS) await this.#checkOnce(state);
+    if (isUrgent || performance.now() - this.#askedMs >= ASK_PEER_MS)
+      await this.#startOrJoinCheck(state);
   }
 
   /**
@@ -122,31 +123,43 @@ export class PeerMonitor {
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
     // The record of a peer on an earlier release has an empty fingerprint.
     if ((await knownPeer(this.#parts.client, state))?.fingerprint !== '') return false;
-    await Promise.race([this.#checkOnce(state), delay(STATUS_WAIT_MS, undefined, { ref: false })]);
+    await Promise.race([
+      this.#startOrJoinCheck(state),
+      delay(STATUS_WAIT_MS, undefined, { ref: false }),
+    ]);
     return true;
   }
 
   async #checkNewStore(): Promise<Failure | undefined> {
     const { client, link } = this.#parts;
+    // An edge only mirrors a key range of its source, and is not one of two paired regions.
     if (link.edge !== undefined) return undefined;
+    // Each pass asks one address of the peer. One extra pass sees the result of the last check.
     for (let asked = 0; asked <= link.peer.addressCount; asked++) {
       const state = await ask(client, { kind: 'mirror' });
       if (this.isConfirmed(state) || !(await isNewStore(client, state))) return undefined;
       // Return `ROLES_UNKNOWN` instead of the check's own failure. The check may have failed while
       // writing the demotion, and the caller would mistake that failure for the outcome of its own
       // write.
-      if ((await this.#checkOnce(state)) !== undefined) break;
+      if ((await this.#startOrJoinCheck(state)) !== undefined) break;
     }
     return ROLES_UNKNOWN;
   }
 
-  #checkOnce(state: MirrorState): Promise<Failure | void> {
+  #startOrJoinCheck(state: MirrorState): Promise<Failure | void> {
     this.#checking ??= catchFailure(() => this.#check(state)).finally(
       () => (this.#checking = undefined),
     );
     return this.#checking;
   }
 
+  /**
+   * Asks the peer for its status, and acts on the first case that applies: 1. The peer does not
+   * answer: this store is confirmed once all addresses have failed. 2. This store is new, and the
+   * peer was paired with another one: this store is demoted. 3. The peer has succeeded this store
+   * as the primary: this store yields. 4. Otherwise, the alarm is updated, and this store is
+   * confirmed (see `isConfirmed`).
+   */
   async #check(state: MirrorState): Promise<void> {
     const { client, link } = this.#parts;
     const askedMs = (this.#askedMs = performance.now());
@@ -159,22 +172,24 @@ export class PeerMonitor {
       this.#failures = 0;
       this.#isPeerUpgraded = !runsEarlierRelease(other);
       await rememberDemotion(client, state, other);
-      const replaced = await this.#replacedRegion(other, state);
-      if (replaced === 'own' && (await this.#demoteIfNew(state))) return;
+      const recreated = await this.#recreatedRegion(other, state);
+      if (recreated === 'own' && (await this.#demoteIfNew(state))) return;
       const isPeerAlsoPrimary = isSecondPrimary(other, state, clusterOf(client));
       // `#yieldTo` steps down, and records that this store knows of the peer's promotion. A store
       // that is already demoted calls it too, but only if neither region was recreated. Otherwise
       // it could record an unrelated peer. If this store were later promoted by force, that record
       // would make its promotion count as the later one, and the unrelated peer would step down.
-      const mayYield = isPeerAlsoPrimary && (replaced === undefined || state.role === 'primary');
-      if (mayYield && (await this.#isReplacedBy(other, state))) return this.#yieldTo(other, state);
-      if (replaced !== 'unknown' || isPeerAlsoPrimary)
-        this.#setAlarm(this.#alarmFor(other, state, replaced), state);
+      const mayYield = isPeerAlsoPrimary && (recreated === undefined || state.role === 'primary');
+      if (mayYield && (await this.#isSucceededBy(other, state))) return this.#yieldTo(other, state);
+      // If the sinks could not be read, leave the alarm as it is. Two primaries can be detected
+      // without the sinks.
+      if (recreated !== 'unknown' || isPeerAlsoPrimary)
+        this.#setAlarm(this.#alarmFor(other, state, recreated), state);
     }
     this.#confirmed = { turn: state.turn, askedMs };
   }
 
-  async #replacedRegion(other: Status, state: MirrorState): Promise<Replaced> {
+  async #recreatedRegion(other: Status, state: MirrorState): Promise<Replaced> {
     const { client, link } = this.#parts;
     if (this.#isActiveActive()) return undefined;
     const sinks = () =>
@@ -194,21 +209,21 @@ export class PeerMonitor {
     if (hasWitness || state.turn > 0) return false;
     // Check again: the role may have changed while the peer was asked.
     if (!(await isNewStore(client, await ask(client, { kind: 'mirror' })))) return false;
-    this.#setAlarm(REPLACED.own, orThrow(await demote(client, TIMEOUT_MS)));
+    this.#setAlarm(RECREATED_ALARMS.own, orThrow(await demote(client, TIMEOUT_MS)));
     return true;
   }
 
-  #alarmFor(other: Status, state: MirrorState, replaced: Replaced): string | undefined {
+  #alarmFor(other: Status, state: MirrorState, recreated: Replaced): string | undefined {
     if (this.#isActiveActive()) return undefined;
-    const isReplaced = replaced === 'own' || replaced === 'peer';
+    const isEitherRecreated = recreated === 'own' || recreated === 'peer';
     if (state.role === 'primary' && other.role === 'primary') {
       const isPeerAlsoPrimary = isSecondPrimary(other, state, clusterOf(this.#parts.client));
-      return isPeerAlsoPrimary || isReplaced ? TWO_PRIMARIES : undefined;
+      return isPeerAlsoPrimary || isEitherRecreated ? TWO_PRIMARIES : undefined;
     }
     // This store was set up in place of a lost primary. No alarm is needed here, because the peer,
     // which was that primary's standby, raises one.
-    if (replaced === 'own' && state.role === 'primary') return undefined;
-    return isReplaced ? REPLACED[replaced] : undefined;
+    if (recreated === 'own' && state.role === 'primary') return undefined;
+    return isEitherRecreated ? RECREATED_ALARMS[recreated] : undefined;
   }
 
   #setAlarm(text: string | undefined, state: MirrorState): void {
@@ -217,11 +232,8 @@ export class PeerMonitor {
     this.#alarm = text === undefined ? undefined : { turn: state.turn, text };
   }
 
-  /**
-   * Whether the other region has succeeded this store as the primary. Unrelated to the type
-   * `Replaced`, which is about recreated stores.
-   */
-  async #isReplacedBy(other: Status, state: MirrorState): Promise<boolean> {
+  /** Whether the other region has succeeded this store as the primary. */
+  async #isSucceededBy(other: Status, state: MirrorState): Promise<boolean> {
     const { client, link, hasWitness = false } = this.#parts;
     if (state.role === 'demoted') return true;
     const own = {

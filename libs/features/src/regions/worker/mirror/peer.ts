@@ -45,8 +45,9 @@ export class Peer {
   }
 
   /**
-   * `path` is relative to `/api/v1`. `silenceMs` is an idle timeout, so a slow link still works.
-   * The response is parsed but not validated.
+   * `path` is relative to `/api/v1`. `fields` become the query string of a GET, or the JSON body of
+   * a POST. `silenceMs` is an idle timeout, so a slow link still works. The response is parsed but
+   * not validated.
    */
   async call<Answer extends object>(
     method: 'GET' | 'POST',
@@ -55,13 +56,15 @@ export class Peer {
     silenceMs: number,
     signal?: AbortSignal,
   ): Promise<Answer | Failure> {
-    const at = this.#addressIndex;
-    const origin = this.#urls[at] as string;
+    const usedAddressIndex = this.#addressIndex;
+    const origin = this.#urls[usedAddressIndex] as string;
     const url = new URL(`/api/v1${path}`, origin);
     for (const [name, value] of method === 'GET' ? Object.entries(fields) : []) {
       if (typeof value === 'object' || value === undefined || value === '') continue;
       url.searchParams.set(name, String(value));
     }
+    // `searchParams` writes a space as `+`, and a real plus sign as `%2B`. Use the unambiguous
+    // `%20` for spaces.
     url.search = url.search.replaceAll('+', '%20');
     let why: Failure;
     try {
@@ -78,8 +81,8 @@ export class Peer {
       why = failure('UNAVAILABLE', `${origin} cannot be reached: ${cause}.`);
     }
     // Switch to the next address, unless a concurrent call has failed and switched already.
-    if (at === this.#addressIndex) {
-      this.#addressIndex = (at + 1) % this.#urls.length;
+    if (usedAddressIndex === this.#addressIndex) {
+      this.#addressIndex = (usedAddressIndex + 1) % this.#urls.length;
       this.#retire();
     }
     return why;

@@ -85,21 +85,26 @@ export function demote(client: Client, timeoutMs: number, copied = 0): StateResu
 export async function promote(client: Client, how: Promotion, timeoutMs: number): StateResult {
   const state = await mirrorState(client, timeoutMs);
   if (isFailure(state)) return state;
+  // To accept an incomplete copy, the caller must ask for a promotion of the kind 'incomplete'.
   if (how.kind === 'forced' && state.role === 'standby' && isIncomplete(state)) return INCOMPLETE;
   return control(client, { kind: 'promote', how }, timeoutMs);
 }
 
 /** Moves a primary to a later generation. */
 export function advance(client: Client, generation: number, timeoutMs: number): StateResult {
-  // `base` becomes the oldest readable revision. When two regions have diverged and their last
-  // common revision is unknown, the generation's first revision is used instead. An export of the
-  // changes since that revision would silently miss the keys written in earlier generations. The +
-  // 1 makes that revision unreadable, so such an export fails.
+  // `base` becomes the oldest readable revision. The + 1 deliberately makes the generation's first
+  // revision unreadable. That revision stands in for the last common revision of two diverged
+  // regions if the real one is unknown. An export of the changes since then must fail, or it would
+  // silently miss the keys written in earlier generations.
   const base = revision(generation * REVISIONS_APART + 1);
   return control(client, { kind: 'advance', base }, timeoutMs);
 }
 
-/** Makes the store a mirror of its peer. The copy itself is the work of a `Follower`. */
+/**
+ * Makes the store a mirror of its peer: an edge if `link.edge` is set, and otherwise a standby.
+ * Checks that the peer may be followed, decides whether this store's data may be discarded, and
+ * then writes the new role. The copy itself is the work of a `Follower`.
+ */
 export function follow(
   client: MirrorClient,
   link: MirrorLink,
@@ -109,6 +114,7 @@ export function follow(
   const { timeoutMs } = options;
   return catchFailure(async () => {
     const cluster = clusterOf(client);
+    // A page request that names no `source` returns no keys, and only identifies the peer.
     const fields = { mirror: cluster, only_namespace: edge?.namespace, prefix: edge?.prefix };
     const sourceInfo = orThrow(
       await peer.call<Partial<MirrorReadResponse>>(
@@ -120,6 +126,7 @@ export function follow(
       ),
     );
     const { source = '', lineage: sourceLineage = 0 } = sourceInfo;
+    // A store identifies itself by the first 13 hex digits of its cluster id.
     if (!/^[\da-f]{13}$/.test(source)) refuse('The peer does not appear to be a KVStore.');
     if (options.ifReplaces !== undefined && options.ifReplaces !== sourceInfo.predecessor) {
       refuse('The peer has not replaced the source.');
@@ -133,11 +140,13 @@ export function follow(
       await client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs),
     );
     const role = edge === undefined ? 'standby' : 'edge';
-    const isSame =
+    const isAlreadyFollowing =
       state.role === role && state.source === source && state.sourceLineage === sourceLineage;
-    if (isSame && !options.discards) return state;
+    if (isAlreadyFollowing && !options.discards) return state;
     if (role === 'standby' && state.role === 'primary' && !options.discards)
       await expectNoDefinitions(client);
+    // Discarding needs no permission if the peer has all of this store's writes, as nothing is
+    // lost.
     const discards = options.discards || (await isCopiedBy(client, peer, state, timeoutMs));
     const nextGenerationStart =
       (Math.floor(Math.max(sourceInfo.revision ?? 0, ownRevision) / REVISIONS_APART) + 1) *
@@ -158,9 +167,9 @@ export function follow(
       base,
       discards,
     } as const;
-    const done = await control(client, action, timeoutMs);
-    if (!isFailure(done) || !done.detail.includes('not empty')) return done;
-    return { ...done, detail: `${done.detail} ${remedyOf(state)}` };
+    const reply = await control(client, action, timeoutMs);
+    if (!isFailure(reply) || !reply.detail.includes('not empty')) return reply;
+    return { ...reply, detail: `${reply.detail} ${remedyOf(state)}` };
   });
 }
 
@@ -168,15 +177,16 @@ export function peerStatus(peer: Peer, timeoutMs: number, signal?: AbortSignal) 
   return peer.call<Status>('GET', '/admin/mirror', {}, timeoutMs, signal);
 }
 
+/** Writes `action` to the log, and returns the resulting mirror state. */
 export async function control(
   client: Client,
   action: MirrorAction,
   timeoutMs: number,
 ): StateResult {
-  const done = await client.write({ kind: 'mirror-control', ...ORIGIN, action }, timeoutMs);
-  if (isFailure(done)) return done;
-  if (done.outcome.kind !== 'rejected') return mirrorState(client, timeoutMs);
-  const { code, detail } = done.outcome;
+  const reply = await client.write({ kind: 'mirror-control', ...ORIGIN, action }, timeoutMs);
+  if (isFailure(reply)) return reply;
+  if (reply.outcome.kind !== 'rejected') return mirrorState(client, timeoutMs);
+  const { code, detail } = reply.outcome;
   const isTransient = code === RejectCode.featureLevel || code === RejectCode.accessChanged;
   return failure(
     isTransient ? 'UNAVAILABLE' : 'CONDITION_FAILED',

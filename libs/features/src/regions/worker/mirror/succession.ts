@@ -44,17 +44,17 @@ function knewOf(region: Status, other: Status): boolean {
     // new promotion if it has copied past `changed_revision`, at which `other` took its role.
     return runsEarlierRelease(region) && (region.cursor ?? 0) > (other.changed_revision ?? 0);
   }
-  // Case 3: a region that handed over in a planned switch counts as knowing of the other's
-  // promotion, even if it never saw the result. `other.lost_from` is unset after such a switch, and
-  // set after a forced promotion. `isLater` means that `region` has changed its role since `other`
-  // recorded its turn.
+  // Case 3: a region that handed over in a planned switch knew of the other's promotion, even if it
+  // never saw the result. The switch was planned if `other.lost_from` is unset, since a forced
+  // promotion sets it. `region` must also have become the primary again afterwards: its turn must
+  // be above the one that `other` has recorded. Without such a record, the result is false.
   //
-  // If `region` runs an earlier release, `lost_from` need not be checked. `other` records the turn
-  // of such a region only on seeing it demoted, and `isLater` is false without that record.
+  // If `region` runs an earlier release, that record itself proves the demotion, because `other`
+  // records the turn of such a region only on seeing it demoted.
   const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
   const hasHandedOver = isSuccessor(other, region) && wasDemoted;
-  const isLater = (region.turn ?? 0) > (knownTurn(other, region) ?? Infinity);
-  return hasHandedOver && isLater;
+  const hasChangedRoleSince = (region.turn ?? 0) > (knownTurn(other, region) ?? Infinity);
+  return hasHandedOver && hasChangedRoleSince;
 }
 
 /**
@@ -76,6 +76,7 @@ function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;
 }
 
+/** A release that lacks rule 1 is recognized by not reporting `changed_revision`. */
 export function runsEarlierRelease(status: Status): boolean {
   return status.changed_revision === undefined;
 }

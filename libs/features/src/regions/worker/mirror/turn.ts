@@ -61,6 +61,10 @@ export interface TurnParts {
   readonly trySwitchSource: () => Promise<boolean>;
 }
 
+/**
+ * `askedAt` is the log time at which the page was requested. If no more pages follow, the mirror is
+ * up to date as of that time.
+ */
 type Page = Partial<MirrorReadResponse> & { readonly askedAt: number };
 /**
  * The status that the mirror stores after each page. The field `drained` is 0 until the source is
@@ -89,7 +93,7 @@ export class Turn {
   #progress: Progress;
   /**
    * The revision of the source's access rules, and the digest of its settings (such as
-   * definitions), as last applied in this turn.
+   * definitions), as last received in this turn. Both are sent with each request for a page.
    */
   #accessRevision = 0;
   #settingsDigest = '';
@@ -112,7 +116,10 @@ export class Turn {
   /** Resolves after `stop`, or with the reason why the turn cannot continue. Rejects only on a bug. */
   async run(): Promise<Failure | undefined> {
     // An empty step renews the claim.
-    const renewal = setInterval(() => void this.#write(NOTHING).catch(() => this.stop()), RENEW_MS);
+    const renewal = setInterval(
+      () => void this.#writeStep(NOTHING).catch(() => this.stop()),
+      RENEW_MS,
+    );
     try {
       await this.#copy();
       return undefined;
@@ -136,19 +143,19 @@ export class Turn {
   async #copy(): Promise<void> {
     const { signal } = this.#stop;
     let position = storedPosition(this.#state);
-    let fetched: Promise<Page | Failure> | undefined;
+    let prefetched: Promise<Page | Failure> | undefined;
     this.#knownSource = await knownPeer(this.#parts.client, this.#state);
     this.#fingerprint = this.#knownSource?.fingerprint ?? '';
     while (!signal.aborted) {
       if (position.endsWith(END)) position = await this.#endCopy(position);
-      const page = await (fetched ?? this.#fetch(position, 0));
+      const page = await (prefetched ?? this.#fetch(position, 0));
       if (signal.aborted) return;
       if (isFailure(page)) {
         const isGap = page.code === 'REVISION_COMPACTED';
         if (isGap) position = START;
-        fetched = this.#fetch(position, RETRY_MS);
+        prefetched = this.#fetch(position, RETRY_MS);
         await this.#rememberDivergence(page);
-        await this.#report({
+        await this.#storeProgress({
           problem: isGap
             ? 'The source has compacted changes that were not copied. All keys will be copied again.'
             : page.detail,
@@ -160,7 +167,9 @@ export class Turn {
       this.#accessRevision = page.access ?? this.#accessRevision;
       this.#settingsDigest = page.digest ?? this.#settingsDigest;
       this.#fingerprint = page.fingerprint ?? this.#fingerprint;
-      fetched = position.endsWith(END)
+      // Prefetch the next page, except at the end of a full copy, where `#endCopy` must first
+      // supply the next position.
+      prefetched = position.endsWith(END)
         ? undefined
         : this.#fetch(position, page.more ? 0 : BATCH_DELAY_MS);
       await this.#storeSourceInfo(page.turn);
@@ -238,12 +247,12 @@ export class Turn {
 
   async #apply(page: Page): Promise<void> {
     const { rules, parts = [], settings, more = false, drained = 0 } = page;
-    if (rules !== undefined) await this.#sendAll([{ kind: 'access', document: bytesOf(rules) }]);
-    for (const part of parts) await this.#send(bytesOf(part));
+    if (rules !== undefined) await this.#applyItems([{ kind: 'access', document: bytesOf(rules) }]);
+    for (const part of parts) await this.#startStep(bytesOf(part));
     if (settings !== undefined) await this.#applySettings(decodeMirrorItems(bytesOf(settings)));
     const { revision: reached } = parsePosition(page.next as string);
     const sourceRevision = revision(Math.max(page.revision ?? 0, reached));
-    await this.#report({
+    await this.#storeProgress({
       sourceRevision,
       drained,
       problem: '',
@@ -259,21 +268,23 @@ export class Turn {
    */
   async #applySettings(items: readonly MirrorItem[]): Promise<void> {
     const textOf = ({ kind, namespace, name }: DefinitionId) => `${kind}/${namespace}/${name}`;
-    const own = new Map(
+    const unmatched = new Map(
       (await sharedDefinitions(this.#parts.client)).map((each) => [textOf(each.id), each]),
     );
+    // The filter also removes the source's definitions from the map above, which leaves those to
+    // delete.
     const changed = items.filter((item) => {
       if (item.kind !== 'definition') return true;
-      const present = own.get(textOf(item.id));
-      own.delete(textOf(item.id));
+      const present = unmatched.get(textOf(item.id));
+      unmatched.delete(textOf(item.id));
       return present === undefined || compareBytes(present.body, item.body ?? NOTHING) !== 0;
     });
-    const deletions = Array.from(own.values(), ({ id }): MirrorItem => ({
+    const deletions = Array.from(unmatched.values(), ({ id }): MirrorItem => ({
       kind: 'definition',
       id,
       body: undefined,
     }));
-    await this.#sendAll([...deletions, ...changed]);
+    await this.#applyItems([...deletions, ...changed]);
   }
 
   /**
@@ -293,40 +304,53 @@ export class Turn {
     } while (page.resumeAt !== undefined);
     for (const namespace of names) {
       for (let from: Uint8Array | undefined = NOTHING; from !== undefined;) {
+        // One sweep deletes a limited number of keys, and its outcome says where to continue.
         const [part = NOTHING] = partsOf([{ kind: 'sweep', namespace, from }]);
-        const outcome = await this.#write(part);
+        const outcome = await this.#writeStep(part);
         from = outcome.kind === 'range-deleted' ? outcome.next : undefined;
       }
     }
-    await this.#sendAll([{ kind: 'copy-end' }]);
+    await this.#applyItems([{ kind: 'copy-end' }]);
     // `place` is the position within a full copy, and is empty outside of one.
     return positionText({ ...parsePosition(position), place: '' });
   }
 
-  async #report(progress: Partial<Progress>): Promise<void> {
+  /**
+   * Stores the progress, and logs when a problem begins or ends. Resolves when all earlier steps
+   * are applied too.
+   */
+  async #storeProgress(progress: Partial<Progress>): Promise<void> {
     const { log } = this.#parts;
     const { problem: before } = this.#progress;
     const { problem } = (this.#progress = { ...this.#progress, ...progress });
     if (problem !== '' && before === '') log.event('warn', `the mirror is not copying: ${problem}`);
     if (problem === '' && before !== '') log.event('info', 'the mirror is copying again');
-    await this.#sendAll([this.#progress]);
+    await this.#applyItems([this.#progress]);
   }
 
   /** Resolves when these and all earlier steps are applied. */
-  async #sendAll(items: readonly MirrorItem[]): Promise<void> {
-    for (const part of partsOf(items)) await this.#send(part);
+  async #applyItems(items: readonly MirrorItem[]): Promise<void> {
+    for (const part of partsOf(items)) await this.#startStep(part);
     await Promise.all(this.#inFlight.splice(0));
   }
 
-  async #send(items: Uint8Array): Promise<void> {
+  /**
+   * Starts a step as soon as fewer than `STEPS_IN_FLIGHT` are pending. Does not wait for the step's
+   * outcome.
+   */
+  async #startStep(items: Uint8Array): Promise<void> {
     if (this.#inFlight.length === STEPS_IN_FLIGHT) await this.#inFlight.shift();
-    const written = this.#write(items);
+    const written = this.#writeStep(items);
     // Avoids an unhandled rejection if the write fails before it is awaited.
     written.catch(() => undefined);
     this.#inFlight.push(written);
   }
 
-  async #write(items: Uint8Array): Promise<Outcome> {
+  /**
+   * Writes encoded items as the next step, and waits for the outcome. Throws `FailureException` if
+   * the step fails.
+   */
+  async #writeStep(items: Uint8Array): Promise<Outcome> {
     const step = { turn: this.#state.turn, step: (this.#step += 1), items };
     const { outcome } = orThrow(
       await this.#parts.client.write({ kind: 'mirror-apply', ...ORIGIN, ...step }, TIMEOUT_MS),

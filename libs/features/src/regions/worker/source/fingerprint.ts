@@ -78,6 +78,10 @@ async function lastChange(client: MirrorClient, upTo: Revision): Promise<StoredR
   return last;
 }
 
+/**
+ * Returns the first change in the revisions `from` to `to`, inclusive. An answer without a change
+ * is followed by another query, as long as the position advances.
+ */
 async function firstChange(
   client: MirrorClient,
   from: number,

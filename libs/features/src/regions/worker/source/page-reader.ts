@@ -48,6 +48,7 @@ const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 export class PageReader {
   readonly parts = new Parts();
   readonly #client: MirrorClient;
+  /** The page's memory reservation. `fits` extends the reservation if that is possible without waiting. */
   readonly #room: PageRoom;
   readonly #namespace: string;
   readonly #prefix: Uint8Array;
@@ -57,7 +58,10 @@ export class PageReader {
    * a commit in Raft.
    */
   #committed = 0;
-  /** Whether changes may have been sent since `#committed`. */
+  /**
+   * Whether changes may have been sent since `#committed`. Starts as true, because the previous
+   * page may have ended with such changes.
+   */
   #hasUncommittedChanges = true;
 
   constructor(client: MirrorClient, { namespace, prefix }: Range, room: PageRoom) {
@@ -74,14 +78,14 @@ export class PageReader {
   }
 
   /**
-   * Reads until the page is full, the copy ends, or the changes reach `present`, the store's
+   * Reads until the page is full, the copy ends, or the changes reach `currentRevision`, the store's
    * current revision. Returns where the next page begins.
    */
-  async read(from: Position, present: Revision): Promise<Position> {
+  async read(from: Position, currentRevision: Revision): Promise<Position> {
     let at = from;
     this.#committed = from.revision;
     const isCopy = from.place !== '';
-    const isDone = (): boolean => (isCopy ? at.place === END : at.revision >= present);
+    const isDone = (): boolean => (isCopy ? at.place === END : at.revision >= currentRevision);
     if (at.place === END) return at;
     // Reserve memory for the page only if there is something to read. A mirror that has caught up
     // merely waits for a change, and should hold no memory meanwhile.
@@ -98,33 +102,41 @@ export class PageReader {
     return bytes >= bytesMax || !this.#room.fits(bytes + STEP_BYTES);
   }
 
+  /**
+   * Adds the next batch of changes to the page, and returns the position reached. Returns `from` if
+   * there are no changes, or no memory for them. Changes outside the range are not sent, but count
+   * in `taken`.
+   */
   async #readChanges(from: Position): Promise<Position> {
     const result = await this.#nextChanges(from);
     if (result === undefined) return from;
     const bytes = Math.min(STEP_BYTES, inlineBytesOf(result.changes));
     if (!this.#room.fits(this.parts.bytes + bytes)) return from;
+    // `revision` is the revision being read, whereas a `Position` names the complete one before it.
     let [revision, { taken, chunk }] = [from.revision + 1, from];
     for (const change of result.changes) {
       const { modRevision } = change.record;
       if (modRevision !== revision) [revision, taken] = [modRevision, 0];
-      const before = (revision - 1) as Revision;
+      const lastComplete = (revision - 1) as Revision;
       // The first change of a revision shows that all earlier revisions are complete. Send a
       // 'commit' item for them in two cases: this change is about to be sent, or earlier changes
       // still await their 'commit' item. The second case cannot be put off, because the page may
       // end in the middle of this revision, where no 'commit' item is added.
       if (taken === 0 && (this.#hasUncommittedChanges || this.#isInRange(change)))
-        this.#commit(before);
-      const next = this.#isInRange(change) ? await this.#add(change, chunk) : undefined;
-      if (next !== undefined) return { revision: before, taken, chunk: next, place: '' };
+        this.#addCommitItem(lastComplete);
+      const next = this.#isInRange(change) ? await this.#addChange(change, chunk) : undefined;
+      // The page has filled up within a large value, and `next` is the chunk to continue at.
+      if (next !== undefined) return { revision: lastComplete, taken, chunk: next, place: '' };
       [taken, chunk] = [taken + 1, 0];
     }
+    // The storage's position names the next revision to read, so subtract 1 to get a `Position`.
     const { next } = result;
     const at = { revision: (next.revision - 1) as Revision, taken: next.taken, chunk, place: '' };
-    if (at.taken === 0) this.#commit(at.revision);
+    if (at.taken === 0) this.#addCommitItem(at.revision);
     return at;
   }
 
-  #commit(revision: Revision): void {
+  #addCommitItem(revision: Revision): void {
     if (revision <= this.#committed) return;
     this.parts.add({ kind: 'commit', revision });
     [this.#committed, this.#hasUncommittedChanges] = [revision, false];
@@ -148,6 +160,10 @@ export class PageReader {
     return only === '' || (namespace === only && sharesPrefix(key, prefix, prefix.length));
   }
 
+  /**
+   * Adds the next batch of a full copy's keys, all from one namespace, and returns the position
+   * reached. A 'copied' item tells the mirror how far the copy has come.
+   */
   async #readKeys(from: Position): Promise<Position> {
     // Read without a log time, so that expired keys are copied too, along with their expiry.
     const at = { revision: from.revision, logTime: undefined };
@@ -162,6 +178,8 @@ export class PageReader {
       // namespace.
       const resumeAt = namespace === '' ? undefined : { namespace, key };
       const found = await ask(this.#client, { kind: 'namespaces', at, resumeAt });
+      // The query may stop before it has found a namespace with keys. Then continue where it
+      // stopped.
       const first = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
       if (first === undefined) return recordProgress(END);
       [namespace, key] = [first, NOTHING];
@@ -182,7 +200,7 @@ export class PageReader {
     let { chunk } = from;
     for (const { key, record } of entries) {
       if (record === undefined || record.lease !== undefined) continue;
-      const next = await this.#add({ namespace, key, record }, chunk);
+      const next = await this.#addChange({ namespace, key, record }, chunk);
       if (next !== undefined) return recordProgress(placeOf(namespace, key), next);
       // A mirror buffers only one large value at a time. A 'copied' item makes the mirror write
       // this value before the next begins.
@@ -197,7 +215,10 @@ export class PageReader {
    * Adds a change to the page, and returns undefined if it was added completely. If the page fills
    * up within a large value, returns the index of the next chunk.
    */
-  async #add({ namespace, key, record }: Change, firstChunk: number): Promise<number | undefined> {
+  async #addChange(
+    { namespace, key, record }: Change,
+    firstChunk: number,
+  ): Promise<number | undefined> {
     this.#hasUncommittedChanges = true;
     if (record.kind === 'tombstone' || record.lease !== undefined) {
       this.parts.add({ kind: 'delete', namespace, key, hasExpired: isExpiry(record) });

@@ -49,8 +49,14 @@ const START_OVER_REMEDY =
   'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
 
 /**
- * `owner` becomes the owner of the hold (the sink that retains history for a standby). Throws
- * `FailureException`.
+ * Answers one request of a mirror, which is a standby (it copies everything) or an edge (one
+ * prefix). The steps:
+ *   1. Check that this store is the expected source, and has not lost writes (a rollback).
+ *   2. For a standby, update the hold: the sink that retains history for it.
+ *   3. Read the page.
+ *   4. Check the source again. For a standby, add the settings and access rules that have changed.
+ *
+ * `owner` becomes the owner of the hold. Throws `FailureException`.
  */
 export async function readPage(
   client: MirrorClient,
@@ -62,23 +68,23 @@ export async function readPage(
   const { result: state, revision: currentRevision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
-  const source = {
+  const sourceFields = {
     source: clusterOf(client),
     lineage: state.lineage,
     turn: state.turn,
     revision: currentRevision,
   };
-  expectSource(source.source, state, request);
+  expectSource(sourceFields.source, state, request);
   // A standby copies all namespaces, and so names none. An edge names one.
   const isStandby = range.namespace === '';
   // A mirror that does not follow any store yet leaves `source` empty.
   if (request.source === '')
-    return { ...source, ...(await handshakeReply(client, request, state, isStandby)) };
+    return { ...sourceFields, ...(await handshakeReply(client, request, state, isStandby)) };
   const contact = { lineage: state.lineage, level: request.level };
   const standby = { cluster: request.mirror, owner, contact };
   const reader = new PageReader(client, range, room);
-  const isNew = request.position === START;
-  const from = isNew
+  const startsCopy = request.position === START;
+  const from = startsCopy
     ? reader.beginCopy(await startOfCopy(client, state, currentRevision))
     : parsePosition(request.position);
   const proof = await proofOfRollback(client, request, from.revision, currentRevision);
@@ -95,25 +101,26 @@ export async function readPage(
   const isDemoted = state.role === 'demoted';
   // An edge cannot get up to date from a demoted store, because newer writes are in the other
   // region. The edge may read up to the demotion, and is then refused.
-  const isStale = isDemoted && !isStandby;
-  if (isStale && from.place === '' && from.revision >= state.changedRevision) refuse(DEMOTED);
+  const isEdgeOfDemoted = isDemoted && !isStandby;
+  if (isEdgeOfDemoted && from.place === '' && from.revision >= state.changedRevision)
+    refuse(DEMOTED);
   // History after this revision is retained for a standby. A standby acknowledges its progress only
   // periodically, so the revision is undefined for the requests in between.
-  const revisionToHold = isNew ? from.revision : (request.acknowledged ?? undefined);
+  const revisionToHold = startsCopy ? from.revision : (request.acknowledged ?? undefined);
   if (isStandby && revisionToHold !== undefined) {
     await hold(client, standby, Math.min(revisionToHold, currentRevision) as Revision);
   }
   const next = await reader.read(from, currentRevision);
-  const more = isStale || next.place !== '' || next.revision < currentRevision;
+  const more = isEdgeOfDemoted || next.place !== '' || next.revision < currentRevision;
   // The settings are the retention rule and the definitions. They are checked for changes only when
   // the standby has caught up, and normally only along with an update of the hold.
-  const hasSettings = isStandby && !more && (isDemoted || revisionToHold !== undefined);
-  const definitions = hasSettings ? await sharedDefinitions(client) : [];
+  const checksSettings = isStandby && !more && (isDemoted || revisionToHold !== undefined);
+  const definitions = checksSettings ? await sharedDefinitions(client) : [];
   // A standby builds an index without checking the keys against it. So send an index only once its
   // build has succeeded here.
   const readyDefinitions = definitions.filter((each) => phaseOf(each) === 'ready');
   const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
-  const settings = hasSettings && (await settingsOf(client, request, readyDefinitions));
+  const settings = checksSettings && (await settingsOf(client, request, readyDefinitions));
   // A fingerprint identifies this store's history up to a revision, and begins with that revision.
   // The mirror sends the fingerprint back in later requests, and a mismatch then reveals that this
   // store was rolled back. Gateways of earlier releases would refuse a request with a fingerprint,
@@ -124,9 +131,11 @@ export async function readPage(
   const fingerprint = needsFingerprint ? await fingerprintAt(client, next.revision) : undefined;
   const stateAfterRead = await ask(client, { kind: 'mirror' });
   expectSource(clusterOf(client), stateAfterRead, request);
+  // `access` is the revision of the access rules. Send the rules only if the standby has another
+  // revision.
   const rules = isStandby && stateAfterRead.access !== request.access && (await rulesOf(client));
   return {
-    ...source,
+    ...sourceFields,
     ...settings,
     ...rules,
     next: positionText(next),
@@ -135,7 +144,7 @@ export async function readPage(
     parts: reader.parts.finish().map(base64),
     // A non-zero `drained` tells the standby that it has every write up to the demotion. Its value,
     // the `turn`, says which demotion.
-    drained: isDemoted && hasSettings && !isBuilding ? state.turn : 0,
+    drained: isDemoted && checksSettings && !isBuilding ? state.turn : 0,
   };
 }
 
@@ -223,6 +232,10 @@ function expectSource(cluster: string, { role, lineage }: MirrorState, request: 
   }
 }
 
+/**
+ * Returns the encoded settings with their digest, or no fields if the request's digest shows that
+ * the standby has them already.
+ */
 async function settingsOf(
   client: MirrorClient,
   request: Request,

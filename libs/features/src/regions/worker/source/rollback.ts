@@ -39,6 +39,8 @@ export async function recordRollback(
   present: Revision,
 ): Promise<number> {
   const hold = await findHold(client, standby);
+  // `contact` is what the hold stores about the standby. A stored proof counts only if it is for
+  // the same lineage as this request.
   const isRecorded =
     hold?.contact?.lineage === standby.contact.lineage && hold.contact.provedRollback;
   if (!isRecorded) {
@@ -58,6 +60,10 @@ export async function recordRollback(
   return generationOf(present) * REVISIONS_APART;
 }
 
+/**
+ * Pauses every sink except the holds of standbys, by giving it the mode `restored`. `isRolledBack`
+ * records the reason.
+ */
 async function pauseSinks(client: MirrorClient): Promise<void> {
   const definitions = new Definitions(client, ORIGIN.principal);
   const all = orThrow(await definitions.list(SINK_KIND, TIMEOUT_MS));

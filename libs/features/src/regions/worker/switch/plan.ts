@@ -39,14 +39,19 @@ export async function planSwitch(
   if (state.role === 'primary') return NO_CHANGE;
   const source = await switchableSource(client, state, peer, timeoutMs);
   const sinks = await sinksAt(peer);
+  // The sinks must deliver up to the source's demotion or, if it is not demoted yet, up to its
+  // current revision.
   const demotionRevision = source.role === 'demoted' ? source.changed_revision : undefined;
-  const behind = backlogs(sinks, demotionRevision ?? revisionOf(sinks));
+  const backlogWarnings = backlogs(sinks, demotionRevision ?? revisionOf(sinks));
   const waits = await unfinishedIndexes(client, peer);
   if (lagOf(state) > 0) waits.push(`${lagOf(state)} revisions are not copied yet.`);
-  const stalled = missingDestinations(sinks, destinations);
+  const destinationWarnings = missingDestinationWarnings(sinks, destinations);
   return skipsSinks
-    ? { waits_for: waits, would_lose: [...behind, ...stalled, LEASES_WARNING] }
-    : { waits_for: [...waits, ...behind], would_lose: [...stalled, LEASES_WARNING] };
+    ? { waits_for: waits, would_lose: [...backlogWarnings, ...destinationWarnings, LEASES_WARNING] }
+    : {
+        waits_for: [...waits, ...backlogWarnings],
+        would_lose: [...destinationWarnings, LEASES_WARNING],
+      };
 }
 
 /** The dry run of a forced promotion. Like the real one, it does not contact the other region. */
@@ -66,20 +71,23 @@ export async function planForced(
     return { waits_for: [], would_lose: losses };
   }
   if (isIncomplete(state) && !allowsIncomplete) refuse(INCOMPLETE.detail);
-  const common = await commonRevisionOf(client, state);
+  const lastCopiedRevision = await commonRevisionOf(client, state);
   const seconds = Math.ceil((ageMsOf(state, client.logTimeMs) ?? 0) / 1_000);
-  const writes = isIncomplete(state)
+  const lostWritesWarning = isIncomplete(state)
     ? 'The copy is incomplete, so any key or definition may be missing.'
-    : `Writes from revision ${common + 1} on are not copied. This store had all writes ${seconds} s ago.`;
+    : `Writes from revision ${lastCopiedRevision + 1} on are not copied. This store had all writes ${seconds} s ago.`;
   const sinks = (await sharedDefinitions(client))
     .filter(({ id }) => id.kind === SINK_KIND)
     .map(({ id }) => `The sink ${id.name} loses its backlog, and needs a resync.`);
-  const builds = (await ownIndexes(client, 'building')).map(
+  const indexWarnings = (await ownIndexes(client, 'building')).map(
     (path) =>
       `The index ${path} is being built here. Its queries fail until it is ready, and so do puts if it is unique.`,
   );
-  const stalled = await undeliverableSinks(client, destinations);
-  return { waits_for: builds, would_lose: [writes, ...sinks, ...stalled, LEASES_WARNING] };
+  const destinationWarnings = await undeliverableSinks(client, destinations);
+  return {
+    waits_for: indexWarnings,
+    would_lose: [lostWritesWarning, ...sinks, ...destinationWarnings, LEASES_WARNING],
+  };
 }
 
 /** Warns of each sink of this store whose destination is not among `destinations`. */
@@ -90,10 +98,14 @@ export async function undeliverableSinks(
   const sinks = (await sharedDefinitions(client))
     .filter(({ id }) => id.kind === SINK_KIND)
     .map((found) => ({ name: found.id.name, destination: decodeSink(found).settings.destination }));
-  return missingDestinations(sinks, destinations);
+  return missingDestinationWarnings(sinks, destinations);
 }
 
-function missingDestinations(
+/**
+ * A pull sink is exempt, because its reader fetches the changes, and so needs no configured
+ * destination.
+ */
+function missingDestinationWarnings(
   sinks: readonly { readonly name: string; readonly destination: string }[],
   destinations: readonly string[],
 ): string[] {

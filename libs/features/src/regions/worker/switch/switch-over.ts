@@ -45,22 +45,30 @@ export function switchOver(
     const state = await ask(client, { kind: 'mirror' });
     if (state.role === 'primary') return state;
     const source = await switchableSource(client, state, peer, timeoutMs);
+    // On a retry the source may already be demoted, and the preparation is skipped.
     if (source.role === 'primary') {
       // The preparation may use only the first half of the timeout.
       const refusal = await prepare(client, peer, skipsSinks, endMs - timeoutMs / 2);
       if (refusal !== undefined) return refusal;
     }
-    const done = await catchFailure(() => takeOver(client, peer, state.source, skipsSinks, endMs));
-    if (isFailure(done)) {
-      const detail = `The primary may be demoted, and this store is not promoted yet: promote again. ${done.detail}`;
+    const takeover = await catchFailure(() =>
+      takeOver(client, peer, state.source, skipsSinks, endMs),
+    );
+    if (isFailure(takeover)) {
+      const detail = `The primary may be demoted, and this store is not promoted yet: promote again. ${takeover.detail}`;
       return failure('UNAVAILABLE', detail);
     }
     // Resume the sinks at this store. If that fails, the store is promoted anyway, and its sinks
     // report that they need a resync.
     await catchFailure(() =>
-      continueSinks(client, done.delivered, done.demotedAt, done.promoted.changedRevision),
+      continueSinks(
+        client,
+        takeover.delivered,
+        takeover.demotedAt,
+        takeover.promoted.changedRevision,
+      ),
     );
-    return done.promoted;
+    return takeover.promoted;
   });
 }
 
@@ -71,7 +79,7 @@ export async function switchableSource(
   peer: Peer,
   timeoutMs: number,
 ): Promise<Status> {
-  expectCurrent(state, client.logTimeMs);
+  requireUpToDateStandby(state, client.logTimeMs);
   const source = await peerStatus(peer, timeoutMs);
   if (isFailure(source)) {
     refuse(`Nothing was changed. ${source.detail} If the primary is lost, promote with --force.`);
@@ -92,7 +100,7 @@ async function prepare(
   skipsSinks: boolean,
   endMs: number,
 ): Promise<Failure | undefined> {
-  const builds = await waitFor(() => unfinishedIndexes(client, peer), endMs);
+  const builds = await obstaclesLeftAfterWaiting(() => unfinishedIndexes(client, peer), endMs);
   if (builds !== '') {
     const detail = `Nothing was changed. ${builds} The switch is possible when the build is done.`;
     return failure('CONDITION_FAILED', detail, { extra: { reason: 'index-building' } });
@@ -101,7 +109,7 @@ async function prepare(
   // The revision that the sinks must reach. The first poll fixes it, because the primary keeps
   // accepting writes.
   let target: number | undefined;
-  const behind = await waitFor(async () => {
+  const behind = await obstaclesLeftAfterWaiting(async () => {
     const sinks = await sinksAt(peer);
     target ??= revisionOf(sinks);
     return backlogs(sinks, target);
@@ -111,8 +119,9 @@ async function prepare(
 }
 
 /**
- * Demotes the primary, waits until invariant 2 holds, and promotes this store. In the result,
- * `delivered` lists the sinks that have delivered all writes of the old primary.
+ * Demotes the primary, waits until invariant 2 holds, and promotes this store. `source` is the
+ * primary's cluster id. In the result, `delivered` lists the sinks that have delivered all writes
+ * of the old primary.
  */
 async function takeOver(
   client: MirrorClient,
@@ -130,8 +139,9 @@ async function takeOver(
   const { turn = 0 } = demoted;
   // A primary that runs an earlier release does not report the revision at which it was demoted.
   const lastRevision = demoted.changed_revision ?? revisionOf(await sinksAt(peer));
+  // The primary's sinks, as the last poll below found them.
   let sinks: readonly Sink[] = [];
-  const remaining = await waitFor(async () => {
+  const remaining = await obstaclesLeftAfterWaiting(async () => {
     const builds = await unfinishedIndexes(client, peer);
     if (builds.length > 0) return builds;
     const { drained } = await ask(client, { kind: 'mirror' });
@@ -157,7 +167,7 @@ async function takeOver(
  * Polls until there are no obstacles. Returns those that are left at `endMs` as one text, or '' if
  * there are none.
  */
-async function waitFor(
+async function obstaclesLeftAfterWaiting(
   obstacles: () => Promise<readonly string[]>,
   endMs: number,
 ): Promise<string> {
@@ -169,7 +179,10 @@ async function waitFor(
   return remaining.join(' ');
 }
 
-function expectCurrent({ role, copy, problem, syncedAt }: MirrorState, logTimeMs: number): void {
+function requireUpToDateStandby(
+  { role, copy, problem, syncedAt }: MirrorState,
+  logTimeMs: number,
+): void {
   if (role === 'edge') refuse(EDGE_NOT_PROMOTABLE);
   if (role === 'demoted') {
     refuse(
