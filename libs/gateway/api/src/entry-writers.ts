@@ -1,7 +1,8 @@
 /**
  * Writes an `Entry` straight from a stored record, as JSON or protobuf, without building a message
  * object. The numbers passed to the protobuf writers are the field numbers of `Entry` in
- * `kvstore.proto`. The `put…` functions write into reserved bytes, and return the end offset.
+ * `kvstore.proto`. The `put…` functions write into the view that `to.reserve` returns, starting at
+ * `to.length`. They return the end offset, which `to.commit` makes the new length.
  *
  * Invariant: the output is byte for byte what `encodeJson` and `encodeMessage` produce for the same
  * record.
@@ -146,6 +147,7 @@ function beginJson(to: JsonWriter, key: EntryKey): JsonWriter {
   to.literal(KEY);
   if (typeof key === 'string') return to.text(key);
   if (to.utf8(key.bytes, key.from, key.to)) return to;
+  // The key is not valid UTF-8, so `to.utf8` has written nothing.
   return to.text(textOfBytes(key.bytes.subarray(key.from, key.to), 'utf8'));
 }
 
@@ -189,6 +191,7 @@ function putNumberFields(view: DataView, start: number, record: EntryRecord): nu
 
 function putChecksumField(view: DataView, start: number, checksum: number): number {
   const at = putTag(view, start, 14, BYTES);
+  // The field's length: the prefix and eight hexadecimal digits.
   view.setUint8(at, CRC32C.length + 8);
   return putHex(view, putLiteral(view, at + 1, CRC32C), checksum);
 }

@@ -41,6 +41,7 @@ export interface MessageSchema<M = unknown> {
   readonly fields: readonly FieldSchema[];
   readonly byNumber: ReadonlyMap<number, FieldSchema>;
   readonly byName: ReadonlyMap<string, FieldSchema>;
+  /** Whether any field has the type `bytes`. In JSON, such a message also accepts the field `encoding`. */
   readonly hasBytes: boolean;
   /**
    * Creates an empty message. Generated for messages that occur many times in a request, because an
@@ -101,6 +102,7 @@ export function enumeration(name: string, values: Readonly<Record<string, number
   return { is: 'enum', name, numbers: new Map(entries), names };
 }
 
+/** The name, number, type and rule of a field. */
 type FieldRow = readonly [string, number, FieldSchema['type'], FieldSchema['rule']];
 
 export function message(

@@ -40,6 +40,7 @@ export type AuditRecorder = Pick<
 export class AuditLog {
   readonly events: ReadonlySet<AuditEvent>;
   readonly #options: AuditLogOptions;
+  /** One delivery for each destination, which queues and sends its records. */
   readonly #deliveries: readonly Delivery[];
   readonly #anchors: Anchors;
   #anchoring: Promise<void> | undefined;
@@ -106,11 +107,16 @@ export class AuditLog {
 
   /** Like `recordAndWait`, for an entry that is already encoded. */
   addAndWait(encoded: string): Promise<boolean> {
+    // Queue the entry as important for every destination, and keep the deliveries that had room for
+    // it.
     const queued = this.#deliveries.filter((delivery) => delivery.add(encoded, true));
     return this.#withTimeout((signal) => Promise.any(queued.map((each) => each.flush(signal))));
   }
 
-  /** Must be called after the last request, while the store is still available. */
+  /**
+   * Flushes the queues, anchors the chains a last time, and closes the destinations. Each step may
+   * take `waitMs`. Must be called after the last request, while the store is still available.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
@@ -124,7 +130,10 @@ export class AuditLog {
     await this.#withTimeout(() => Promise.allSettled(all.map((each) => each.close())));
   }
 
-  /** Returns true if `work` succeeds within `waitMs`. */
+  /**
+   * Returns true if `work` succeeds within `waitMs`. The signal is aborted afterwards in any case,
+   * to end whatever `work` is still waiting for.
+   */
   async #withTimeout(work: (signal: AbortSignal) => Promise<unknown>): Promise<boolean> {
     const timeout = new AbortController();
     const timer = setTimeout(() => timeout.abort(), this.#options.waitMs);

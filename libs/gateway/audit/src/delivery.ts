@@ -51,7 +51,7 @@ export class Delivery {
   /** How many of the dropped entries are already counted in a `dropped` record (invariant 2). */
   #droppedReported = 0;
   #timer: NodeJS.Timeout | undefined;
-  readonly #batches = new BatchSender(BATCH_MAX.entries, systemTimers);
+  readonly #batchSender = new BatchSender(BATCH_MAX.entries, systemTimers);
   #isSending = false;
   #isClosed = false;
 
@@ -120,6 +120,8 @@ export class Delivery {
    * record, or undefined if there is none.
    */
   async anchor(): Promise<Anchor | undefined> {
+    // Take the head before the sync, because records that are written during the sync may not be
+    // durable.
     const head = this.#head;
     await this.#destination.sync?.();
     return head.seq === 0 ? undefined : { ...this.name, started: this.#startedMs, ...head };
@@ -156,11 +158,16 @@ export class Delivery {
     if (!this.#isClosed) this.#timer = setTimeout(() => void this.#send().catch(crash), ms);
   }
 
+  /**
+   * Sends one batch, and schedules the next. After a failure, the retry follows a pause. After a
+   * success, remaining entries are sent at once if a `flush` waits or there is a backlog, and
+   * otherwise after the batching delay.
+   */
   async #send(): Promise<void> {
     this.#timer = undefined;
     this.#isSending = true;
-    const queued = this.#queue.length;
-    const outcome = await this.#batches.sendBatch((countMax, signal) =>
+    const queuedBeforeSend = this.#queue.length;
+    const outcome = await this.#batchSender.sendBatch((countMax, signal) =>
       this.#makeBatch(countMax, signal),
     );
     this.#isSending = false;
@@ -172,10 +179,14 @@ export class Delivery {
     if (outcome.kind === 'failed') {
       return this.#scheduleSend(isAwaited ? BATCH_RETRY.pauseMsMin : outcome.pauseMs);
     }
-    const hasBacklog = outcome.count < queued || this.#queueBytes >= BATCH_MAX.bytes / 2;
+    const hasBacklog = outcome.count < queuedBeforeSend || this.#queueBytes >= BATCH_MAX.bytes / 2;
     if (this.#queue.length > 0) this.#scheduleSend(isAwaited || hasBacklog ? 0 : BATCH_DELAY_MS);
   }
 
+  /**
+   * Chains the oldest queued entries into a batch. The queue and `#head` advance only when the
+   * batch's `send` succeeds (invariant 3).
+   */
   async #makeBatch(countMax: number, signal: AbortSignal): Promise<Batch> {
     const opened = await this.#destination.prepare?.();
     let [count, bytes] = [0, 0];
@@ -195,7 +206,7 @@ export class Delivery {
       await this.#destination.write(lines, signal);
       // `previous` is set if another program has deleted or truncated the file that was in use
       // before. Its value says which of the two happened.
-      if (opened?.previous !== undefined) this.#logLoss(opened.previous);
+      if (opened?.previous !== undefined) this.#logFileLoss(opened.previous);
       this.#head = head;
       this.#dequeue(count, bytes);
     };
@@ -206,17 +217,17 @@ export class Delivery {
     this.#queue.splice(0, count);
     this.#queueBytes -= bytes;
     this.#sent += count;
-    this.#recordDropped();
+    this.#enqueueDroppedCount();
     for (const [resolve, sent] of this.#waiters) if (sent <= this.#sent) resolve();
   }
 
-  #recordDropped(): void {
+  #enqueueDroppedCount(): void {
     const count = this.dropped - this.#droppedReported;
     if (count > 0) this.#enqueue(encodeEntry({ event: 'audit', operation: 'dropped', count }));
     this.#droppedReported = this.dropped;
   }
 
-  #logLoss(how: string): void {
+  #logFileLoss(how: string): void {
     this.#log.event('warn', `the audit file ${this.#place} was ${how} while it was in use`, {
       consequence: 'kvstore audit verify fails unless it is given a copy of its records',
     });

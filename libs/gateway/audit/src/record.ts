@@ -42,6 +42,10 @@ export const RECORD_START = '{"time":"';
 export const KEY_ID_LENGTH = 8;
 /** Hexadecimal digits: HMAC-SHA-256, truncated to 128 bits (RFC 2104, section 5). */
 const MAC_LENGTH = 32;
+/**
+ * Below the 8,096 bytes of the invariant, to leave room for the time, the fields of the chain and
+ * the syslog header.
+ */
 const ENTRY_BYTES_MAX = 7_400;
 const NOT_ASCII = /[\u007f-\uffff]/;
 
@@ -52,16 +56,16 @@ export class AuditKey {
   readonly id: string;
   readonly #secret: string;
   /** The padded keys of RFC 2104, each with room for what is hashed after it. */
-  #inner = Buffer.alloc(BLOCK_BYTES);
-  readonly #outer = Buffer.alloc(BLOCK_BYTES + DIGEST_BYTES);
+  #innerInput = Buffer.alloc(BLOCK_BYTES);
+  readonly #outerInput = Buffer.alloc(BLOCK_BYTES + DIGEST_BYTES);
 
   /** The HMAC key is derived from `secret`, so the secret can safely be used for other purposes too. */
   constructor(secret: string) {
     this.#secret = secret;
     const key = createHmac('sha256', secret).update('kvstore audit').digest();
     for (let i = 0; i < BLOCK_BYTES; i++) {
-      this.#inner[i] = (key[i] ?? 0) ^ 0x36;
-      this.#outer[i] = (key[i] ?? 0) ^ 0x5c;
+      this.#innerInput[i] = (key[i] ?? 0) ^ 0x36;
+      this.#outerInput[i] = (key[i] ?? 0) ^ 0x5c;
     }
     this.id = this.mac('id').slice(0, KEY_ID_LENGTH);
   }
@@ -77,14 +81,15 @@ export class AuditKey {
    */
   mac(text: string): string {
     const end = BLOCK_BYTES + text.length;
-    if (end > this.#inner.length) this.#inner = Buffer.concat([this.#inner], 2 * end);
-    this.#inner.write(text, BLOCK_BYTES, 'latin1');
-    this.#outer.write(
-      hash('sha256', this.#inner.subarray(0, end), 'binary'),
+    if (end > this.#innerInput.length)
+      this.#innerInput = Buffer.concat([this.#innerInput], 2 * end);
+    this.#innerInput.write(text, BLOCK_BYTES, 'latin1');
+    this.#outerInput.write(
+      hash('sha256', this.#innerInput.subarray(0, end), 'binary'),
       BLOCK_BYTES,
       'latin1',
     );
-    return hash('sha256', this.#outer, 'hex').slice(0, MAC_LENGTH);
+    return hash('sha256', this.#outerInput, 'hex').slice(0, MAC_LENGTH);
   }
 
   newChainId(): string {
@@ -104,6 +109,8 @@ export function encodeEntry<Entry extends AuditEntry>(entry: Entry, nowMs = Date
   if (nowMs !== cachedTimeMs)
     cachedRecordStart = `${RECORD_START}${new Date((cachedTimeMs = nowMs)).toISOString()}",`;
   let json = asciiJson(entry);
+  // Cut strings to `max` characters and arrays to `max / 16` items, and halve `max` until the entry
+  // fits.
   for (let max = 1_024; json.length > ENTRY_BYTES_MAX && max >= 1; max /= 2) {
     json = asciiJson({ ...entry, truncated: true }, (_name, value) => {
       if (typeof value === 'string') return value.slice(0, max);

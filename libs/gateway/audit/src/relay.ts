@@ -24,9 +24,9 @@ interface Batch {
   readonly dropped: number;
 }
 
-const SETTINGS = 'audit settings';
-const BATCH = 'audit batch';
-const AWAITED = 'awaited audit entry';
+const SETTINGS_TOPIC = 'audit settings';
+const BATCH_TOPIC = 'audit batch';
+const AWAITED_ENTRY_TOPIC = 'awaited audit entry';
 const BATCH_DELAY_MS = 10;
 /** The limit on entries whose receipt the main thread has not confirmed yet. */
 const UNCONFIRMED_BYTES_MAX = 4 * 1024 * 1024;
@@ -42,21 +42,22 @@ export function serveAuditRelays(
   log: Settings & Pick<AuditLog, 'add' | 'countDropped' | 'addAndWait'>,
 ): void {
   const { events, plainPlaces } = log;
-  thread.channel<undefined, Settings>(SETTINGS, () => ({ events, plainPlaces }));
-  thread.channel<string, boolean>(AWAITED, (entry) => log.addAndWait(entry));
-  thread.channel<Batch>(BATCH, ({ lines, isImportant, dropped }) => {
+  thread.channel<undefined, Settings>(SETTINGS_TOPIC, () => ({ events, plainPlaces }));
+  thread.channel<string, boolean>(AWAITED_ENTRY_TOPIC, (entry) => log.addAndWait(entry));
+  thread.channel<Batch>(BATCH_TOPIC, ({ lines, isImportant, dropped }) => {
     if (lines !== '') for (const line of lines.split('\n')) log.add(line, isImportant);
     if (dropped > 0) log.countDropped(dropped);
   });
 }
 
+/** A worker thread's side of the relay. */
 export class AuditRelay implements AuditRecorder {
   readonly events: ReadonlySet<AuditEvent>;
   readonly plainPlaces: readonly string[];
   /** Always undefined here, because the main thread reports failing destinations. */
   readonly failing = undefined;
-  readonly #batches: ThreadChannel<Batch>;
-  readonly #awaited: ThreadChannel<string, boolean>;
+  readonly #batchChannel: ThreadChannel<Batch>;
+  readonly #awaitedEntryChannel: ThreadChannel<string, boolean>;
   readonly #pending: string[] = [];
   #unconfirmedBytes = 0;
   #dropped = 0;
@@ -65,12 +66,12 @@ export class AuditRelay implements AuditRecorder {
   private constructor(thread: GatewayThread, { events, plainPlaces }: Settings) {
     this.events = events;
     this.plainPlaces = plainPlaces;
-    this.#batches = thread.channel(BATCH);
-    this.#awaited = thread.channel(AWAITED);
+    this.#batchChannel = thread.channel(BATCH_TOPIC);
+    this.#awaitedEntryChannel = thread.channel(AWAITED_ENTRY_TOPIC);
   }
 
   static async open(thread: GatewayThread): Promise<AuditRelay> {
-    const settings = await thread.channel<undefined, Settings>(SETTINGS).ask(0, undefined);
+    const settings = await thread.channel<undefined, Settings>(SETTINGS_TOPIC).ask(0, undefined);
     return new AuditRelay(thread, settings);
   }
 
@@ -80,6 +81,8 @@ export class AuditRelay implements AuditRecorder {
   record<Entry extends AuditEntry>(entry: Entry, isImportant = false): void {
     const encoded = encodeEntry(entry);
     const bytesMax = UNCONFIRMED_BYTES_MAX + (isImportant ? RESERVE_BYTES : 0);
+    // Schedule a batch even if this entry is dropped, because a batch also carries the number of
+    // dropped entries.
     this.#timer ??= setTimeout(() => void this.#flush().catch(crash), BATCH_DELAY_MS);
     if (this.#unconfirmedBytes + encoded.length > bytesMax) {
       this.#dropped += 1;
@@ -94,7 +97,7 @@ export class AuditRelay implements AuditRecorder {
   /** Resolves with whether any destination has accepted the entry in time. */
   recordAndWait(entry: AuditEntry): Promise<boolean> {
     this.#flush().catch(crash);
-    return this.#awaited.ask(0, encodeEntry(entry));
+    return this.#awaitedEntryChannel.ask(0, encodeEntry(entry));
   }
 
   /** Resolves when the main thread has all entries. */
@@ -111,7 +114,7 @@ export class AuditRelay implements AuditRecorder {
   async #send(entries: readonly string[], isImportant: boolean): Promise<void> {
     const dropped = this.#dropped;
     this.#dropped = 0;
-    await this.#batches.ask(0, { lines: entries.join('\n'), isImportant, dropped });
+    await this.#batchChannel.ask(0, { lines: entries.join('\n'), isImportant, dropped });
     for (const { length } of entries) this.#unconfirmedBytes -= length;
   }
 }

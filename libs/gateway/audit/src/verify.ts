@@ -46,15 +46,20 @@ interface SignedRecord extends ChainName {
   readonly event: string;
   readonly operation: string;
   readonly seq: number;
+  /** The `mac` of the chain's preceding record. */
   readonly prev: string;
   readonly mac: string;
   /**
-   * Set on `open` records, which a gateway writes whenever it opens a file: the size of the file
-   * before this record.
+   * Set only on `open` records, which a gateway writes whenever it opens a file: the size of the
+   * file before this record.
    */
   readonly offset?: number;
-  /** Set on `open` records if another program deleted or truncated the previous file. */
+  /**
+   * Set on `open` records if another program deleted or truncated the previous file. The text says
+   * which of the two happened.
+   */
   readonly previous?: string;
+  /** Set on `dropped` records: how many entries the gateway has dropped. */
   readonly count?: number;
 }
 
@@ -71,6 +76,10 @@ interface Run {
 }
 
 const FINDINGS_MAX = 1_000;
+/**
+ * Matches the last fields of a record. Captures the chain's id, the tail that the HMAC does not
+ * cover, and the HMAC in that tail.
+ */
 const RECORD_END = /,"chain":"([\da-f-]+)","seq":\d+,"prev":"[\da-f]*"(,"mac":"([\da-f]+)"\})$/;
 
 /**
@@ -111,10 +120,11 @@ class Verifier {
      * gateway stopped writing there, so the next line decides how it is reported.
      */
     let incompletePlace: string | undefined;
-    let [number, nextOffset] = [0, 0];
+    let [lineNumber, nextOffset] = [0, 0];
     for await (const raw of lines) {
-      const [place, offset] = [`${name}:${++number}`, nextOffset];
+      const [place, offset] = [`${name}:${++lineNumber}`, nextOffset];
       nextOffset += raw.length + 1;
+      // Strip a UTF-8 byte-order mark and a trailing carriage return.
       const line = raw.replace(/^\xef\xbb\xbf|\r$/g, '');
       if (line.trim() === '') continue;
       const record = this.#parse(line, place);
@@ -140,16 +150,21 @@ class Verifier {
     return { records: this.#records, chains, faults: this.#faults, notes: this.#notes };
   }
 
-  /** Returns undefined for a faulty line. */
+  /**
+   * Parses a line, and verifies its HMAC. Returns 'incomplete' for a record that was cut short. For
+   * any other invalid line, reports a fault and returns undefined. An unknown key is reported only
+   * once.
+   */
   #parse(line: string, place: string): SignedRecord | 'incomplete' | undefined {
     // A syslog server writes a header of its own in front.
     const text = line.slice(Math.max(line.indexOf(RECORD_START), 0));
     const [, chain = '', end = '', mac] = RECORD_END.exec(text) ?? [];
     if (mac === undefined) {
-      const isBeginning = line.startsWith(RECORD_START) || RECORD_START.startsWith(line);
-      if (isBeginning && !isJson(line)) return 'incomplete';
+      const startsLikeRecord = line.startsWith(RECORD_START) || RECORD_START.startsWith(line);
+      if (startsLikeRecord && !isJson(line)) return 'incomplete';
       return this.#addFault(`${place}: this is not an audit record`);
     }
+    // A chain's id begins with the id of its HMAC key.
     const id = chain.slice(0, KEY_ID_LENGTH);
     const key = this.#keys.get(id);
     if (key === undefined) {
@@ -194,6 +209,11 @@ class Verifier {
     }
   }
 
+  /**
+   * Counts the record, and compares it with its anchor. `runs` has the latest run of each chain in
+   * the current file. The record extends that run if it has the next sequence number, and otherwise
+   * begins a new run.
+   */
   #addRecord(record: SignedRecord, runs: Map<string, Run>, place: string): void {
     const { chain, seq, prev, mac } = record;
     const run = runs.get(chain);
@@ -203,7 +223,8 @@ class Verifier {
       seq >= run.first.seq &&
       !isFileDestination(record)
     ) {
-      // A batch is sent again if its answer was lost. A chain has only one record of each number.
+      // A server may receive a record twice, because a batch is sent again if its answer was lost.
+      // A gateway signs only one record for each number, so this one is a copy.
       return this.#addNote(`${place}: record ${seq} has arrived twice`);
     }
     this.#records++;
@@ -255,6 +276,7 @@ class Verifier {
         if (isFileDestination(first)) this.#addFault(twice);
         else this.#addNote(twice);
       } else if (isFileDestination(first) && first.offset === undefined) {
+        // The numbers fit, but a chain may continue in another file only with an `open` record.
         this.#addFault(`${place}: record ${first.seq} was moved here`);
       } else if (first.prev !== end.mac) {
         this.#addFault(`${place}: the record does not continue its chain`);
@@ -289,7 +311,7 @@ class Verifier {
   }
 
   /**
-   * Checks the chains of one gateway and destination, which are sorted by time. Only the oldest may
+   * Checks a series: the chains of one gateway and destination, sorted by time. Only the oldest may
    * have lost its beginning to rotation. An anchored chain that is absent altogether is a fault,
    * unless it began before the oldest.
    */

@@ -68,13 +68,16 @@ export class Http1Connection implements AnswerSink {
   readonly #owner: ConnectionOwner;
   #state: State = 'open';
   /** The oldest and newest requests whose responses have not been written yet. */
-  #first: Http1Request | undefined;
-  #last: Http1Request | undefined;
+  #oldestRequest: Http1Request | undefined;
+  #newestRequest: Http1Request | undefined;
   #unanswered = 0;
   /** The chunks received so far of an incomplete request. */
   #requestChunks: Buffer[] = [];
   #requestChunkBytes = 0;
-  /** A lower bound for the size of the incomplete request. */
+  /**
+   * The full size of the incomplete request. 0 while its head is incomplete, so that parsing is
+   * retried after every chunk.
+   */
   #needBytes = 0;
   #headReads = 0;
   #output = '';
@@ -84,7 +87,6 @@ export class Http1Connection implements AnswerSink {
   #hasReceivedData = false;
   /** When the first bytes of the current request arrived. */
   #requestStartMs: number;
-  /** The time of the last activity. */
   #lastActivityMs: number;
   /** The socket's unsent bytes at the last stall check. An unchanged count is taken as no progress. */
   #stalledBytes = 0;
@@ -128,7 +130,15 @@ export class Http1Connection implements AnswerSink {
     else this.#proceed();
   }
 
-  /** Enforces the timeouts. A request that takes more than one tick to arrive is handed over. */
+  /**
+   * Enforces the timeouts. A streamed response that stalls closes the connection. The other
+   * timeouts apply only when all requests are answered, and the first matching case decides:
+   *   - Output is unsent: close if the peer has stopped reading.
+   *   - The connection is ending: close after `LINGER_MS`.
+   *   - A request is incomplete: hand over if it has taken more than one tick.
+   *   - No byte has ever arrived: refuse after `firstByteMsMax`.
+   *   - The connection is idle: close after the keep-alive timeout.
+   */
   tick(nowMs: number): void {
     const { idleMsMax, firstByteMsMax, tickMs } = this.#owner.limits;
     const quietMs = nowMs - this.#lastActivityMs;
@@ -216,9 +226,9 @@ export class Http1Connection implements AnswerSink {
   #dispatch(body: Buffer): void {
     const { method, target, fields } = this.#owner.head;
     const request = new Http1Request(this, method, target, fields, body, this.#requestStartMs);
-    if (this.#last === undefined) this.#first = request;
-    else this.#last.next = request;
-    this.#last = request;
+    if (this.#newestRequest === undefined) this.#oldestRequest = request;
+    else this.#newestRequest.next = request;
+    this.#newestRequest = request;
     this.#unanswered++;
     this.#owner.handler(request);
   }
@@ -229,7 +239,9 @@ export class Http1Connection implements AnswerSink {
    * either all reads or all writes, and it is enough to check the last.
    */
   #mustWait(method: string): boolean {
-    return this.#last !== undefined && isRead(this.#last.method) !== isRead(method);
+    return (
+      this.#newestRequest !== undefined && isRead(this.#newestRequest.method) !== isRead(method)
+    );
   }
 
   get #isAtLimit(): boolean {
@@ -253,10 +265,12 @@ export class Http1Connection implements AnswerSink {
 
   // --- answers ------------------------------------------------------------------------------------
 
+  /** Whether earlier responses on this connection are still unsent. */
   isBackedUp(request: Http1Request): boolean {
-    return request !== this.#first || this.socket.writableLength > 0;
+    return request !== this.#oldestRequest || this.socket.writableLength > 0;
   }
 
+  /** Called when the response to `request` is ready. */
   answered(request: Http1Request): void {
     if (this.#state === 'gone') {
       // The connection is closed, but a handler may be awaiting its streamed response.
@@ -264,11 +278,15 @@ export class Http1Connection implements AnswerSink {
       if (request.parts !== undefined) this.#writeParts(request, request.parts).catch(crash);
       return;
     }
-    if (request === this.#first && !this.#isStreaming) this.#writeAnswers();
+    if (request === this.#oldestRequest && !this.#isStreaming) this.#writeAnswers();
   }
 
+  /**
+   * Writes the ready responses in request order. Stops at a streamed response, after which
+   * `#partsWritten` calls this method again.
+   */
   #writeAnswers(): void {
-    let first = this.#first;
+    let first = this.#oldestRequest;
     while (first?.answered === true) {
       if (first.parts !== undefined) {
         this.#isStreaming = true;
@@ -279,12 +297,12 @@ export class Http1Connection implements AnswerSink {
       // Unlink, so that an old request retains neither later requests nor its payload.
       first.next = undefined;
       this.#unanswered--;
-      this.#first = next;
+      this.#oldestRequest = next;
       this.#write(first);
       first.payload = '';
       first = next;
     }
-    if (first === undefined) this.#last = undefined;
+    if (first === undefined) this.#newestRequest = undefined;
   }
 
   #write({ head, payload }: Http1Request): void {
@@ -327,10 +345,10 @@ export class Http1Connection implements AnswerSink {
   #partsWritten(request: Http1Request): void {
     this.#isStreaming = false;
     this.#lastActivityMs = performance.now();
-    this.#first = request.next;
+    this.#oldestRequest = request.next;
     request.next = undefined;
     this.#unanswered--;
-    if (this.#first === undefined) this.#last = undefined;
+    if (this.#oldestRequest === undefined) this.#newestRequest = undefined;
     this.#writeAnswers();
     // Schedule a flush even without output, because `flush` also resumes a paused socket, in which
     // further requests may be waiting.
@@ -351,7 +369,11 @@ export class Http1Connection implements AnswerSink {
     this.socket.uncork();
   }
 
-  /** Resumes the work that was waiting for responses to be written or for the socket to drain. */
+  /**
+   * Resumes the work that was waiting for responses to be written or for the socket to drain. A
+   * paused, open connection reads again once it is below its limits. A pending handover or close
+   * takes place once all responses are written.
+   */
   #proceed(): void {
     if (this.#state === 'open' && this.#isPaused) {
       if (!this.#isAtLimit) this.socket.resume();
@@ -363,6 +385,7 @@ export class Http1Connection implements AnswerSink {
 
   // --- ends ---------------------------------------------------------------------------------------
 
+  /** False while the socket is paused, because requests may be waiting in it. */
   get #hasNoRequests(): boolean {
     return this.#unanswered === 0 && this.#requestChunkBytes === 0 && !this.#isPaused;
   }
@@ -442,11 +465,12 @@ export class Http1Connection implements AnswerSink {
   readonly #onClose = (): void => {
     this.#state = 'gone';
     this.#dropRequestChunks();
-    // Streamed responses that are still queued must be ended too.
-    let waiting = this.#isStreaming ? this.#first?.next : this.#first;
+    // End the streamed responses that are still queued, which `answered` does in the state 'gone'.
+    // Skip a response that is already streaming: `#notifyWritable` wakes its loop, which then ends.
+    let waiting = this.#isStreaming ? this.#oldestRequest?.next : this.#oldestRequest;
     for (; waiting !== undefined; waiting = waiting.next) this.answered(waiting);
-    this.#first = undefined;
-    this.#last = undefined;
+    this.#oldestRequest = undefined;
+    this.#newestRequest = undefined;
     this.#notifyWritable();
     this.#owner.closed(this);
   };

@@ -41,7 +41,7 @@ export class Http1Edge implements ConnectionOwner {
   readonly servesBody: ConnectionOwner['servesBody'];
   readonly handler: (request: Http1Request) => void;
   readonly refuse: (code: RefusalCode, socket: Socket) => void;
-  readonly #handOver: (socket: Socket) => void;
+  readonly #passToNodeHttp: (socket: Socket) => void;
   readonly #headEndings: ResponseHeadEndings;
   readonly #connections = new Set<Http1Connection>();
   #toFlush: Http1Connection[] = [];
@@ -56,7 +56,7 @@ export class Http1Edge implements ConnectionOwner {
     this.servesBody = options.servesBody ?? (() => true);
     this.handler = options.handler;
     this.refuse = options.refuse;
-    this.#handOver = options.handOver;
+    this.#passToNodeHttp = options.handOver;
     this.#headEndings = new ResponseHeadEndings(this.limits.idleMsMax);
   }
 
@@ -68,7 +68,7 @@ export class Http1Edge implements ConnectionOwner {
   /** Serves a socket from its first byte on. */
   accept(socket: Socket): void {
     if (this.#draining) {
-      this.#handOver(socket);
+      this.#passToNodeHttp(socket);
       return;
     }
     this.#connections.add(new Http1Connection(socket, this, performance.now()));
@@ -97,15 +97,20 @@ export class Http1Edge implements ConnectionOwner {
     return this.#headEndings.endingAt(Date.now(), last);
   }
 
+  /**
+   * Flushes the connection at the end of this event-loop turn. The first call in a turn schedules
+   * one flush for all connections.
+   */
   scheduleFlush(connection: Http1Connection): void {
     if (this.#toFlush.push(connection) === 1) setImmediate(this.#flush);
   }
 
   handOver(connection: Http1Connection, socket: Socket): void {
     this.closed(connection);
-    this.#handOver(socket);
+    this.#passToNodeHttp(socket);
   }
 
+  /** Forgets a connection that has closed or was handed over. */
   closed(connection: Http1Connection): void {
     this.#connections.delete(connection);
     if (this.#connections.size > 0) return;

@@ -32,6 +32,10 @@ export interface RequestHead {
   field(name: string): string | undefined;
 }
 
+/**
+ * The result of parsing a head. Each private step of the parser returns the verdict for its own
+ * part of the head.
+ */
 export type HeadVerdict = 'whole' | 'partial' | 'unusual';
 
 interface Method {
@@ -42,7 +46,7 @@ interface Method {
 }
 
 const NO_FIELDS: readonly string[] = [];
-const LINE_END = Buffer.from(' HTTP/1.1\r\n', 'latin1');
+const REQUEST_LINE_END = Buffer.from(' HTTP/1.1\r\n', 'latin1');
 const KEEP_ALIVE = Buffer.from('keep-alive', 'latin1');
 const CR = 0x0d;
 const LF = 0x0a;
@@ -64,19 +68,22 @@ export class HeadParser implements RequestHead {
   readonly #names: FieldNames;
   readonly #headBytesMax: number;
   readonly #bodyBytesMax: number;
-  #bytes: Buffer = LINE_END;
+  /** The input of the current `parse` call. The initial value is only a placeholder. */
+  #bytes: Buffer = REQUEST_LINE_END;
   #at = 0;
   #end = 0;
-  #hasBody = false;
+  #allowsBody = false;
   #hostSeen = false;
   #lengthSeen = false;
 
   constructor({ methods, prefix, fields, headBytesMax, bodyBytesMax }: HeadSyntax) {
-    this.#methods = Object.entries(methods).map(([name, { body, prefix: own = prefix }]) => ({
-      name,
-      body,
-      start: Buffer.from(`${name} ${own}`, 'latin1'),
-    }));
+    this.#methods = Object.entries(methods).map(
+      ([name, { body, prefix: methodPrefix = prefix }]) => ({
+        name,
+        body,
+        start: Buffer.from(`${name} ${methodPrefix}`, 'latin1'),
+      }),
+    );
     this.#names = new FieldNames(fields);
     this.#headBytesMax = headBytesMax;
     this.#bodyBytesMax = bodyBytesMax;
@@ -109,14 +116,16 @@ export class HeadParser implements RequestHead {
     let at = this.#at;
     while (at < end) {
       const byte = bytes[at] as number;
+      // The target ends at the first byte that is not visible ASCII, or at a `#`. Unless that byte
+      // is a space, the check below makes the head unusual.
       if (byte <= SPACE || byte > 0x7e || byte === HASH) break;
       at++;
     }
     this.#at = at;
-    const line = this.#consumeLiteral(LINE_END);
-    if (line === 'whole')
+    const lineVerdict = this.#consumeLiteral(REQUEST_LINE_END);
+    if (lineVerdict === 'whole')
       this.target = bytes.toString('latin1', start + this.method.length + 1, at);
-    return line;
+    return lineVerdict;
   }
 
   #parseMethodAndPrefix(): HeadVerdict {
@@ -125,7 +134,7 @@ export class HeadParser implements RequestHead {
       const verdict = this.#consumeLiteral(method.start);
       if (verdict === 'whole') {
         this.method = method.name;
-        this.#hasBody = method.body;
+        this.#allowsBody = method.body;
         return verdict;
       }
       if (verdict === 'partial') partial = true;
@@ -194,6 +203,7 @@ export class HeadParser implements RequestHead {
         return this.#parseContentLength(start, end);
       case FieldRole.connection:
         return end - start === KEEP_ALIVE.length && equalsLowered(bytes, start, KEEP_ALIVE);
+      // `FieldRole.refused`: the field changes the framing or the protocol.
       default:
         return false;
     }
@@ -210,6 +220,10 @@ export class HeadParser implements RequestHead {
     return true;
   }
 
+  /**
+   * Sets `bodyBytes`. Returns false if the field is repeated, is not a decimal number without
+   * leading zeros, or announces more bytes than the method allows.
+   */
   #parseContentLength(start: number, end: number): boolean {
     const digits = end - start;
     if (this.#lengthSeen || digits > LENGTH_DIGITS_MAX) return false;
@@ -221,7 +235,7 @@ export class HeadParser implements RequestHead {
       length = length * 10 + digit;
     }
     this.bodyBytes = length;
-    return length <= (this.#hasBody ? this.#bodyBytesMax : 0);
+    return length <= (this.#allowsBody ? this.#bodyBytesMax : 0);
   }
 
   /** Consumes exactly the bytes of `literal`. */

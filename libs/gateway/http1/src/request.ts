@@ -32,13 +32,16 @@ export class Http1Request {
   next: Http1Request | undefined;
   /** Complete header lines to add to the response, besides those from the handler. */
   moreFields = '';
-  /** The response's status line, handler fields and Content-Length, in Latin-1. */
+  /**
+   * The response's status line, handler fields and Content-Length, in Latin-1. Empty until the
+   * request is answered.
+   */
   head = '';
   /** The response body: Latin-1 text, or bytes that are large enough to be written separately. */
   payload: AnswerBody = '';
   /** A streamed response body, used instead of `payload`. */
   parts: AnswerParts | undefined;
-  readonly #fields: readonly string[];
+  readonly #requestFields: readonly string[];
   readonly #sink: AnswerSink;
 
   constructor(
@@ -52,7 +55,7 @@ export class Http1Request {
     this.#sink = sink;
     this.method = method;
     this.target = target;
-    this.#fields = fields;
+    this.#requestFields = fields;
     this.body = body;
     this.arrivedMs = arrivedMs;
   }
@@ -76,7 +79,8 @@ export class Http1Request {
    * option are available. `name` must be in lower case.
    */
   field(name: string): string | undefined {
-    const fields = this.#fields;
+    const fields = this.#requestFields;
+    // The array holds alternating names and values.
     for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];
     return undefined;
   }

@@ -52,14 +52,14 @@ export class GuardedChecks {
     const pending = this.#inFlight.get(key);
     if (pending !== undefined) return pending as Promise<Answer | Failure>;
     const name = username.slice(0, NAME_LENGTH_MAX);
-    const answer = this.#check(name, verify, isRevalidation).finally(() =>
+    const answer = this.#checkWithinLimits(name, verify, isRevalidation).finally(() =>
       this.#inFlight.delete(key),
     );
     this.#inFlight.set(key, answer);
     return answer;
   }
 
-  async #check<Answer>(
+  async #checkWithinLimits<Answer>(
     name: string,
     verify: () => Promise<Answer>,
     isRevalidation: boolean,
@@ -98,6 +98,7 @@ export class GuardedChecks {
    */
   #recordAttempts(name: string, attempts: readonly number[], nowMs: number): void {
     this.#attempts.delete(name);
+    // Inserting the name again moves it to the end of the map's order.
     this.#attempts.set(name, attempts);
     const [oldest = name] = this.#attempts.keys();
     const hasExpired = this.#recentAttempts(oldest, nowMs).length === 0;
@@ -106,8 +107,8 @@ export class GuardedChecks {
 
   #removeAttempt(name: string, atMs: number): void {
     const attempts = [...(this.#attempts.get(name) ?? [])];
-    const at = attempts.indexOf(atMs);
-    if (at >= 0) attempts.splice(at, 1);
+    const index = attempts.indexOf(atMs);
+    if (index >= 0) attempts.splice(index, 1);
     if (attempts.length === 0) this.#attempts.delete(name);
     else this.#attempts.set(name, attempts);
   }

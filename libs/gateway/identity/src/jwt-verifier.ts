@@ -108,7 +108,7 @@ export class JwtVerifier {
       return failure('UNAVAILABLE', detail, { retryAfterMs: KEYS_TIMEOUT_MS });
     }
     try {
-      return this.#identityOf(await this.#payloadOf(token), claimsOfToken(token));
+      return this.#identityOf(await this.#verifiedPayloadOf(token), claimsOfToken(token));
     } catch (error) {
       return refusalOf(error, this.#nowMs());
     }
@@ -158,8 +158,12 @@ export class JwtVerifier {
     this.#parts.onKeysChanged?.();
   }
 
-  /** Rejects with a jose error. */
-  async #payloadOf(token: string): Promise<JWTPayload> {
+  /**
+   * Verifies the token's signature, issuer and expiry, and returns its payload. If no key fits,
+   * refreshes the provider's keys when that is due, and tries once more if they have changed.
+   * Rejects with a jose error.
+   */
+  async #verifiedPayloadOf(token: string): Promise<JWTPayload> {
     // Imported lazily, because loading it would add 100 ms to every start.
     const jose = await import('jose');
     const keys = this.#keys;
@@ -192,7 +196,8 @@ export class JwtVerifier {
       return (await jose.jwtVerify(token, this.#keyOf, options)).payload;
     } catch (error) {
       if (!(error instanceof jose.errors.JWKSMultipleMatchingKeys)) throw error;
-      // The token has no key id and several keys match its type, so try each one.
+      // The token has no key id and several keys match its type, so try each one. jose's error is
+      // an async iterable of those keys.
       for await (const key of error) {
         try {
           return (await jose.jwtVerify(token, key, options)).payload;
@@ -204,6 +209,10 @@ export class JwtVerifier {
     }
   }
 
+  /**
+   * Makes the checks that are not left to jose: the audience, the time of issue and the username.
+   * `claims` lets the caller look up further claims of the same token.
+   */
   #identityOf(payload: JWTPayload, claims: Claims): VerifiedIdentity | Failure {
     const wrongAudience = audienceFault(payload, this.#options);
     if (wrongAudience !== undefined) return refusedToken(wrongAudience);

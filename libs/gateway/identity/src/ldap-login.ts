@@ -66,6 +66,7 @@ export class LdapLogin {
   readonly #options: LdapOptions;
   readonly #server: LdapServer;
   readonly #names: BindNames;
+  /** Limits concurrent binds and failed attempts, and lets identical concurrent logins share one bind. */
   readonly #checks = new GuardedChecks({ atOnce: CONCURRENCY });
 
   private constructor(options: LdapOptions) {
@@ -98,6 +99,8 @@ export class LdapLogin {
   ): Promise<readonly string[] | false | Failure> {
     const { groups = [], userBase } = this.#options;
     return this.#withBind({ username, password, wasRight }, 'groups', (client, name) => {
+      // Without `userBase`, the bind name is the DN of the user's entry, so only that entry is
+      // searched (`base`). Otherwise the whole subtree is searched (`sub`).
       const where = {
         base: userBase ?? name,
         scope: userBase === undefined ? 'base' : 'sub',
@@ -159,6 +162,8 @@ function checkGroupOptions({ groups = [], userBase }: LdapOptions, { isDn }: Bin
 }
 
 function serverOf({ url, startTls, tls, timeoutMs = TIMEOUT_MS }: LdapOptions): LdapServer {
+  // The last argument allows `ldap://` to another machine, which is safe unless StartTLS is turned
+  // off. `refused` is also set whenever `target` is undefined.
   const refused = refusedAddress(url, ['ldaps', 'ldap'], startTls !== false);
   const target = targetOf(url);
   if (refused !== undefined || target === undefined) {

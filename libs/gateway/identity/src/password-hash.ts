@@ -17,8 +17,8 @@ const WORK_MAX = 3 * COST.N * COST.p;
 /** The `maxmem` option of scrypt. It leaves room for overhead above the 64 MiB of `N_MAX`. */
 const MEMORY_MAX = 128 << 20;
 
-const BYTES_MIN = 8;
-const BYTES_MAX = 1_024;
+const PASSWORD_BYTES_MIN = 8;
+const PASSWORD_BYTES_MAX = 1_024;
 
 interface Parsed {
   readonly N: number;
@@ -35,8 +35,10 @@ const HASH_FORMAT = /^scrypt\$([1-9]\d{0,4})\$8\$([1-9]\d?)\$([\w-]{22})\$([\w-]
  */
 export function invalidPassword(password: string): string | undefined {
   const bytes = Buffer.byteLength(password);
-  if (bytes < BYTES_MIN) return `has ${bytes} bytes, and needs at least ${BYTES_MIN}`;
-  if (bytes > BYTES_MAX) return `has ${bytes} bytes, and may have at most ${BYTES_MAX}`;
+  if (bytes < PASSWORD_BYTES_MIN)
+    return `has ${bytes} bytes, and needs at least ${PASSWORD_BYTES_MIN}`;
+  if (bytes > PASSWORD_BYTES_MAX)
+    return `has ${bytes} bytes, and may have at most ${PASSWORD_BYTES_MAX}`;
   return undefined;
 }
 

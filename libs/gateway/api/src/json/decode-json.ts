@@ -25,7 +25,10 @@ export function decodeJson<M>(schema: MessageSchema<M>, value: unknown, nonBodyF
   return decodeObject(schema, value, '', nonBodyFields) as M;
 }
 
-/** `path` is the path of the object, with a trailing dot. */
+/**
+ * Decodes one message. `path` locates the object for error messages: empty for the body itself, and
+ * otherwise with a trailing dot. Each text passed to `refuse` completes the sentence "The body …".
+ */
 function decodeObject(
   schema: MessageSchema,
   value: unknown,
@@ -43,6 +46,8 @@ function decodeObject(
   if (value[JSON_MEMBER] !== undefined && takesJsonValue(schema)) {
     return decodeObject(schema, withJsonAsText(schema, value, path), path, nonBodyFields);
   }
+  // A message with bytes fields accepts one member that is not in its schema: `ENCODING`, which
+  // says how those fields are written.
   const encoding = schema.hasBytes ? encodingIn(value, path) : 'utf8';
   const decoded = newMessage(schema) as Fields;
   for (const name of Object.keys(value)) {

@@ -50,6 +50,7 @@ export function encodeJson<M>(
   message: Draft<M>,
   form: ValueForm = 'text',
 ): string {
+  // 'utf8' is only a placeholder: the writer of a message chooses the encoding itself.
   return writerOf(schema)(message, 'utf8', form);
 }
 
@@ -111,6 +112,7 @@ function* listParts(
   yield separator === '[' ? '[]' : ']';
 }
 
+/** For the form 'json', moves a stored JSON value from the member `value` to `json` (see `INLINED`). */
 function inForm(message: unknown, form: ValueForm): Fields {
   return form === 'json' ? withJsonMember(message as Fields) : (message as Fields);
 }
@@ -211,6 +213,7 @@ function writerOfType(type: FieldSchema['type']): Write {
   }
 }
 
+/** Matches a double quote, a backslash, or any character that is not printable ASCII. */
 const MAY_NEED_ESCAPING = /[^ !#-[\]-~]/;
 
 /** Most strings need no escaping, and just adding quotes takes a third of the time of `JSON.stringify`. */

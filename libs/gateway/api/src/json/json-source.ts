@@ -24,12 +24,12 @@ const [SPACE, QUOTE] = [0x20, 0x22];
 
 export class JsonSource {
   readonly #text: string;
-  /** Shared by all parts of a request. */
-  readonly #opened: { items: number };
+  /** Counts the items parsed so far, towards `ITEMS_MAX`. All parts of a request share this object. */
+  readonly #parsedCount: { items: number };
 
-  private constructor(text: string, opened: { items: number }) {
+  private constructor(text: string, parsedCount: { items: number }) {
     this.#text = text;
-    this.#opened = opened;
+    this.#parsedCount = parsedCount;
   }
 
   /**
@@ -47,14 +47,20 @@ export class JsonSource {
     return this.#mapMembers((text) => this.#nestedSource(text) ?? parseExactJson(text));
   }
 
-  /** Returns the text as `JSON.stringify` would format it, but with the numbers unchanged. */
+  /**
+   * Returns the text as `JSON.stringify` would format it, but with the numbers unchanged. That
+   * takes two kinds of edit: whitespace between tokens is removed, and strings with escapes are
+   * re-encoded.
+   */
   compact(): string {
     const text = this.#text;
     const out = Buffer.allocUnsafe(Buffer.byteLength(text));
-    let [length, copied] = [0, 0];
+    let [bytesWritten, copiedUpTo] = [0, 0];
+    // Writes the text not yet copied, up to `start`, to `out`. Then writes `replacement` instead of
+    // the text from `start` to `end`.
     const replace = (start: number, end: number, replacement: string): void => {
-      length += out.write(text.slice(copied, start) + replacement, length);
-      copied = end;
+      bytesWritten += out.write(text.slice(copiedUpTo, start) + replacement, bytesWritten);
+      copiedUpTo = end;
     };
     for (let at = 0; at < text.length;) {
       const start = at++;
@@ -68,7 +74,7 @@ export class JsonSource {
         if (quoted.includes('\\')) replace(start, at, JSON.stringify(JSON.parse(quoted)));
       }
     }
-    return out.toString('utf8', 0, length) + text.slice(copied);
+    return out.toString('utf8', 0, bytesWritten) + text.slice(copiedUpTo);
   }
 
   #parseExcept(exactMember: string): object {
@@ -82,14 +88,15 @@ export class JsonSource {
   /** Returns undefined if the text is a scalar. */
   #nestedSource(text: string): JsonSource | undefined {
     const isNested = text.startsWith('{') || text.startsWith('[');
-    return isNested ? new JsonSource(text, this.#opened) : undefined;
+    return isNested ? new JsonSource(text, this.#parsedCount) : undefined;
   }
 
+  /** Builds this object or array, one level deep. `valueOf` converts the text of each member. */
   #mapMembers(valueOf: (text: string, name: string) => unknown): object {
     const text = this.#text;
     const members: [string, unknown][] = [];
     visitJsonMembers(text, 0, (name, start) => {
-      if (++this.#opened.items > ITEMS_MAX) {
+      if (++this.#parsedCount.items > ITEMS_MAX) {
         throw new FieldError(
           `The body has more than ${ITEMS_MAX} fields and list items outside of JSON values: send several requests.`,
         );

@@ -62,6 +62,7 @@ export class JsonWriter {
     into[at++] = QUOTE;
     for (let i = 0; i < length; i++) {
       const code = text.charCodeAt(i);
+      // The offset has not advanced yet, so `raw` overwrites what this loop has written.
       if (!isPlain(code)) return this.raw(JSON.stringify(text));
       into[at++] = code;
     }
@@ -70,16 +71,22 @@ export class JsonWriter {
     return this;
   }
 
-  /** Writes `bytes[from, to)` as a string. Returns false, and writes nothing, if they are not UTF-8. */
+  /**
+   * Writes `bytes[from, to)` as a string. Returns false, and writes nothing, if they are not UTF-8.
+   *
+   * Plain ASCII is copied. The first non-ASCII byte triggers one UTF-8 check of all remaining
+   * bytes. Control characters, quotes and backslashes are escaped.
+   */
   utf8(bytes: Uint8Array, from: number, to: number): boolean {
     const start = this.#offset;
     this.#reserve(to - from + 2);
     let into = this.#bytes;
     let isUtf8Checked = false;
     into[start] = QUOTE;
-    const plain = to - from > LOOP_BYTES_MAX ? this.#copyPlain(bytes, from, to, start + 1) : 0;
-    let at = start + 1 + plain;
-    for (let i = from + plain; i < to; i++) {
+    const plainLength =
+      to - from > LOOP_BYTES_MAX ? this.#copyPlain(bytes, from, to, start + 1) : 0;
+    let at = start + 1 + plainLength;
+    for (let i = from + plainLength; i < to; i++) {
       const byte = bytes[i] as number;
       if (isPlain(byte)) {
         into[at++] = byte;
@@ -91,6 +98,8 @@ export class JsonWriter {
         isUtf8Checked = true;
         into[at++] = byte;
       } else {
+        // An escape needs more room than was reserved. Advance the offset first, because `#reserve`
+        // may replace the buffer, and keeps only the bytes before the offset.
         this.#offset = at;
         this.#reserve(ESCAPE_BYTES_MAX + to - i);
         into = this.#bytes;
@@ -146,12 +155,12 @@ export class JsonWriter {
     const length = to - from;
     this.#bytes.set(length === bytes.length ? bytes : bytes.subarray(from, to), at);
     const view = this.#view;
-    let plain = 0;
-    for (; plain + 8 <= length; plain += 8) {
-      const low = specialBits(view.getInt32(at + plain, true));
-      if ((low | specialBits(view.getInt32(at + plain + 4, true))) & 0x8080_8080) break;
+    let plainLength = 0;
+    for (; plainLength + 8 <= length; plainLength += 8) {
+      const low = specialBits(view.getInt32(at + plainLength, true));
+      if ((low | specialBits(view.getInt32(at + plainLength + 4, true))) & 0x8080_8080) break;
     }
-    return plain;
+    return plainLength;
   }
 
   #reserve(count: number): void {

@@ -41,6 +41,10 @@ export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown
   );
 }
 
+/**
+ * Whether to use `parseDense`. A text that is nested too deeply is excluded, because `parseDense`
+ * requires a bounded depth.
+ */
 function isDense(text: string): boolean {
   if (text.length < DENSE.charsMin) return false;
   const itemsMax = Math.min(DENSE.items, text.length / DENSE.charsPerItem);
@@ -106,6 +110,7 @@ export function repeatedName(text: string): string | undefined {
 
 function isFollowedByColon(text: string, end: number): boolean {
   let at = end;
+  // Skip whitespace.
   while (text.charCodeAt(at) <= 0x20) at++;
   return text.charCodeAt(at) === COLON;
 }

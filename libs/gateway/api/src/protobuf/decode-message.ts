@@ -76,6 +76,8 @@ class MessageReader {
     const { name, type, rule } = field;
     if (rule === 'map') {
       if (!reader.matchOrSkip(WireType.bytes)) return;
+      // `NO_TEXTS` is the frozen empty map that all messages share, so replace it before adding the
+      // first entry.
       if (into[name] === NO_TEXTS) into[name] = Object.create(null);
       this.#readMapEntry(reader.message(), into[name] as Fields);
     } else if (rule === 'list') {
@@ -86,6 +88,10 @@ class MessageReader {
     }
   }
 
+  /**
+   * A map entry is a message with the key in field 1 and the value in field 2. If either has the
+   * wrong wire type, `matchOrSkip` skips it, so only other fields need an explicit `skip`.
+   */
   #readMapEntry(reader: ProtoReader, into: Fields): void {
     let name = '';
     let value = '';
@@ -190,6 +196,8 @@ function enumName(reader: ProtoReader, type: EnumSchema, field: string): string 
 
 /** Reads a `google.protobuf.Timestamp`. Like any message, it is merged into an `earlier` one. */
 function readTimestampMs(reader: ProtoReader, name: string, earlier = 0): number {
+  // Split `earlier` into the two fields. The fraction of a second must not be negative, even before
+  // 1970.
   const millis = ((earlier % 1_000) + 1_000) % 1_000;
   let seconds = Math.round((earlier - millis) / 1_000);
   let nanos = millis * 1_000_000;

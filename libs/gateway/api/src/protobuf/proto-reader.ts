@@ -20,7 +20,7 @@ export const WireType = {
 const VARINT_BYTES_MAX = 10;
 const TAG_BYTES_MAX = 5;
 const GROUP_DEPTH_MAX = 32;
-const TWO_7 = 128;
+const VARINT_BASE = 128;
 const TAG_MAX = 0xffff_ffff;
 
 export class ProtoReader {
@@ -74,7 +74,7 @@ export class ProtoReader {
       const byte = bytes[this.#at++] as number;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
-      scale *= TWO_7;
+      scale *= VARINT_BASE;
     }
     throw new DecodeError('a varint is too long');
   }
@@ -95,7 +95,7 @@ export class ProtoReader {
     let scale = 1;
     for (let at = start; at < last; at++) {
       distance += (~(this.#bytes[at] as number) & 0x7f) * scale;
-      scale *= TWO_7;
+      scale *= VARINT_BASE;
     }
     return -1 - distance;
   }
@@ -117,6 +117,7 @@ export class ProtoReader {
   }
 
   bool(): boolean {
+    // The offset of the varint's tenth byte, if it is that long.
     const last = this.#at + VARINT_BYTES_MAX - 1;
     const value = this.uint64();
     // Reject a varint of more than 64 bits: nine bytes hold 63, so the tenth may only be 0 or 1.
@@ -128,6 +129,7 @@ export class ProtoReader {
 
   /** Returns a view of the input, not a copy. */
   bytes(): Buffer {
+    // The first argument is evaluated first, and moves `#at` to the end of the value.
     return this.#bytes.subarray(this.#skipDelimited(), this.#at);
   }
 
@@ -160,11 +162,12 @@ export class ProtoReader {
 
   /** Checks that the value just read is UTF-8. Returns true if it is also known to be ASCII. */
   #checkText(start: number): boolean {
-    if (isAscii(this.#bytes, start, this.#at)) return true;
+    if (isShortAscii(this.#bytes, start, this.#at)) return true;
     if (isUtf8(this.#bytes.subarray(start, this.#at))) return false;
     throw new DecodeError('a string is not UTF-8');
   }
 
+  /** Skips the value of the current field. `depth` is the number of enclosing groups. */
   skip(depth = 0): void {
     switch (this.#wireType) {
       case WireType.varint:
@@ -204,7 +207,7 @@ export class ProtoReader {
 const ASCII_LOOP_MAX = 64;
 
 /** Returns false for long values without scanning them, because the native check is faster there. */
-function isAscii(bytes: Buffer, start: number, end: number): boolean {
+function isShortAscii(bytes: Buffer, start: number, end: number): boolean {
   if (end - start > ASCII_LOOP_MAX) return false;
   for (let at = start; at < end; at++) if ((bytes[at] as number) >= 0x80) return false;
   return true;

@@ -23,6 +23,7 @@ const KEPT_BYTES_MAX = 256 * 1024;
  * that the length fits in one byte.
  */
 const ASCII_LOOP_MAX = 64;
+/** The wire type of a double. A field begins with its tag, which is `(field << 3) | wire type`. */
 const FIXED64 = 1;
 
 export class ProtoWriter {
@@ -33,7 +34,7 @@ export class ProtoWriter {
    * The size in bytes that `entryMessage` leaves for a length prefix, estimated from earlier nested
    * messages. If the estimate is wrong, the message has to be moved.
    */
-  #prefixBytes = 1;
+  #estimatedPrefixBytes = 1;
 
   get length(): number {
     return this.#offset;
@@ -173,6 +174,7 @@ export class ProtoWriter {
     bytes[at++] = length;
     for (let i = 0; i < length; i++) {
       const code = value.charCodeAt(i);
+      // If the string is not ASCII after all, discard what was written, and encode it as UTF-8.
       if (code >= 0x80) {
         this.#offset = start;
         return this.entryBytes(field, Buffer.from(value, 'utf8'));
@@ -206,6 +208,8 @@ export class ProtoWriter {
     // shows whether all are ASCII.
     for (let i = from; i < to; i++) combinedBits |= into[at++] = bytes[i] as number;
     const isValid = combinedBits < 0x80 || isUtf8(bytes.subarray(from, to));
+    // If the bytes are invalid, discard the field and write it again. `toString` replaces the
+    // invalid sequences.
     this.#offset = isValid ? at : start;
     return isValid ? this : this.text(field, Buffer.from(bytes.subarray(from, to)).toString());
   }
@@ -215,11 +219,11 @@ export class ProtoWriter {
   }
 
   /**
-   * Like `message`, but passes `message` to `write`, and leaves the estimated `#prefixBytes` for
+   * Like `message`, but passes `message` to `write`, and leaves the estimated `#estimatedPrefixBytes` for
    * the length prefix instead of one byte.
    */
   entryMessage<M>(field: number, write: (writer: this, message: M) => void, message: M): this {
-    const prefixBytes = this.#prefixBytes;
+    const prefixBytes = this.#estimatedPrefixBytes;
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | BYTES);
     const start = this.#offset;
@@ -237,7 +241,10 @@ export class ProtoWriter {
     );
   }
 
-  /** Writes a `map<string, string>`. */
+  /**
+   * Writes a `map<string, string>`. Each pair is a nested message, with the key in field 1 and the
+   * value in field 2.
+   */
   entryTexts(field: number, texts: Readonly<Record<string, string | null | undefined>>): this {
     for (const name in texts) {
       if (!Object.hasOwn(texts, name)) continue;
@@ -260,14 +267,18 @@ export class ProtoWriter {
     return this;
   }
 
-  /** Writes the length of a message at `start`, where `prefixBytes` bytes were left for it. */
+  /**
+   * Writes the length of a message at `start`, where `prefixBytes` bytes were left for it. If the
+   * length takes a different number of bytes, moves the message, and updates the estimate for
+   * `entryMessage`.
+   */
   #writeLengthPrefix(start: number, prefixBytes: number): this {
     const length = this.#offset - start - prefixBytes;
     const needed = length < 0x80 ? 1 : length < 0x4000 ? 2 : varintBytes(length);
     if (needed !== prefixBytes) {
       this.#reserve(VARINT_BYTES_MAX);
       this.#bytes.copyWithin(start + needed, start + prefixBytes, this.#offset);
-      this.#prefixBytes = needed;
+      this.#estimatedPrefixBytes = needed;
     }
     // `putVarint` cannot be used here: it stores four bytes at once, and would overwrite the start
     // of the message.
@@ -291,6 +302,10 @@ export class ProtoWriter {
     this.#offset = putVarint(this.#view, this.#offset, value);
   }
 
+  /**
+   * Grows the buffer, if needed, so that `count` more bytes fit. Most callers ask for two varints:
+   * the field's tag, and its value or length.
+   */
   #reserve(count: number): void {
     const needed = this.#offset + count;
     if (needed <= this.#bytes.length) return;

@@ -69,6 +69,10 @@ export class SchemaWriters {
     };
   }
 
+  /**
+   * Returns a function that writes one value of the field. The `entry…` methods of `ProtoWriter`
+   * always write, even a default value.
+   */
   #valueWriter({ number, type }: FieldSchema): Write {
     if (typeof type !== 'object') return scalarWriter(number, type);
     if (type.is === 'enum') {
@@ -88,6 +92,7 @@ function defaultTestFor({ type }: FieldSchema): (value: unknown) => boolean {
     return type.is === 'enum' ? (value) => type.numbers.get(value as string) === 0 : () => false;
   }
   if (type === 'bytes') return (value) => (value as Uint8Array).length === 0;
+  // `Object.is` tells 0 from -0, which is not the default and must be written.
   if (type === 'double') return (value) => Object.is(value, 0);
   return (value) => value === '' || value === 0 || value === false;
 }

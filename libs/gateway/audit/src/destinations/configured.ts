@@ -62,10 +62,11 @@ export function configuredDestinations(
     const fields = new Fields(mapping, origin, manualPage('operate/audit'), context);
     const type = fields.choice('type', ['file', 'syslog', 'webhook']);
     fields.allowOnly(['type', 'format', 'queue_size', ...TYPES[type].fields]);
+    // JSON is the only format, so this field is only validated.
     fields.choice('format', ['json'], 'json');
-    const before = list.slice(0, index).filter((other) => other['type'] === type).length;
+    const earlierOfType = list.slice(0, index).filter((other) => other['type'] === type).length;
     return {
-      name: before === 0 ? type : `${type}-${before + 1}`,
+      name: earlierOfType === 0 ? type : `${type}-${earlierOfType + 1}`,
       destination: TYPES[type].make(fields, context),
       queueBytesMax: fields.size('queue_size', '8MB'),
     };

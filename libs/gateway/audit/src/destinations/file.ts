@@ -26,9 +26,17 @@ export class FileDestination implements Destination {
   readonly #options: FileOptions;
   #lock: DirectoryLock | undefined;
   #file: FileHandle | undefined;
+  /**
+   * The inode and the expected size of the open file, by which `prepare` notices changes by other
+   * programs.
+   */
   #inode = 0;
   #bytes = 0;
   #isJustOpened = false;
+  /**
+   * Set if another program deleted or truncated the previous file. `prepare` reports this until a
+   * write succeeds.
+   */
   #previousFileLoss: OpenedFile['previous'];
 
   constructor(options: FileOptions) {
@@ -84,6 +92,8 @@ export class FileDestination implements Destination {
     const file = await open(path, 'a+', 0o600);
     try {
       const { ino, size } = await file.stat();
+      // Read the last byte. If the file is empty, the buffer keeps its newline, so the file does
+      // not count as torn.
       const { buffer } = await file.read(Buffer.of(NEWLINE), 0, 1, Math.max(size - 1, 0));
       // A crash may have left a part of a line.
       const isTorn = buffer[0] !== NEWLINE;

@@ -48,6 +48,7 @@ export class SyslogStream {
   #stage: 'probation' | 'unproven' | 'proven' = 'probation';
   #keptFrames = '';
   #resending = Promise.resolve();
+  /** Set by a failed probation or a TLS alert. The next connection then gets the longer probation. */
   #wasRefused = false;
   /**
    * Set when a connection seems to have been refused after its probation. `refusal` reports it
@@ -76,6 +77,7 @@ export class SyslogStream {
    * pass them again.
    */
   async write(frames: string, signal: AbortSignal): Promise<void> {
+    // Let `#onClosed` finish with a closing connection before a new one is opened.
     if (this.#connection?.isOpen === false) await this.#connection.closed;
     signal.throwIfAborted();
     const connection = this.#connection ?? (await this.#connect(signal));
@@ -120,6 +122,8 @@ export class SyslogStream {
   #onClosed(connection: SyslogConnection): void {
     this.#connection = undefined;
     this.#wasRefused ||= connection.hasTlsAlert;
+    // Only an unproven connection leaves frames in doubt. During probation the write itself fails,
+    // and a proven connection keeps no frames.
     if (this.#stage !== 'unproven') return;
     if (!connection.mayBeRefused) return this.#discardKeptFrames();
     // Report the refusal until a new connection has lasted twice as long as this one, or long

@@ -66,11 +66,13 @@ export class SyslogDestination implements Destination {
 
   write(lines: Uint8Array, signal: AbortSignal): Promise<void> {
     const { transport, priority } = this.#options;
-    // Records are ASCII, so the length of a string is its size in bytes.
+    // Records are ASCII, so the length of a string is its size in bytes. Each record ends with a
+    // newline, so the last piece of the split is empty.
     const texts = Buffer.from(lines).toString('latin1').split('\n').slice(0, -1);
     const messages = texts.map((line) => {
       // Every record begins with `{"time":"` (`RECORD_START`), followed by its timestamp.
       const time = line.slice(RECORD_START.length, RECORD_START.length + TIME_LENGTH);
+      // The `1` is the version of the syslog protocol.
       return `<${priority}>1 ${time} ${this.#sender} ${line}`;
     });
     if (transport === 'udp') return this.#sendDatagrams(messages);
@@ -95,8 +97,8 @@ export class SyslogDestination implements Destination {
       socket.connect(port, address);
       await once(socket, 'connect');
       for (let at = 0; at < messages.length; at += DATAGRAMS_AT_ONCE) {
-        const some = messages.slice(at, at + DATAGRAMS_AT_ONCE);
-        await Promise.all(some.map((message) => sendDatagram(socket, message)));
+        const burst = messages.slice(at, at + DATAGRAMS_AT_ONCE);
+        await Promise.all(burst.map((message) => sendDatagram(socket, message)));
         // A closed port is reported asynchronously. Two timers in a row ensure that the event loop
         // has polled the socket for that error.
         await sleep(1);

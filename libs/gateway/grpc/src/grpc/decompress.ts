@@ -63,6 +63,9 @@ export class Decompressor {
     const result = decompressSync(compressed, coding, bytesMax);
     const exceedsSyncLimit =
       !Buffer.isBuffer(result) && result.code === StatusCode.resourceExhausted;
+    // A small message waits if its budget is full. Its result is then discarded to free the memory,
+    // and computed again later. A message above the synchronous limit waits for the thread pool,
+    // unless it has already exceeded the overall limit.
     const mustWait = Buffer.isBuffer(result)
       ? result.length > 0 && this.#heldBytes.small >= this.#heldBytesMax
       : exceedsSyncLimit && bytesMax < this.#bytesMax;

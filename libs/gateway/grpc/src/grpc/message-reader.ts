@@ -53,10 +53,18 @@ export class MessageReader {
   readonly #sink: MessageSink;
   readonly #bytesMax: number;
   readonly #budget: BufferBudget;
+  /**
+   * The prefix of the current message: a compression flag (one byte, 0 or 1) and the length (four
+   * bytes).
+   */
   readonly #prefix = Buffer.allocUnsafe(PREFIX_BYTES);
-  #prefixLength = 0;
+  #prefixBytesReceived = 0;
   /** Length of the message that is being collected. */
-  #length = 0;
+  #messageLength = 0;
+  /**
+   * The buffer of the message that is being collected, which starts as `EMPTY`. Undefined between
+   * messages.
+   */
   #collected: Buffer | undefined;
   #receivedBytes = 0;
   /** Bytes that were taken from the budget. */
@@ -79,7 +87,7 @@ export class MessageReader {
 
   /** Whether a message has begun and is not complete. */
   get hasPartialMessage(): boolean {
-    return this.#prefixLength > 0 || this.#collected !== undefined;
+    return this.#prefixBytesReceived > 0 || this.#collected !== undefined;
   }
 
   push(bytes: Buffer, start: number, end: number): void {
@@ -110,31 +118,32 @@ export class MessageReader {
 
   /** Reads the prefix, and the message too if it is complete. Returns the offset of the first unread byte. */
   #beginMessage(bytes: Buffer, start: number, end: number): number {
-    const count = Math.min(PREFIX_BYTES - this.#prefixLength, end - start);
-    bytes.copy(this.#prefix, this.#prefixLength, start, start + count);
-    this.#prefixLength += count;
+    const count = Math.min(PREFIX_BYTES - this.#prefixBytesReceived, end - start);
+    bytes.copy(this.#prefix, this.#prefixBytesReceived, start, start + count);
+    this.#prefixBytesReceived += count;
     const at = start + count;
-    if (this.#prefixLength < PREFIX_BYTES) return at;
-    this.#prefixLength = 0;
+    if (this.#prefixBytesReceived < PREFIX_BYTES) return at;
+    this.#prefixBytesReceived = 0;
     const refusal = prefixRefusal(this.#prefix, this.#bytesMax);
     if (refusal !== undefined) {
       this.#refuse(refusal);
       return end;
     }
-    this.#length = this.#prefix.readUInt32BE(1);
-    const isView = end - at >= this.#length && !this.isCompressed && !this.#sink.mustBufferMessage;
-    if (this.#length === 0 || isView) {
-      this.#sink.message(bytes.subarray(at, at + this.#length));
-      return at + this.#length;
+    this.#messageLength = this.#prefix.readUInt32BE(1);
+    const canDeliverView =
+      end - at >= this.#messageLength && !this.isCompressed && !this.#sink.mustBufferMessage;
+    if (this.#messageLength === 0 || canDeliverView) {
+      this.#sink.message(bytes.subarray(at, at + this.#messageLength));
+      return at + this.#messageLength;
     }
     this.#receivedBytes = 0;
     this.#collected = EMPTY;
-    this.#sink.onLengthAnnounced?.(this.#length);
+    this.#sink.onLengthAnnounced?.(this.#messageLength);
     return at;
   }
 
   #collect(bytes: Buffer, at: number, end: number): number {
-    const count = Math.min(this.#length - this.#receivedBytes, end - at);
+    const count = Math.min(this.#messageLength - this.#receivedBytes, end - at);
     if (!this.#ensureCapacity(this.#receivedBytes + count)) {
       this.#refuse(NO_ROOM);
       return end;
@@ -142,8 +151,8 @@ export class MessageReader {
     const collected = this.#collected as Buffer;
     bytes.copy(collected, this.#receivedBytes, at, at + count);
     this.#receivedBytes += count;
-    if (this.#receivedBytes === this.#length) {
-      const message = collected.subarray(0, this.#length);
+    if (this.#receivedBytes === this.#messageLength) {
+      const message = collected.subarray(0, this.#messageLength);
       this.#collected = undefined;
       this.#sink.message(message);
     }
@@ -157,7 +166,7 @@ export class MessageReader {
     // stream's initial flow-control window, normally 64 KiB. That size is a power of two itself, so
     // the buffer of a waiting request never grows beyond it.
     const size = Math.min(
-      this.#length,
+      this.#messageLength,
       Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),
     );
     const more = size - old.length;

@@ -92,7 +92,10 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     this.#register(path, { kind: 'unary', handler });
   }
 
-  /** The handler is called once, when the whole message has arrived. */
+  /**
+   * The handler is called once, when the whole message has arrived. The request is received as in a
+   * unary call, which then turns into a stream for the responses.
+   */
   serverStream(path: string, handler: StreamHandler): void {
     this.unary(path, (message, call) => {
       if (this.#closing) return call.fail(CLOSING);
@@ -138,6 +141,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     await this.#http2.close(graceMs);
   }
 
+  /** This method and the next two implement `RequestHandler`, and are called by the HTTP/2 server. */
   interpretHeaders(fields: readonly HeaderField[]): CallHead<Method> {
     return interpretHead(fields, this.#methods);
   }
@@ -148,6 +152,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     if (refusal !== undefined) return refuseStream(stream, onlyTrailers(refusal));
     const { kind, handler } = head.method;
     if (kind === 'unary') return new UnaryCall(stream, head, handler, this.#limits);
+    // A closing server still serves unary calls, but starts no streaming call.
     if (this.#closing) return refuseStream(stream, onlyTrailers(CLOSING));
     return new BidiCall(stream, head, handler, this.#limits);
   }

@@ -32,6 +32,7 @@ import { StatusCode, type Status } from './status.ts';
  * connection may queue (`queuedBytesMax`), divided by its 1,024 streams.
  */
 const HIGH_WATER_BYTES = 64 * 1024;
+/** A waiting writer may continue once the queue has shrunk to this size. */
 const LOW_WATER_BYTES = 16 * 1024;
 const WAITING_BYTES_MAX = 1024 * 1024;
 const TIMER_MS_MAX = 0x7fff_ffff;
@@ -73,10 +74,10 @@ export class StreamCall implements StreamReceiver {
   readonly #headers: Buffer;
   readonly #deadline: NodeJS.Timeout | undefined;
   #headersSent = false;
-  #isFull = false;
+  #awaitsDrain = false;
   #isEnded = false;
   /** True while `writeInParts` sends its message. */
-  #isWriting = false;
+  #isWritingInParts = false;
 
   constructor(
     stream: Http2Stream,
@@ -163,14 +164,17 @@ export class StreamCall implements StreamReceiver {
    */
   async writeInParts(length: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
     assert(length <= this.#limits.responseBytesMax, 'the message is too large');
+    // Wakes the loop below while it waits for room. The end of the call wakes it too, so that it
+    // can return.
     let resumeWriting = (): void => undefined;
     this.onDrain = () => resumeWriting();
     this.onEnd = () => resumeWriting();
-    this.#isWriting = true;
+    this.#isWritingInParts = true;
     let prefix = Buffer.from(messagePrefix(length));
     for await (const part of parts) {
       if (this.#isEnded) return;
       const hasRoom = this.#send(prefix, part);
+      // The parts form one message, so only the first part has the length prefix.
       prefix = NO_PREFIX;
       if (!hasRoom) await new Promise<void>((resolve) => (resumeWriting = resolve));
       if (this.#isEnded) return;
@@ -183,9 +187,10 @@ export class StreamCall implements StreamReceiver {
     const stream = this.#stream;
     if (!this.#headersSent) stream.sendHeaders(this.#headers, false);
     this.#headersSent = true;
+    // If this fills the queue, setting `roomBelow` asks the stream for one call of `onSendRoom`.
     stream.sendMessage(prefix, bytes);
     if (stream.queuedBytes <= HIGH_WATER_BYTES) return true;
-    this.#isFull = true;
+    this.#awaitsDrain = true;
     stream.roomBelow = LOW_WATER_BYTES;
     return false;
   }
@@ -236,19 +241,20 @@ export class StreamCall implements StreamReceiver {
   /** Called when the server shuts down. */
   onServerClose(): void {
     // A single message that is being sent in parts may finish, like the response of a unary call.
-    if (this.#isEnded || this.#isWriting) return;
+    if (this.#isEnded || this.#isWritingInParts) return;
     this.end(CLOSING);
     this.runGuarded(this.onEnd);
   }
 
   /** Called when the send queue has shrunk to `roomBelow` bytes. */
   onSendRoom(): void {
-    if (!this.#isFull || this.#isEnded) return;
+    if (!this.#awaitsDrain || this.#isEnded) return;
+    // The queue has grown again since it shrank. The stream notifies only once, so ask again.
     if (this.#stream.queuedBytes > LOW_WATER_BYTES) {
       this.#stream.roomBelow = LOW_WATER_BYTES;
       return;
     }
-    this.#isFull = false;
+    this.#awaitsDrain = false;
     this.runGuarded(this.onDrain);
   }
 
@@ -259,6 +265,7 @@ export class StreamCall implements StreamReceiver {
    */
   protected cut(status: Status, code: ErrorCode = ErrorCode.enhanceYourCalm): void {
     if (this.#isEnded) return;
+    // Aborting leads to `onReset`, which marks the call as ended and calls `onEnd`.
     if (this.#stream.queuedBytes > 0) return this.#stream.abort(code);
     this.end(status);
     this.runGuarded(this.onEnd);
@@ -269,6 +276,7 @@ export class StreamCall implements StreamReceiver {
     // Nothing is kept here.
   }
 
+  /** Whether too many bytes are queued, on the whole connection (`overfull`) or on this stream. */
   #isTooSlow(): boolean {
     return this.#stream.overfull || this.#stream.queuedBytes > WAITING_BYTES_MAX;
   }

@@ -36,6 +36,10 @@ import type { CompressedCall } from './decompress.ts';
  */
 export type UnaryHandler = (message: Buffer, call: UnaryCall) => void;
 
+/**
+ * Besides the handler, three objects call into this class: the HTTP/2 connection
+ * (`StreamReceiver`), the `MessageReader` (`MessageSink`) and the decompressor (`CompressedCall`).
+ */
 export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   /** The request is a single message, so a peer that does not finish it in time is cut off. */
   readonly endsSoon = true;
@@ -49,7 +53,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   #message: Buffer | undefined;
   #permit: Permit | undefined;
   #decompressedBytes = 0;
-  #called = false;
+  #wasHandlerCalled = false;
   #answered = false;
   #cancelled = false;
 
@@ -115,8 +119,10 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     this.#markAnswered();
     const prefix = messagePrefix(message.length);
     const { trailing: metadata } = this;
-    const last = metadata ? trailers({ code: StatusCode.ok, message: '', metadata }) : OK_TRAILERS;
-    this.#stream.answer(this.#headers, prefix, message, last);
+    const trailerBlock = metadata
+      ? trailers({ code: StatusCode.ok, message: '', metadata })
+      : OK_TRAILERS;
+    this.#stream.answer(this.#headers, prefix, message, trailerBlock);
   }
 
   fail(status: Status): void {
@@ -146,8 +152,11 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
 
   data(bytes: Buffer, start: number, end: number): void {
     if (this.#answered) return;
+    // The fast path: this chunk is both the first (no reader exists yet) and the last. The
+    // connection clears `remoteOpen` before it delivers the last chunk, and then calls
+    // `onRequestEnd`.
     if (this.#reader === undefined && !this.#stream.remoteOpen) {
-      if (this.#isWhole(bytes, start, end)) {
+      if (this.#isOneWholeMessage(bytes, start, end)) {
         this.#message = bytes.subarray(start + PREFIX_BYTES, end);
         return;
       }
@@ -175,6 +184,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     const message = this.#message;
     if (message === undefined || this.#reader?.hasPartialMessage === true)
       return this.refused(WRONG_MESSAGE_COUNT);
+    // The decompressor reads `coding` and `compressed`, and then calls `onDecompressed`.
     if (this.#reader?.isCompressed === true) this.#limits.decompressor.add(this);
     else this.#invokeHandler(message);
   }
@@ -195,7 +205,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
 
   #invokeHandler(message: Buffer): void {
     this.#message = undefined;
-    this.#called = true;
+    this.#wasHandlerCalled = true;
     try {
       this.#handler(message, this);
     } catch (error) {
@@ -208,7 +218,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   onReset(): boolean {
     this.#cancelled = true;
     this.#message = undefined;
-    const isHandlerRunning = this.#called && !this.#answered;
+    const isHandlerRunning = this.#wasHandlerCalled && !this.#answered;
     // Keep the memory permit while the handler runs, because the handler still has the message in
     // memory.
     if (!isHandlerRunning) this.#free();
@@ -244,7 +254,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
    * Whether the range is exactly one uncompressed message within the size limit. A message's prefix
    * is a compression flag (one byte) and a length (four bytes).
    */
-  #isWhole(bytes: Buffer, start: number, end: number): boolean {
+  #isOneWholeMessage(bytes: Buffer, start: number, end: number): boolean {
     const length = end - start - PREFIX_BYTES;
     return (
       length >= 0 &&
@@ -261,6 +271,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   #free(): void {
+    // Only a call with a reader can have reserved memory.
     if (this.#reader === undefined) return;
     this.#reader.stop();
     this.#permit?.release();

@@ -31,6 +31,10 @@ let scratch = Buffer.allocUnsafeSlow(1_024);
 export class HeaderDecoder {
   readonly #table: DynamicTable;
   readonly #listBytesMax: number;
+  /**
+   * Reads HPACK integers. The last argument of `read` says how many low bits of the first octet
+   * belong to the integer. Afterwards `#integer.at` is the position after the integer.
+   */
   readonly #integer = new IntegerReader();
   #fields: HeaderField[] = [];
   #listBytes = 0;
@@ -108,6 +112,8 @@ export class HeaderDecoder {
     }
     if (octet >= 0x40) return this.#decodeLiteral(bytes, at, end, 6, true);
     if (octet < 0x20) return this.#decodeLiteral(bytes, at, end, 4, false);
+    // The remaining kind, 001, is a table size update, which is allowed only before a block's first
+    // field.
     if (this.#listBytes > 0) throw new HpackError('a table size update follows a field');
     this.#table.resize(integer.read(bytes, at, end, 5));
     return integer.at;

@@ -77,11 +77,14 @@ function buildTree(): { readonly children: Int32Array; readonly endsWell: Uint8A
   let nodes = 1;
   for (const symbol of symbols) {
     const bits = LENGTHS[symbol] as number;
+    // In a canonical code, each symbol in this order gets the previous code plus one, with zeros
+    // appended up to its length.
     code *= 2 ** (bits - length);
     length = bits;
     let node = 0;
     for (let bit = bits - 1; bit > 0; bit--) {
       const edge = node * 2 + ((code >>> bit) & 1);
+      // 0 means that there is no child yet: node 0 is the root, which is never a child.
       if (children[edge] === 0) children[edge] = nodes++;
       node = children[edge] as number;
     }
@@ -104,6 +107,7 @@ function buildSteps(): Uint32Array {
   return table.fill((FAILED << 9) | NO_SYMBOL, NODES << 4);
 }
 
+/** Computes one element of `steps`, by following the nibble's four bits through the tree. */
 function step(state: number, nibble: number): number {
   let node = state;
   let symbol = NO_SYMBOL;
@@ -111,6 +115,7 @@ function step(state: number, nibble: number): number {
     const next = children[node * 2 + ((nibble >> bit) & 1)] as number;
     if (next === -1 - EOS) return (FAILED << 9) | NO_SYMBOL;
     if (next < 0) symbol = -1 - next;
+    // After a leaf, which is negative, continue at the root.
     node = Math.max(next, 0);
   }
   return (node << 9) | symbol;

@@ -49,24 +49,24 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   readonly #output: Output;
   readonly #sender: Sender;
   readonly #heads: RequestHeads<Request>;
-  readonly #block: HeaderBlock;
+  readonly #partialBlock: HeaderBlock;
   readonly #peer = new PeerSettings();
   readonly #streams = new Map<number, Http2Stream>();
   /**
    * Recent streams that this side ended while the peer was still sending. Late frames on them are
    * not an error.
    */
-  readonly #closed = new ClosedStreams();
+  readonly #endedEarly = new ClosedStreams();
   readonly #resets: TokenBucket;
   readonly #idleFrames: TokenBucket;
   readonly #onPingAck: (payload: Buffer) => void;
   /** Caches the stream of the last frame, because DATA usually follows its HEADERS. */
-  #recent: Http2Stream | undefined;
+  #lastUsedStream: Http2Stream | undefined;
   /** The highest stream id on which the peer has sent a request. */
   #lastId = 0;
   #workingStreamCount = 0;
   /** Streams that were answered since the last reset. Each refunds one token to the budget of resets. */
-  #answered = 0;
+  #answeredSinceReset = 0;
   /** The initial receive window of each stream. */
   readonly #firstWindow: number;
   #receiveWindow: number;
@@ -95,7 +95,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#heads = new RequestHeads(limits.headerListBytesMax, (fields) =>
       handler.interpretHeaders(fields),
     );
-    this.#block = new HeaderBlock(limits, this.#heads.split);
+    this.#partialBlock = new HeaderBlock(limits, this.#heads.split);
     this.#resets = new TokenBucket(limits.resetBurst, limits.resetsPerSecond, nowMs);
     this.#idleFrames = new TokenBucket(limits.idleFrameBurst, limits.idleFramesPerSecond, nowMs);
     this.#firstWindow = firstWindowOf(limits);
@@ -128,7 +128,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     start: number,
     end: number,
   ): void => {
-    if (this.#block.streamId !== 0 && type !== FrameType.continuation) {
+    if (this.#partialBlock.streamId !== 0 && type !== FrameType.continuation) {
       throw protocolError('a frame within a header block');
     }
     if (!this.#settingsSeen && type !== FrameType.settings) throw protocolError('no SETTINGS');
@@ -166,9 +166,9 @@ export class Http2Connection<Request = unknown> implements SenderHost {
    * (`remoteOpen`), a reset without an error asks it to stop.
    */
   onLocalEnd(stream: Http2Stream): void {
-    this.#answered++;
+    this.#answeredSinceReset++;
     if (stream.remoteOpen) {
-      this.#closed.add(stream.id);
+      this.#endedEarly.add(stream.id);
       this.#writeReset(stream.id, ErrorCode.noError);
     }
     this.#close(stream);
@@ -182,7 +182,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   resetStream(stream: Http2Stream, code: ErrorCode): void {
-    if (stream.remoteOpen) this.#closed.add(stream.id);
+    if (stream.remoteOpen) this.#endedEarly.add(stream.id);
     this.#writeReset(stream.id, code);
     this.#drop(stream);
   }
@@ -252,6 +252,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #onHeaders(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
+    // Streams that a client opens have odd ids.
     if ((id & 1) === 0) throw protocolError('HEADERS on a stream that a client cannot open');
     let [from, to] = [start, end];
     if ((flags & Flag.padded) !== 0) {
@@ -259,12 +260,13 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       from = start + 1;
     }
     if ((flags & Flag.priority) !== 0) {
+      // Skip the priority fields: 4 bytes of stream dependency, and 1 of weight.
       from += 5;
       if (from > to) throw frameSizeError('HEADERS');
     }
     const endsStream = (flags & Flag.endStream) !== 0;
     if ((flags & Flag.endHeaders) === 0)
-      this.#block.begin(id, endsStream, bytes.subarray(from, to));
+      this.#partialBlock.begin(id, endsStream, bytes.subarray(from, to));
     else if (id > this.#lastId)
       this.#onRequest(id, endsStream, this.#heads.decode(bytes, from, to));
     else this.#onTrailers(id, endsStream, this.#heads.decodeTrailers(bytes, from, to));
@@ -272,10 +274,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   #onContinuation(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if (id === 0) throw protocolError('CONTINUATION on stream 0');
-    const { endStream } = this.#block;
-    this.#block.add(id, bytes.subarray(start, end));
+    const { endStream } = this.#partialBlock;
+    this.#partialBlock.add(id, bytes.subarray(start, end));
     if ((flags & Flag.endHeaders) === 0) return;
-    const list = this.#block.finish();
+    const list = this.#partialBlock.finish();
     if (id > this.#lastId) this.#onRequest(id, endStream, this.#heads.fromHeaderList(list));
     else this.#onTrailers(id, endStream, this.#heads.areValidTrailers(list));
   }
@@ -283,7 +285,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #onTrailers(id: number, endsStream: boolean, isValid: boolean): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || !stream.remoteOpen) {
-      if (stream === undefined && !this.#closed.has(id)) {
+      if (stream === undefined && !this.#endedEarly.has(id)) {
         throw new ConnectionError(ErrorCode.streamClosed, 'HEADERS on a closed stream');
       }
       return this.#onFrameAfterEnd(id, stream, false);
@@ -310,7 +312,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     );
     stream.remoteOpen = !endsStream;
     this.#streams.set(id, stream);
-    this.#recent = stream;
+    this.#lastUsedStream = stream;
     this.#workingStreamCount++;
     this.#idleFrames.refund(IDLE_FRAMES_PER_STREAM);
     stream.receiver = this.#handler.open(stream, request);
@@ -322,6 +324,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     endsStream: boolean,
     head: Exclude<Head<Request>, { kind: 'request' }>,
   ): void {
+    // Answer without opening a stream, and send a reset only if the peer is still sending. Either
+    // way, the refusal is charged to the budget of resets.
     const bytesMax = this.#limits.headerListBytesMax;
     const [why, code] =
       head.kind === 'malformed'
@@ -336,11 +340,14 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   /** Resets a stream that was not opened. */
   #refuse(id: number, endsStream: boolean, code: ErrorCode): void {
     this.#chargeReset();
-    if (!endsStream) this.#closed.add(id);
+    if (!endsStream) this.#endedEarly.add(id);
     this.#writeReset(id, code);
   }
 
-  /** PRIORITY is ignored. Only a wrong size is an error of its stream (RFC 9113, section 6.3). */
+  /**
+   * PRIORITY is ignored, and counts as an idle frame. The exception is a payload of other than 5
+   * bytes on an open stream, which is a stream error (RFC 9113, section 6.3).
+   */
   #onPriority(id: number, length: number): void {
     const stream = length === 5 ? undefined : this.#streams.get(id);
     if (stream === undefined) this.#chargeIdleFrame();
@@ -412,21 +419,24 @@ export class Http2Connection<Request = unknown> implements SenderHost {
    * opened ("idle" in RFC 9113).
    */
   #findOpenStream(id: number, what: string): Http2Stream | undefined {
-    const recent = this.#recent;
+    const recent = this.#lastUsedStream;
     if (recent?.id === id) return recent;
     if (id > this.#lastId || (id & 1) === 0) throw protocolError(`${what} on an idle stream`);
     const stream = this.#streams.get(id);
-    if (stream !== undefined) this.#recent = stream;
+    if (stream !== undefined) this.#lastUsedStream = stream;
     return stream;
   }
 
   /**
-   * Handles DATA or HEADERS after the end of a stream. Body bytes that were in flight when this
-   * side ended are not charged to the budget of idle frames.
+   * Handles DATA or HEADERS after the end of a stream. There are three cases:
+   *   1. The stream is still open, but the peer had ended its request. This is a stream error.
+   *   2. This side ended the stream early. The frame may have been in flight, and is ignored. The
+   *      frame counts as idle unless it carries body bytes.
+   *   3. On any other closed stream, the frame counts as idle, and is answered with a reset.
    */
   #onFrameAfterEnd(id: number, stream: Http2Stream | undefined, hasBytes: boolean): void {
     if (stream !== undefined) return this.#streamError(stream, ErrorCode.streamClosed);
-    const endedHere = this.#closed.has(id);
+    const endedHere = this.#endedEarly.has(id);
     if (!endedHere || !hasBytes) this.#chargeIdleFrame();
     if (!endedHere) this.#writeReset(id, ErrorCode.streamClosed);
   }
@@ -464,6 +474,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.resetStream(stream, code);
   }
 
+  /** Aborts a stream: discards its unsent data, closes it, and notifies its receiver. */
   #drop(stream: Http2Stream): void {
     this.#sender.dropQueue(stream);
     this.#close(stream);
@@ -475,13 +486,13 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #close(stream: Http2Stream): void {
     stream.alive = false;
     this.#streams.delete(stream.id);
-    if (this.#recent === stream) this.#recent = undefined;
+    if (this.#lastUsedStream === stream) this.#lastUsedStream = undefined;
     this.idleSinceMs = this.nowMs;
   }
 
   #chargeReset(): void {
-    this.#resets.refund(this.#answered);
-    this.#answered = 0;
+    this.#resets.refund(this.#answeredSinceReset);
+    this.#answeredSinceReset = 0;
     this.#charge(this.#resets, 'stream resets');
   }
 
@@ -511,7 +522,11 @@ function uint32(value: number): Buffer {
   return bytes;
 }
 
-/** Length of the padding. It must leave room for its own length field. */
+/**
+ * Returns the length of the padding, which the payload's first byte gives. Throws unless the
+ * padding fits in the rest of the payload. An empty payload lacks that byte, so `end` stands in as
+ * a length that always fails the check.
+ */
 function paddingOf(bytes: Buffer, start: number, end: number): number {
   const length = start < end ? (bytes[start] as number) : end;
   if (length >= end - start) throw protocolError('padding longer than its frame');

@@ -68,8 +68,13 @@ export class FrameParser {
     return count;
   }
 
+  /**
+   * Passes on the frame that begins at `at`. A frame's head has 3 bytes of payload length, 1 of
+   * type, 1 of flags and 4 of stream id.
+   */
   #deliver(bytes: Buffer, at: number, length: number): void {
-    // The mask (2^31-1) clears the reserved top bit of the stream id.
+    // `WINDOW_MAX` (2^31-1) serves as a mask here, which clears the reserved top bit of the stream
+    // id.
     const id =
       (((bytes[at + 5] as number) << 24) |
         ((bytes[at + 6] as number) << 16) |
@@ -91,7 +96,10 @@ export class FrameParser {
     this.#partialBytes = rest;
   }
 
-  /** Adds to the incomplete frame. Returns the position up to which the chunk was used. */
+  /**
+   * Adds to the incomplete frame: first its head, which gives the length, and then its payload.
+   * Delivers the frame once it is complete. Returns the position up to which the chunk was used.
+   */
   #continuePartialFrame(chunk: Buffer, from: number): number {
     let at = this.#fill(chunk, from, FRAME_HEAD_BYTES);
     if (this.#partialBytes < FRAME_HEAD_BYTES) return at;
@@ -110,6 +118,10 @@ export class FrameParser {
     return at;
   }
 
+  /**
+   * Copies from `chunk` until `#partial` holds `upTo` bytes, or the chunk ends. Returns the new
+   * position in the chunk.
+   */
   #fill(chunk: Buffer, at: number, upTo: number): number {
     const count = Math.max(0, Math.min(upTo - this.#partialBytes, chunk.length - at));
     chunk.copy(this.#partial, this.#partialBytes, at, at + count);

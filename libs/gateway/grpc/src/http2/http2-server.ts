@@ -25,7 +25,7 @@ export class Http2Server implements SessionOwner {
   #ticker: NodeJS.Timeout | undefined;
   #toFlush: Http2Session[] = [];
   /** The `resolve` callbacks of pending `close` calls. */
-  readonly #onEmpty: (() => void)[] = [];
+  readonly #closeWaiters: (() => void)[] = [];
   #closing = false;
 
   /**
@@ -38,9 +38,9 @@ export class Http2Server implements SessionOwner {
     limits: Partial<Http2Limits> = {},
     onTick: () => void = () => undefined,
     onDrop: () => void = () => undefined,
-    threw: (error: unknown) => void = crash,
+    onUnexpectedError: (error: unknown) => void = crash,
   ) {
-    this.onError = threw;
+    this.onError = onUnexpectedError;
     this.#handler = handler;
     this.#onTick = onTick;
     this.#onDrop = onDrop;
@@ -88,13 +88,17 @@ export class Http2Server implements SessionOwner {
     if (this.#sessions.size > 0) {
       const graceTimer = setTimeout(() => this.#destroySessions(), graceMs);
       await new Promise<void>((resolve) => {
-        this.#onEmpty.push(resolve);
+        this.#closeWaiters.push(resolve);
         for (const session of this.#sessions) session.drain();
       });
       clearTimeout(graceTimer);
     }
   }
 
+  /**
+   * Flushes the session at the end of this event-loop turn. The first session of a turn schedules
+   * the flush for all.
+   */
   scheduleFlush(session: Http2Session): void {
     if (this.#toFlush.push(session) === 1) setImmediate(this.#flush);
   }
@@ -104,7 +108,7 @@ export class Http2Server implements SessionOwner {
     if (this.#sessions.size > 0) return;
     clearInterval(this.#ticker);
     this.#ticker = undefined;
-    for (const resolve of this.#onEmpty.splice(0)) resolve();
+    for (const resolve of this.#closeWaiters.splice(0)) resolve();
   }
 
   readonly #flush = (): void => {

@@ -2,7 +2,8 @@
  * Checks whether header fields form a valid HTTP/2 request (RFC 9113, sections 8.2, 8.3.1 and
  * 8.1.1). Pseudo-fields must be known, unique and first. Names must be in lower case.
  * Connection-specific fields and control octets are not allowed. Some clients send spaces around a
- * value. The spaces are not part of the value (RFC 9110, section 5.5), and are removed.
+ * value. The spaces are not part of the value (RFC 9110, section 5.5), so callers remove them with
+ * `trimValues` before the check, which refuses any that remain.
  */
 import type { HeaderField } from '../hpack/static-table.ts';
 
@@ -24,7 +25,7 @@ const CONNECTION_SPECIFIC = new Set([
 const TOKEN = /^[!#$%&'*+.^_`|~0-9a-z-]+$/;
 // oxlint-disable-next-line no-control-regex
 const FORBIDDEN = /[\0\r\n]|^[ \t]|[ \t]$/;
-const SPACE_AT_END = /^[ \t]|[ \t]$/;
+const SPACE_AT_EITHER_END = /^[ \t]|[ \t]$/;
 const CONTENT_LENGTH = /^\d{1,15}$/;
 
 export function trimValues(fields: readonly HeaderField[]): readonly HeaderField[] {
@@ -55,7 +56,7 @@ function isSpace(value: string, at: number): boolean {
  * tolerance is only for values that users write.
  */
 function isPadded({ name, value }: HeaderField): boolean {
-  return !name.startsWith(':') && SPACE_AT_END.test(value);
+  return !name.startsWith(':') && SPACE_AT_EITHER_END.test(value);
 }
 
 export function checkRequestFields(fields: readonly HeaderField[]): FieldsCheck {
@@ -72,7 +73,7 @@ export function checkRequestFields(fields: readonly HeaderField[]): FieldsCheck 
       continue;
     }
     hasSeenRegularField = true;
-    if (!isRegular(name, value)) return malformed(name, 'is not allowed in HTTP/2');
+    if (!isValidRegularField(name, value)) return malformed(name, 'is not allowed in HTTP/2');
     if (name !== 'content-length') continue;
     const differs = contentLength !== undefined && contentLength !== Number(value);
     if (differs || !CONTENT_LENGTH.test(value)) return malformed(name, 'is not a valid length');
@@ -88,10 +89,12 @@ function malformed(name: string, what: string): FieldsCheck {
 
 /** Trailers have no pseudo-fields. */
 export function checkTrailers(fields: readonly HeaderField[]): boolean {
-  return fields.every(({ name, value }) => isRegular(name, value) && !FORBIDDEN.test(value));
+  return fields.every(
+    ({ name, value }) => isValidRegularField(name, value) && !FORBIDDEN.test(value),
+  );
 }
 
-function isRegular(name: string, value: string): boolean {
+function isValidRegularField(name: string, value: string): boolean {
   if (!TOKEN.test(name) || CONNECTION_SPECIFIC.has(name)) return false;
   return name !== 'te' || value === 'trailers';
 }

@@ -29,8 +29,8 @@ interface Memo<Request> {
   readonly head: Head<Request>;
 }
 
-const MEMOS = 16;
-const MEMO_BLOCK_BYTES_MAX = 512;
+const CACHE_SLOTS = 16;
+const CACHED_BLOCK_BYTES_MAX = 512;
 const HASH_PRIME = 0x0100_0193;
 
 export class RequestHeads<Request> {
@@ -38,7 +38,9 @@ export class RequestHeads<Request> {
   readonly split: SplitBlock;
   readonly #decoder: HeaderDecoder;
   readonly #interpret: (fields: readonly HeaderField[]) => Request;
-  readonly #memos: (Memo<Request> | undefined)[] = new Array<undefined>(MEMOS).fill(undefined);
+  readonly #cache: (Memo<Request> | undefined)[] = new Array<undefined>(CACHE_SLOTS).fill(
+    undefined,
+  );
 
   constructor(listBytesMax: number, interpret: (fields: readonly HeaderField[]) => Request) {
     this.#decoder = new HeaderDecoder({ tableBytesMax: HEADER_TABLE_BYTES, listBytesMax });
@@ -48,17 +50,18 @@ export class RequestHeads<Request> {
 
   /** Throws `HpackError`. */
   decode(bytes: Buffer, start: number, end: number): Head<Request> {
-    if (end - start > MEMO_BLOCK_BYTES_MAX) {
+    if (end - start > CACHED_BLOCK_BYTES_MAX) {
       return this.fromHeaderList(this.#decoder.decode(bytes, start, end));
     }
     const version = this.#decoder.tableVersion;
     const slot = cacheSlotOf(bytes, start, end);
-    const memo = this.#memos[slot];
-    if (memo?.tableVersion === version && isSame(memo.block, bytes, start, end)) return memo.head;
+    const cached = this.#cache[slot];
+    if (cached?.tableVersion === version && isSame(cached.block, bytes, start, end))
+      return cached.head;
     const head = this.fromHeaderList(this.#decoder.decode(bytes, start, end));
     if (this.#decoder.tableVersion === version) {
       const block = Buffer.from(bytes.subarray(start, end));
-      this.#memos[slot] = { block, tableVersion: version, head };
+      this.#cache[slot] = { block, tableVersion: version, head };
     }
     return head;
   }
@@ -84,10 +87,14 @@ export class RequestHeads<Request> {
   }
 }
 
+/**
+ * Hashes a block, in the style of FNV-1a, to its slot in the cache. The number of slots must be a
+ * power of two.
+ */
 function cacheSlotOf(bytes: Buffer, start: number, end: number): number {
   let hash = end - start;
   for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), HASH_PRIME);
-  return (hash ^ (hash >>> 15)) & (MEMOS - 1);
+  return (hash ^ (hash >>> 15)) & (CACHE_SLOTS - 1);
 }
 
 function isSame(block: Buffer, bytes: Buffer, start: number, end: number): boolean {

@@ -12,7 +12,7 @@
  *   4. `queuedBytes` is the sum over all queues.
  *
  * A small response that fits needs no queue: its three frames (headers, DATA and trailers) are
- * written at once.
+ * written at once, even under backpressure. This is the exception to invariant 3.
  */
 import type { Duplex } from 'node:stream';
 import {
@@ -83,6 +83,11 @@ export class Sender implements StreamSender {
     return this.#queuedBytes + this.#output.waitingBytes > BACKLOG_BYTES;
   }
 
+  /**
+   * Sends a whole response that has one message. `prefix` is the gRPC length prefix of that
+   * message. The frames are written at once if they may be sent now. Otherwise the message is
+   * queued.
+   */
   sendResponse(
     stream: Http2Stream,
     headers: Buffer,
@@ -148,6 +153,7 @@ export class Sender implements StreamSender {
       this.#finishStream(stream);
       return;
     }
+    // The trailers must follow the queued DATA. `#onQueueEmptied` sends them.
     stream.trailers = block;
     this.#host.onWorkEnd(stream);
     this.#sendQueued(stream);
@@ -194,7 +200,8 @@ export class Sender implements StreamSender {
     for (const stream of this.#waiting) {
       if (this.#output.isBlocked || this.#window <= 0) break;
       if (!this.#sendFrame(stream) || stream.queue === undefined) continue;
-      // Move the stream to the end, or the first streams would use up the whole window.
+      // Move the stream to the end, or the first streams would use up the whole window. This loop
+      // then reaches the stream again, after the others.
       this.#waiting.delete(stream);
       this.#waiting.add(stream);
     }
@@ -269,15 +276,21 @@ export class Sender implements StreamSender {
   /** Writes HEADERS, and CONTINUATION if the block does not fit in one frame. */
   #writeBlock(id: number, block: Uint8Array, flags: number): void {
     const max = FRAME_BYTES_MAX;
-    const first = block.length <= max ? Flag.endHeaders | flags : flags;
-    this.#output.writeFrame(FrameType.headers, first, id, block.subarray(0, max));
+    const firstFrameFlags = block.length <= max ? Flag.endHeaders | flags : flags;
+    this.#output.writeFrame(FrameType.headers, firstFrameFlags, id, block.subarray(0, max));
     for (let at = max; at < block.length; at += max) {
-      const last = at + max >= block.length ? Flag.endHeaders : 0;
-      this.#output.writeFrame(FrameType.continuation, last, id, block.subarray(at, at + max));
+      const continuationFlags = at + max >= block.length ? Flag.endHeaders : 0;
+      this.#output.writeFrame(
+        FrameType.continuation,
+        continuationFlags,
+        id,
+        block.subarray(at, at + max),
+      );
     }
   }
 }
 
+/** Returns the offset after the copied bytes. For a few bytes, a loop is faster than `set`. */
 function copy(from: Uint8Array, to: Buffer, at: number): number {
   const { length } = from;
   if (length > COPY_BY_LOOP_MAX) to.set(from, at);

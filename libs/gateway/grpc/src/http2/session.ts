@@ -38,6 +38,7 @@ export interface SessionOwner {
 
 type State = 'open' | 'draining' | 'ended' | 'closed';
 
+/** The payloads of the two kinds of PING. A payload must have exactly 8 bytes. */
 const KEEPALIVE = Buffer.from('keepaliv', 'latin1');
 const DRAIN = Buffer.from('drain...', 'latin1');
 /** If the peer does not answer the PING of a drain, the final GOAWAY is sent after this time. */
@@ -103,12 +104,14 @@ export class Http2Session {
     if (this.#state !== 'open') return;
     this.#state = 'draining';
     this.#drainStartedMs = performance.now();
+    // The peer's first SETTINGS frame has not arrived, so there is no open stream to wait for.
     if (!this.#connection.settingsSeen) {
       this.#sendFinalGoaway();
       return this.#end();
     }
     // `WINDOW_MAX` (2^31-1) is also the highest stream id, so this GOAWAY refuses nothing.
     this.#sendGoaway(WINDOW_MAX, ErrorCode.noError, '');
+    // The zeros mean no flags and stream 0, which stands for the whole connection.
     this.#output.writeFrame(FrameType.ping, 0, 0, DRAIN);
     this.#connection.drainStreams();
   }
@@ -117,7 +120,10 @@ export class Http2Session {
     this.#socket.destroy();
   }
 
-  /** Called twice a second. */
+  /**
+   * Enforces the time limits for lingering, the handshake, stalled streams, keepalive, draining and
+   * idleness. Called twice a second.
+   */
   tick(nowMs: number): void {
     this.#connection.nowMs = nowMs;
     const { handshakeMsMax, idleMsMax, lingerMsMax } = this.#limits;
@@ -147,6 +153,7 @@ export class Http2Session {
       [SettingId.maxHeaderListSize, headerListBytesMax],
     ]);
     this.#output.writeFrame(FrameType.settings, 0, 0, settings);
+    // SETTINGS sets only the windows of streams. The connection's window needs a WINDOW_UPDATE.
     const windowIncrement = Buffer.alloc(4);
     windowIncrement.writeUInt32BE(connectionWindowBytes - WINDOW_DEFAULT);
     this.#output.writeFrame(FrameType.windowUpdate, 0, 0, windowIncrement);
@@ -231,6 +238,7 @@ export class Http2Session {
     this.#parser.stop();
     this.#output.flush();
     this.#connection.dropAll();
+    // The socket may be paused, and the state `ended` must read and drop the peer's data.
     this.#socket.resume();
     this.#socket.end();
   }

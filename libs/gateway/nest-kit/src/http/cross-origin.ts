@@ -141,7 +141,8 @@ function notAllowed(): Failure {
 
 /**
  * True for any target that the router might match to an administrative route. The router decodes
- * paths first.
+ * paths first. To be safe, a target that is not a path, or cannot be decoded, counts as
+ * administrative.
  */
 function isAdministrative(target: string): boolean {
   if (!target.startsWith('/')) return true;

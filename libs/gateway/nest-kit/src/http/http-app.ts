@@ -73,24 +73,24 @@ export class HttpApp {
   readonly #server: Server;
   readonly #limits: HttpLimits;
   readonly #crossOrigin: CrossOrigin;
-  readonly #sockets: WebSocketRoutes;
-  #edge: Http1Edge | undefined;
-  #listener: FrontListener | undefined;
+  readonly #webSockets: WebSocketRoutes;
+  #hotRouteServer: Http1Edge | undefined;
+  #frontListener: FrontListener | undefined;
 
   private constructor(
     app: NestFastifyApplication,
     limits: HttpLimits,
     crossOrigin: CrossOrigin,
-    sockets: WebSocketRoutes,
+    webSocketRoutes: WebSocketRoutes,
     log: KvLogger,
   ) {
     this.#log = log;
     this.#app = app;
     this.#crossOrigin = crossOrigin;
-    this.#sockets = sockets;
+    this.#webSockets = webSocketRoutes;
     this.#server = app.getHttpServer();
     this.#server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
-      sockets.upgrade(request, socket, head),
+      webSocketRoutes.upgrade(request, socket, head),
     );
     this.#server.maxConnections = limits.connectionsMax;
     this.#limits = limits;
@@ -101,10 +101,10 @@ export class HttpApp {
     const routes = new RouteTable();
     const filter = new ProblemFilter(options.log, routes, limits.bodyBytesMax);
     const crossOrigin = new CrossOrigin(options.corsOrigins ?? []);
-    const sockets = new WebSocketRoutes(crossOrigin);
-    const adapter = fastifyAdapter(limits, filter, crossOrigin, sockets);
+    const webSocketRoutes = new WebSocketRoutes(crossOrigin);
+    const adapter = fastifyAdapter(limits, filter, crossOrigin, webSocketRoutes);
     configure(adapter, routes, limits, options);
-    checkOrigins(adapter, crossOrigin, sockets);
+    checkOrigins(adapter, crossOrigin, webSocketRoutes);
     if (options.refusalOf !== undefined) addRefusalHook(adapter, options.refusalOf);
     if (options.routeFields !== undefined) addRouteFields(adapter, options.routeFields);
     const app = await NestFactory.create<NestFastifyApplication>(root, adapter, {
@@ -125,7 +125,7 @@ export class HttpApp {
         options.log.event('error', limitMessage, { remedy });
       }),
     );
-    return new HttpApp(app, limits, crossOrigin, sockets, options.log);
+    return new HttpApp(app, limits, crossOrigin, webSocketRoutes, options.log);
   }
 
   /** Returns a Nest provider of the application. */
@@ -135,8 +135,14 @@ export class HttpApp {
 
   /** Serves the hot (busiest) routes ahead of Nest and Fastify, on the same port. Call it before `listen`. */
   serveHot(routes: HotRoutes): void {
-    assert(this.#edge === undefined, '`serveHot` must be called at most once');
-    this.#edge = serveHotRoutes(this.#server, routes, this.#log, this.#limits, this.#crossOrigin);
+    assert(this.#hotRouteServer === undefined, '`serveHot` must be called at most once');
+    this.#hotRouteServer = serveHotRoutes(
+      this.#server,
+      routes,
+      this.#log,
+      this.#limits,
+      this.#crossOrigin,
+    );
   }
 
   /** `listener` sees each connection before its first request. Call it after `serveHot`, and before `setFrontListener`. */
@@ -157,7 +163,7 @@ export class HttpApp {
     });
     server.removeAllListeners('connection');
     server.on('connection', (socket: Socket) => listener.accept(socket));
-    this.#listener = listener;
+    this.#frontListener = listener;
   }
 
   /**
@@ -165,7 +171,7 @@ export class HttpApp {
    * resolve. They count as connections of the server.
    */
   serveWebSocket(target: string, take: UpgradeHandler): void {
-    this.#sockets.add(target, take);
+    this.#webSockets.add(target, take);
   }
 
   /** Resolves with the bound port (`port` 0 takes a free one); throws `StartError`. */
@@ -197,11 +203,11 @@ export class HttpApp {
     // accepting, and not those that become idle afterwards.
     const sweep = setInterval(() => this.#server.closeIdleConnections(), SWEEP_MS);
     const force = setTimeout(() => {
-      this.#edge?.cut();
+      this.#hotRouteServer?.cut();
       this.#server.closeAllConnections();
-      this.#listener?.cut();
+      this.#frontListener?.cut();
     }, graceMs);
-    this.#edge?.drain();
+    this.#hotRouteServer?.drain();
     try {
       await this.#app.close();
       await drained;
@@ -219,7 +225,7 @@ function fastifyAdapter(
   limits: HttpLimits,
   filter: ProblemFilter,
   crossOrigin: CrossOrigin,
-  sockets: WebSocketRoutes,
+  webSocketRoutes: WebSocketRoutes,
 ): FastifyAdapter {
   return new FastifyAdapter({
     skipMiddie: true,
@@ -237,7 +243,7 @@ function fastifyAdapter(
       // Node would refuse a missing Host header without a problem document, so `configure` makes
       // this check instead.
       requireHostHeader: false,
-      shouldUpgradeCallback: (request) => sockets.shouldUpgrade(request),
+      shouldUpgradeCallback: (request) => webSocketRoutes.shouldUpgrade(request),
       ...(!crossOrigin.isOff && { ServerResponse: responseClass(crossOrigin) }),
     },
     routerOptions: { maxParamLength: limits.headerBytesMax },
@@ -248,6 +254,10 @@ function fastifyAdapter(
   });
 }
 
+/**
+ * Turns off Fastify's body parsing, and adds the hooks for pipelining, the Host header, the memory
+ * budget of bodies, and the request id.
+ */
 function configure(
   adapter: FastifyAdapter,
   routes: RouteTable,
@@ -261,6 +271,7 @@ function configure(
   server.maxHeadersCount = 0;
   server.on('checkExpectation', refuseExpectation);
   for (const method of rawBodyMethods) {
+    // Declaring that the method has no body makes Fastify leave the body unread, for the handler.
     fastify.addHttpMethod(method, { hasBody: false, overrideExisting: true });
   }
   fastify.removeAllContentTypeParsers();
@@ -296,10 +307,10 @@ function configure(
 function checkOrigins(
   adapter: FastifyAdapter,
   crossOrigin: CrossOrigin,
-  sockets: WebSocketRoutes,
+  webSocketRoutes: WebSocketRoutes,
 ): void {
   adapter.getInstance().addHook('onRequest', (request, reply, done) => {
-    const refusal = crossOrigin.refusalOf(request.raw) ?? sockets.refusalOf(request.raw);
+    const refusal = crossOrigin.refusalOf(request.raw) ?? webSocketRoutes.refusalOf(request.raw);
     const preflight = crossOrigin.preflightFor(request.raw);
     if (refusal !== undefined) done(new FailureException(refusal));
     else if (preflight !== undefined) void reply.code(204).headers(preflight).send();

@@ -31,6 +31,7 @@ export class ProblemFilter implements ExceptionFilter {
 
   answer(exception: unknown, request: HttpRequest, reply: HttpReply): void {
     const { raw } = reply;
+    // A response has already begun, so only a broken connection can still signal the error.
     if (raw.headersSent) {
       raw.destroy();
       return;
@@ -43,6 +44,7 @@ export class ProblemFilter implements ExceptionFilter {
         err: exception,
       });
     }
+    // Keep Fastify from sending a response of its own.
     reply.hijack();
     // The connection stays open, and Node discards the rest of the request body. Closing would
     // reset it, so a client that is still sending could not read the answer.
