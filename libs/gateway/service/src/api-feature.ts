@@ -25,6 +25,7 @@ import type { LiveQueryResolver } from './watch/watch-target.ts';
 export interface ApiFeature extends StatusSource {
   readonly handlers: Partial<Handlers>;
   readonly docs: FeatureDocs;
+  /** Properties that change how the pipeline treats an operation, such as being long-running. */
   readonly traits?: TraitsByOperation;
   /** Called once for each gateway. */
   open?(gateway: GatewayParts): ApiHooks;
@@ -131,4 +132,8 @@ type Unhandled<Features extends readonly ApiFeature[]> = Exclude<
   HandlerName,
   CoreHandlerName | HandledBy<Features[number]>
 >;
+/**
+ * The conditional type distributes over a union of features, and so yields the handler names of all
+ * of them.
+ */
 type HandledBy<Feature> = Feature extends ApiFeature ? keyof Feature['handlers'] : never;

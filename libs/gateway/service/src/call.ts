@@ -114,7 +114,10 @@ export class Calls {
     this.#parts = parts;
   }
 
-  /** `label` names the operation in metrics, traces and the request log. */
+  /**
+   * Creates the function that runs calls of the operation `name` through the pipeline. `label`
+   * names the operation in metrics, traces and the request log.
+   */
   endpoint<C extends Call, Name extends HandlerName, Input extends InputOf<Name>, Answer>(
     protocol: Protocol,
     name: Name,
@@ -157,7 +160,7 @@ export class Calls {
     const untraced: Endpoint<C, Answer> = (call) => this.#run(route, call, undefined);
     const traced: Endpoint<C, Answer> = (call) => {
       if (!isTraceable(call)) return untraced(call);
-      return this.#traced(call, (trace) => this.#run(route, call, trace));
+      return this.#withTrace(call, (trace) => this.#run(route, call, trace));
     };
     const run = monitor.tracer === undefined ? untraced : traced;
     return hooks.reduce((inner, each) => each.wrapEndpoint?.(inner) ?? inner, run);
@@ -169,7 +172,7 @@ export class Calls {
     request: TraceableCall,
     work: () => Promise<Answer>,
   ): Promise<Answer> {
-    return this.#traced(request, async (trace) => {
+    return this.#withTrace(request, async (trace) => {
       const answer = await work();
       if (trace !== undefined) endTrace(trace, name, answer.code, request.arrivedMs, request);
       return answer;
@@ -230,7 +233,7 @@ export class Calls {
     return failure('INTERNAL', 'An unexpected error occurred; search the log for the request id.');
   }
 
-  #traced<Result>(call: TraceableCall, work: (trace: Trace | undefined) => Result): Result {
+  #withTrace<Result>(call: TraceableCall, work: (trace: Trace | undefined) => Result): Result {
     const { tracer } = this.#parts.monitor;
     if (tracer === undefined) return work(undefined);
     const trace = tracer.begin(call);
@@ -243,8 +246,9 @@ export class Calls {
     call: C,
     trace: Trace | undefined,
   ): Promise<Answer> {
+    // Every path that fails the call sets `why`, so that the `finally` block can record it.
     let why: Failure | undefined;
-    const audited = audit?.begin(call);
+    const callAudit = audit?.begin(call);
     const memory = call.memory ?? new AnswerMemory(this.#parts.gateway.answers, call);
     try {
       // Some operations accept a ticket (a token in the input) instead of credentials. The call
@@ -253,19 +257,22 @@ export class Calls {
       const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
       const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = pending instanceof Promise ? await pending : pending;
-      audited?.setAuthentication(caller);
+      callAudit?.setAuthentication(caller);
+      // `admitRequest` charges the user's rate limit, and returns the caller's `Store` (invariant
+      // 1) or a refusal.
       const store = isFailure(caller) ? caller : this.#parts.stores.admitRequest(caller);
       if (isFailure(store)) return codec.fail(call, (why = store));
       const decoded = codec.decode(call, store.caller.principal);
       const input = decoded instanceof Promise ? await decoded : decoded;
       const context = this.#contextOf(call, store, memory);
-      audited?.setInput(input, store.client);
+      callAudit?.setInput(input, store.client);
+      // An audited change is written to the audit log before it runs, and is refused if that fails.
       const refusal =
         checkTimeout(context.timeoutMs) ??
-        (audited?.isChange === true ? await audited.recordBeforeRun() : undefined);
+        (callAudit?.isChange === true ? await callAudit.recordBeforeRun() : undefined);
       const output = refusal ?? (await handler(input, context));
       if (isFailure(output)) return codec.fail(call, (why = output));
-      audited?.setOutput(output);
+      callAudit?.setOutput(output);
       const answer = codec.encode(call, output, input, context);
       return answer instanceof Promise ? await answer : answer;
     } catch (error) {
@@ -276,7 +283,7 @@ export class Calls {
       // the owner of that answer.
       if (memory !== call.memory) releaseWhenSent(memory, call);
       monitor.record(why?.code ?? 'OK', call.arrivedMs, call, trace);
-      audited?.end(why);
+      callAudit?.end(why);
     }
   }
 
@@ -313,6 +320,10 @@ function isDeclaredRead(name: HandlerName): boolean {
   return name !== 'ListAll' && operationOf(name).routes.some(({ method }) => method === 'GET');
 }
 
+/**
+ * Releases an answer's memory. If the call has no `holdUntilSent`, its codec has already waited for
+ * the write, so the memory is released at once.
+ */
 function releaseWhenSent(memory: AnswerMemory, call: Call): void {
   if (call.holdUntilSent === undefined) return memory.close();
   memory.finishGrowing();

@@ -59,7 +59,7 @@ export class Service {
     if (monitor.tracer !== undefined) client.tracer = clusterTracer(monitor.tracer);
     const { shared, workers = [], answers = new AnswerBudget() } = parts;
     this.answers = answers;
-    const gateway = {
+    const featureContext = {
       client,
       identity,
       metrics,
@@ -67,7 +67,8 @@ export class Service {
       workers: new Instances(workers),
       stopping: this.#stop.signal,
     };
-    const hooks = parts.features.flatMap((each) => each.open?.(gateway) ?? []);
+    // Open the features. Each may return hooks, through which it extends the API.
+    const hooks = parts.features.flatMap((each) => each.open?.(featureContext) ?? []);
     // A feature may replace the cluster client that serves the callers' requests.
     const callersClient = soleHook(hooks, 'callersClient') ?? client;
     // Every caller's write passes this gate after its access check, for example to be validated

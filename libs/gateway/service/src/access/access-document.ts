@@ -67,23 +67,23 @@ const RESERVED: ReadonlySet<string> = new Set(['token', 'anonymous']);
  * The methods that use `Authorization: Basic`. Their user names cannot contain a colon, because the
  * first colon ends the name.
  */
-const BY_PASSWORD: readonly AuthMethod[] = ['password', 'ldap'];
+const BASIC_AUTH_METHODS: readonly AuthMethod[] = ['password', 'ldap'];
 export const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
 
 /** Returns the reason why the document is invalid, or undefined if it is valid. */
 export function documentFault({ roles, users, limits = [] }: AccessDocument): string | undefined {
   const invalid = limits.find(({ namespace }) => checkNamespace(namespace) !== undefined);
   if (invalid !== undefined) return `${quoted(invalid.namespace)} is not a valid namespace.`;
-  const names = new Set<string>();
+  const roleNames = new Set<string>();
   for (const role of roles) {
-    const fault = names.has(role.name) ? 'is defined twice' : roleFault(role);
+    const fault = roleNames.has(role.name) ? 'is defined twice' : roleFault(role);
     if (fault !== undefined) return `The role ${quoted(role.name)} ${fault}.`;
-    names.add(role.name);
+    roleNames.add(role.name);
   }
   const usernames = new Set<string>();
   for (const user of users) {
     const { username } = user;
-    const fault = usernames.has(username) ? 'is defined twice' : userFault(user, names);
+    const fault = usernames.has(username) ? 'is defined twice' : userFault(user, roleNames);
     if (fault !== undefined) return `The user ${quoted(username)} ${fault}.`;
     usernames.add(username);
   }
@@ -107,6 +107,10 @@ function roleFault({ name, permissions, claim_permissions = [] }: Role): string 
   return fault && `has an invalid permission: ${fault}`;
 }
 
+/**
+ * Returns the first fault, worded to follow "The user …", or undefined if the user is valid.
+ * `roles` has the names of the existing roles.
+ */
 function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
   const { username, auth_method: method, namespaces = [], password_hash: hash } = user;
   const name = usernameFault(username);
@@ -120,7 +124,7 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
   if (invalid !== undefined)
     return `has ${quoted(invalid)} in namespaces, which is not a valid namespace`;
   if (method === 'password' && hash === undefined) return 'has no password';
-  if (BY_PASSWORD.includes(method) && username.includes(':')) {
+  if (BASIC_AUTH_METHODS.includes(method) && username.includes(':')) {
     return `has a colon in its name, which cannot be sent with auth_method ${method}`;
   }
   if (method !== 'password' && hash !== undefined) {

@@ -66,6 +66,7 @@ export class Access implements AccessView {
     return this.#rules;
   }
 
+  /** The revision of the rules in use, or 0 until rules have been loaded from the store. */
   get revision(): number {
     return this.#rules.revision;
   }
@@ -102,7 +103,10 @@ export class Access implements AccessView {
     await Promise.all([this.waitForRevision(revision), this.#threads?.askOthers(revision)]);
   }
 
-  /** Loads the current rules if this copy is stale. For requests that read no key. */
+  /**
+   * Loads the current rules if this copy is stale. Reading `PROBE` is enough, because the client
+   * calls `waitForRevision` before it returns an answer. For requests that read no key.
+   */
   async refresh(timeoutMs: number): Promise<Failure | undefined> {
     const answer = await this.#client?.get(PROBE, timeoutMs);
     return isFailure(answer) ? answer : undefined;
@@ -139,9 +143,9 @@ export class Access implements AccessView {
   }
 
   /**
-   * Writes the initial rules to the store. If the store already has rules, the write is rejected
-   * and the stored ones are loaded. The outcome has the revision to load: in `access` on success,
-   * and in `actualVersion` on rejection.
+   * Writes the initial rules to the store. If the store already has rules, the condition `replaces:
+   * 0` rejects the write, and the stored ones are loaded. The outcome has the revision to load: in
+   * `access` on success, and in `actualVersion` on rejection.
    */
   async #storeInitial(client: RulesClient, document: Uint8Array): Promise<void> {
     const command = {
@@ -153,6 +157,8 @@ export class Access implements AccessView {
       document,
     } as const;
     while (this.revision === 0 && !this.#stopped) {
+      // The last argument is the revision of the rules that authorized the write: 0, as there are
+      // none yet.
       const done = await client.write(command, READ_MS, 0);
       if (done.kind === 'decided' && done.outcome.kind === 'access-set') {
         await this.waitForRevision(done.outcome.access);
@@ -171,7 +177,10 @@ export class Access implements AccessView {
     }
   }
 
-  /** Tries an eventual read first, because that works without a majority. */
+  /**
+   * Reads the rules until they reach `#wantedRevision`, which later callers may raise meanwhile.
+   * Tries an eventual read first, because that works without a majority.
+   */
   async #catchUp(): Promise<void> {
     while (this.revision < this.#wantedRevision && !this.#stopped) {
       for (const consistency of [EVENTUAL, LINEARIZABLE]) {

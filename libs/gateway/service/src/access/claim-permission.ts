@@ -24,7 +24,10 @@ export interface ClaimPermission {
   readonly head: string;
   readonly verbs: readonly Verb[];
   readonly claims: readonly string[];
-  /** The text of the key before, between and after the claims. */
+  /**
+   * The text of the key before, between and after the claims. `literals[i]` precedes `claims[i]`,
+   * and `literals[i + 1]` follows it.
+   */
   readonly literals: readonly string[];
   readonly isPrefix: boolean;
 }
@@ -54,6 +57,8 @@ export function parseClaimPermission(text: string): ClaimPermission | string {
   const isPrefix = text.endsWith('*');
   const claims: string[] = [];
   const literals = [''];
+  // `split` keeps the matches, so each part is a claim, an escape or plain text. A claim starts a
+  // new literal. Escapes and plain text extend the last literal.
   for (const part of text.slice(head.length, isPrefix ? -1 : undefined).split(ESCAPE_OR_CLAIM)) {
     const claim = CLAIM.exec(part)?.[1];
     if (claim !== undefined) {
@@ -84,17 +89,21 @@ export function expand(
   { head, verbs, claims, literals, isPrefix }: ClaimPermission,
   valuesOf: (claim: string) => readonly string[],
 ): readonly LiteralPermission[] | undefined {
-  const names = [...new Set(claims)];
-  const lists = names.map(valuesOf);
-  if (lists.some(({ length }) => length === 0)) return [];
-  if (lists.reduce((count, { length }) => count * length, 1) > RANGES_MAX) return undefined;
-  const combinations = lists.reduce<string[][]>(
+  const distinctClaims = [...new Set(claims)];
+  const valuesPerClaim = distinctClaims.map(valuesOf);
+  if (valuesPerClaim.some(({ length }) => length === 0)) return [];
+  if (valuesPerClaim.reduce((count, { length }) => count * length, 1) > RANGES_MAX)
+    return undefined;
+  const combinations = valuesPerClaim.reduce<string[][]>(
     (partials, values) => partials.flatMap((chosen) => values.map((value) => [...chosen, value])),
     [[]],
   );
   return combinations.map((chosen) => {
     // `String.raw` interleaves the literals with the chosen values.
-    const key = String.raw({ raw: literals }, ...claims.map((name) => chosen[names.indexOf(name)]));
+    const key = String.raw(
+      { raw: literals },
+      ...claims.map((name) => chosen[distinctClaims.indexOf(name)]),
+    );
     const keys = unpooled((isPrefix ? keysWithPrefix : onlyKey)(Buffer.from(key)));
     return { text: `${head}${key}${isPrefix ? '*' : ''}`, service: 'kvstore', verbs, keys };
   });

@@ -180,7 +180,7 @@ export class GuardedClient implements KvClient {
 
   /** Checks `cluster:read` by the cached rules, for status pages that bypass this client. */
   get refusalOfStatus(): Failure | undefined {
-    return this.#refusal(needsOfStatus, undefined);
+    return this.#cachedRefusal(needsOfStatus, undefined);
   }
 
   /** Authorizes a query that the change feed runs without this client. */
@@ -190,12 +190,12 @@ export class GuardedClient implements KvClient {
 
   /** Checks the permission `cluster:write`. */
   refusalOfClusterWrite(timeoutMs: number): Promise<Failure | undefined> {
-    return this.#authorizeByCurrentRules(needsOfClusterWrite, undefined, timeoutMs);
+    return this.#authorizeByLatestRules(needsOfClusterWrite, undefined, timeoutMs);
   }
 
   /** Checks permissions for an operation that sends no command or query. */
   refusalOfNeeds(needs: readonly Need[], timeoutMs: number): Promise<Failure | undefined> {
-    return this.#authorizeByCurrentRules(() => needs, undefined, timeoutMs);
+    return this.#authorizeByLatestRules(() => needs, undefined, timeoutMs);
   }
 
   async write(request: WriteRequest & RequestStep, timeoutMs: number): Promise<WriteResult> {
@@ -203,7 +203,8 @@ export class GuardedClient implements KvClient {
     for (let attempt = 0, leftMs = timeoutMs; attempt < ATTEMPTS_MAX && leftMs > 0; attempt++) {
       // Read the revision first: the rules may change during the authorization.
       const { revision } = this.#access;
-      if (this.#refusal(needsOfWrite, request) !== undefined) {
+      // Check synchronously first, so that an allowed write need not await `#authorize`.
+      if (this.#cachedRefusal(needsOfWrite, request) !== undefined) {
         const refusal = await this.#authorize(needsOfWrite, request);
         if (refusal !== undefined) return refusal;
       }
@@ -225,6 +226,8 @@ export class GuardedClient implements KvClient {
         // when they are in force at this gateway too.
         await this.#access.loadRevisionOnAllThreads(result.outcome.access);
       }
+      // If the rules were outdated, the next attempt uses the new ones: the cluster client loads
+      // them before it returns the result.
       if (!hadOutdatedRules(result))
         return user && isIsolated(user) ? withoutUsage(result) : result;
       leftMs = Math.floor(endMs - performance.now());
@@ -253,7 +256,7 @@ export class GuardedClient implements KvClient {
 
   async get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
     const { revision } = this.#access;
-    if (this.#refusal(needsOfGet, request) !== undefined) {
+    if (this.#cachedRefusal(needsOfGet, request) !== undefined) {
       const refusal = await this.#authorize(needsOfGet, request);
       if (refusal !== undefined) return refusal;
     }
@@ -282,7 +285,7 @@ export class GuardedClient implements KvClient {
     // the answer.
     if (query.kind === 'index') {
       const needs = () => needsOfIndex(query, answer.result as IndexResult);
-      return this.#refusal(needs, undefined) ?? answer;
+      return this.#cachedRefusal(needs, undefined) ?? answer;
     }
     const user = this.#authorizedUser;
     const leaseRefusal = user && refusalOfLeaseQuery(user, query);
@@ -294,7 +297,7 @@ export class GuardedClient implements KvClient {
    * the watch, they are refreshed first, because the permission may have just been granted.
    */
   watch(request: WatchRequest, sink: WatchSink): Watch {
-    if (this.#refusal(needsOfWatch, request)?.code !== 'PERMISSION_DENIED')
+    if (this.#cachedRefusal(needsOfWatch, request)?.code !== 'PERMISSION_DENIED')
       return this.#openWatch(request, sink);
     let watch: Watch | undefined;
     let isClosed = false;
@@ -323,12 +326,19 @@ export class GuardedClient implements KvClient {
     };
   }
 
+  /**
+   * Opens a watch, and authorizes it again whenever the rules change. `#limits.watch` takes one of
+   * the user's watch slots, or refuses. A refused watch is opened too and ended at once, because
+   * failures are reported through `sink.end`. A watch ends in one of three ways, each of which runs
+   * `cleanUp`: the caller closes it (`close`), this class refuses it (`end`), or the cluster client
+   * ends it.
+   */
   #openWatch(request: WatchRequest, sink: WatchSink): Watch {
     let hasEnded = false;
     const limitedUser = this.#authorizedUser;
     const rateLimited = limitedUser && this.#limits.watch(limitedUser);
     const unsubscribe = this.#access.onChange(() => {
-      const why = this.#refusal(needsOfWatch, request);
+      const why = this.#cachedRefusal(needsOfWatch, request);
       if (why !== undefined) end(why);
     });
     const cleanUp = (): void => {
@@ -355,7 +365,7 @@ export class GuardedClient implements KvClient {
         sink.end(why, delivered);
       },
     });
-    const refusal = rateLimited ?? this.#refusal(needsOfWatch, request);
+    const refusal = rateLimited ?? this.#cachedRefusal(needsOfWatch, request);
     // Deferred, so that the caller has the watch before being notified that it has ended.
     if (refusal !== undefined) queueMicrotask(() => end(refusal));
     return {
@@ -379,7 +389,7 @@ export class GuardedClient implements KvClient {
   ): Promise<readonly NodeStatus[] | Failure> {
     const send = () => this.#client.encryption(request, timeoutMs);
     if (request === 'status') return this.#runAuthorizedReport(needsOfEncryption, request, send);
-    return (await this.#authorizeByCurrentRules(needsOfEncryption, request, timeoutMs)) ?? send();
+    return (await this.#authorizeByLatestRules(needsOfEncryption, request, timeoutMs)) ?? send();
   }
 
   /**
@@ -393,7 +403,7 @@ export class GuardedClient implements KvClient {
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
     const send = (): Promise<MemberList | Failure> => this.#client.members(request, timeoutMs);
     if (request.kind === 'list') return this.#runAuthorizedReport(needsOfMembers, request, send);
-    return (await this.#authorizeByCurrentRules(needsOfMembers, request, timeoutMs)) ?? send();
+    return (await this.#authorizeByLatestRules(needsOfMembers, request, timeoutMs)) ?? send();
   }
 
   async backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
@@ -401,7 +411,7 @@ export class GuardedClient implements KvClient {
     const report =
       request.kind === 'list'
         ? await this.#runAuthorizedReport(needsOfBackups, request, send)
-        : ((await this.#authorizeByCurrentRules(needsOfBackups, request, timeoutMs)) ??
+        : ((await this.#authorizeByLatestRules(needsOfBackups, request, timeoutMs)) ??
           (await send()));
     return isFailure(report) ? report : this.#filterBackupReport(report);
   }
@@ -446,38 +456,39 @@ export class GuardedClient implements KvClient {
     };
   }
 
-  #refusal<Subject>(needsOf: NeedsOf<Subject>, subject: Subject): Failure | undefined {
+  /** Checks the request against the cached rules only. Returns undefined if they allow it. */
+  #cachedRefusal<Subject>(needsOf: NeedsOf<Subject>, subject: Subject): Failure | undefined {
     const user = this.#user;
     if (user === undefined || isFailure(user)) return user;
     const missing = needsOf(subject, this.definitionKinds).find((need) => !allows(user, need));
     return missing && permissionDenied(user, missing);
   }
 
-  /** Like `#refusal`, but first loads newer rules or verifies deferred credentials if needed. */
+  /** Like `#cachedRefusal`, but first loads newer rules or verifies deferred credentials if needed. */
   async #authorize<Subject>(
     needsOf: NeedsOf<Subject>,
     subject: Subject,
   ): Promise<Failure | undefined> {
-    const refusal = this.#refusal(needsOf, subject);
+    const refusal = this.#cachedRefusal(needsOf, subject);
     if (refusal?.code === 'PERMISSION_DENIED') {
       // Reload the rules: the permission may have been granted through another gateway. A denied
       // request never reaches the store, so it would not discover the newer rules.
       await this.#access.refresh(CONFIRM_MS);
-      return this.#refusal(needsOf, subject);
+      return this.#cachedRefusal(needsOf, subject);
     }
     const { verify } = this.#caller;
     if (refusal?.code !== 'UNAUTHENTICATED' || verify === undefined) return refusal;
     const verifiedCaller = await verify();
     if (isFailure(verifiedCaller)) return verifiedCaller;
     this.#caller = verifiedCaller;
-    return this.#refusal(needsOf, subject);
+    return this.#cachedRefusal(needsOf, subject);
   }
 
   /**
    * Authorizes by the latest rules. Normally a storage's answer reveals that the cached rules are
    * outdated. Some requests reach no storage, so this method checks for newer rules explicitly.
    */
-  async #authorizeByCurrentRules<Subject>(
+  async #authorizeByLatestRules<Subject>(
     needsOf: NeedsOf<Subject>,
     subject: Subject,
     timeoutMs: number,
@@ -527,7 +538,10 @@ export class GuardedClient implements KvClient {
     return user ?? unknownCaller(this.#caller);
   }
 
-  /** The user of a request that has been authorized. Undefined if the caller is unrestricted. */
+  /**
+   * The user of a request that has been authorized. Undefined if the caller is unrestricted. Also
+   * undefined if the login is not valid, a case that `#cachedRefusal` reports.
+   */
   get #authorizedUser(): KnownUser | undefined {
     const user = this.#user;
     return user === undefined || isFailure(user) ? undefined : user;

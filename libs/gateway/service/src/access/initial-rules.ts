@@ -21,12 +21,14 @@ export function initialRules(config: Settings): AccessDocument | undefined {
     roles: listOf<Role>('RoleList', 'roles', roles).map(storedRole),
     users: usersOf(users),
   };
-  const passwordUser = document.users.find(
+  // The configuration cannot hold a plain password. So a user who logs in by password needs a
+  // `password_hash`, which `kvstore configure --secure` generates.
+  const userWithoutHash = document.users.find(
     (user) => isPassword(user.auth_method) && user.password_hash === undefined,
   );
-  if (passwordUser !== undefined) {
+  if (userWithoutHash !== undefined) {
     throw configError(
-      `the user ${passwordUser.username} in the configuration has auth_method password, but passwords cannot be set in the configuration`,
+      `the user ${userWithoutHash.username} in the configuration has auth_method password, but passwords cannot be set in the configuration`,
       'Begin with an administrator that has another auth_method, and create this user with `kvstore user set`.',
     );
   }
@@ -99,6 +101,7 @@ function listOf<Item>(
   }
 }
 
+/** Removes the empty values that the codec fills in for absent fields. */
 function withoutDefaults<Item extends object>(item: Item): Item {
   const isGiven = (value: unknown): boolean =>
     value !== '' && value !== 0 && !(Array.isArray(value) && value.length === 0);

@@ -85,8 +85,9 @@ export class RoleTable {
     const isMapped = 'sourceName' in user;
     const isGuest = user.auth_method === 'none';
     const bindings = isMapped ? bindingsOf(user) : [bindingOf(user)];
-    const within = keysWithPrefix(Buffer.from(isMapped ? '' : (user.namespace_prefix ?? '')));
+    const prefixKeys = keysWithPrefix(Buffer.from(isMapped ? '' : (user.namespace_prefix ?? '')));
     const expansion = new Expansion(claims, this.#separators);
+    // A guest gets only permissions on keys (the service `kvstore`), whatever else its roles grant.
     const granted = bindings.flatMap(({ roles, namespaces }) =>
       roles
         .flatMap((name) => this.#roles.get(name) ?? [])
@@ -107,7 +108,7 @@ export class RoleTable {
       isGuest,
       claimValues: expansion.values.size === 0 ? undefined : Object.fromEntries(expansion.values),
       allowed: [...new Set(granted.map(({ text }) => text))],
-      grants: granted.flatMap((grant) => narrowed(grant, within) ?? []),
+      grants: granted.flatMap((grant) => narrowed(grant, prefixKeys) ?? []),
       warnings: [
         ...(isMapped && user.warning !== undefined ? [user.warning] : []),
         ...missing.map((role) => `The role ${role} does not exist.`),
@@ -166,6 +167,7 @@ function parseRole({ name, permissions, claim_permissions: withClaims = [] }: Ro
   };
 }
 
+/** Returns the only binding of a stored user. An empty list of namespaces means all namespaces. */
 function bindingOf({ roles, namespaces = [] }: User): RoleBinding {
   return namespaces.length === 0 ? { roles } : { roles, namespaces };
 }
@@ -175,8 +177,12 @@ function namespacesOf(bindings: readonly RoleBinding[]): readonly string[] | und
   return [...new Set(bindings.flatMap(({ namespaces = [] }) => namespaces))];
 }
 
-function narrowed(grant: Grant, within: KeyRange): Grant | undefined {
+/**
+ * Restricts a grant to the keys in a range. Returns undefined if the grant has no key in that
+ * range. Grants of other services than `kvstore` do not concern keys, and are not restricted.
+ */
+function narrowed(grant: Grant, prefixKeys: KeyRange): Grant | undefined {
   const { service, verbs, namespaces } = grant;
-  const keys = service === 'kvstore' ? common(grant.keys, within) : ALL_KEYS;
+  const keys = service === 'kvstore' ? common(grant.keys, prefixKeys) : ALL_KEYS;
   return keys && { service, verbs, keys, namespaces };
 }

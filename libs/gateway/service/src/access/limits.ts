@@ -56,27 +56,31 @@ export class Limits {
     return this.#charge(user, 'requests_per_second', 1);
   }
 
+  /** Charges a read to the namespace's request rate. */
   read(namespace: string, { isFollowUp = false }: RequestStep): Failure | undefined {
-    const limit = this.#access.rules.limitOf(namespace);
-    return isFollowUp ? undefined : this.#charge(limit, 'requests_per_second', 1);
+    const namespaceLimit = this.#access.rules.limitOf(namespace);
+    return isFollowUp ? undefined : this.#charge(namespaceLimit, 'requests_per_second', 1);
   }
 
-  /** A large value may exceed the limit. Later writes are refused until the excess is paid off. */
+  /**
+   * Charges a write to the user's byte rate, and to the namespace's request and byte rates. A large
+   * value may exceed the limit. Later writes are refused until the excess is paid off.
+   */
   chargeWrite(
     user: KnownUser | undefined,
     request: WriteRequest & RequestStep,
   ): Failure | undefined {
-    const limit = this.#access.rules.limitOf(request.namespace);
-    if (user?.bytes_per_second === undefined && limit === undefined) return undefined;
-    // Administrative commands carry a namespace too. They are exempt, so that the namespace's
-    // clients cannot prevent a change of its limit.
+    const namespaceLimit = this.#access.rules.limitOf(request.namespace);
+    if (user?.bytes_per_second === undefined && namespaceLimit === undefined) return undefined;
+    // Administrative commands (those that need a permission on the cluster) carry a namespace too.
+    // They are exempt, so that the namespace's clients cannot prevent a change of its limit.
     if (needsOfWrite(request, this.#kinds)[0]?.service === 'cluster') return undefined;
     const { isFollowUp = false } = request;
     const bytes = valueBytesOf(request);
     return (
       this.#charge(user, 'bytes_per_second', bytes, isFollowUp) ??
-      this.#charge(limit, 'requests_per_second', isFollowUp ? 0 : 1) ??
-      this.#charge(limit, 'bytes_per_second', bytes, isFollowUp)
+      this.#charge(namespaceLimit, 'requests_per_second', isFollowUp ? 0 : 1) ??
+      this.#charge(namespaceLimit, 'bytes_per_second', bytes, isFollowUp)
     );
   }
 

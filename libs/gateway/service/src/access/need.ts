@@ -179,13 +179,15 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
       return [keyNeed('read', query.namespace, onlyKey(query.key))];
     case 'changes': {
       const { from, to } = query;
+      // An empty namespace selects all namespaces.
       return needsOfChanges(query.namespace || undefined, { from, to });
     }
     // The answer is filtered to what the caller may list.
     case 'namespaces':
       return NO_PERMISSIONS;
-    // As in etcd, any user may read a lease's TTL. If keys are requested too, the answer is
-    // filtered to those that the caller may list.
+    // As in etcd, any user may read a lease's TTL. Listing a lease's keys, or all leases, needs the
+    // same permission as granting a lease. A list of keys is filtered to those that the caller may
+    // list.
     case 'lease':
       return query.withoutKeys === true
         ? NO_PERMISSIONS
@@ -242,6 +244,8 @@ export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly
   if (spec === undefined) return NO_PERMISSIONS;
   const queriedKeys = query.prefix === undefined ? ALL_KEYS : keysWithPrefix(query.prefix);
   const indexKeys = keysWithPrefix(spec.prefix);
+  // If the two prefixes have no key in common, the caller needs access to the keys that it asked
+  // for.
   const needs = needsOfIndexedKeys(query, common(queriedKeys, indexKeys) ?? queriedKeys);
   return needs.map((need) => ({ ...need, indexKeys }));
 }
@@ -281,6 +285,8 @@ export function needsOfMembers({ kind }: MemberRequest): readonly Need[] {
 }
 
 export function needsOfEncryption(request: EncryptionRequest): readonly Need[] {
+  // This request allows the removal of log entries that no backup has, so it also needs the
+  // permission for backups.
   if (request === 'discard-unarchived')
     return [CLUSTER_WRITE, { service: 'backup', verb: 'write' }];
   return [request === 'status' ? CLUSTER_READ : CLUSTER_WRITE];

@@ -29,6 +29,10 @@ const NOT_FOR_GUESTS = failure(
 
 export class OwnLeases {
   readonly #client: KvClient;
+  /**
+   * Resolves when the most recent check has ended. Each check waits for the previous one, which
+   * keeps them in order. Undefined if no check is pending.
+   */
   #lastCheck: Promise<unknown> | undefined;
 
   constructor(client: KvClient) {
@@ -80,6 +84,11 @@ export class OwnLeases {
   }
 }
 
+/**
+ * Refuses all lease queries of a guest, and the listing of leases (`leases`) by an isolated user. A
+ * query for one lease passes here, because `guarded-client.ts` removes another owner's lease from
+ * the result.
+ */
 export function refusalOfLeaseQuery(user: KnownUser, { kind }: Query): Failure | undefined {
   if (kind !== 'lease' && kind !== 'leases') return undefined;
   if (user.isGuest) return NOT_FOR_GUESTS;

@@ -27,7 +27,7 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
   // If the user has no access to any key of the index, its range is left out of the message, so as
   // not to reveal the index's prefix. `some` stands for no particular range.
   const keys = isForeignIndex(user, need) ? 'some' : need.keys;
-  const keysClause = keysText(keys, index);
+  const keysClause = keysClauseOf(keys, index);
   const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;
   const remedy =
     index === undefined || keys === 'some'
@@ -45,7 +45,7 @@ function hintFor({ isGuest, warnings }: KnownUser): string {
   return hints.map((hint) => ` ${hint}`).join('');
 }
 
-function keysText(keys: KeyRange | 'some', index: string | undefined): string {
+function keysClauseOf(keys: KeyRange | 'some', index: string | undefined): string {
   if (index === undefined) return keys === 'some' ? '' : ` for ${rangeText(keys)}`;
   const range = keys === 'some' ? '' : ` (${rangeText(keys)})`;
   return ` for the keys of the index ${index}${range}`;
@@ -61,6 +61,7 @@ function allowedText(user: KnownUser, need: KeyNeed): string {
   const namespace = [need.namespace, ...grantedNamespaces].find(
     (each) => rangesOf(user, { verb, namespace: each }).length > 0,
   );
+  // An undefined `namespace` selects only the grants that apply to all namespaces.
   const ranges = rangesOf(user, { verb, namespace });
   if (ranges.length === 0) return 'no key';
   const shown = ranges.slice(0, SHOWN_RANGES_MAX).map(rangeText);

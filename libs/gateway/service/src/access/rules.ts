@@ -175,7 +175,10 @@ export function isIsolated(user: KnownUser): boolean {
   return !allows(user, { service: 'cluster', verb: 'access' });
 }
 
-/** An undefined `namespaces` stands for all namespaces. */
+/**
+ * An undefined `namespaces` stands for a grant in all namespaces. Only such a grant satisfies a
+ * need that names no `namespace`.
+ */
 function isAmong(
   namespace: string | undefined,
   namespaces: readonly string[] | undefined,

@@ -64,8 +64,8 @@ const HOT_KEYS_MAX = 3;
 
 /** The rules, most urgent first. */
 const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>> = {
-  'other-store': perNode(otherStore),
-  'second-store': secondStore,
+  'other-store': perNode(otherStoreRunning),
+  'second-store': riskOfSecondStore,
   'memory-limit': perNode(lowMemoryLimit),
   'work-limit': unsafeWorkLimit,
   'slow-fsync': perNode(slowFsync),
@@ -101,7 +101,7 @@ function perNode(rule: (status: NodeStatus) => Advice | undefined) {
     });
 }
 
-function otherStore({ consensus }: NodeStatus): Advice | undefined {
+function otherStoreRunning({ consensus }: NodeStatus): Advice | undefined {
   if (consensus?.otherStore === undefined) return undefined;
   return {
     evidence: `another store with the same name is running: ${consensus.otherStore}`,
@@ -118,7 +118,7 @@ function otherStore({ consensus }: NodeStatus): Advice | undefined {
  * has members besides the founders, the original store survives on those members, so two stores
  * then exist.
  */
-function secondStore({ nodes }: Observed): readonly Advice[] {
+function riskOfSecondStore({ nodes }: Observed): readonly Advice[] {
   return nodes.flatMap(({ node, consensus }) => {
     const founders = consensus?.foundsWith;
     if (founders === undefined) return [];
@@ -207,7 +207,10 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
 }
 
 /**
- * Prefers advice that needs no additional memory. `cacheSizedBy` says where the cache's size comes
+ * Advises one of three ways to enlarge the cache, in this order: `tuning: auto`, which needs no
+ * additional memory, twice the memory limit, or a doubled `block_cache_size`.
+ *
+ *  `cacheSizedBy` says where the cache's size comes
  * from: an option, the memory limit, or the default. `poolBytes` is the memory that memtables and
  * the cache share under `tuning: auto`, and 0 if their sizes are fixed.
  */
@@ -244,7 +247,10 @@ function moreMemory(bytes: number): Omit<Advice, 'evidence'> {
   };
 }
 
-/** Every storage node has the same history, so the finding is reported only once. */
+/**
+ * Advises keeping only a quarter of the revisions if history takes much of a disk. Every storage
+ * node has the same history, so the finding is reported only once.
+ */
 function largeHistory({ nodes }: Observed): readonly Advice[] {
   const writes = Math.max(0, ...nodes.map(({ storage }) => storage?.usage?.writes ?? 0));
   for (const { node, storage } of nodes) {
@@ -252,21 +258,22 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
     if (storage?.history === undefined || disk === undefined) continue;
     const { history, revision, segmentBytes } = storage;
     const liveBytes = storage.bytes + REVISION_BYTES * storage.keys;
+    // Estimate the size of history as everything in the segments that is not live data.
     const bytes = segmentBytes - liveBytes;
     if (bytes < HISTORY_LARGE.ofLive * liveBytes) continue;
     if (bytes < HISTORY_LARGE.ofDisk * disk.limit) continue;
-    const kept = revision - history.oldest;
-    const wanted = Math.ceil(kept / 4);
+    const keptRevisions = revision - history.oldest;
+    const wanted = Math.ceil(keptRevisions / 4);
     // Skip the advice in two cases, in which a lower retention would free nothing. First, history
     // far beyond the configured retention (`history.revisions`) is presumably kept for a sink.
     // Second, the last two minutes are always kept. They hold about `2 * writes` revisions, because
     // `writes` is per minute.
-    const isHeldBySink = history.revisions !== 0 && kept > 1.5 * history.revisions;
+    const isHeldBySink = history.revisions !== 0 && keptRevisions > 1.5 * history.revisions;
     const isWithinTwoMinutes = wanted <= 2 * writes;
     if (isHeldBySink || isWithinTwoMinutes) continue;
     const age = history.ageMs === 0 ? 'none' : `${history.ageMs / 1_000}s`;
     const advice = {
-      evidence: `${kept} revisions of history take about ${sizeText(bytes)} of the ${sizeText(disk.limit)} disk of ${node}, and live keys ${sizeText(liveBytes)}`,
+      evidence: `${keptRevisions} revisions of history take about ${sizeText(bytes)} of the ${sizeText(disk.limit)} disk of ${node}, and live keys ${sizeText(liveBytes)}`,
       option: 'retention.revisions',
       value: String(wanted),
       remedy: `If no client reads further back, run: kvstore retention set ${age} ${wanted}`,

@@ -84,7 +84,7 @@ export class AnswerBudget {
   /** In order of arrival. */
   readonly #waiters = new Set<Waiter>();
   #heldBytes = 0;
-  #priority: Account | undefined;
+  #priorityAccount: Account | undefined;
   #isSweepScheduled = false;
 
   constructor(
@@ -116,11 +116,19 @@ export class AnswerBudget {
     return this.#waiters.size > 0 || this.#ledger?.areOthersWaiting === true;
   }
 
-  /** How many concurrent reads of this size one answer may run, from 1 to `max`. */
+  /**
+   * How many concurrent reads of this size one answer may run, from 1 to `max`: as many as fit into
+   * a quarter of `answerBytesMax`.
+   */
   maxConcurrentReads(readBytes: number, max: number): number {
     return Math.max(1, Math.min(max, Math.floor(this.answerBytesMax / 4 / readBytes)));
   }
 
+  /**
+   * Grants `bytes` more if that needs no wait, and returns whether it did. A small answer gets them
+   * without being counted. Any other answer must fit into the node's whole budget, and must also
+   * either fit into the shared third or get priority.
+   */
   tryGrant(account: Account, bytes: number): boolean {
     const total = account.bytes + bytes;
     if (account.isClosed || total > this.answerBytesMax) return false;
@@ -128,12 +136,14 @@ export class AnswerBudget {
       account.bytes = total;
       return true;
     }
+    // This thread's usage after the grant. An answer that was small until now adds its earlier
+    // bytes too.
     const heldBytes = this.#heldBytes + (account.isCounted ? bytes : total);
     if (!this.#fitsNode(heldBytes)) return false;
     if (!this.#fitsShared(account, heldBytes) && !this.#claimPriority(account)) return false;
     // Check again, because another thread may have had priority during the first check. That thread
     // may have taken more memory after the check, and then released the priority.
-    if (this.#priority === account && !this.#fitsNode(heldBytes)) return false;
+    if (this.#priorityAccount === account && !this.#fitsNode(heldBytes)) return false;
     this.#setCountedBytes(account, total);
     return true;
   }
@@ -157,22 +167,26 @@ export class AnswerBudget {
     const hasShrunk = account.isCounted && bytes < account.bytes;
     if (isSmall(account, bytes)) account.bytes = bytes;
     else this.#setCountedBytes(account, bytes);
-    if (hasShrunk) this.#wake();
+    if (hasShrunk) this.#grantToWaiters();
   }
 
+  /**
+   * Called when an answer has stopped growing. The answer keeps its bytes, and passes on the
+   * priority if it has it.
+   */
   yieldPriority(account: Account): void {
-    if (this.#priority !== account) return;
+    if (this.#priorityAccount !== account) return;
     this.#dropPriority();
-    this.#wake();
+    this.#grantToWaiters();
   }
 
   close(account: Account): void {
     if (account.isClosed) return;
     account.isClosed = true;
-    if (this.#priority === account) this.#dropPriority();
+    if (this.#priorityAccount === account) this.#dropPriority();
     else if (!account.isCounted) return;
     this.#setCountedBytes(account, 0);
-    this.#wake();
+    this.#grantToWaiters();
   }
 
   #setCountedBytes(account: Account, bytes: number): void {
@@ -194,7 +208,8 @@ export class AnswerBudget {
    * connection may fill that part only halfway.
    */
   #fitsShared(account: Account, heldBytes: number): boolean {
-    const sharedBytes = heldBytes - (this.#priority?.isCounted ? this.#priority.bytes : 0);
+    const sharedBytes =
+      heldBytes - (this.#priorityAccount?.isCounted ? this.#priorityAccount.bytes : 0);
     const sharedBytesMax = this.#sharedBytesMax;
     if (sharedBytes > sharedBytesMax) return false;
     return sharedBytes <= sharedBytesMax / 2 || !isBackedUp(account);
@@ -206,19 +221,19 @@ export class AnswerBudget {
    * ahead of it.
    */
   #claimPriority(account: Account): boolean {
-    if (this.#priority === undefined && !isBackedUp(account)) {
+    if (this.#priorityAccount === undefined && !isBackedUp(account)) {
       if (this.#ledger?.claimPriority() === false) this.#scheduleSweep();
-      else this.#priority = account;
+      else this.#priorityAccount = account;
     }
-    return this.#priority === account;
+    return this.#priorityAccount === account;
   }
 
   #dropPriority(): void {
-    this.#priority = undefined;
+    this.#priorityAccount = undefined;
     this.#ledger?.releasePriority();
   }
 
-  #wake(): void {
+  #grantToWaiters(): void {
     for (const waiter of this.#waiters) {
       if (this.tryGrant(waiter.account, waiter.bytes)) {
         this.#waiters.delete(waiter);
@@ -247,17 +262,17 @@ export class AnswerBudget {
       this.#waiters.delete(waiter);
       waiter.resolve(this.#refuse(account, bytes));
     }
-    this.#wake();
+    this.#grantToWaiters();
     this.#ledger?.setWaiting(this.#waiters.size);
     // Threads queue for priority in the ledger. If an answer here still waits for another thread to
-    // release the priority, `#wake` above has scheduled a sweep (see `#claimPriority`). So if no
+    // release the priority, `#grantToWaiters` above has scheduled a sweep (see `#claimPriority`). So if no
     // sweep is scheduled, this thread can leave the queue.
     if (!this.#isSweepScheduled) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }
 
   #refuse(account: Account, bytes: number): Failure {
-    if (this.#priority === account) this.#dropPriority();
+    if (this.#priorityAccount === account) this.#dropPriority();
     if (account.bytes + bytes <= this.answerBytesMax) {
       this.refusals.busy += 1;
       return BUSY;

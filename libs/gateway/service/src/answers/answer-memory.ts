@@ -63,7 +63,12 @@ export class AnswerMemory {
       : this.readAgain(bytes, read, bytesOf, endMs - performance.now());
   }
 
-  /** Continues `read` after a result of `bytes` was dropped. */
+  /**
+   * Continues `read` after a result of `bytes` was dropped: waits for that much memory, then
+   * repeats the read. The new result may have another size. If it is smaller, the surplus is
+   * released. If it is larger and the difference is not available at once, it is dropped too, and
+   * the method starts over with the new size.
+   */
   async readAgain<Result extends object>(
     bytes: number,
     read: Read<Result>,

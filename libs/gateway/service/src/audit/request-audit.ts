@@ -59,22 +59,28 @@ const NOT_RECORDED = failure(
 export class RequestAudit {
   readonly log: AuditRecorder;
   readonly #access: Access;
-  readonly #kinds: DefinitionKinds;
+  readonly #definitionKinds: DefinitionKinds;
 
-  constructor(log: AuditRecorder, access: Access, kinds: DefinitionKinds) {
+  constructor(log: AuditRecorder, access: Access, definitionKinds: DefinitionKinds) {
     this.log = log;
     this.#access = access;
-    this.#kinds = kinds;
+    this.#definitionKinds = definitionKinds;
   }
 
+  /**
+   * Decides once how an operation is audited. Unless `traits` says otherwise, its HTTP route tells
+   * whether it is administrative and whether it only reads. A routine operation is recorded only if
+   * access is refused.
+   */
   operation(protocol: string, handlerName: string, traits: AuditTraits = {}): OperationAudit {
     const { name = handlerName } = traits;
     const declared = operationNames.find((each) => each === name);
     const route = declared && operationOf(declared).routes[0];
     const isAdministrative =
       traits.isAdministrative ?? route?.path.startsWith('/api/v1/admin/') === true;
-    const kind = isAdministrative ? 'admin_operations' : 'data_access';
-    const event = this.log.events.has(kind) && traits.isRoutine !== true ? kind : undefined;
+    const eventType = isAdministrative ? 'admin_operations' : 'data_access';
+    const event =
+      this.log.events.has(eventType) && traits.isRoutine !== true ? eventType : undefined;
     const isRead = traits.isRead ?? route?.method === 'GET';
     const isChange = event === 'admin_operations' && !isRead;
     const operation = {
@@ -86,7 +92,8 @@ export class RequestAudit {
       subjectOf: traits.subjectOf,
     } as const;
     return {
-      begin: (sender) => new AuditedRequest(this.log, this.#access, this.#kinds, operation, sender),
+      begin: (sender) =>
+        new AuditedRequest(this.log, this.#access, this.#definitionKinds, operation, sender),
     };
   }
 
@@ -108,7 +115,13 @@ export class RequestAudit {
       isAdministrative: false,
       isChange: false,
     };
-    const request = new AuditedRequest(this.log, this.#access, this.#kinds, operation, sender);
+    const request = new AuditedRequest(
+      this.log,
+      this.#access,
+      this.#definitionKinds,
+      operation,
+      sender,
+    );
     request.setAuthentication(caller);
     request.end(error);
   }
@@ -131,7 +144,7 @@ export class RequestAudit {
 class AuditedRequest {
   readonly #log: AuditRecorder;
   readonly #access: Access;
-  readonly #kinds: DefinitionKinds;
+  readonly #definitionKinds: DefinitionKinds;
   readonly #operation: Operation;
   readonly #sender: Sender;
   readonly #address: string | undefined;
@@ -143,13 +156,13 @@ class AuditedRequest {
   constructor(
     log: AuditRecorder,
     access: Access,
-    kinds: DefinitionKinds,
+    definitionKinds: DefinitionKinds,
     operation: Operation,
     sender: Sender,
   ) {
     this.#log = log;
     this.#access = access;
-    this.#kinds = kinds;
+    this.#definitionKinds = definitionKinds;
     this.#operation = operation;
     this.#sender = sender;
     // Read the address now, because a closed socket has none.
@@ -189,6 +202,11 @@ class AuditedRequest {
     this.#output = output;
   }
 
+  /**
+   * Records the request: as a refusal if access was refused, and otherwise under the operation's
+   * event, if it has one. `isChange` is passed to `record` to mark the entry as important, which
+   * lets it use the reserve space of a full queue.
+   */
   end(error: Failure | undefined): void {
     // A batch can succeed although some of its keys were denied. It then counts as an authorization
     // failure, with those keys listed first.
@@ -223,12 +241,14 @@ class AuditedRequest {
       format: output.format,
       open: (revision, store) => {
         this.setOutput({ revision });
+        // This writes the audit entry, as a success. The watch itself continues.
         this.end(undefined);
         output.open(revision, store);
       },
       changes: (revision) => output.changes(revision),
       progress: (revision) => output.progress(revision),
       end: (error, delivered) => {
+        // Only `open` sets the output, so a watch without one has failed to open.
         if (this.#output === undefined) this.end(error);
         else this.interrupted(error);
         output.end(error, delivered);
@@ -249,7 +269,7 @@ class AuditedRequest {
     const input = this.#input;
     if (input === undefined) return {};
     const operation = this.#operation;
-    if (operation.isAdministrative) return parametersOf(input, this.#kinds);
+    if (operation.isAdministrative) return parametersOf(input, this.#definitionKinds);
     return operation.subjectOf?.(input, this.#output) ?? subjectOf(operation.name, input);
   }
 
@@ -286,6 +306,8 @@ class AuditedRequest {
     const parsed = readCredentials(credentials);
     if (parsed === undefined) return { auth_method: 'unknown' };
     if (parsed.kind === 'jwt') return { auth_method: 'bearer' };
+    // These kinds come from the token of an earlier successful login, so the name is safe to
+    // record.
     if (parsed.kind === 'login' || parsed.kind === 'ldap-session') {
       return { auth_method: 'password', user: parsed.username };
     }

@@ -32,6 +32,7 @@ const KEY_FIELDS = [
   'failure',
   'compare',
 ];
+/** The fields that `subjectOf` records as parameters, if they are set. */
 const DATA_PARAMETERS = [
   'prefix',
   'start',
@@ -44,6 +45,10 @@ const DATA_PARAMETERS = [
   'after',
   'index',
 ];
+/**
+ * The text fields that `parametersOf` records. Each kind of definition may add more in
+ * `audit.textFields`.
+ */
 const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   'namespace',
   'node',
@@ -66,6 +71,8 @@ const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
 
 /** The subject of an operation on keys, leases or locks. */
 export function subjectOf(operation: string, input: object): Subject {
+  // These three operations have their own input types, with the key as bytes. The others get a
+  // message of the API.
   if (operation === 'Put') return oneKey(input as PutInput);
   if (operation === 'Get') return oneKey((input as GetInput).read);
   if (operation === 'Delete') return oneKey((input as DeleteInput).command);

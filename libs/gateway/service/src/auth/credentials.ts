@@ -86,16 +86,18 @@ export function readCredentials(credentials: string): ParsedCredentials | undefi
     const session = JSON.parse(credentials.slice(LDAP_SESSION.length)) as LdapSession;
     return { kind: 'ldap-session', ...session };
   }
-  const [whole, scheme] = SCHEME.exec(credentials) ?? [];
-  if (whole === undefined || scheme === undefined) return undefined;
-  const value = credentials.slice(whole.length);
+  const [schemePrefix, scheme] = SCHEME.exec(credentials) ?? [];
+  if (schemePrefix === undefined || scheme === undefined) return undefined;
+  const value = credentials.slice(schemePrefix.length);
   if (scheme.toLowerCase() === 'bearer') return { kind: 'jwt', token: value };
-  const end = value.lastIndexOf(ADDRESS_SEPARATOR);
-  const bytes = Buffer.from(end === -1 ? value : value.slice(0, end), 'base64');
+  // Basic credentials are `username:password` in base64, followed by the client's address if
+  // `withSenderAddress` has appended it.
+  const separatorAt = value.lastIndexOf(ADDRESS_SEPARATOR);
+  const bytes = Buffer.from(separatorAt === -1 ? value : value.slice(0, separatorAt), 'base64');
   const text = bytes.toString('utf8');
   const colon = text.indexOf(':');
   if (colon < 1 || !isUtf8(bytes)) return undefined;
-  const sender = end === -1 ? undefined : value.slice(end + 1);
+  const sender = separatorAt === -1 ? undefined : value.slice(separatorAt + 1);
   return {
     kind: 'password',
     username: text.slice(0, colon),

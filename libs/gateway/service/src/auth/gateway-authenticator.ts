@@ -72,12 +72,19 @@ export class GatewayAuthenticator implements Authenticator {
     return tokenResult?.kind === 'caller' ? undefined : this.#identities.verify(credentials);
   }
 
+  /**
+   * Identifies the caller. The first case that applies decides: 1. Without credentials, the caller
+   * is a guest, if guests are configured. 2. A valid token from `auth_token_file` is accepted. 3.
+   * If there are users or configured roles, `#identities` decides. 4. If there is a token file, the
+   * request is refused. 5. Otherwise the store is open, and the caller is anonymous.
+   */
   admit(credentials: Credentials): Caller | Failure {
     if (credentials === undefined && this.#guest !== undefined) return this.#guest;
     const { hasUsers } = this.#access.rules;
     const tokenResult = this.#tokens?.admit(credentials);
     if (tokenResult?.kind === 'caller') return tokenResult;
     if (hasUsers || this.#assignsRoles) return this.#identities.admit(credentials);
+    // From here on, `tokenResult` is a failure, or undefined if there is no token file.
     if (credentials === undefined) return tokenResult ?? ANONYMOUS;
     // The credentials are not a valid token, and this gateway knows of no users. They may still
     // belong to a user that the gateway has not loaded yet. If an outage has kept the gateway from
@@ -101,6 +108,7 @@ export class GatewayAuthenticator implements Authenticator {
    * must then retry, and not conclude that its credentials are wrong.
    */
   #verificationFailure(credentials: string): Failure | undefined {
+    // A gateway that accepts no JWTs would refuse this one even without an outage.
     if (!this.#acceptsJwt && readCredentials(credentials)?.kind === 'jwt') return undefined;
     const answer = this.#identities.admit(credentials);
     return isFailure(answer) && answer.code !== 'UNAUTHENTICATED' ? answer : undefined;

@@ -84,6 +84,7 @@ const RULES_KEEP_CHANGING = failure(
   'The users or roles kept changing while the credentials were checked. Retry the request.',
 );
 
+/** An authenticated caller, shared by all requests with the same credentials. */
 class User implements Caller {
   readonly kind = 'caller';
   readonly isKnown = true;
@@ -107,6 +108,7 @@ class User implements Caller {
     this.#onPinsChanged = onPinsChanged;
   }
 
+  /** Protects this caller from eviction until the returned function is called. */
   pin(): () => void {
     this.#addPins(1);
     return () => this.#addPins(-1);
@@ -241,12 +243,12 @@ export class Identities {
     if (this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
   }
 
-  #cacheUser(credentials: string, fresh: User, { user, validUntilMs }: Authenticated): void {
+  #cacheUser(credentials: string, newUser: User, { user, validUntilMs }: Authenticated): void {
     const nowMs = Date.now();
     const before = this.#entries.get(credentials);
     // An unchanged user keeps its object, because open watches learn of a revocation through it.
-    const isSame = before?.answer.fingerprint === fresh.fingerprint;
-    const answer = isSame ? before.answer : fresh;
+    const isSame = before?.answer.fingerprint === newUser.fingerprint;
+    const answer = isSame ? before.answer : newUser;
     if (before !== undefined && !isSame) this.#revokeAndNotify(credentials, GROUPS_CHANGED);
     clearTimeout(before?.expiryTimer);
     this.#refusals.delete(credentials);
@@ -344,12 +346,19 @@ export class Identities {
     return this.#checkPassword(parsed, wasAccepted);
   }
 
+  /**
+   * There are three cases: 1. No stored user has the name, and LDAP groups are mapped: the
+   * directory checks the password, and the groups give the roles. 2. The stored user has the method
+   * `ldap`: the directory checks the password. 3. Otherwise the password is checked against the
+   * stored hash. This check also runs for an unknown name, so that its duration does not reveal
+   * which users exist.
+   */
   async #checkPassword(
     { username, password, sender }: PasswordLogin,
     wasAccepted: boolean,
   ): Promise<Authenticated | Failure> {
     const { ldap, ldapGroups } = this.#verifiers;
-    if (ldapGroups !== undefined && (await this.#isUnknown(username))) {
+    if (ldapGroups !== undefined && (await this.#hasNoStoredUser(username))) {
       const name = foldUsername(username);
       const groups = await ldapGroups(name, password, wasAccepted, sender);
       if (groups === false) return WRONG_PASSWORD;
@@ -399,6 +408,8 @@ export class Identities {
     const verified = await jwt(token);
     if (isFailure(verified)) return verified;
     const { username, groups, whyNoGroups, validUntilMs, claims } = verified;
+    // A stored user takes precedence over group mappings, even if its name differs in details such
+    // as case.
     if (groups !== undefined && !this.#access.rules.hasNameLike(username)) {
       const found = this.#mapGroups('jwt', username, groups, whyNoGroups);
       return isFailure(found) ? found : { ...found, validUntilMs, claims };
@@ -413,7 +424,7 @@ export class Identities {
    * Refreshes the rules before treating a name as unknown: the password of a user of the store must
    * not be sent to the directory.
    */
-  async #isUnknown(username: string): Promise<boolean> {
+  async #hasNoStoredUser(username: string): Promise<boolean> {
     if (!this.#access.rules.hasNameLike(username)) await this.#access.refreshFromReplica();
     return !this.#access.rules.hasNameLike(username);
   }

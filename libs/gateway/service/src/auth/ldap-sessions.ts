@@ -141,11 +141,19 @@ export class LdapSessions {
     if (this.#issued.size > SESSIONS_MAX) this.#issued.delete(oldest);
   }
 
+  /**
+   * Whether no gateway has used the session within `IDLE_MS`. If the usage lease cannot be read,
+   * the session counts as in use.
+   */
   async #isIdle(issued: IssuedSession): Promise<boolean> {
     if (Date.now() - issued.usedAtMs < IDLE_MS) return false;
     return (await this.#hasLease(usageId(issued.id))) === false;
   }
 
+  /**
+   * Checks the login with the directory, and creates this minute's confirmation lease. Skips both
+   * if that lease is already stored.
+   */
   async #confirm(issued: IssuedSession): Promise<LdapSession | Failure> {
     const { id, login, confirmed } = issued;
     const minute = currentMinute();
@@ -163,6 +171,10 @@ export class LdapSessions {
     return session;
   }
 
+  /**
+   * Creates or renews a lease, and returns whether that succeeded. The command `lease-import`, made
+   * for imports from etcd, does both for a lease with a chosen id.
+   */
   async #setLease(lease: bigint, ttlMs: number): Promise<boolean> {
     const command = {
       kind: 'lease-import',

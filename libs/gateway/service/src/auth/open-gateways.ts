@@ -43,7 +43,7 @@ const REMEDY =
 
 export class OpenGateways {
   readonly #parts: Parts;
-  #names: readonly string[] = [];
+  #openNames: readonly string[] = [];
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
@@ -57,13 +57,13 @@ export class OpenGateways {
     parts.metrics.gauge(
       'kvstore_gateway_left_open',
       '1 while this gateway accepts unauthenticated requests and other gateways in its cluster require credentials.',
-      () => Number(this.#names.includes(gateway)),
+      () => Number(this.#openNames.includes(gateway)),
       { gateway },
     );
   }
 
   start(): void {
-    this.#report(new Backoff(REPORT_BACKOFF)).catch(crash);
+    this.#reportPeriodically(new Backoff(REPORT_BACKOFF)).catch(crash);
   }
 
   stop(): void {
@@ -71,31 +71,34 @@ export class OpenGateways {
     clearTimeout(this.#timer);
   }
 
-  /** Returns the sorted names of the open gateways, or the last result if no node answers. */
+  /**
+   * Sends this gateway's report, and gets those of all gateways in return. Returns the sorted names
+   * of the open gateways, or the last result if no node answers.
+   */
   async find(timeoutMs = EXCHANGE_TIMEOUT_MS): Promise<readonly string[]> {
     const { own, exchange, access } = this.#parts;
     const reports = await exchange(own, Math.min(timeoutMs, EXCHANGE_TIMEOUT_MS));
-    if (reports.length === 0) return this.#names;
+    if (reports.length === 0) return this.#openNames;
     const open = openAmong(reports);
     // Refresh the access rules, because an idle gateway may not know yet that the first user was
     // created.
     if (open.length > 0 && !access.rules.hasUsers) await access.refreshFromReplica();
     this.#record(access.rules.hasUsers ? [] : open);
-    return this.#names;
+    return this.#openNames;
   }
 
-  async #report(backoff: Backoff): Promise<void> {
+  async #reportPeriodically(backoff: Backoff): Promise<void> {
     await this.find();
     if (this.#isStopped) return;
     this.#timer = setTimeout(
-      () => void this.#report(backoff).catch(crash),
+      () => void this.#reportPeriodically(backoff).catch(crash),
       backoff.nextMs(),
     ).unref();
   }
 
   #record(names: readonly string[]): void {
-    if (names.join() === this.#names.join()) return;
-    this.#names = names;
+    if (names.join() === this.#openNames.join()) return;
+    this.#openNames = names;
     const { log } = this.#parts;
     if (names.length > 0) log.event('warn', warningText(names), { remedy: REMEDY });
     else log.event('info', 'the gateways agree again on whether credentials are required', {});
@@ -107,6 +110,8 @@ export class OpenGateways {
  * to be protected.
  */
 function openAmong(reports: readonly ReportedProtection[]): readonly string[] {
+  // Several nodes may hold a report of the same gateway. In this order, its newest report
+  // overwrites the others in the map.
   const oldestFirst = reports.toSorted((a, b) => b.ageMs - a.ageMs);
   const latest = new Map(oldestFirst.map(({ gateway, isProtected }) => [gateway, isProtected]));
   const open = [...latest].flatMap(([gateway, isProtected]) => (isProtected ? [] : [gateway]));

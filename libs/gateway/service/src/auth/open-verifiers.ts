@@ -29,6 +29,7 @@ export async function openVerifiers(
   { groupRoles }: Logins = ALL_LOGINS,
 ): Promise<Verifiers> {
   let passwords: Identity.PasswordChecks | undefined;
+  // Replaced by the listener that the caller registers later, through `onIssuerKeysChanged`.
   let keysChanged = (): void => undefined;
   return {
     async password(username, password, hash) {
@@ -60,7 +61,9 @@ async function openLdapVerifiers(
     throw missingOptionError('ldap', url === undefined ? 'url' : 'user_dn');
   }
   const { LdapLogin } = await loadIdentity();
-  const directory = LdapLogin.open({
+  // The option `startTls` is text. Convert it to a boolean, but leave it undefined if it is not
+  // set.
+  const ldapLogin = LdapLogin.open({
     url,
     userDn,
     userBase,
@@ -69,14 +72,14 @@ async function openLdapVerifiers(
     tls: await loadCaFile('ldap.ca_file', caFile, log),
   });
   return {
-    ldapSessions: client && (await openLdapSessions(directory, client, shutdown)),
-    ldap: directory.check.bind(directory),
-    ...(groups.length > 0 && { ldapGroups: directory.groupsOf.bind(directory) }),
+    ldapSessions: client && (await openLdapSessions(ldapLogin, client, shutdown)),
+    ldap: ldapLogin.check.bind(ldapLogin),
+    ...(groups.length > 0 && { ldapGroups: ldapLogin.groupsOf.bind(ldapLogin) }),
   };
 }
 
 async function openLdapSessions(
-  directory: Identity.LdapLogin,
+  ldapLogin: Identity.LdapLogin,
   client: KvClient,
   shutdown: Shutdown,
 ): Promise<Verifiers['ldapSessions']> {
@@ -86,8 +89,8 @@ async function openLdapSessions(
   // (`isMapped`). The last argument, `true`, marks a password that was correct before, which
   // bypasses the limit on failed attempts.
   const sessions = new LdapSessions(client, async ({ username, password, isMapped }) => {
-    if (isMapped) return directory.groupsOf(username, password, true);
-    const answer = await directory.check(username, password, true);
+    if (isMapped) return ldapLogin.groupsOf(username, password, true);
+    const answer = await ldapLogin.check(username, password, true);
     return answer === true ? [] : answer;
   });
   shutdown.add('LDAP sessions', async () => sessions.stop());

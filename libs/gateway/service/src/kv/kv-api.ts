@@ -66,6 +66,7 @@ interface OutcomeByKind {
   readonly 'put-upload': PutOutcome;
   readonly 'upload-discard': UploadOutcome;
 }
+/** The run-time counterpart of `OutcomeByKind`, for the assertion in `#send`. */
 const OUTCOME_KINDS: { readonly [Kind in keyof OutcomeByKind]: OutcomeByKind[Kind]['kind'] } = {
   put: 'put',
   patch: 'put',
@@ -99,7 +100,8 @@ export class KvApi {
   readonly values: Values;
   readonly #client: KvClient;
   readonly #uploadSteps: Steps = {
-    // Upload commands skip validation, because the request that they belong to has passed it.
+    // The commands that begin, fill or discard an upload skip validation, because the request that
+    // they belong to has passed it.
     stage: (command, timeoutMs) => this.#send(command, timeoutMs),
     put: (command, timeoutMs) => this.write(command, timeoutMs),
   };
@@ -158,6 +160,8 @@ export class KvApi {
   put(request: PutRequest, timeoutMs: number): Promise<PutOutcome | Failure> {
     if (request.value.length <= Limits.inlineBytesMax) return this.write(request, timeoutMs);
     const { value, ...attributes } = request;
+    // Validate everything except the value, which `checkWrite` would refuse as too large for one
+    // command.
     const refusal = checkWrite({ ...request, value: value.subarray(0, 0) });
     if (refusal !== undefined) return Promise.resolve(refusal);
     const whole = { bytes: value.length, parts: inOnePart(value) };

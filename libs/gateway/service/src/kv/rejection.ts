@@ -81,6 +81,7 @@ export function rejection(outcome: Rejected): Failure {
         'INVALID_ARGUMENT',
         `Nothing was changed: ${outcome.detail}. Use another namespace for that.`,
       );
+    // The detail ends with "and takes no writes", which the advice below refers to.
     case RejectCode.notPrimary:
       return failure(
         'NOT_PRIMARY',

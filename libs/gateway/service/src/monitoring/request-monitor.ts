@@ -121,7 +121,10 @@ export function endTrace(
   trace.end({ name, startMs, endMs: performance.now(), attributes, error });
 }
 
-/** Whether the store is at fault, and not the caller. */
+/**
+ * Whether the store is at fault, and not the caller. The HTTP status decides, with two exceptions:
+ * QUOTA_EXCEEDED (507) is the caller's fault, and OVERLOADED (429) is the store's.
+ */
 function isServerError(code: RequestCode): boolean {
   if (code === 'OK' || code === 'QUOTA_EXCEEDED') return false;
   return code === 'OVERLOADED' || errorRow(code).http >= 500;

@@ -52,23 +52,28 @@ const NO_CONDITIONS: readonly Condition[] = [];
 
 export function conditionsOf(message: Conditions | undefined): readonly Condition[] {
   if (message === undefined) return NO_CONDITIONS;
-  const { exists, version, mod_revision_in: within, mod_revision_not_in: without } = message;
+  const {
+    exists,
+    version,
+    mod_revision_in: allowedRevisions,
+    mod_revision_not_in: excludedRevisions,
+  } = message;
   const conditions: Condition[] = [];
   if (exists === true) conditions.push({ kind: 'exists' });
   if (exists === false || version === 0) conditions.push({ kind: 'absent' });
   if (version !== undefined && version !== 0) {
     conditions.push({ kind: 'version-is', version: count(version, 'version') });
   }
-  if (within.length > 0) {
+  if (allowedRevisions.length > 0) {
     conditions.push({
       kind: 'mod-revision-in',
-      revisions: checkedRevisions(within, 'mod_revision_in'),
+      revisions: checkedRevisions(allowedRevisions, 'mod_revision_in'),
     });
   }
-  if (without.length > 0) {
+  if (excludedRevisions.length > 0) {
     conditions.push({
       kind: 'mod-revision-not-in',
-      revisions: checkedRevisions(without, 'mod_revision_not_in'),
+      revisions: checkedRevisions(excludedRevisions, 'mod_revision_not_in'),
     });
   }
   return conditions;
@@ -117,6 +122,7 @@ function checkedRevisions(values: readonly number[], field: string): readonly Re
   );
 }
 
+/** Returns `value` if it is a safe, non-negative integer, and otherwise refuses the request. */
 export function count(value: number, field: string): number {
   return isCount(value) ? value : refuseField(`${field} is above 2^53-1`);
 }
@@ -153,6 +159,10 @@ export function contentOf(request: ContentFields): Content {
 
 const NO_TAGS: readonly Tag[] = [];
 
+/**
+ * Converts a map of tags to a list, sorted by name. `hasNames` is a fast check that an object is
+ * not empty.
+ */
 function tagListOf(tags: NonNullable<ContentFields['tags']>): readonly Tag[] {
   if (!(tags instanceof Map) && !hasNames(tags)) return NO_TAGS;
   const pairs = tags instanceof Map ? [...tags] : Object.entries(tags);

@@ -1,7 +1,7 @@
 /**
  * A public operation: it takes the request of its method, asks the cluster, and returns the reply.
  * All protocols call the same operations, so operations know nothing about headers or status codes.
- * A protocol decodes before the operation and encodes after it.
+ * A protocol's `Codec` decodes before the operation and encodes after it.
  */
 import type { OperationName, ReplyOf, RequestOf, ValueForm } from '@kvstore/api';
 import type {

@@ -82,6 +82,8 @@ export function clusterStatus(
     groups: [groupStatus(identity.group, nodes, addresses)],
     gateways: [{ name: identity.gateway, healthy: notReady === undefined }],
     nats: nats && { version: nats.version, jetstream: nats.jetstream, connected: nats.connected },
+    // The features for which the NATS server is too old. Without a server, NATS as a whole is
+    // listed as off.
     features_off: nats?.features_off ?? ['nats'],
     version: identity.version,
     feature_level: highest(nodes.map(({ storage }) => storage && (storage.featureLevel ?? 1))),
@@ -96,6 +98,7 @@ function historyStatus(nodes: readonly NodeStatus[]): ClusterStatus['history'] {
   const storages = nodes.flatMap(({ storage }) => (storage?.history ? [storage] : []));
   const [newest] = storages.sort((a, b) => b.appliedIndex - a.appliedIndex);
   if (newest?.history === undefined) return null;
+  // `oldestAt` is 0 as long as no history has been dropped.
   const { oldest, oldestAt, ageMs, revisions } = newest.history;
   return { oldest, oldest_at: oldestAt || null, age_seconds: ageMs / 1_000, revisions };
 }
@@ -133,11 +136,14 @@ function groupStatus(
   };
 }
 
-/** The match index and health of a follower come from the leader. */
+/**
+ * The match index and health of a follower come from the leader's `progress`. For the leader
+ * itself, the durable index serves as the match index.
+ */
 function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined): MemberStatus {
   const { consensus, storage } = node;
   const progress = leaderConsensus?.progress.find((candidate) => candidate.node === node.node);
-  const leaderMatchIndex =
+  const matchIndexIfLeader =
     consensus !== undefined && consensus === leaderConsensus ? consensus.durableIndex : null;
   const fault = faultOf(
     consensus?.diskFault,
@@ -149,7 +155,7 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
     node: node.node,
     role: progress === undefined || progress.votes ? 'voter' : 'learner',
     raft_state: consensus?.role ?? null,
-    match_index: progress?.matchIndex ?? leaderMatchIndex,
+    match_index: progress?.matchIndex ?? matchIndexIfLeader,
     healthy: consensus !== undefined && fault === null && (progress?.healthy ?? true),
     fault,
     host: node.host ?? null,

@@ -44,9 +44,9 @@ export function keyMismatch(nodes: readonly NodeStatus[]): string | undefined {
   }
   const keys = [...byKey.keys()].filter((key) => key !== undefined);
   // `state.opens` lists the name prefixes of the master keys that a process can decrypt with.
-  const opensAll = ({ state }: Process): boolean =>
+  const canDecryptAll = ({ state }: Process): boolean =>
     keys.every((key) => state?.opens.some((prefix) => key.startsWith(prefix)));
-  if (processes.every(opensAll)) return undefined;
+  if (processes.every(canDecryptAll)) return undefined;
   const groups = [...byKey].map(([key, names]) => `${key ?? 'none'} on ${names.join(', ')}`);
   return `the members have different master keys: ${groups.join('; ')}`;
 }
@@ -67,6 +67,10 @@ function nameOf({ node, part }: Process): string {
   return `${part} ${node}`;
 }
 
+/**
+ * Whether all data of a process is encrypted under its current master key. "Resealing" is the job
+ * that brings the data into this state.
+ */
 function isComplete(state: EncryptionState | undefined): boolean {
   if (state?.masterKey === undefined || state.isResealing || state.plaintextBytes > 0) return false;
   if (state.keyError !== undefined) return false;

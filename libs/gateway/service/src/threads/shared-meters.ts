@@ -35,6 +35,7 @@ export function shareMeters(
   sets = SETS,
 ): OpenMeter {
   const salt = Buffer.from(thread.sharedMemory('meter salt', SALT_BYTES));
+  // The main thread generates the salt, before the other threads start.
   if (thread.index === 0) randomFillSync(salt);
   const cellBytes = sets * SLOTS_PER_SET * SLOT_CELLS * Float64Array.BYTES_PER_ELEMENT;
   const table = {
@@ -97,7 +98,10 @@ class SharedMeter implements Meter {
     return true;
   }
 
-  /** Returns undefined if the set is full. */
+  /**
+   * Locks the set, and calls `use` with this name's meter, claiming a slot if the name has none.
+   * Returns undefined if the set is full.
+   */
   #withLockedMeter<Result>(use: (meter: Meter) => Result): Result | undefined {
     const { locks } = this.#table;
     const set = this.#set;
@@ -119,6 +123,8 @@ class SharedMeter implements Meter {
     for (let slot = 0; slot < SLOTS_PER_SET; slot++) {
       const offset = this.#offsetOf(slot);
       if (cells[offset] === this.#tag) return new CellMeter(cells, offset + 1);
+      // Slots are claimed in order and always keep a tag, so no used slot follows one that was
+      // never used.
       if (cells[offset] === NEVER_USED) break;
     }
     return undefined;

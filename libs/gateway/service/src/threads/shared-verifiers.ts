@@ -34,14 +34,16 @@ export async function shareVerifiers(
     return (...args: Args) => channel.ask(0, args);
   };
   const sessions = localVerifiers?.ldapSessions;
-  const configured = () => ({
+  // Tells which login methods are configured. Only the main thread knows that, so the other threads
+  // ask it.
+  const localMethods = () => ({
     jwt: localVerifiers?.jwt !== undefined,
     ldap: localVerifiers?.ldap !== undefined,
     groups: localVerifiers?.ldapGroups !== undefined,
     sessions: sessions !== undefined,
   });
-  const askConfigured = onMain('methods', configured);
-  const isConfigured = localVerifiers === undefined ? await askConfigured() : configured();
+  const askMainForMethods = onMain('methods', localMethods);
+  const hasMethod = localVerifiers === undefined ? await askMainForMethods() : localMethods();
   // Pass the result between threads as JSON text. An object would be copied by a structured clone,
   // which fails if the token's claims are nested too deeply, and the request could not catch that
   // error.
@@ -50,19 +52,19 @@ export async function shareVerifiers(
   );
   // This thread's listener for a change of the JWT issuer's keys. The main thread notices the
   // change, notifies the other threads, and then calls its own listener.
-  let onOtherKeys: (() => void) | undefined;
-  const keys = thread.channel<undefined>(KEYS_CHANGED, () => onOtherKeys?.());
+  let keysChangedListener: (() => void) | undefined;
+  const keysChangedChannel = thread.channel<undefined>(KEYS_CHANGED, () => keysChangedListener?.());
   localVerifiers?.onIssuerKeysChanged?.(
-    () => void keys.askOthers(undefined).then(onOtherKeys, crash),
+    () => void keysChangedChannel.askOthers(undefined).then(keysChangedListener, crash),
   );
   return {
     password: onMain('password', localVerifiers?.password.bind(localVerifiers)),
-    jwt: isConfigured.jwt
+    jwt: hasMethod.jwt
       ? async (token) => JSON.parse(await jwt(token)) as VerifiedIdentity | Failure
       : undefined,
-    ldap: isConfigured.ldap ? onMain('ldap', localVerifiers?.ldap) : undefined,
-    ...(isConfigured.groups && { ldapGroups: onMain('ldap groups', localVerifiers?.ldapGroups) }),
-    ...(isConfigured.sessions && {
+    ldap: hasMethod.ldap ? onMain('ldap', localVerifiers?.ldap) : undefined,
+    ...(hasMethod.groups && { ldapGroups: onMain('ldap groups', localVerifiers?.ldapGroups) }),
+    ...(hasMethod.sessions && {
       ldapSessions: {
         open: onMain('new session', sessions?.open.bind(sessions)),
         passwordOf: onMain('own session', sessions?.passwordOf.bind(sessions)),
@@ -70,25 +72,29 @@ export async function shareVerifiers(
       },
     }),
     onIssuerKeysChanged(listener) {
-      onOtherKeys = listener;
+      keysChangedListener = listener;
     },
   };
 }
 
 /**
- * Adds a cache of recent results. A correct password is checked against its stored hash only once.
- * LDAP is queried each time, because its answer may change.
+ * Adds a cache of recent results, which all threads share. `history.check` tells its callback
+ * whether the same login passed its last check. If so, a password is not checked against its stored
+ * hash again. LDAP is still queried, because its answer may change.
  */
 function withLoginHistory(verifiers: Verifiers): Verifiers {
   const { ldap, ldapGroups } = verifiers;
   const history = new LoginHistory();
+  // Wraps an LDAP verifier, whose argument `wasAccepted` says that a password accepted earlier is
+  // being checked again. The calling thread knows only its own logins, so the history adds those of
+  // the others.
   const withLdapHistory =
     <Answer extends boolean | object>(
       ask: (username: string, password: string, wasAccepted: boolean) => Promise<Answer>,
     ) =>
     (username: string, password: string, wasAccepted: boolean, sender?: string) =>
-      history.check(['ldap', username, password, sender], (wasAcceptedElsewhere) =>
-        ask(username, password, wasAccepted || wasAcceptedElsewhere),
+      history.check(['ldap', username, password, sender], (wasAcceptedOnAnyThread) =>
+        ask(username, password, wasAccepted || wasAcceptedOnAnyThread),
       );
   return {
     ...verifiers,

@@ -103,6 +103,11 @@ export class ChunkShare {
     this.#peakInFlight = this.#inFlight;
   }
 
+  /**
+   * Evaluates a finished window. The very first window sets the baseline, even if chunks were in
+   * flight. After that, a window without chunks updates the baseline, and a window with chunks
+   * changes the width.
+   */
   #adjustWidth({ meanMs, slowestMs }: Latency): void {
     const baseline = this.#baseline;
     if (baseline === undefined) {

@@ -25,7 +25,7 @@ const UPLOADS_MAX = 512;
 /** The number of values that are uploaded concurrently. */
 const PARALLEL_UPLOADS = 4;
 /** The size of the upload count field, which is encoded only if a transaction has uploads. */
-const HEADER_BYTES = 2;
+const UPLOAD_COUNT_BYTES = 2;
 const EMPTY_VALUE = new Uint8Array(0);
 
 /** Chooses the puts whose values to upload. Fails if the transaction is invalid even then. */
@@ -36,9 +36,11 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
   const chosen = puts.filter(({ value }) => value.length > Limits.inlineBytesMax);
   // Validate before measuring: an invalid field may be impossible to encode.
   const invalid = checkWrite(draftOf(request, chosen));
+  // If the draft is valid, `chosen` is enough. If it is invalid for a reason other than size, more
+  // uploads cannot help.
   if (invalid?.code !== 'VALUE_TOO_LARGE') return invalid ?? chosen;
   let excessBytes =
-    storedBytesOf(draftOf(request, chosen)) + HEADER_BYTES - Limits.transactionBytesMax;
+    storedBytesOf(draftOf(request, chosen)) + UPLOAD_COUNT_BYTES - Limits.transactionBytesMax;
   // The transaction is still too large, so also upload values that are within
   // `Limits.inlineBytesMax`, largest first. In the command, each is replaced by a reference that
   // takes `UPLOADED_BYTES`.
@@ -68,34 +70,42 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
   send: (request: Request) => Promise<Done | Failure>,
 ): Promise<Done | Failure> {
   const { namespace, principal, idempotencyKey } = request;
-  const staged = new Map<Put, Staged>();
+  const finishedUploads = new Map<Put, Staged>();
   const remaining = [...puts];
   let refusal: Failure | undefined;
   // Uploads the next value. Returns false if none is left, or an earlier upload has failed.
-  const stageNext = async (): Promise<boolean> => {
+  const uploadNext = async (): Promise<boolean> => {
     const put = remaining.shift();
     if (put === undefined || refusal !== undefined) return false;
     const { key, value } = put;
-    const target = { namespace, principal, key, conditions: [], isFollowUp: staged.size > 0 };
+    const target = {
+      namespace,
+      principal,
+      key,
+      conditions: [],
+      isFollowUp: finishedUploads.size > 0,
+    };
     const result = await stage(uploading, target, inOnePart(value), value.length).catch(failureOf);
     if (isFailure(result)) refusal ??= result;
-    else staged.set(put, result);
+    else finishedUploads.set(put, result);
     return true;
   };
-  const stageRemaining = async (): Promise<void> => {
-    while (await stageNext());
+  const uploadRemaining = async (): Promise<void> => {
+    while (await uploadNext());
   };
   // The first upload runs alone, because its rate-limit check admits or refuses the whole
   // transaction. The other uploads and the transaction itself are then follow-ups, which skip that
   // check. `isFollowUp` is false only if there was nothing to upload.
-  const isFollowUp = await stageNext();
-  await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, stageRemaining));
+  const isFollowUp = await uploadNext();
+  await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, uploadRemaining));
   const done =
     refusal === undefined
-      ? await send({ ...withUploads(request, staged), isFollowUp })
+      ? await send({ ...withUploads(request, finishedUploads), isFollowUp })
       : asNotWritten(refusal);
+  // Discard the uploads if the transaction may have ended without using them: it has definitely
+  // failed, or its outcome may be that of an earlier request with the same idempotency key.
   if (mayBeUnused(done, idempotencyKey)) {
-    for (const { discard } of staged.values()) discard();
+    for (const { discard } of finishedUploads.values()) discard();
   }
   return done;
 }

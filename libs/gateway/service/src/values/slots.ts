@@ -2,7 +2,7 @@
  * Limits how many chunks of large values are in flight to the store, because small writes queue
  * behind them. Further chunks wait in order of arrival.
  *
- * Each chunk in flight takes a slot. Two limits, called widths, bound the number of slots. `#width`
+ * Each chunk in flight takes a slot. Two limits, called widths, bound the number of slots. `#latencyWidth`
  * grows only while the chunks do not slow each other down, which shows that the path has spare
  * capacity (as in TCP Vegas, Brakmo and Peterson 1995). `#shareWidth` comes from a `ChunkShare`,
  * which measures the small writes. That limit can fall to one chunk at a time, with pauses.
@@ -31,12 +31,12 @@ export class Slots {
   readonly #waiting: (() => void)[] = [];
   /** Slots in use, including those that are held during a pause. */
   #taken = 0;
-  /** How many chunks may be in flight now, from 1 to `max`. */
-  #width = 1;
+  /** How many chunks the path can carry without queueing, from 1 to `max`. May be fractional. */
+  #latencyWidth = 1;
   /** The latency of a chunk that does not queue. */
   #baseLatencyMs = Infinity;
   /** The moving average of the latency of chunks. */
-  #meanMs = 0;
+  #meanLatencyMs = 0;
 
   constructor(max: number, { share, clock, timers }: SlotsOptions = {}) {
     this.#max = max;
@@ -60,15 +60,19 @@ export class Slots {
     } finally {
       this.#share?.recordChunkEnd();
       const tookMs = this.#clock.monotonicMs() - startMs;
-      this.#adjustWidth(tookMs);
+      this.#adjustLatencyWidth(tookMs);
       this.#releaseAfterPause(tookMs);
     }
   }
 
+  /**
+   * How many chunks may be in flight now: the smaller of the two widths. The share's width is first
+   * raised to at least 1, and to what the invariant needs.
+   */
   get #limit(): number {
     // The concurrency needed to send all waiting chunks within `CHUNK_INTERVAL_MS_MAX`.
-    const needed = Math.ceil((this.#waiting.length * this.#meanMs) / CHUNK_INTERVAL_MS_MAX);
-    return Math.floor(Math.min(this.#width, Math.max(1, needed, this.#shareWidth)));
+    const needed = Math.ceil((this.#waiting.length * this.#meanLatencyMs) / CHUNK_INTERVAL_MS_MAX);
+    return Math.floor(Math.min(this.#latencyWidth, Math.max(1, needed, this.#shareWidth)));
   }
 
   get #shareWidth(): number {
@@ -84,7 +88,8 @@ export class Slots {
     const share = this.#share;
     const shareWidth = this.#shareWidth;
     // The longest pause that still lets all waiting chunks be sent within `CHUNK_INTERVAL_MS_MAX`.
-    const spareMs = CHUNK_INTERVAL_MS_MAX / (this.#waiting.length + 1) - this.#meanMs;
+    const spareMs = CHUNK_INTERVAL_MS_MAX / (this.#waiting.length + 1) - this.#meanLatencyMs;
+    // `#taken` still counts this slot, so a pause begins only when no other chunk is in flight.
     const shouldPause = shareWidth < 1 && spareMs > 0 && this.#taken <= 1;
     if (share === undefined || !shouldPause) {
       this.#release();
@@ -92,19 +97,19 @@ export class Slots {
     }
     const pauseMs = Math.min(tookMs / shareWidth - tookMs, spareMs);
     // The pause should end just after a small write, so its length may differ a little from
-    // `pauseMs`. During the last `periodMs` before `latestMs`, the first small write that is
+    // `pauseMs`. During the last `windowMs` before `latestMs`, the first small write that is
     // answered ends the pause. Without such a write, the pause ends at `latestMs`.
-    const periodMs = Math.min(pauseMs, ALIGNMENT_MS_MAX);
-    const latestMs = Math.min(pauseMs + periodMs / 2, spareMs);
-    const end = (): void => {
+    const windowMs = Math.min(pauseMs, ALIGNMENT_MS_MAX);
+    const latestMs = Math.min(pauseMs + windowMs / 2, spareMs);
+    const endPause = (): void => {
       share.onWrite = undefined;
       for (const timer of timers) timer.cancel();
       // Wait for the end of the event-loop turn, so that the small writes are answered first.
       this.#timers.endOfTurn(() => this.#release());
     };
     const timers = [
-      this.#timers.after(latestMs - periodMs, () => (share.onWrite = end)),
-      this.#timers.after(latestMs, end),
+      this.#timers.after(latestMs - windowMs, () => (share.onWrite = endPause)),
+      this.#timers.after(latestMs, endPause),
     ];
   }
 
@@ -118,16 +123,17 @@ export class Slots {
     }
   }
 
-  #adjustWidth(tookMs: number): void {
-    this.#meanMs += (tookMs - this.#meanMs) * SMOOTHING;
+  #adjustLatencyWidth(tookMs: number): void {
+    this.#meanLatencyMs += (tookMs - this.#meanLatencyMs) * SMOOTHING;
     // The estimate drifts upward, because the path may have become permanently slower.
     this.#baseLatencyMs = Math.min(tookMs, this.#baseLatencyMs * BASE_LATENCY_DRIFT);
     // Estimates how many of the chunks in flight are in a queue. Latency above the base is time
     // spent queueing. For example, if a chunk took twice the base latency, half of the chunks count
     // as queued.
     const queued = this.#taken * (1 - this.#baseLatencyMs / tookMs);
-    if (queued > QUEUED_MAX) this.#width = Math.max(1, this.#width - WIDTH_STEP);
-    else if (queued < QUEUED_MAX / 2) this.#width = Math.min(this.#max, this.#width + WIDTH_STEP);
+    if (queued > QUEUED_MAX) this.#latencyWidth = Math.max(1, this.#latencyWidth - WIDTH_STEP);
+    else if (queued < QUEUED_MAX / 2)
+      this.#latencyWidth = Math.min(this.#max, this.#latencyWidth + WIDTH_STEP);
   }
 }
 

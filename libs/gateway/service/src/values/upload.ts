@@ -103,7 +103,8 @@ export function mayBeUnused(
   // A command whose outcome is unknown may still be applied, and then needs its chunks.
   if (isFailure(result)) return result.code !== 'COMMIT_UNKNOWN';
   // With an idempotency key, the success may be the remembered outcome of an earlier request. The
-  // earlier request had its own upload, so the new upload would be unused.
+  // earlier request had its own upload, so the new upload would be unused. If the new upload was
+  // used after all, discarding it has no effect.
   return idempotencyKey !== undefined;
 }
 
@@ -114,11 +115,13 @@ export async function stage(
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,
 ): Promise<Staged | Failure> {
-  // `isFollowUp` exempts a command from rate limits, so that an upload is not stopped halfway.
-  const write = { namespace, principal, idempotencyKey: undefined, isFollowUp: true };
+  // `isFollowUp` exempts a command from rate limits, so that an upload is not stopped halfway. Only
+  // `upload-begin` can be limited: it is sent with the caller's own `isFollowUp`.
+  const commonFields = { namespace, principal, idempotencyKey: undefined, isFollowUp: true };
+  // `bytes` is 0 if the size is not known in advance.
   const begin = {
     kind: 'upload-begin',
-    ...write,
+    ...commonFields,
     key,
     conditions,
     bytes: announcedBytes ?? 0,
@@ -129,12 +132,13 @@ export async function stage(
   const discard = (): void => {
     // Best effort: if this fails, the chunks expire after an hour.
     steps
-      .stage({ kind: 'upload-discard', ...write, upload: id }, timeoutMs)
+      .stage({ kind: 'upload-discard', ...commonFields, upload: id }, timeoutMs)
       .catch(crashIfInvariant);
   };
 
   /** The results of the chunks in flight, oldest first. None of these promises rejects. */
   const inFlight: Promise<UploadOutcome | Failure>[] = [];
+  // Waits until at most `inFlightMax` chunks are in flight. Throws if a chunk has failed.
   const drainTo = async (inFlightMax: number): Promise<void> => {
     while (inFlight.length > inFlightMax) orThrow(await inFlight.shift());
   };
@@ -150,9 +154,16 @@ export async function stage(
       bytes += chunk.length;
       if (bytes > Limits.valueBytesMax) throw new FailureException(valueTooLarge(undefined));
       checksum = crc32c(chunk, checksum);
+      // Make room for this chunk.
       await drainTo(chunksInFlightMax() - 1);
       const n = count;
-      const command = { kind: 'upload-chunk', ...write, upload: id, n, bytes: chunk } as const;
+      const command = {
+        kind: 'upload-chunk',
+        ...commonFields,
+        upload: id,
+        n,
+        bytes: chunk,
+      } as const;
       // `chunks` counts the chunks stored so far. A chunk that arrives before its predecessor is
       // ignored without a failure, and must be sent again.
       const isStored = ({ chunks }: UploadOutcome): boolean => chunks > n;

@@ -42,7 +42,7 @@ export interface ValueBounds {
 
 export class Values {
   readonly #client: KvClient;
-  readonly #slots: ValueBounds['slots'];
+  readonly #writeSlots: ValueBounds['slots'];
   readonly #readSlots = new Slots(CHUNKS_AT_ONCE);
   readonly #uploads: SharedCount;
   readonly #reads: SharedCount;
@@ -51,7 +51,7 @@ export class Values {
     this.#client = client;
     this.#uploads = shared?.uploads ?? new SharedCount();
     this.#reads = shared?.reads ?? new SharedCount();
-    this.#slots =
+    this.#writeSlots =
       shared?.slots ??
       new Slots(CHUNKS_AT_ONCE, { share: createChunkShare(client, CHUNKS_AT_ONCE) });
   }
@@ -83,10 +83,10 @@ export class Values {
       // Buffer the start of the value, to find out whether it fits in one command. Skip that if the
       // value is announced as large, so that the store can refuse the upload before any of it is
       // read.
-      const isLarge = bytes !== undefined && bytes > Limits.inlineBytesMax;
-      if (!isLarge && (await readSmall(rest, first))) {
-        const [only = new Uint8Array(0), ...more] = first;
-        const value = more.length === 0 ? only : Buffer.concat(first);
+      const isAnnouncedLarge = bytes !== undefined && bytes > Limits.inlineBytesMax;
+      if (!isAnnouncedLarge && (await readSmall(rest, first))) {
+        const [firstPart = new Uint8Array(0), ...laterParts] = first;
+        const value = laterParts.length === 0 ? firstPart : Buffer.concat(first);
         return await steps.put({ ...put, value }, timeoutMs);
       }
       return await this.#upload(put, { bytes, parts: prepended(first, rest) }, steps, timeoutMs);
@@ -105,8 +105,8 @@ export class Values {
     steps: Steps,
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
-    const done = await this.#runUpload(steps, timeoutMs, (uploading) =>
-      upload(uploading, put, parts, bytes),
+    const done = await this.#runUpload(steps, timeoutMs, (uploadContext) =>
+      upload(uploadContext, put, parts, bytes),
     );
     // UNAVAILABLE may mean that the cluster's feature level does not allow chunks yet.
     if (!isFailure(done) || done.code !== 'UNAVAILABLE') return done;
@@ -131,8 +131,8 @@ export class Values {
     if (isFailure(puts)) return puts;
     return (
       this.#refuseBelowLevel(tooLarge, TRANSACTION_UPLOADS_LEVEL) ??
-      this.#runUpload(steps, timeoutMs, (uploading) =>
-        transactWithUploads(uploading, request, puts, send),
+      this.#runUpload(steps, timeoutMs, (uploadContext) =>
+        transactWithUploads(uploadContext, request, puts, send),
       )
     );
   }
@@ -140,14 +140,19 @@ export class Values {
   async #runUpload<Done>(
     steps: Steps,
     timeoutMs: number,
-    work: (uploading: UploadContext) => Promise<Done>,
+    work: (uploadContext: UploadContext) => Promise<Done>,
   ): Promise<Done | Failure> {
     try {
       if (this.#uploads.add(1) > UPLOADS_MAX) return tooMany('large values are being written');
       // Each upload may have its share of `CHUNKS_AT_ONCE` chunks in flight. Further chunks would
       // only wait for a slot, and hold memory meanwhile.
-      const window = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.uploads));
-      return await work({ steps, slots: this.#slots, chunksInFlightMax: window, timeoutMs });
+      const chunksPerUpload = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.uploads));
+      return await work({
+        steps,
+        slots: this.#writeSlots,
+        chunksInFlightMax: chunksPerUpload,
+        timeoutMs,
+      });
     } finally {
       this.#uploads.add(-1);
     }
@@ -194,7 +199,7 @@ export class Values {
       if (this.#reads.add(1) > READS_MAX)
         throw new FailureException(tooMany('large values are being read'));
       const options = followUp(minRevision);
-      let sum = 0;
+      let runningCrc = 0;
       for (let n = 0; n < chunks.count; n++) {
         const query = { kind: 'chunk', upload: chunks.upload, n } as const;
         const answer = orThrow(
@@ -202,9 +207,9 @@ export class Values {
         );
         const { chunk } = answer.result;
         if (chunk === undefined) throw new FailureException(compactedFailure());
-        sum = crc32c(chunk, sum);
+        runningCrc = crc32c(chunk, runningCrc);
         // Verify before yielding the last chunk, so that no client receives a whole damaged value.
-        if (n === chunks.count - 1 && sum !== checksum)
+        if (n === chunks.count - 1 && runningCrc !== checksum)
           throw new FailureException(checksumFailure());
         yield chunk;
       }
@@ -231,7 +236,7 @@ export class Values {
   }
 }
 
-/** Reads parts until they exceed the inline limit. Returns whether the value ended before that. */
+/** Moves parts to `into` until they exceed the inline limit. Returns whether the value ended before that. */
 async function readSmall(parts: AsyncIterator<Uint8Array>, into: Uint8Array[]): Promise<boolean> {
   let bytes = 0;
   for (let next = await parts.next(); next.done !== true; next = await parts.next()) {
@@ -242,6 +247,10 @@ async function readSmall(parts: AsyncIterator<Uint8Array>, into: Uint8Array[]): 
   return true;
 }
 
+/**
+ * Yields the parts in `first`, and then those of `rest`. Empties `first` as it goes, so that
+ * consumed parts can be freed.
+ */
 async function* prepended(
   first: Uint8Array[],
   rest: AsyncIterator<Uint8Array>,

@@ -113,7 +113,7 @@ export class ChangeQueue {
   add(watched: WatchedRevision): Delivered {
     if (this.#canBypassQueue(watched)) {
       // An output without a format queues revisions itself, so it gets a copy that keeps no reply
-      // buffer alive. `renderCached` applies a function to the revision and caches the result.
+      // buffer alive. `renderCached(detached)` returns `detached(watched)`, cached on the revision.
       this.#write(this.#output.format === undefined ? watched.renderCached(detached) : watched);
     } else {
       const waiting = this.#admit(watched);
@@ -150,6 +150,11 @@ export class ChangeQueue {
     return this.isEmpty && this.#unsentHolds === undefined;
   }
 
+  /**
+   * Whether the revision may be written at once, without a reservation. It must be small, no other
+   * revision may be ahead of it, and the client must be keeping up. `UNSENT_BYTES_FREE` is the
+   * backlog that a connection may have without a reservation.
+   */
   #canBypassQueue(watched: WatchedRevision): boolean {
     const { format, connection } = this.#output;
     if (!this.#isIdle || this.#declined !== undefined) return false;
@@ -165,7 +170,10 @@ export class ChangeQueue {
     );
   }
 
-  /** Returns undefined if there is no memory for the revision yet. */
+  /**
+   * Reserves memory for a revision, unless it is tiny, and returns the item to queue. If the memory
+   * is not granted at once, declines the revision and returns undefined.
+   */
   #admit(watched: WatchedRevision): QueuedRevision | undefined {
     const { heapBytes } = watched.renderCached(sizesOf);
     const declined = this.#declined;
@@ -175,11 +183,11 @@ export class ChangeQueue {
     const key = this.#sharingKeyOf(watched);
     // True if this is the declined revision, read again. The reservation made for it is then
     // reused.
-    const isRepeated = declined !== undefined && declined.key === key;
-    if (!isRepeated) declined?.hold.release();
-    const hold = isRepeated ? declined.hold : this.#memory.revisions.hold(heapBytes, key);
+    const isDeclinedRevision = declined !== undefined && declined.key === key;
+    if (!isDeclinedRevision) declined?.hold.release();
+    const hold = isDeclinedRevision ? declined.hold : this.#memory.revisions.hold(heapBytes, key);
     // A snapshot page may have a different size when it is read again.
-    if (isRepeated) hold.resize(heapBytes);
+    if (isDeclinedRevision) hold.resize(heapBytes);
     if (hold.isGranted)
       return { watched: hold.getOrCreateValue(() => watched.renderCached(detached)), hold };
     this.#declined = { key, hold };
@@ -198,6 +206,10 @@ export class ChangeQueue {
     if (this.#declined?.hold === hold) this.#owner.onRoomAvailable();
   }
 
+  /**
+   * Sends queued revisions until the output is full or the queue is empty. For an output with a
+   * format, this starts only one `#send`, which calls this method again when it is done.
+   */
   #sendNext(): void {
     const { format } = this.#output;
     while (!this.isClosed && this.#buildingHolds === undefined && this.#unsentHolds === undefined) {
@@ -216,9 +228,14 @@ export class ChangeQueue {
   }
 
   /**
-   * Builds and writes the message for the first queued revision. Memory is first reserved for the
-   * worst case, and the reservation is adjusted once the real size is known. Watches that need the
-   * same message share both the message and its reservation.
+   * Builds and writes the message for the first queued revision:
+   *   1. Reserves memory for the worst case.
+   *   2. Builds the message, which reads the keys' previous entries if the watch asked for them.
+   *   3. Adjusts the reservation to the real size.
+   *   4. Reserves more if the connection will copy a large message, as TLS does to encrypt it.
+   *
+   * Watches that need the same message share both the message and its reservation. If the queue is
+   * closed during an `await`, `close` releases the reservations.
    */
   async #send(
     { watched, hold: revisionHold }: QueuedRevision,
@@ -236,17 +253,17 @@ export class ChangeQueue {
     const holds: Hold[] = (this.#buildingHolds = [hold]);
     await hold.granted;
     if (this.isClosed) return;
-    const bytes = format.bytesOf(watched.renderCached(sizesOf));
+    const changesBytes = format.bytesOf(watched.renderCached(sizesOf));
     const shared = hold.getOrCreateValue(
       () => new SharedMessage(watched, { format, withPrevious, bytesMax, readsMax }),
     );
-    const message = bytes > bytesMax ? undefined : await shared.read(this);
+    const message = changesBytes > bytesMax ? undefined : await shared.read(this);
     if (this.isClosed) return;
     if (message === undefined) {
       this.#dropWaiting();
       return this.#owner.onTooLarge(watched, bytesMax);
     }
-    const messageBytes = bytes + format.bytesOf(shared.previousSizes);
+    const messageBytes = changesBytes + format.bytesOf(shared.previousSizes);
     hold.resize(shared.previousSizes.heapBytes + messageBytes);
     if (messageBytes > SMALL_MESSAGE_BYTES && this.#output.connection.copiesMessages === true) {
       const copy = this.#memory.copies.hold(messageBytes);
@@ -263,6 +280,8 @@ export class ChangeQueue {
   #write(watched: WatchedRevision, ...holds: readonly (Hold | undefined)[]): void {
     const hasRoom = this.#output.changes(watched);
     this.lastSent = watched.revision;
+    // Without a hold, this call only lets `backlogs` notice a slow connection. `#releaseUnsent`
+    // passes the holds.
     this.#memory.backlogs.recordWrite(this.#output.connection);
     this.#unsentHolds = holds;
     if (hasRoom) this.#releaseUnsent();
@@ -291,10 +310,12 @@ export class ChangeQueue {
    * read. Returns the size of the message if all those entries have the maximum size.
    */
   #worstCaseBytes(watched: WatchedRevision, format: MessageFormat): number {
-    const bytes = format.bytesOf(watched.renderCached(sizesOf));
-    const reads = this.#previousEntryCount(watched);
-    if (reads === 0) return bytes;
-    return bytes + reads * (LARGEST_ENTRY.heapBytes + format.bytesOf(LARGEST_ENTRY));
+    const changesBytes = format.bytesOf(watched.renderCached(sizesOf));
+    const previousEntries = this.#previousEntryCount(watched);
+    if (previousEntries === 0) return changesBytes;
+    return (
+      changesBytes + previousEntries * (LARGEST_ENTRY.heapBytes + format.bytesOf(LARGEST_ENTRY))
+    );
   }
 
   #previousEntryCount(watched: WatchedRevision): number {

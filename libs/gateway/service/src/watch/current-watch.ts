@@ -37,6 +37,7 @@ export interface SnapshotParts {
   readonly client: KvClient;
   /** Limits the pages that all watches read at a time. */
   readonly reads: Semaphore;
+  /** Receives an unexpected exception from sending a snapshot. */
   readonly threw: (error: unknown) => void;
 }
 
@@ -53,9 +54,9 @@ export class CurrentWatch implements Watch {
   #after = INCOMPLETE;
   /** True while changes are delivered, and false during a snapshot. */
   #isFollowing = false;
-  #isOpen = false;
+  #hasReportedOpen = false;
   #isFirstPage = true;
-  /** Set while the sink is full. */
+  /** Ends the watch if the sink stays full for too long. Set only while the sink is full. */
   #stallTimer: NodeJS.Timeout | undefined;
   #onRoom: (() => void) | undefined;
 
@@ -72,8 +73,9 @@ export class CurrentWatch implements Watch {
     else this.#followChanges(after);
   }
 
+  /** The revision from which a client would resume. Undefined until the watch has opened. */
   get delivered(): Revision | undefined {
-    if (!this.#isOpen) return undefined;
+    if (!this.#hasReportedOpen) return undefined;
     return this.#isFollowing ? (this.#watch?.delivered ?? this.#after) : this.#after;
   }
 
@@ -90,6 +92,10 @@ export class CurrentWatch implements Watch {
     this.#watch = undefined;
   }
 
+  /**
+   * Opens a new underlying watch from now on, and sends a snapshot at the revision at which that
+   * watch opens.
+   */
   #beginSnapshot(): void {
     this.#after = INCOMPLETE;
     this.#isFirstPage = true;
@@ -116,26 +122,30 @@ export class CurrentWatch implements Watch {
   #replaceWatch(after: Revision | undefined, sink: WatchSink): void {
     // An open watch waits out an outage instead of failing. The replacement must do so too, because
     // to the client it is the same watch.
-    const waitsForStore = this.#isOpen || this.#request.waitsForStore === true;
+    const waitsForStore = this.#hasReportedOpen || this.#request.waitsForStore === true;
     this.#isFollowing = after !== undefined;
     this.#watch?.close();
     this.#watch = this.#parts.client.watch({ ...this.#request, after, waitsForStore }, sink);
   }
 
   #reportOpen(): void {
-    if (this.#isOpen) return;
-    this.#isOpen = true;
+    if (this.#hasReportedOpen) return;
+    this.#hasReportedOpen = true;
     this.#sink.open(this.#after);
   }
 
+  /**
+   * Sends all pages of the snapshot, and then follows the changes. Stops as soon as the underlying
+   * watch has been replaced or closed.
+   */
   async #sendSnapshot(revision: Revision): Promise<void> {
-    const watch = this.#watch;
+    const watchAtStart = this.#watch;
     let next: PageStart | 'done';
     await this.#waitForRoom();
-    while (this.#watch === watch) {
+    while (this.#watch === watchAtStart) {
       if (next === 'done') return this.#followChanges(revision);
       next = await this.#sendPage(revision, next);
-      if (this.#watch === watch) await this.#waitForRoom();
+      if (this.#watch === watchAtStart) await this.#waitForRoom();
     }
   }
 
@@ -145,13 +155,13 @@ export class CurrentWatch implements Watch {
    */
   async #sendPage(revision: Revision, start: PageStart): Promise<PageStart | 'done'> {
     const { client, reads } = this.#parts;
-    const watch = this.#watch;
+    const watchAtStart = this.#watch;
     const page = await reads.run(async () =>
-      this.#watch === watch
+      this.#watch === watchAtStart
         ? readSnapshotPage(client, this.#request.range, revision, start)
         : undefined,
     );
-    if (page === undefined || this.#watch !== watch) return start;
+    if (page === undefined || this.#watch !== watchAtStart) return start;
     if (isFailure(page)) {
       if (errorRow(page.code).retryable) await sleep(RETRY_MS);
       else this.#restartOrEnd(page);

@@ -79,8 +79,9 @@ export class SharedMessage {
   async #readAllPrevious(): Promise<(KvEntry | undefined)[] | undefined> {
     const { format, bytesMax, readsMax } = this.#options;
     const { changes } = this.#watched;
-    // `room` is the space that the changes themselves leave for previous entries. `valueRoom` is
-    // the part of it that the values of those entries may still take.
+    // `room` is the space that the changes themselves leave for previous entries. Each previous
+    // entry takes its bare size (`bareSizesOf`) in any case. `valueRoom` is the part of the rest
+    // that the values may still take.
     const room = bytesMax - format.bytesOf(this.#watched.renderCached(sizesOf));
     let valueRoom = (room - format.bytesOf(bareSizesOf(changes))) * VALUES_SHARE;
     if (valueRoom < 0) return undefined;
@@ -91,11 +92,11 @@ export class SharedMessage {
       for (const [at, change] of batch.entries()) {
         let entry = entries[at];
         if (entry !== undefined) {
-          const bytes =
+          const contentBytes =
             format.bytesOf(new EventSizes().add(change, entry)) -
             format.bytesOf(bareSizesOf([change]));
-          const fits = bytes <= valueRoom;
-          if (fits) valueRoom -= bytes;
+          const fits = contentBytes <= valueRoom;
+          if (fits) valueRoom -= contentBytes;
           // Copy the value: it is a view into a reply buffer, and would keep the large values of
           // other reads in that buffer alive.
           entry = fits ? { ...entry, value: new Uint8Array(entry.value) } : withoutValue(entry);
@@ -146,6 +147,8 @@ function hasPrevious({ record }: Change): boolean {
 function bareSizesOf(changes: readonly Change[]): EventSizes {
   const sizes = new EventSizes();
   for (const change of changes) if (hasPrevious(change)) sizes.add(change, undefined);
+  // `add` was given no entries, and so has counted none. Count them here, so that the fixed
+  // overhead of each entry is included.
   sizes.entries = sizes.events;
   return sizes;
 }

@@ -93,6 +93,11 @@ export function asMessage(watched: WatchedRevision): Buffer {
   return Buffer.concat([encodeMessage(reply, { revision: watched.revision }), ...pieces]);
 }
 
+/**
+ * Whether to encode the message in one go. A snapshot is already divided into pages, and a single
+ * change cannot be split. Any other message must be known to be small. That rules out one with
+ * previous values, which `sizesOf` does not count.
+ */
 function isOnePiece(watched: WatchedRevision): boolean {
   if (watched.snapshot !== undefined || watched.changes.length === 1) return true;
   return watched.previous === undefined && watched.renderCached(sizesOf).heapBytes <= PIECE_BYTES;
@@ -107,6 +112,7 @@ function* piecesOf({
   for (const [at, change] of changes.entries()) {
     const event = eventOf(change, previous?.[at]);
     events.push(event);
+    // This is only an estimate, which counts every key at the maximum length.
     bytes += Limits.keyBytesMax + (event.value?.length ?? 0) + (event.previous?.value?.length ?? 0);
     if (bytes < PIECE_BYTES && at < changes.length - 1) continue;
     yield events;

@@ -33,12 +33,18 @@ const BYTES_MAX = 64 * 1024;
 const TIMEOUT_MS = 5_000;
 const EMPTY: SnapshotPage = { kind: 'page', changes: [], resumeAt: undefined };
 
+/**
+ * Reads one page for a watch of a single key, of an index query (`range.match`), or of a range of
+ * keys. Each read uses `followUp`, so it waits for the storage to reach `revision` without asking
+ * the leader.
+ */
 export async function readSnapshotPage(
   client: KvClient,
   range: WatchRange,
   revision: Revision,
   resumeAt: Uint8Array | undefined,
 ): Promise<SnapshotPage | Failure> {
+  // At revision 0 nothing has been written yet.
   if (revision === 0) return EMPTY;
   const { namespace } = range;
   if (range.kind === 'key') return readKey(client, namespace, range.key, revision);

@@ -39,6 +39,7 @@ export type WatchProtocol = 'sse' | 'websocket' | 'grpc' | 'graphql' | 'etcd';
 /** A watch is a single long request, so its credentials are verified again at this interval. */
 const VERIFY_MS = 60_000;
 
+/** The caller and the request that opened a watch. */
 interface Opener {
   readonly caller: Caller;
   readonly credentials: Credentials;
@@ -63,7 +64,7 @@ export interface WatchesParts {
 export class Watches {
   readonly memory: WatchMemory;
   readonly #parts: WatchesParts;
-  readonly #open: Readonly<Record<WatchProtocol, Map<Watching, Opener>>> = {
+  readonly #watchesByProtocol: Readonly<Record<WatchProtocol, Map<Watching, Opener>>> = {
     sse: new Map(),
     websocket: new Map(),
     grpc: new Map(),
@@ -86,9 +87,9 @@ export class Watches {
       'Connections that were closed because their watchers read nothing while memory was short.',
       () => this.memory.backlogs.disconnects,
     );
-    const help = `Open watches, by protocol: ${Object.keys(this.#open).join(', ')}.`;
-    for (const [protocol, open] of Object.entries(this.#open)) {
-      metrics.additiveGauge('kvstore_gateway_watches', help, () => open.size, { protocol });
+    const help = `Open watches, by protocol: ${Object.keys(this.#watchesByProtocol).join(', ')}.`;
+    for (const [protocol, watches] of Object.entries(this.#watchesByProtocol)) {
+      metrics.additiveGauge('kvstore_gateway_watches', help, () => watches.size, { protocol });
     }
   }
 
@@ -116,7 +117,8 @@ export class Watches {
       // The cluster client enforces this limit too, but it counts a watch only once the watch has
       // reached it. Before that, a watch may have to look up the index of its live query, or renew
       // its lease.
-      if (this.#open[protocol].size >= WATCHERS_MAX) throw new FailureException(tooManyWatchers());
+      if (this.#watchesByProtocol[protocol].size >= WATCHERS_MAX)
+        throw new FailureException(tooManyWatchers());
       const opener = { caller, credentials, client, timeoutMs, requestId: sender.requestId };
       return this.#start(protocol, opener, target, audited?.wrapWatchOutput(output) ?? output);
     } catch (error) {
@@ -143,8 +145,8 @@ export class Watches {
   stop(): void {
     clearInterval(this.#ticker);
     const why: Failure = failure('UNAVAILABLE', 'the gateway is stopping');
-    for (const open of Object.values(this.#open))
-      for (const watching of open.keys()) watching.stop(why);
+    for (const watches of Object.values(this.#watchesByProtocol))
+      for (const watching of watches.keys()) watching.stop(why);
   }
 
   /**
@@ -153,9 +155,12 @@ export class Watches {
    * `#endRevoked` then ends their watches.
    */
   async reverifyCredentials(): Promise<void> {
-    const openers = Object.values(this.#open).flatMap((open) => [...open.values()]);
-    const all = new Set(openers.map(({ credentials }) => credentials));
-    for (const credentials of all) await this.#parts.authenticator.verify(credentials);
+    const openers = Object.values(this.#watchesByProtocol).flatMap((watches) => [
+      ...watches.values(),
+    ]);
+    const distinctCredentials = new Set(openers.map(({ credentials }) => credentials));
+    for (const credentials of distinctCredentials)
+      await this.#parts.authenticator.verify(credentials);
   }
 
   #start(
@@ -164,7 +169,7 @@ export class Watches {
     target: WatchTarget,
     output: WatchOutput,
   ): Watching {
-    const open = this.#open[protocol];
+    const watches = this.#watchesByProtocol[protocol];
     const { lease, range } = target;
     const parts = {
       client: opener.client,
@@ -178,20 +183,20 @@ export class Watches {
           : new LeaseRenewal(this.#parts.stores.of(opener.caller), range.namespace, lease),
       failureOf: (error: unknown) => this.#parts.failureOf(error, opener.requestId),
       onClosed: (): void => {
-        if (open.delete(watching)) unpin?.();
+        if (watches.delete(watching)) unpin?.();
       },
     };
     const watching = new Watching(parts, target, output);
     // Keep the caller in the cache of logins until the watch closes. Eviction from that cache would
     // revoke the caller, and so end the watch.
     const unpin = opener.caller.pin?.();
-    open.set(watching, opener);
+    watches.set(watching, opener);
     return watching;
   }
 
   #endRevoked(): void {
-    for (const open of Object.values(this.#open)) {
-      for (const [watching, { caller }] of open) {
+    for (const watches of Object.values(this.#watchesByProtocol)) {
+      for (const [watching, { caller }] of watches) {
         if (caller.revoked !== undefined) watching.stop(caller.revoked);
       }
     }

@@ -3,7 +3,7 @@
  * receiver of a watch's events (`WatchSink`), not a stored sink. The protocol provides an output
  * that writes to its connection, and calls `resume` when the connection has room again.
  *
- * This class is the sink of an underlying watch on the store (`#watch`), which calls `open`,
+ * This class is the sink of an underlying watch on the store (`#underlying`), which calls `open`,
  * `deliver` and `end`. The underlying watch may be replaced while the client stays connected.
  *
  * Invariants
@@ -56,7 +56,7 @@ export class Watching implements WatchSink {
   readonly #output: WatchOutput;
   readonly #target: WatchTarget;
   readonly #queue: ChangeQueue;
-  #watch = NOT_STARTED;
+  #underlying = NOT_STARTED;
   #storeId: string | undefined;
   /** Set once the watch is open. */
   #progressTimer: NodeJS.Timeout | undefined;
@@ -66,18 +66,18 @@ export class Watching implements WatchSink {
     this.#output = output;
     this.#target = target;
     this.#queue = new ChangeQueue(parts.client, target, output, parts.memory, {
-      onRoomAvailable: () => this.#watch.resume(),
+      onRoomAvailable: () => this.#underlying.resume(),
       onTooLarge: (watched, bytesMax) => this.#onTooLarge(watched, bytesMax),
       threw: (error) => this.#onError(error),
     });
     if (target.liveQuery === undefined && parts.renewal === undefined)
-      this.#watch = this.#watchAfter(target.after);
+      this.#underlying = this.#watchAfter(target.after);
     else this.#prepareAndStart().catch((error: unknown) => this.#onError(error));
   }
 
   /** Everything up to this revision has reached the output. */
   get delivered(): Revision | undefined {
-    return this.#queue.isEmpty ? this.#watch.delivered : this.#queue.lastSent;
+    return this.#queue.isEmpty ? this.#underlying.delivered : this.#queue.lastSent;
   }
 
   /** Called when the connection has room again. */
@@ -85,21 +85,26 @@ export class Watching implements WatchSink {
     this.runGuarded(() => this.#queue.resume());
   }
 
-  /** Called when the client has disconnected. */
+  /**
+   * Releases the watch's resources without notifying the client. Called when the client has
+   * disconnected, and by `end`.
+   */
   close(): void {
     clearInterval(this.#progressTimer);
     this.#parts.renewal?.stop();
     this.#queue.close();
-    this.#watch.close();
+    this.#underlying.close();
     this.#parts.onClosed();
   }
 
+  /** Ends the watch at its current position, and sends the reason to the client. */
   stop(why: Failure): void {
     this.end(why, this.delivered);
   }
 
   open(revision: Revision): void {
     // A replacement of the underlying watch calls `open` again, but the output is opened only once.
+    // The progress timer shows that it is open already.
     if (this.#progressTimer !== undefined) return;
     this.#storeId = this.#target.store?.id;
     // The client wants to resume after revision `after` of the store with the id `afterStore`.
@@ -116,7 +121,7 @@ export class Watching implements WatchSink {
 
   /** Queues the changes of one revision. Any result but true pauses the underlying watch. */
   deliver(revision: WatchedRevision): Delivered {
-    if (this.#endIfReplaced()) return false;
+    if (this.#endIfStoreReplaced()) return false;
     this.#progressTimer?.refresh();
     try {
       return this.#queue.add(revision);
@@ -137,6 +142,8 @@ export class Watching implements WatchSink {
     try {
       this.#output.end(why, sent);
     } catch (error) {
+      // Called only to log the error. The output has failed, so nothing more can be sent to the
+      // client.
       this.#parts.failureOf(error);
       this.#output.connection.disconnect();
     }
@@ -144,7 +151,7 @@ export class Watching implements WatchSink {
 
   async #prepareAndStart(): Promise<void> {
     while (!this.#queue.isClosed && !(await this.#prepare())) await sleep(RETRY_MS);
-    if (!this.#queue.isClosed) this.#watch = this.#watchAfter(this.#target.after);
+    if (!this.#queue.isClosed) this.#underlying = this.#watchAfter(this.#target.after);
   }
 
   /**
@@ -164,6 +171,8 @@ export class Watching implements WatchSink {
       return true;
     } catch (error) {
       const why = error instanceof FailureException ? error.failure : undefined;
+      // NOT_PRIMARY counts as an outage, but is not retried here: the client has to move to the
+      // other region.
       if (waitsForStore && why !== undefined && isOutage(why) && why.code !== 'NOT_PRIMARY')
         return false;
       throw error;
@@ -204,8 +213,8 @@ export class Watching implements WatchSink {
       end: (why, delivered) => {
         if (delivered === undefined || !isPositionLost(why))
           return this.end(why, delivered ?? this.#queue.lastSent);
-        this.#watch.close();
-        this.#watch = this.#watchAfter(undefined);
+        this.#underlying.close();
+        this.#underlying = this.#watchAfter(undefined);
       },
     };
   }
@@ -224,8 +233,10 @@ export class Watching implements WatchSink {
   }
 
   /**
-   * Handles a revision that is too large for one message. The client sees a gap in history, and
-   * recovers as it would after a compaction.
+   * Handles changes that are too large for one message. There are three cases:
+   *   - For a page of a snapshot, the watch ends with VALUE_TOO_LARGE.
+   *   - Otherwise, a watch with `current` starts over with a new snapshot.
+   *   - Any other watch ends with REVISION_COMPACTED, so that the client lists the keys again.
    */
   #onTooLarge({ revision, snapshot }: WatchedRevision, limit: number): void {
     const { lastSent } = this.#queue;
@@ -234,8 +245,8 @@ export class Watching implements WatchSink {
       const detail = `A page of the snapshot has ${cause}. Select fewer fields, or raise the node's memory limit.`;
       this.end(failure('VALUE_TOO_LARGE', detail, { extra: { limit } }), lastSent);
     } else if (this.#target.current === true) {
-      this.#watch.close();
-      this.#watch = this.#watchAfter(undefined);
+      this.#underlying.close();
+      this.#underlying = this.#watchAfter(undefined);
     } else {
       const detail = `The events of revision ${revision} have ${cause}. List the keys, and watch from the revision of the listing.`;
       this.end(
@@ -251,9 +262,9 @@ export class Watching implements WatchSink {
    */
   #discardPosition(): void {
     const { current, afterStore } = this.#target;
-    this.#watch.close();
+    this.#underlying.close();
     if (current === true) {
-      this.#watch = this.#watchAfter(undefined);
+      this.#underlying = this.#watchAfter(undefined);
       return;
     }
     const detail = `The revision belongs to the store ${afterStore}, and this is the store ${this.#storeId}. List the keys, and watch from the revision of the listing.`;
@@ -264,7 +275,7 @@ export class Watching implements WatchSink {
    * Ends the watch if the gateway now serves a different store. The client then reconnects, and
    * learns the new store's id. Returns true if the watch was ended.
    */
-  #endIfReplaced(): boolean {
+  #endIfStoreReplaced(): boolean {
     if (this.#target.store?.id === this.#storeId) return false;
     this.end(
       failure('UNAVAILABLE', 'This gateway serves another store now.'),
@@ -278,7 +289,7 @@ export class Watching implements WatchSink {
    * from closing a quiet connection.
    */
   #sendProgress(): void {
-    if (this.#endIfReplaced()) return;
+    if (this.#endIfStoreReplaced()) return;
     const { delivered } = this;
     if (delivered === undefined) return;
     this.#queue.lastSent = delivered;

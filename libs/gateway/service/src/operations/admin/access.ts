@@ -57,11 +57,11 @@ export const accessHandlers = {
     editRules(context, (document) => {
       const { roles, users } = document;
       if (!roles.some((role) => role.name === name)) return document;
-      const owners = users.filter((user) => user.roles.includes(name));
-      if (owners.length === 0) {
+      const holders = users.filter((user) => user.roles.includes(name));
+      if (holders.length === 0) {
         return { ...document, roles: roles.filter((role) => role.name !== name) };
       }
-      const names = owners.slice(0, 10).map(({ username }) => username);
+      const names = holders.slice(0, 10).map(({ username }) => username);
       return refused(`users have the role ${name}: ${names.join(', ')}`);
     }),
   UserList: async (_request, context) => {
@@ -98,6 +98,7 @@ export const accessHandlers = {
   },
   LimitSet: async ({ namespace, ...given }, context) =>
     updateRules(context, ({ limits = [], ...rest }) => {
+      // A rate of 0 means no limit. If both rates are 0, the namespace's entry is removed.
       const { requests_per_second: requests, bytes_per_second: bytes } = given;
       const limit = {
         namespace,

@@ -43,6 +43,7 @@ export const restore: Handler<'Restore'> = async (request, context) => {
 
 function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
   const { time, revision, backup, only_namespace: namespace, prefix, from, replace } = request;
+  // There are three ways to choose the point to restore to, and a request may use at most one.
   const points = { time: time !== '', revision: revision !== 0, backup: backup !== '' };
   const given = Object.entries(points).flatMap(([name, isGiven]) => (isGiven ? [name] : []));
   if (given.length > 1)
@@ -53,13 +54,13 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
     refuseField(
       'from is too long: specify the id or the name of the cluster that made the backups',
     );
-  const isWhole = namespace === '' && prefix === '';
+  const isWholeStore = namespace === '' && prefix === '';
   return {
     kind: 'restore',
     time: points.time ? new Date(timeOf(time, 'time')).toISOString() : undefined,
     revision: points.revision ? count(revision, 'revision') : undefined,
     backup: points.backup ? backupIdOf(backup, 'backup') : undefined,
-    namespace: isWhole
+    namespace: isWholeStore
       ? undefined
       : validatedNamespace({ namespace: namespace || DEFAULT_NAMESPACE }),
     prefix: prefix || undefined,
@@ -98,6 +99,8 @@ export function restoreDocument(state: RestoreState): Draft<RestoreMessage> {
   // The current phase has completed `done` out of `of` units: bytes, log entries or keys.
   const { since, phase, done, of, source, keys, expiredKeys, leasedKeys, newRevision, trouble } =
     state;
+  // `changedKey` is a key that `trouble` is about. The backup service reports it apart from the
+  // message, because not every user may see it.
   const example = state.changedKey ? `, such as to ${JSON.stringify(state.changedKey.key)}` : '';
   return {
     since: Date.parse(since),

@@ -18,6 +18,8 @@ const NOT_A_LOCK = 'a key with this name exists, but it has no lease and so is n
 const WAITING_SHARE = 0.75;
 
 export const lockHandlers = {
+  // Tries to take the lock. If another lease holds it and `wait` is set, waits until the key is
+  // removed and tries again, for as long as the timeout allows.
   LockAcquire: async (request, context) => {
     const { name, value } = request;
     const lock = lockOf(request);
@@ -25,7 +27,7 @@ export const lockHandlers = {
     const refusal = checkKey(lock.key) ?? checkValue(value);
     if (refusal !== undefined) return refusal;
     const time = new TimeLeft(context.timeoutMs);
-    const reservedMs = Math.ceil(context.timeoutMs * (1 - WAITING_SHARE));
+    const reservedForTakingMs = Math.ceil(context.timeoutMs * (1 - WAITING_SHARE));
     for (;;) {
       // A client that has disconnected must not get the lock: it would hold it without knowing, for
       // as long as it keeps its lease alive.
@@ -37,6 +39,7 @@ export const lockHandlers = {
       if (found.isDone) return { name, revision: found.revision };
       const { holder, revision } = found;
       assert(holder !== undefined, 'a lock that could not be taken must have a holder');
+      // The caller already holds the lock, for example because this request is a retry.
       if (holder.lease === lease) return { name, revision: holder.createRevision };
       // Check the lease before waiting. Otherwise the client would learn that its lease has expired
       // only when the lock becomes free.
@@ -48,9 +51,11 @@ export const lockHandlers = {
         time.ms,
       );
       if (leaseFailure !== undefined) return leaseFailure;
-      const mayWait = request.wait && time.ms > reservedMs;
+      const mayWait = request.wait && time.ms > reservedForTakingMs;
+      // 'changed' means that the lock was released, and 'late' that the wait timed out. A request
+      // that may not wait is treated as timed out.
       const waitResult = mayWait
-        ? await keyChange(context.client, lock, revision, time.ms - reservedMs, isRemoval)
+        ? await keyChange(context.client, lock, revision, time.ms - reservedForTakingMs, isRemoval)
         : 'late';
       if (waitResult === 'late') {
         return { ...lockHeld('Nothing was changed', holder), http: CONFLICT };
@@ -80,6 +85,8 @@ export const lockHandlers = {
     const time = new TimeLeft(context.timeoutMs);
     const found = await releaseLock({ ...context, time }, lock, lease);
     if (isFailure(found)) return found;
+    // `holder` is set only if the key exists and does not belong to this lease. Releasing a free
+    // lock succeeds, with `existed: false`.
     if (found.holder !== undefined) return lockHeld('The lock was not released', found.holder);
     return { revision: found.revision, existed: found.isDone };
   },

@@ -38,6 +38,7 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
   const namespace = validatedNamespace(request);
   const summary = new BatchSummary();
   // Convert all entries before the first write: one of them may make the whole request invalid.
+  // `summary` is passed only as an object that identifies this request (see `putOf`).
   const puts = entries.map((entry, n) =>
     putOf(entry, namespace, principal, partKey(idempotencyKey, n), summary),
   );
@@ -131,6 +132,8 @@ export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   const { keys } = request;
   checkBatch(keys, '');
   const namespace = validatedNamespace(request);
+  // `reads.get` returns `TOO_LARGE` once the values together exceed the limit of an answer. Unlike
+  // other failures, that fails the whole request.
   const reads = new EntryReads(context, new TimeLeft(context.timeoutMs), TOO_LARGE);
   const summary = new BatchSummary();
   let options = readOptionsOf(request);
@@ -172,7 +175,7 @@ class BatchSummary {
   revision = 0 as Revision;
   #hasAnySucceeded = false;
   /** A failure of the cluster and not of an item. The same request may succeed later. */
-  #outage: Failure | undefined;
+  #firstOutage: Failure | undefined;
 
   recordSuccess(revision: Revision): void {
     this.#hasAnySucceeded = true;
@@ -189,7 +192,7 @@ class BatchSummary {
   recordFailure(key: string, failed: Failure) {
     const { code, detail, extra } = failed;
     this.#noteRevision(extra?.['revision']);
-    if (errorRow(code).retryable) this.#outage ??= failed;
+    if (errorRow(code).retryable) this.#firstOutage ??= failed;
     // The name of the unique index that the write violates, if any.
     const index = extra?.['index'];
     return { key, status: 'error', code, detail, ...(typeof index === 'string' && { index }) };
@@ -200,7 +203,7 @@ class BatchSummary {
    * whether to retry by the status of the whole response, not of its items.
    */
   reply<Result>(results: readonly Result[]) {
-    if (!this.#hasAnySucceeded && this.#outage !== undefined) return this.#outage;
+    if (!this.#hasAnySucceeded && this.#firstOutage !== undefined) return this.#firstOutage;
     return { results, revision: this.revision };
   }
 }

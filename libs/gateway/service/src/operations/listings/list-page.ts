@@ -89,9 +89,11 @@ export class ListPage {
     const entries: Draft<Entry>[] = [];
     for (const part of this.#parts) {
       const bytes = Buffer.from(part.items.buffer, part.items.byteOffset, part.items.length);
-      for (const items = new RangeItems(part.items); items.nextEntry();) {
-        const { version, modRevision, record } = items;
-        const key = bytes.toString('utf8', items.from, items.to);
+      for (const cursor = new RangeItems(part.items); cursor.nextEntry();) {
+        const { version, modRevision, record } = cursor;
+        // `from` and `to` are the offsets of the current entry's key. In a keys-only listing, the
+        // entry has no `record`.
+        const key = bytes.toString('utf8', cursor.from, cursor.to);
         if (record === undefined) entries.push({ key, version, mod_revision: modRevision });
         else entries.push(entryOf(this.#namespace, key, record.toRecord()));
       }
@@ -103,16 +105,18 @@ export class ListPage {
     let count = 0;
     json.clear().literal(BEGIN);
     for (const part of this.#parts) {
-      for (const items = new RangeItems(part.items); items.nextEntry();) {
+      for (const cursor = new RangeItems(part.items); cursor.nextEntry();) {
         if (json.length >= PIECE_BYTES_MIN) {
           yield json.finish();
           json.clear();
         }
         if (count++ > 0) json.literal(COMMA);
-        if (canWriteDirectly(items, form)) writeJson(this.#namespace, items);
-        else yield* writeLongJson(this.#namespace, items, form);
+        if (canWriteDirectly(cursor, form)) writeJson(this.#namespace, cursor);
+        else yield* writeDecodedJson(this.#namespace, cursor, form);
       }
     }
+    // Close the array of entries. The summary's JSON, without its opening brace, supplies the rest
+    // of the object.
     yield json.raw(`],${encodeJson(REPLY, this.#summary).slice('{'.length)}`).finish();
   }
 
@@ -123,14 +127,15 @@ export class ListPage {
 
   /** Encodes the page as protobuf, and releases the buffers. */
   protobuf(): Buffer {
-    const writeFields = (to: ProtoWriter, items: RangeItems): void => {
-      if (items.record === undefined) writeKeyFields(to, items, items);
-      else writeEntryFields(to, this.#namespace, items, items.record);
+    const writeFields = (to: ProtoWriter, cursor: RangeItems): void => {
+      // The cursor is passed twice, because it provides both the key and the version.
+      if (cursor.record === undefined) writeKeyFields(to, cursor, cursor);
+      else writeEntryFields(to, this.#namespace, cursor, cursor.record);
     };
     return encodeMessage(REPLY, this.#summary, (to) => {
       for (const part of this.#parts) {
-        for (const items = new RangeItems(part.items); items.nextEntry();) {
-          to.entryMessage(ENTRIES_FIELD, writeFields, items);
+        for (const cursor = new RangeItems(part.items); cursor.nextEntry();) {
+          to.entryMessage(ENTRIES_FIELD, writeFields, cursor);
         }
         part.release();
       }
@@ -145,38 +150,39 @@ export function* linesOf(
   limit: number,
   form: ValueForm = 'text',
 ): Generator<Buffer> {
-  const items = new RangeItems(part.items);
+  const cursor = new RangeItems(part.items);
   json.clear();
-  for (let count = 0; count < limit && items.nextEntry(); count++) {
+  for (let count = 0; count < limit && cursor.nextEntry(); count++) {
     if (json.length >= PIECE_BYTES_MIN) {
       yield json.finish();
       json.clear();
     }
-    if (canWriteDirectly(items, form)) writeJson(namespace, items);
-    else yield* writeLongJson(namespace, items, form);
+    if (canWriteDirectly(cursor, form)) writeJson(namespace, cursor);
+    else yield* writeDecodedJson(namespace, cursor, form);
     json.literal(NEWLINE);
   }
   yield json.finish();
 }
 
-function writeJson(namespace: string, items: RangeItems): void {
-  if (items.record === undefined) writeKeyJson(json, items, items);
-  else writeEntryJson(json, namespace, items, items.record);
+function writeJson(namespace: string, cursor: RangeItems): void {
+  // The cursor is passed twice, because it provides both the key and the version.
+  if (cursor.record === undefined) writeKeyJson(json, cursor, cursor);
+  else writeEntryJson(json, namespace, cursor, cursor.record);
 }
 
 /**
  * Whether the item can be written as JSON straight from its buffer. Other items are decoded first,
- * by `writeLongJson`.
+ * by `writeDecodedJson`.
  *
- * With the form `text`, which shows values as strings, the item's record (the bytes from `items.to`
- * to `items.end`) must be short. The form `json` shows JSON values inline, which the direct path
- * cannot do. So only an item of a keys-only listing, which has no record, qualifies.
+ * With the form `text`, which shows values as strings, the item's record (the bytes between the
+ * offsets `to` and `end`) must be short. The form `json` shows JSON values inline, which the direct
+ * path cannot do. So only an item of a keys-only listing, which has no record, qualifies.
  */
-function canWriteDirectly(items: RangeItems, form: ValueForm): boolean {
-  return form === 'text' ? items.end - items.to <= SLICE_BYTES : items.record === undefined;
+function canWriteDirectly(cursor: RangeItems, form: ValueForm): boolean {
+  return form === 'text' ? cursor.end - cursor.to <= SLICE_BYTES : cursor.record === undefined;
 }
 
-function writeLongJson(
+function writeDecodedJson(
   namespace: string,
   { key, record }: RangeItems,
   form: ValueForm,

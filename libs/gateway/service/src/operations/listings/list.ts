@@ -78,6 +78,10 @@ async function countOf(run: QueryRun, query: RangeQuery): Promise<ListPage> {
   return new ListPage(query.namespace, [], { revision, count });
 }
 
+/**
+ * Reads parts until the range ends or the page is full. `room` tracks how many entries and bytes
+ * the page can still take.
+ */
 async function pageOf(
   run: QueryRun,
   query: RangeQuery,
@@ -118,6 +122,7 @@ export function cursorAfterKey(request: ListRequest, reply: ReplyOf<'List'>, key
   const resumeAt = bytesOf(reverse ? key : `${key}\0`);
   if (every > 0) return cursorAfterPoint(listing, every, reply, resumeAt);
   const { next_cursor: next, revision } = reply;
+  // The last page has no cursor to take the read point from, so only its revision is known.
   const point = next ? decodeCursor(next, listing, readPosition).at : undefined;
   const at = point ?? { revision: revision as Revision, logTime: undefined };
   return encodeCursor(listing, writePosition(at, resumeAt));
@@ -181,7 +186,7 @@ function listingOf(request: ListRequest): Listing {
 
 /**
  * Encodes, in this order: u64 revision (0: current), u64 log time (0: none), and the key to resume
- * at, prefixed with its u16 length.
+ * at, prefixed with its u16 length. The three numbers take 18 bytes.
  */
 function writePosition(at: RangeQuery['at'], resumeAt: Uint8Array): Uint8Array {
   const writer = ByteWriter.pooled(resumeAt.length + 18);

@@ -16,7 +16,7 @@ export class Scan {
   readonly #run: QueryRun;
   readonly #context: OperationContext;
   readonly #remedy: string;
-  #hasBegun = false;
+  #hasReadSlice = false;
   #heldBytes = 0;
 
   /** `remedy` is the advice that the error message gives if the scan times out. */
@@ -36,6 +36,7 @@ export class Scan {
    * caller that has dropped slices reports here how much it still holds.
    */
   retain(bytes: number): void {
+    // A negative difference releases memory.
     this.#context.memory.forceReserve(bytes - this.#heldBytes);
     this.#heldBytes = bytes;
   }
@@ -49,19 +50,21 @@ export class Scan {
     bytesOf?: (slice: ResultOf<Q>) => number,
   ): Promise<ResultOf<Q>> {
     try {
-      if (this.#hasBegun && this.#context.call.hasDisconnected()) {
+      if (this.#hasReadSlice && this.#context.call.hasDisconnected()) {
         throw new FailureException(failure('UNAVAILABLE', 'The client has disconnected.'));
       }
       const result = await (bytesOf
         ? this.#run.askReservingMemory(query, this.#context.memory, bytesOf)
         : this.#run.ask(query));
       this.#heldBytes += bytesOf?.(result) ?? 0;
-      this.#hasBegun = true;
+      this.#hasReadSlice = true;
       return result;
     } catch (error) {
       const isLate =
         error instanceof FailureException && error.failure.code === 'DEADLINE_EXCEEDED';
-      if (!isLate || !this.#hasBegun) throw error;
+      // A timeout on the first slice is not caused by the scan's length, so `#remedy` would not
+      // help.
+      if (!isLate || !this.#hasReadSlice) throw error;
       const detail = `The scan needs more than its timeout of ${this.#context.timeoutMs} ms: ${this.#remedy}.`;
       throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
     }

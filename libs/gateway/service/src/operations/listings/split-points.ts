@@ -32,20 +32,24 @@ interface Position {
   readonly resumeAt: Uint8Array;
 }
 
-/** Throws `FailureException`. */
+/**
+ * Returns one page of split points. `baseListing` has the request's parameters other than `every`.
+ * A cursor is valid only for the same parameters and the same `every`. Throws `FailureException`.
+ */
 export async function splitPoints(
   run: QueryRun,
   query: RangeQuery,
   { every, cursor, limit }: ListRequest,
-  range: Listing,
+  baseListing: Listing,
   memory: AnswerMemory,
 ): Promise<ListPage> {
   if (query.give !== 'keys') refuseField('every needs keys_only');
   if (query.delimiter !== undefined) refuseField('every cannot be combined with delimiter');
-  const listing = [...range, every];
+  const listing = [...baseListing, every];
   // A page is limited in entries and in bytes. The byte limit can be ignored here: a page has at
   // most a thousand keys and no values, which always fit.
   const { limit: pointsMax } = new PageRoom(limit);
+  // Each of these results holds exactly one key.
   const points: RangeResult[] = [];
   let { at, skip, resumeAt } =
     cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, readPosition);
@@ -74,12 +78,13 @@ export async function splitPoints(
  * that point's key.
  */
 export function cursorAfterPoint(
-  range: Listing,
+  baseListing: Listing,
   every: number,
   { next_cursor: next, revision }: ReplyOf<'List'>,
   resumeAt: Uint8Array,
 ): string {
-  const listing = [...range, every];
+  const listing = [...baseListing, every];
+  // The last page has no cursor to take the read point from, so only its revision is known.
   const at = next
     ? decodeCursor(next, listing, readPosition).at
     : { revision: revision as Revision, logTime: undefined };
@@ -87,6 +92,7 @@ export function cursorAfterPoint(
 }
 
 function writePosition({ at, skip, resumeAt }: Position): Uint8Array {
+  // The fixed-size fields take 8 + 8 + 4 + 2 = 22 bytes.
   const writer = ByteWriter.pooled(resumeAt.length + 22);
   writer.u64(at?.revision ?? 0).u64(at?.logTime ?? 0);
   return writer.u32(skip).bytes16(resumeAt).finish();

@@ -84,24 +84,26 @@ export class TransactionAnswer {
       .literal(this.#succeeded ? SUCCEEDED : FAILED)
       .int(this.revision)
       .literal(RESULTS);
-    let begin = TYPE;
+    let resultStart = TYPE;
     for (const { key, result, entry } of this.#operations) {
       if (json.length >= PIECE_BYTES_MIN) {
         yield json.finish();
         json.clear();
       }
-      json.literal(begin).text(TYPES[result.kind]).literal(KEY).text(key);
+      json.literal(resultStart).text(TYPES[result.kind]).literal(KEY).text(key);
       if (result.kind === 'deleted') json.literal(result.existed ? EXISTED : DID_NOT_EXIST);
       else if (result.kind !== 'got') json.literal(VERSION).int(result.version);
       if (result.kind === 'added') json.literal(NUMBER).int(result.value);
       if (entry !== undefined) {
         json.literal(ENTRY);
+        // The fast path writes only short values as text. `writeLongEntry` uses the general codec,
+        // which also handles the form `json` (JSON values shown inline) at any length.
         if (form === 'text' && entry.value.length <= SLICE_BYTES)
           writeEntryJson(json, this.#namespace, key, entry);
         else yield* writeLongEntry(json, entryOf(this.#namespace, key, entry), form);
       }
       json.literal(RESULT_END);
-      begin = NEXT_TYPE;
+      resultStart = NEXT_TYPE;
     }
     yield json.literal(END).finish();
   }

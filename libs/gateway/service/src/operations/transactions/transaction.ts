@@ -37,7 +37,10 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
   };
   const outcome = await kv.transact(command, timeoutMs);
   if (isFailure(outcome)) {
-    return outcome.code === 'CONDITION_FAILED' ? { ...outcome, http: CONFLICT } : outcome;
+    // CONDITION_FAILED here is a rejected operation, such as an addition to a value that is not an
+    // integer. Comparisons that do not hold are handled below. A transaction reports both with
+    // status 409, instead of the usual 412.
+    return outcome.code === 'CONDITION_FAILED' ? { ...outcome, http: HTTP_CONFLICT } : outcome;
   }
   const { succeeded, revision } = outcome;
   if (!succeeded && !isBranching) return conflict(outcome, conditions);
@@ -49,7 +52,7 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
   return new TransactionAnswer(command.namespace, outcome, executed);
 };
 
-const CONFLICT = 409;
+const HTTP_CONFLICT = 409;
 
 /** A condition of the operation at index `place`. */
 interface Condition {
@@ -100,15 +103,22 @@ function conflict(
     return [{ operation: condition.place, key, condition: name, actual, ...current }];
   });
   const places = violations.map(({ operation }) => operation).join(', ');
-  const only = violations.length === 1 ? violations[0] : undefined;
-  const state = only === undefined ? '' : `: ${keyState(only.version, only.mod_revision)}`;
+  const onlyViolation = violations.length === 1 ? violations[0] : undefined;
+  const state =
+    onlyViolation === undefined
+      ? ''
+      : `: ${keyState(onlyViolation.version, onlyViolation.mod_revision)}`;
   const detail = `Nothing was changed: a condition of operation ${places} does not hold${state}.`;
   return failure('CONDITION_FAILED', detail, {
     extra: { failed: violations, revision },
-    http: CONFLICT,
+    http: HTTP_CONFLICT,
   });
 }
 
+/**
+ * Returns the key's current value of the attribute that the condition `name` tests. The outcome
+ * does not hold the key's value, so `if_value_match` reports the mod revision.
+ */
 function actualOf(name: string, version: number, modRevision: number): number | boolean {
   if (name === 'if_version_match') return version;
   return name === 'if_exists' ? version > 0 : modRevision;

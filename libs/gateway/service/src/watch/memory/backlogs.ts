@@ -45,7 +45,7 @@ interface Backlog {
 }
 
 export class Backlogs {
-  readonly #bytesMax: number;
+  readonly #unreservedBytesMax: number;
   readonly #isContended: () => boolean;
   readonly #backlogs = new Map<WatchConnection, Backlog>();
   #sweeper: NodeJS.Timeout | undefined;
@@ -57,11 +57,14 @@ export class Backlogs {
    * whether anything is waiting for memory.
    */
   constructor(bytesMax: number, isContended: () => boolean) {
-    this.#bytesMax = bytesMax;
+    this.#unreservedBytesMax = bytesMax;
     this.#isContended = isContended;
   }
 
-  /** Must be called after a write. Releases `hold` when the client has read the message. */
+  /**
+   * Must be called after a write. Releases `hold` as soon as the connection has at most
+   * `UNSENT_BYTES_FREE` unsent bytes, which may be at once.
+   */
   recordWrite(connection: WatchConnection, hold?: Pick<Hold, 'release'>): void {
     const { unsentBytes } = connection;
     if (unsentBytes < BACKED_UP_BYTES) return hold?.release();
@@ -77,29 +80,33 @@ export class Backlogs {
     const backlog = this.#backlogs.get(connection);
     if (backlog === undefined) return;
     backlog.stalledMs = 0;
-    if (connection.unsentBytes <= UNSENT_BYTES_FREE) release(backlog);
+    if (connection.unsentBytes <= UNSENT_BYTES_FREE) releaseHolds(backlog);
   }
 
   #sweep(): void {
     // The total of unsent bytes that need no reservation: up to `UNSENT_BYTES_FREE` per connection.
-    let bytes = 0;
+    let unreservedBytes = 0;
     for (const [connection, backlog] of this.#backlogs) {
       const { unsentBytes } = connection;
-      if (unsentBytes <= UNSENT_BYTES_FREE) release(backlog);
+      if (unsentBytes <= UNSENT_BYTES_FREE) releaseHolds(backlog);
       if (unsentBytes < BACKED_UP_BYTES) this.#backlogs.delete(connection);
-      bytes += Math.min(unsentBytes, UNSENT_BYTES_FREE);
+      unreservedBytes += Math.min(unsentBytes, UNSENT_BYTES_FREE);
       const earnedMs = Math.max(0, backlog.unsentBytes - unsentBytes) / READ_BYTES_PER_MS;
       backlog.stalledMs = Math.max(0, backlog.stalledMs + SWEEP_MS - earnedMs);
       backlog.unsentBytes = unsentBytes;
     }
-    if (bytes > this.#bytesMax || this.#isContended()) this.#disconnectStalled();
+    if (unreservedBytes > this.#unreservedBytesMax || this.#isContended())
+      this.#disconnectStalled();
     else this.#stallTimeoutMs = STALLED_MS_MAX;
+    // Even without backlogs, keep sweeping until a sweep has restored the full timeout.
     if (this.#backlogs.size > 0 || this.#stallTimeoutMs < STALLED_MS_MAX) return;
     clearInterval(this.#sweeper);
     this.#sweeper = undefined;
   }
 
   #disconnectStalled(): void {
+    // The whole round uses this value, so the timeout is halved only once, however many connections
+    // are closed.
     const stallTimeoutMs = this.#stallTimeoutMs;
     for (const [connection, backlog] of this.#backlogs) {
       if (backlog.stalledMs < stallTimeoutMs * (1 + backlog.unsentBytes / BACKLOG_STEP_BYTES))
@@ -108,11 +115,11 @@ export class Backlogs {
       this.#backlogs.delete(connection);
       this.disconnects += 1;
       connection.disconnect();
-      release(backlog);
+      releaseHolds(backlog);
     }
   }
 }
 
-function release({ holds }: Backlog): void {
+function releaseHolds({ holds }: Backlog): void {
   for (const hold of holds.splice(0)) hold.release();
 }

@@ -111,7 +111,8 @@ export function jsonLengthOf(value: Uint8Array): number {
 
 /**
  * An upper bound on the length of `bytes` inside a JSON string. Each non-ASCII byte counts as
- * `nonAsciiBytes`.
+ * `nonAsciiBytes`. A newline (0x0a), a quote (0x22) and a backslash (0x5c) have escapes of two
+ * characters.
  */
 function escapedLength(bytes: Uint8Array, nonAsciiBytes: number): number {
   let length = 0;

@@ -71,10 +71,13 @@ export class MemoryPool<Value = unknown> {
     };
   }
 
-  /** Counts memory that is already allocated. A negative number releases memory. */
+  /**
+   * Counts memory that is already allocated. A negative number releases memory. Unless `bytes` is
+   * positive, the waiting reservations are checked again.
+   */
   add(bytes: number): void {
     this.#memory.forceReserve(bytes);
-    if (bytes <= 0) this.#grant();
+    if (bytes <= 0) this.#grantWaiting();
   }
 
   #reserve(bytes: number, key: string | undefined): Reservation<Value> {
@@ -82,7 +85,7 @@ export class MemoryPool<Value = unknown> {
     const reservation = { key, grant, bytes, holders: 0, isGranted: false, value: undefined };
     if (key !== undefined) this.#byKey.set(key, reservation);
     this.#waiting.add(reservation);
-    this.#grant();
+    this.#grantWaiting();
     return reservation;
   }
 
@@ -99,10 +102,12 @@ export class MemoryPool<Value = unknown> {
     reservation.isGranted = false;
     reservation.value = undefined;
     reservation.grant.resolve();
+    // A reservation that was still waiting frees no memory, but may have blocked those behind it.
+    // Adding 0 checks them again.
     this.add(isGranted ? -bytes : 0);
   }
 
-  #grant(): void {
+  #grantWaiting(): void {
     for (const reservation of this.#waiting) {
       const { budget, bytes: heldBytes } = this.#memory;
       const freeBytes = Math.min(this.#bytesMax - heldBytes, budget.bytesMax - budget.heldBytes);
