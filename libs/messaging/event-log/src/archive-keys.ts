@@ -71,6 +71,7 @@ export class ArchiveKeys {
     const streams: Stream[] = [];
     for (const epoch of found.epochs.filter((each) => each <= newest)) {
       const stream = await this.#inspect(epoch);
+      // Only `Unavailable` has a `kind`.
       if (stream !== undefined && 'kind' in stream) return stream;
       if (stream !== undefined) streams.push(stream);
     }
@@ -95,8 +96,8 @@ export class ArchiveKeys {
       const name = this.#streams.nameOf(epoch);
       // Keep the archiver's current stream if the archiver is going to leave it anyway. A later
       // call can then delete the stream.
-      const isInUse = epoch >= state.epoch && (await this.#willArchiverMoveOn(key));
-      if (isInUse) return `the archive has not moved on from the stream ${name}`;
+      const mustWaitForArchiver = epoch >= state.epoch && (await this.#willArchiverMoveOn(key));
+      if (mustWaitForArchiver) return `the archive has not moved on from the stream ${name}`;
       const deleted = await this.#streams.delete(epoch);
       if (deleted.kind === 'unavailable') return `${name} cannot be deleted (${deleted.detail})`;
       this.#known = this.#known.filter((stream) => stream.epoch !== epoch);
@@ -104,6 +105,10 @@ export class ArchiveKeys {
     return undefined;
   }
 
+  /**
+   * Describes the stream of `epoch`. Returns undefined if the stream is missing or empty. The key
+   * is read only once per stream, and then taken from `#known`.
+   */
   async #inspect(epoch: number): Promise<Stream | Unavailable | undefined> {
     const metadata = await this.#streams.readMetadata(epoch);
     if (metadata.kind === 'unavailable') return metadata;

@@ -57,6 +57,10 @@ import {
 } from './tenure.ts';
 
 export interface ArchiverOptions {
+  /**
+   * The leader's committed log. `source.state` is undefined unless this node leads and has
+   * committed an entry in its term. The state's `epoch` is 0 until the first epoch begins.
+   */
   readonly source: ArchiveSource;
   /** Owned by the caller, which closes it after `stop`. */
   readonly connection: NatsConnection;
@@ -211,6 +215,8 @@ export class Archiver {
     if (state.epoch === 0) return this.#beginFirstEpoch(tenure);
     const knownStream = currentStream(tenure, state);
     const isEndKnown = knownStream !== undefined && this.#nowMs() < knownStream.inspectAtMs;
+    // Inspect the stream instead of appending if its end is unknown or due for a check, or if the
+    // entry that it needs next has been compacted out of the log.
     return isEndKnown && knownStream.next >= state.firstIndex
       ? this.#append(tenure, knownStream, state)
       : this.#openStream(tenure, knownStream, state);
@@ -234,20 +240,24 @@ export class Archiver {
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     return probed.kind === 'unavailable'
       ? this.#backOff(probed)
-      : this.#beginEpochFromTail(tenure, 0);
+      : this.#beginNextEpochFromTail(tenure, 0);
   }
 
   /**
    * Starts the epoch after `epoch`. The new stream holds as much of the log's tail as fits into one
    * stream.
    */
-  #beginEpochFromTail(tenure: Tenure, epoch: number): number {
+  #beginNextEpochFromTail(tenure: Tenure, epoch: number): number {
     this.#budget.recordNewEpoch(this.#nowMs());
     const startIndex = this.#options.source.startIndexOfLastBytes(this.#config.streamBytesMax);
-    return this.#beginEpochAt(tenure, epoch, startIndex);
+    return this.#beginNextEpochAt(tenure, epoch, startIndex);
   }
 
-  #beginEpochAt(tenure: Tenure, epoch: number, startIndex: LogIndex): number {
+  /**
+   * Requests the epoch after `epoch`, whose stream will start at `startIndex`. A later step creates
+   * that stream, once the epoch has begun.
+   */
+  #beginNextEpochAt(tenure: Tenure, epoch: number, startIndex: LogIndex): number {
     this.#markAvailable(ArchiverPhase.opening);
     this.counters.epochsBegun += 1;
     tenure.asked = epoch + 1;
@@ -270,8 +280,9 @@ export class Archiver {
       tenure.asked === state.epoch && (knownStream === undefined || knownStream.sequence === 0);
     this.counters.inspections += 1;
     const acknowledged = mayCreate ? undefined : knownStream;
-    // The verdict is `whole` if the stream is intact, `new` if it has never had a message, and
-    // `undecided` if it cannot be checked against our log at the moment.
+    // The verdict is `whole` if the stream is intact, `new` if it has never had a message, `lost`
+    // if it is missing or damaged, and `undecided` if it cannot be checked against our log at the
+    // moment.
     const verdict = await inspect(this.#streams, this.#options, state, acknowledged);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     switch (verdict.kind) {
@@ -331,6 +342,11 @@ export class Archiver {
     return NO_PAUSE;
   }
 
+  /**
+   * Handles a missing or damaged stream. At first this only returns a pause, after which the stream
+   * is inspected again. The next epoch begins once the loss has lasted for `confirmLossMs`, and the
+   * budget allows it (invariant 4).
+   */
   #handleLoss(tenure: Tenure, state: ArchiveState, loss: Loss): number {
     this.#markAvailable(ArchiverPhase.lost);
     const nowMs = this.#nowMs();
@@ -340,20 +356,21 @@ export class Archiver {
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
     this.counters.losses += 1;
     this.#emit({ kind: 'stream-lost', epoch: state.epoch, loss });
-    return this.#beginEpochFromTail(tenure, state.epoch);
+    return this.#beginNextEpochFromTail(tenure, state.epoch);
   }
 
   // --- entries ------------------------------------------------------------------------------------
 
   async #append(tenure: Tenure, stream: OpenStream, state: ArchiveState): Promise<number> {
     const { source, frames, keyring, encrypts } = this.#options;
+    // A stream that is encrypted stays encrypted, whatever `encrypts` returns.
     const isEncrypted = stream.masterKey !== undefined || encrypts?.() === true;
     const key = isEncrypted ? keyring?.current() : undefined;
     const masterKey = key?.wrapped.masterKey;
     // The master key has changed, or encryption was turned on, so a new stream is needed (invariant
     // 6).
     if (stream.sequence > 0 && stream.masterKey !== masterKey) {
-      return this.#beginEpochAt(tenure, stream.epoch, stream.next);
+      return this.#beginNextEpochAt(tenure, stream.epoch, stream.next);
     }
     const { messageBytesMax, streamBytesMax, lingerMs } = this.#config;
     const beganAtMs = this.#nowMs();
@@ -367,8 +384,9 @@ export class Archiver {
       this.#markAvailable(ArchiverPhase.archiving);
       return IDLE;
     }
+    // The stream is full (invariant 5).
     if (stream.sequence > 0 && stream.bytes + messageBytesMax > streamBytesMax) {
-      return this.#beginEpochAt(tenure, stream.epoch, stream.next);
+      return this.#beginNextEpochAt(tenure, stream.epoch, stream.next);
     }
     const frame = sealMessage(frames, tenure.term, entries, key);
     const { epoch, sequence } = stream;
@@ -400,6 +418,8 @@ export class Archiver {
     tenure.stream = { ...stream, inspectAtMs: 0 };
     if (appended.kind === 'unavailable') return this.#backOff(appended);
     this.counters.misplaced += 1;
+    // Retry at once after a first failure. `#nextPauseMs` is called even then, because it counts
+    // the failure.
     const hasFailedBefore = this.#failures > 0;
     const pauseMs = this.#nextPauseMs();
     return hasFailedBefore ? pauseMs : NO_PAUSE;
@@ -437,7 +457,10 @@ export class Archiver {
     return this.#nextPauseMs();
   }
 
-  /** A random pause (full jitter). Its bound doubles with every failure in a row. */
+  /**
+   * Counts a failure, and returns a random pause (full jitter). The pause's bound doubles with
+   * every failure in a row, up to `retryMsMax`.
+   */
   #nextPauseMs(): number {
     const { retryMsMin, retryMsMax } = this.#config;
     const boundMs = backoffMs({ pauseMsMin: retryMsMin, pauseMsMax: retryMsMax }, this.#failures);

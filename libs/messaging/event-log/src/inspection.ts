@@ -60,17 +60,17 @@ interface Inspector {
   readonly keyring?: Keyring | undefined;
 }
 
-/** `known` is the end that the stream acknowledged to this archiver, if any. */
+/** `knownEnd` is the end that the stream acknowledged to this archiver, if any. */
 export async function inspect(
   streams: LogStreams,
   { frames, source, keyring }: Inspector,
   state: ArchiveState,
-  known: StreamEnd | undefined,
+  knownEnd: StreamEnd | undefined,
 ): Promise<Verdict> {
   const metadata = await streams.readMetadata(state.epoch);
   if (metadata.kind === 'unavailable') return metadata;
   if (metadata.kind === 'missing') return lost(Loss.missing);
-  const loss = lossOf(metadata, known);
+  const loss = lossOf(metadata, knownEnd);
   if (loss !== undefined) return lost(loss);
   const { created, lastSequence, bytes } = metadata;
   if (lastSequence === 0) return { kind: 'new', created };
@@ -85,7 +85,7 @@ export async function inspect(
   if (last === undefined) return lost(Loss.foreignMessage);
   // A valid signature does not prove that the message belongs here: an older message may have been
   // copied to the end.
-  if (known !== undefined && last.index + 1 < known.next) return lost(Loss.foreignMessage);
+  if (knownEnd !== undefined && last.index + 1 < knownEnd.next) return lost(Loss.foreignMessage);
   // Each message carries the creation time of the stream that the archiver meant to append to.
   if (message.streamCreated !== created) return lost(Loss.recreated);
   // Read our log's state again: during the requests above, more entries may have been committed,
@@ -102,10 +102,13 @@ export async function inspect(
 }
 
 /** Detects a loss from the stream's metadata alone. */
-export function lossOf(metadata: StreamMetadata, known: StreamEnd | undefined): Loss | undefined {
+export function lossOf(
+  metadata: StreamMetadata,
+  knownEnd: StreamEnd | undefined,
+): Loss | undefined {
   const { created, firstSequence, lastSequence, messages } = metadata;
-  if (known !== undefined && created !== known.created) return Loss.recreated;
-  if (known !== undefined && lastSequence < known.sequence) return Loss.shrunk;
+  if (knownEnd !== undefined && created !== knownEnd.created) return Loss.recreated;
+  if (knownEnd !== undefined && lastSequence < knownEnd.sequence) return Loss.shrunk;
   if (messages === 0 && lastSequence > 0) return Loss.emptied;
   if (firstSequence > 1 || messages !== lastSequence) return Loss.holes;
   if (!metadata.takesSubject) return Loss.diverted;
@@ -114,7 +117,8 @@ export function lossOf(metadata: StreamMetadata, known: StreamEnd | undefined): 
 
 /**
  * Whether our log has this entry, and so everything before it. Undefined if the entry is committed,
- * but not yet on our disk.
+ * but not yet on our disk. Of the compacted entries, only the one directly before
+ * `state.firstIndex` may be passed.
  */
 async function isInLog(
   source: ArchiveSource,
@@ -122,6 +126,7 @@ async function isInLog(
   entry: LogEntry,
 ): Promise<boolean | undefined> {
   const isCompacted = entry.index < state.firstIndex;
+  // The 1 is a limit in bytes, but `read` returns the first entry whatever its size.
   const [own] = await source.read(isCompacted ? state.firstIndex : entry.index, 1);
   if (own === undefined) return undefined;
   if (!isCompacted) return own.index === entry.index && own.chain === entry.chain;

@@ -159,6 +159,8 @@ export class LogStreams {
     return this.#call(async ({ manager }) => {
       const names = await manager.streams.names(this.#subjects.logs).next();
       const epochs = names.map((name) => Number(name.slice(name.lastIndexOf('_') + 1)));
+      // A stream's name ends in `_<epoch>`. Ignore streams that match the subjects but are not
+      // named like ours.
       const own = epochs.filter((epoch, place) => this.nameOf(epoch) === names[place]);
       return { kind: 'epochs', epochs: own.toSorted((a, b) => a - b) };
     });
@@ -217,6 +219,7 @@ export class LogStreams {
       },
       (error) => {
         const code = apiCodeOf(error);
+        // A publish has no responders if no stream takes its subject.
         const misplaced =
           hadNoResponders(error) ||
           code === ApiCode.streamWrongLastSequence ||

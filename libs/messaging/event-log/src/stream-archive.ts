@@ -73,8 +73,11 @@ export class StreamArchive implements EntryArchive {
   readonly #streams: LogStreams;
   /** The last message of the last read. */
   #lastReadMessage: Message | undefined;
-  /** The first entry of the newest stream whose first message has been read. */
-  #beginning: StreamStart | undefined;
+  /**
+   * Where the newest stream begins, as far as is known. `#fetch` sets this when it happens to read
+   * a stream's first message.
+   */
+  #streamStart: StreamStart | undefined;
 
   constructor(options: StreamArchiveOptions) {
     this.#options = options;
@@ -92,6 +95,8 @@ export class StreamArchive implements EntryArchive {
     let message = await this.#locate(epoch, from, deadlineMs);
     while (message !== undefined) {
       this.#lastReadMessage = message;
+      // `from + found.length` is the index of the next entry needed. Skip the message's entries
+      // before it.
       for (const entry of message.entries.slice(from + found.length - message.first)) {
         bytes += entry.body.length;
         if (found.length > 0 && bytes > maxBytes) return found;
@@ -102,48 +107,55 @@ export class StreamArchive implements EntryArchive {
     return found;
   }
 
-  /** Finds the message that holds `from`. */
+  /**
+   * Finds the message that holds `from`: in the stream of `epoch`, or in the previous epoch's
+   * stream if `from` lies before the start of that stream.
+   */
   async #locate(epoch: number, from: LogIndex, deadlineMs: number): Promise<Message | undefined> {
     if (!this.#isBeforeStreamStart(epoch, from)) {
       const message = await this.#locateIn(epoch, from, deadlineMs);
-      // The search may have just set `#beginning`, and so revealed that `from` lies before this
+      // The search may have just set `#streamStart`, and so revealed that `from` lies before this
       // stream. Only in that case is the previous epoch tried.
       if (message !== undefined || !this.#isBeforeStreamStart(epoch, from)) return message;
     }
     const continues = await this.#continuesPreviousEpoch(
-      this.#beginning as StreamStart,
+      this.#streamStart as StreamStart,
       deadlineMs,
     );
     return continues ? this.#locateIn(epoch - 1, from, deadlineMs) : undefined;
   }
 
   #isBeforeStreamStart(epoch: number, from: LogIndex): boolean {
-    return this.#beginning?.epoch === epoch && from < this.#beginning.entry.index;
+    return this.#streamStart?.epoch === epoch && from < this.#streamStart.entry.index;
   }
 
   /**
-   * Whether the previous epoch's stream holds the entry just before `beginning.entry`, with a
-   * matching chain.
+   * Whether the previous epoch's stream holds the entry just before the current stream's first
+   * entry, with a matching chain.
    */
-  async #continuesPreviousEpoch(beginning: StreamStart, deadlineMs: number): Promise<boolean> {
-    if (beginning.continues === true) return true;
-    const { index, term, kind, body, chain } = beginning.entry;
+  async #continuesPreviousEpoch(streamStart: StreamStart, deadlineMs: number): Promise<boolean> {
+    if (streamStart.continues === true) return true;
+    const { index, term, kind, body, chain } = streamStart.entry;
     const before = logIndex(index - 1);
-    const message = await this.#search(beginning.epoch - 1, before, deadlineMs, undefined);
+    const message = await this.#search(streamStart.epoch - 1, before, deadlineMs, undefined);
     const entry = message?.entries[before - message.first];
     if (entry === undefined) return false;
-    beginning.continues = nextChain(entry.chain, index, term, kind, body) === chain;
-    return beginning.continues;
+    streamStart.continues = nextChain(entry.chain, index, term, kind, body) === chain;
+    return streamStart.continues;
   }
 
+  /**
+   * Finds the message that holds `from` in one stream. Avoids the search if `from` is in the last
+   * message read, or begins the message after it.
+   */
   async #locateIn(epoch: number, from: LogIndex, deadlineMs: number): Promise<Message | undefined> {
-    const latest = this.#lastReadMessage?.epoch === epoch ? this.#lastReadMessage : undefined;
-    if (latest === undefined || from < latest.first || from > latest.last + 1) {
+    const lastRead = this.#lastReadMessage?.epoch === epoch ? this.#lastReadMessage : undefined;
+    if (lastRead === undefined || from < lastRead.first || from > lastRead.last + 1) {
       return this.#search(epoch, from, deadlineMs, undefined);
     }
-    if (from <= latest.last) return latest;
-    const following = await this.#fetchNext(latest, deadlineMs);
-    return following ?? this.#search(epoch, from, deadlineMs, latest.sequence);
+    if (from <= lastRead.last) return lastRead;
+    const following = await this.#fetchNext(lastRead, deadlineMs);
+    return following ?? this.#search(epoch, from, deadlineMs, lastRead.sequence);
   }
 
   /** The next message, if it exists and continues this one. */
@@ -164,12 +176,12 @@ export class StreamArchive implements EntryArchive {
     knownEnd: number | undefined,
   ): Promise<Message | undefined> {
     if (performance.now() > deadlineMs) return undefined;
-    const facts = await this.#streams.readMetadata(epoch);
-    if (facts.kind === 'unavailable') this.#countError(facts);
-    if (facts.kind !== 'stream' || facts.lastSequence === knownEnd) return undefined;
+    const metadata = await this.#streams.readMetadata(epoch);
+    if (metadata.kind === 'unavailable') this.#countError(metadata);
+    if (metadata.kind !== 'stream' || metadata.lastSequence === knownEnd) return undefined;
     this.counters.searches += 1;
-    let low = Math.max(1, facts.firstSequence);
-    let high = facts.lastSequence;
+    let low = Math.max(1, metadata.firstSequence);
+    let high = metadata.lastSequence;
     while (low <= high) {
       const middle = low + Math.floor((high - low) / 2);
       const message = await this.#fetch(epoch, middle, deadlineMs);
@@ -198,8 +210,8 @@ export class StreamArchive implements EntryArchive {
       this.counters.refused += 1;
       return undefined;
     }
-    if (sequence === 1 && epoch > (this.#beginning?.epoch ?? 0)) {
-      this.#beginning = { epoch, entry: entries[0] as LogEntry };
+    if (sequence === 1 && epoch > (this.#streamStart?.epoch ?? 0)) {
+      this.#streamStart = { epoch, entry: entries[0] as LogEntry };
     }
     return { epoch, sequence, first, last: logIndex(first + entries.length - 1), entries };
   }

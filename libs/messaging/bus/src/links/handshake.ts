@@ -81,10 +81,13 @@ export const HANDSHAKE_MS = 5_000;
 const BINDING_BYTES = 32;
 const BINDING_LABEL = 'EXPORTER-kvstore-link';
 /** The nonce prefix with which a side offers encryption. */
-const OFFER = Buffer.from('KVLINKTL', 'latin1');
+const ENCRYPTION_OFFER = Buffer.from('KVLINKTL', 'latin1');
 /** The nonce prefix of a side that also accepts a link tag. The rest of a nonce is random. */
-const OFFER_WITH_TAG = Buffer.concat([OFFER, Buffer.from('FRAMETAG', 'latin1')]);
-/** Sent in place of the listener's proof when the dialer's proof is wrong. */
+const OFFER_WITH_TAG = Buffer.concat([ENCRYPTION_OFFER, Buffer.from('FRAMETAG', 'latin1')]);
+/**
+ * Sent in place of the listener's proof when the dialer's proof is wrong. The dialer needs no
+ * special case, because this value matches no secret.
+ */
 const NO_PROOF = new Uint8Array(1);
 
 /** The dialer's side of the handshake. Rejects with `LinkError`. */
@@ -98,17 +101,17 @@ export function initiateHandshake(
     const nonce = newNonce(identity);
     const greeting = encodeGreeting({ nonce, cluster, group, lane, from, to });
     channel.send(greeting);
-    const challenge = await channel.receive();
-    if (challenge.length !== NONCE_BYTES) throw new LinkError('malformed');
-    const proofs = new Proofs(secret, [greeting, challenge, bindingOf(socket)]);
+    const listenerNonce = await channel.receive();
+    if (listenerNonce.length !== NONCE_BYTES) throw new LinkError('malformed');
+    const proofs = new Proofs(secret, [greeting, listenerNonce, bindingOf(socket)]);
     const own = proofs.createProof('dials');
     channel.send(own.proof);
     const key = proofs.findMatchingKey('was dialled', await channel.receive());
     if (key === undefined) throw new LinkError('secret');
-    const link = needsEncryption(socket, identity, challenge)
+    const link = needsEncryption(socket, identity, listenerNonce)
       ? await encryptDialled(socket, proofs.sessionKey(own.key), channel.closed)
       : socket;
-    const tag = agreesOnTag(link, [nonce, challenge]) ? proofs.linkTag(key) : undefined;
+    const tag = agreesOnTag(link, [nonce, listenerNonce]) ? proofs.linkTag(key) : undefined;
     return { socket: link, frames: linkFrames(identity, tag) };
   });
 }
@@ -126,9 +129,9 @@ export function acceptHandshake(
     if (greeting.cluster !== cluster || greeting.group !== group) throw new LinkError('cluster');
     const isAddressee = greeting.to === name;
     if (isAddressee && !isServed(greeting.lane)) throw new LinkError('name');
-    const challenge = newNonce(identity);
-    channel.send(challenge);
-    const proofs = new Proofs(secret, [bytes, challenge, bindingOf(socket)]);
+    const listenerNonce = newNonce(identity);
+    channel.send(listenerNonce);
+    const proofs = new Proofs(secret, [bytes, listenerNonce, bindingOf(socket)]);
     const key = proofs.findMatchingKey('dials', await channel.receive());
     if (key === undefined) {
       if (identity.hasNoStore?.() !== true) channel.send(NO_PROOF);
@@ -138,18 +141,22 @@ export function acceptHandshake(
     // call is refused only after authentication, so that this node knows whether it came from a
     // real member.
     if (!isAddressee) throw new RefusedCallError('name', greeting);
+    // `needsEncryption` throws if it refuses a plain link, in which case this side's proof is not
+    // sent.
     const encrypts = needsEncryption(socket, identity, greeting.nonce);
     channel.send(proofs.createProof('was dialled').proof);
     const link = encrypts
       ? await encryptAccepted(socket, proofs.sessionKey(key), channel.closed)
       : socket;
-    const tag = agreesOnTag(link, [greeting.nonce, challenge]) ? proofs.linkTag(key) : undefined;
+    const tag = agreesOnTag(link, [greeting.nonce, listenerNonce])
+      ? proofs.linkTag(key)
+      : undefined;
     return { ...greeting, socket: link, frames: linkFrames(identity, tag) };
   });
 }
 
 function newNonce({ localTag }: LinkIdentity): Uint8Array {
-  const offer = localTag === undefined ? OFFER : OFFER_WITH_TAG;
+  const offer = localTag === undefined ? ENCRYPTION_OFFER : OFFER_WITH_TAG;
   return Buffer.concat([offer, randomBytes(NONCE_BYTES - offer.length)]);
 }
 
@@ -168,7 +175,7 @@ function agreesOnTag(socket: Socket, nonces: readonly Uint8Array[]): boolean {
  */
 function needsEncryption(socket: Socket, identity: LinkIdentity, nonce: Uint8Array): boolean {
   if (socket instanceof TLSSocket) return false;
-  if (offers(nonce, OFFER)) return true;
+  if (offers(nonce, ENCRYPTION_OFFER)) return true;
   if (identity.refusesPlain()) throw new LinkError('plain');
   return false;
 }

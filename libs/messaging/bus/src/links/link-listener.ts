@@ -62,10 +62,10 @@ export class LinkListener {
   readonly #server: Server;
   readonly #lanes = new Map<string, Lane>();
   /** The open links of the lanes with `isSingle`, keyed by lane and name of the peer. */
-  readonly #links = new Map<string, Socket>();
+  readonly #singleLinks = new Map<string, Socket>();
   readonly #sockets = new Set<Socket>();
   /** Links in plain text, with the name of the peer. */
-  readonly #plain = new Map<Socket, string>();
+  readonly #plainLinks = new Map<Socket, string>();
   #currentTls: NatsTls | undefined;
 
   private constructor({ identity, onRefused = () => undefined }: LinkListenerOptions) {
@@ -88,14 +88,14 @@ export class LinkListener {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Number of open incoming links. */
+  /** The number of open incoming links on the lanes with `isSingle`. */
   get links(): number {
-    return this.#links.size;
+    return this.#singleLinks.size;
   }
 
   /** The peers whose links are not encrypted, because their version does not support it. */
   get plainPeers(): readonly string[] {
-    return [...new Set(this.#plain.values())].toSorted();
+    return [...new Set(this.#plainLinks.values())].toSorted();
   }
 
   /** Starts accepting the messages of a lane. */
@@ -111,8 +111,8 @@ export class LinkListener {
     await closed;
   }
 
-  #secureServer(read: () => NatsTls): Server {
-    this.#currentTls = read();
+  #secureServer(readTls: () => NatsTls): Server {
+    this.#currentTls = readTls();
     const server = createSecureServer({
       ...linkTlsOptions(this.#currentTls),
       requestCert: true,
@@ -121,7 +121,7 @@ export class LinkListener {
     // Load renewed certificates for each connection. This handler is prepended so that it runs
     // before the TLS handshake starts.
     server.prependListener('connection', () => {
-      const next = read();
+      const next = readTls();
       if (next !== this.#currentTls) server.setSecureContext(linkTlsOptions(next));
       this.#currentTls = next;
     });
@@ -141,15 +141,19 @@ export class LinkListener {
     this.#sockets.add(socket);
     socket.on('close', () => {
       this.#sockets.delete(socket);
-      this.#plain.delete(socket);
+      this.#plainLinks.delete(socket);
     });
     socket.on('error', () => undefined);
     // Lets the kernel detect a dead peer without waking this process.
     socket.setKeepAlive(true, 60_000);
+    // With TLS, the `secureConnection` handler authenticates the peer instead, after the TLS
+    // handshake.
     if (this.identity.tls === undefined) this.#authenticate(socket).catch(crash);
   }
 
   async #authenticate(accepted: Socket): Promise<void> {
+    // With TLS, `accepted` wraps the socket that `#accept` has seen, and needs its own listener.
+    // Without a listener, a socket error would end the process.
     accepted.on('error', () => undefined);
     accepted.setNoDelay(true);
     const { remoteAddress: address = '' } = accepted;
@@ -162,7 +166,7 @@ export class LinkListener {
       );
       // Even without configured certificates, `acceptHandshake` upgrades the socket to TLS, unless
       // the peer is too old for that.
-      if (!(socket instanceof TLSSocket)) this.#plain.set(socket, from);
+      if (!(socket instanceof TLSSocket)) this.#plainLinks.set(socket, from);
       if (this.#lanes.get(lane)?.isSingle === true) this.#replaceLink(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {
         frames,
@@ -182,10 +186,10 @@ export class LinkListener {
   }
 
   #replaceLink(name: string, socket: Socket): void {
-    this.#links.get(name)?.destroy();
-    this.#links.set(name, socket);
+    this.#singleLinks.get(name)?.destroy();
+    this.#singleLinks.set(name, socket);
     socket.once('close', () => {
-      if (this.#links.get(name) === socket) this.#links.delete(name);
+      if (this.#singleLinks.get(name) === socket) this.#singleLinks.delete(name);
     });
   }
 

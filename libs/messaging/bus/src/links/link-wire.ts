@@ -12,9 +12,10 @@
  *   message     u8+subject · payload
  *   receipt     u32: count of newly received message bytes, including length prefixes
  *
- * An offer is a fixed marker. A side that does not make the offer sends random bytes instead. If
- * both sides offer encryption, TLS starts after the proofs. A link tag is a secret of one TLS
- * connection, which frames carry in place of a MAC (`link-frames.ts`).
+ * An offer is a fixed marker in the nonce, by which a side proposes a feature. A side that does not
+ * make the offer sends random bytes instead. If both sides offer encryption, TLS starts after the
+ * proofs. A link tag is a secret of one TLS connection, which frames carry in place of a MAC
+ * (`link-frames.ts`).
  *
  * The receipt `NAME_TAKEN` means that another process has the dialer's name, and closes the link.
  */
@@ -24,6 +25,7 @@ import { assert, ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } f
 export const NONCE_BYTES = 32;
 /** Maximum size of a piece before the peer has authenticated. */
 export const HANDSHAKE_BYTES_MAX = 512;
+/** The subject's length byte, the longest subject, and the largest frame. */
 export const MESSAGE_BYTES_MAX = 1 + 0xff + Limits.frameBytesMax;
 export const RECEIPT_BYTES = 4;
 /** Larger than any real receipt. */

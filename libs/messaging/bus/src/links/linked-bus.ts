@@ -86,6 +86,10 @@ const ACK_TIMEOUT_MS = 150;
 export class LinkedBus implements Bus {
   readonly #options: LinkedBusOptions;
   readonly #fallback: Bus;
+  /**
+   * A `PeerLink` manages the link to one peer across reconnects. Its field `open` is the current
+   * link, or undefined if there is none.
+   */
   readonly #peers = new Map<string, PeerLink>();
   readonly #peerOptions: PeerLinkOptions;
   readonly #handlers = new Map<string, Set<{ readonly handler: Handler }>>();
@@ -129,7 +133,7 @@ export class LinkedBus implements Bus {
     if (this.#isClosed) return false;
     const peer = this.#options.peerOf(subject);
     if (peer === undefined) return this.#fallback.publish(subject, payload);
-    return this.#send(this.#linkTo(peer), { subject, payload });
+    return this.#send(this.#peerNamed(peer), { subject, payload });
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
@@ -140,6 +144,7 @@ export class LinkedBus implements Bus {
     const behind = this.#fallback.subscribe(subject, handler);
     if (!this.#options.acceptsSubject(subject)) return behind;
     const handlers = this.#handlers.get(subject) ?? new Set();
+    // The wrapper keeps two subscriptions with the same handler apart in the set.
     const subscribed = { handler };
     handlers.add(subscribed);
     this.#handlers.set(subject, handlers);
@@ -168,7 +173,7 @@ export class LinkedBus implements Bus {
     await this.#fallback.close();
   }
 
-  #linkTo(peer: string): PeerLink {
+  #peerNamed(peer: string): PeerLink {
     const known = this.#peers.get(peer);
     if (known !== undefined) return known;
     const link = new PeerLink(peer, this.#peerOptions);
@@ -219,6 +224,7 @@ export class LinkedBus implements Bus {
       respond: () => undefined,
     };
     // Iterate over a copy, so that a handler that subscribes meanwhile gets only later messages.
+    // Skip any handler that has unsubscribed meanwhile.
     for (const each of Array.from(handlers)) {
       if (this.#handlers.get(subject)?.has(each) === true) each.handler(message);
     }

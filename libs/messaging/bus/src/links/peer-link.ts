@@ -50,7 +50,7 @@ const STABLE_MS = 10_000;
 const SECRET_REPORT_MS = 30_000;
 
 export class PeerLink {
-  /** The last time there was something to send. */
+  /** The last time there was something to send. The owner of this object maintains it. */
   usedAtMs = Number.NEGATIVE_INFINITY;
   readonly #peer: string;
   readonly #options: PeerLinkOptions;
@@ -59,7 +59,7 @@ export class PeerLink {
   /** The last known address, for when the bus itself is down. */
   #endpoint: LinkEndpoint | undefined;
   readonly #backoff = new Backoff(RETRY);
-  #pausesUntilMs = Number.NEGATIVE_INFINITY;
+  #nextDialAtMs = Number.NEGATIVE_INFINITY;
   #openedAtMs = 0;
   #reportedFault: LinkFault | undefined;
   #reportedAtMs = 0;
@@ -78,10 +78,10 @@ export class PeerLink {
   /** Has no effect while the link is open, being dialled, or between two attempts. */
   dial(nowMs: number): void {
     if (this.#link !== undefined || this.#dialling !== undefined || this.#isClosed) return;
-    if (nowMs < this.#pausesUntilMs) return;
+    if (nowMs < this.#nextDialAtMs) return;
     const dialling = new AbortController();
     this.#dialling = dialling;
-    this.#dial(dialling.signal)
+    this.#locateAndDial(dialling.signal)
       .finally(() => {
         this.#dialling = undefined;
       })
@@ -90,7 +90,7 @@ export class PeerLink {
 
   /** The peer is known to be up: skips the backoff. */
   dialNow(nowMs: number): void {
-    this.#pausesUntilMs = nowMs;
+    this.#nextDialAtMs = nowMs;
     this.#backoff.reset();
     this.dial(nowMs);
   }
@@ -106,11 +106,11 @@ export class PeerLink {
     this.#link?.finish();
   }
 
-  async #dial(signal: AbortSignal): Promise<void> {
+  async #locateAndDial(signal: AbortSignal): Promise<void> {
     const located = await this.#options.locate(this.#peer);
     if (signal.aborted) return;
     if (located === 'none') {
-      this.#pausesUntilMs = performance.now() + NO_LINKS_PAUSE_MS;
+      this.#nextDialAtMs = performance.now() + NO_LINKS_PAUSE_MS;
       return;
     }
     this.#endpoint = located ?? this.#endpoint;
@@ -118,7 +118,10 @@ export class PeerLink {
     else await this.#dialAt(this.#endpoint, located !== undefined, signal);
   }
 
-  /** `isPeerUp`: the peer has just answered on the bus. */
+  /**
+   * Opens the link, or backs off if that fails. `isPeerUp` means that the peer has just answered on
+   * the bus. A failure is reported only then, because otherwise the peer may simply be down.
+   */
   async #dialAt(endpoint: LinkEndpoint, isPeerUp: boolean, signal: AbortSignal): Promise<void> {
     const { identity, lane, ackTimeoutMs, onPossiblyLost, onEvent } = this.#options;
     const peer = this.#peer;
@@ -159,6 +162,6 @@ export class PeerLink {
   #pause(): void {
     const limitMs = this.#endpoint && this.#options.pauseMsMax?.(this.#endpoint);
     const pauseMs = Math.min(this.#backoff.nextMs(), limitMs ?? Infinity);
-    this.#pausesUntilMs = performance.now() + pauseMs * (0.5 + Math.random() / 2);
+    this.#nextDialAtMs = performance.now() + pauseMs * (0.5 + Math.random() / 2);
   }
 }

@@ -42,6 +42,10 @@ export interface ReceivingOptions {
  * window does not fill up.
  */
 const UNACKED_BYTES_MAX = 1024 * 1024;
+/**
+ * The link is closed if more bytes of receipts than this wait in the socket's write buffer
+ * (invariant 2).
+ */
 const UNREAD_BYTES_MAX = 64 * 1024;
 
 export class ReceivingLink {
@@ -82,8 +86,8 @@ export class ReceivingLink {
   }
 
   /**
-   * Decodes the messages of a chunk. Handlers are called outside this `try`, because their
-   * exceptions are bugs and must end the process.
+   * Decodes the messages of a chunk. The messages are delivered outside this `try`, because
+   * exceptions from their handlers are bugs and must end the process.
    */
   #messagesOf(chunk: Uint8Array): readonly LinkMessage[] {
     try {

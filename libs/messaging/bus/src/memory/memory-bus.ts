@@ -25,7 +25,7 @@ export type Delivery = (subject: string, deliver: () => void) => void;
 export class MemoryBus implements Bus {
   readonly #delivery: Delivery | undefined;
   readonly #exchange: MemoryExchange;
-  readonly #receivesOwn: boolean;
+  readonly #hearsItself: boolean;
   readonly #requests = new PendingRequests<Payload>();
   readonly #unsubscribers = new Set<() => void>();
   #isClosed = false;
@@ -33,7 +33,7 @@ export class MemoryBus implements Bus {
   constructor(delivery?: Delivery, exchange = new MemoryExchange(), hearsItself = true) {
     this.#delivery = delivery;
     this.#exchange = exchange;
-    this.#receivesOwn = hearsItself;
+    this.#hearsItself = hearsItself;
   }
 
   /**
@@ -70,7 +70,7 @@ export class MemoryBus implements Bus {
 
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription {
     if (this.#isClosed) return { unsubscribe: ignore };
-    const listener = { owner: this, hearsItself: this.#receivesOwn, handler };
+    const listener = { owner: this, hearsItself: this.#hearsItself, handler };
     const stopListening = this.#exchange.listen(subject, listener);
     this.#unsubscribers.add(stopListening);
     return {
@@ -132,6 +132,8 @@ export class MemoryBus implements Bus {
 }
 
 function checkSize(payload: Payload): void {
+  // Within a thread, a payload may be a value instead of bytes (ADR 36), and then has no size to
+  // check.
   if (!ArrayBuffer.isView(payload)) return;
   assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
 }

@@ -70,11 +70,15 @@ export class MeshBus implements Bus {
   /** The subjects that each peer last announced as its subscriptions (its "interest"), by peer name. */
   readonly #interests = new Map<string, ReadonlySet<string>>();
   /** For each peer name, the random id of the process that currently uses it. */
-  readonly #processes = new Map<string, string>();
+  readonly #processIds = new Map<string, string>();
+  /**
+   * The local subscriptions, by subject. Each handler is wrapped in an object, so that the same
+   * function can subscribe twice.
+   */
   readonly #handlers = new Map<string, Set<{ readonly handler: Handler }>>();
   readonly #requests = new PendingRequests();
   #redialTimer: NodeJS.Timeout | undefined;
-  #isAnnouncing = false;
+  #isAnnouncementQueued = false;
   #isClosed = false;
 
   constructor(options: MeshBusOptions) {
@@ -113,6 +117,8 @@ export class MeshBus implements Bus {
     const payload = payloadBytes(sent);
     assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     if (this.#isClosed) return false;
+    // A mesh name encodes the message kind, the request id (0, as this is not a request) and the
+    // subject.
     const name = meshName(MeshKind.publish, 0, subject);
     let isLost = false;
     let isSent = false;
@@ -134,6 +140,8 @@ export class MeshBus implements Bus {
       if (peer !== undefined) {
         return this.#send(peer, meshName(MeshKind.request, id, subject), payload);
       }
+      // Reject in a microtask, because `open` registers the request only after this callback has
+      // returned true. Returning false would fail the request with NOT_SENT instead.
       queueMicrotask(() => this.#requests.reject(id, 'NO_RESPONDERS', 'no subscribers'));
       return true;
     });
@@ -197,7 +205,7 @@ export class MeshBus implements Bus {
       link.close();
       this.#links.delete(name);
       this.#interests.delete(name);
-      this.#processes.delete(name);
+      this.#processIds.delete(name);
     }
     for (const name of endpoints.keys()) {
       if (!this.#links.has(name)) this.#links.set(name, this.#linkTo(name));
@@ -223,7 +231,7 @@ export class MeshBus implements Bus {
         } else {
           // The link is down. Forget which process holds the peer's name, because the peer may come
           // back with a new process id after a restart.
-          this.#processes.delete(peer);
+          this.#processIds.delete(peer);
           this.#dial();
         }
         onEvent?.(event);
@@ -246,10 +254,10 @@ export class MeshBus implements Bus {
 
   /** Announces the subscriptions to all peers, once per turn of the event loop. */
   #announceInterest(): void {
-    if (this.#isAnnouncing || this.#isClosed) return;
-    this.#isAnnouncing = true;
+    if (this.#isAnnouncementQueued || this.#isClosed) return;
+    this.#isAnnouncementQueued = true;
     queueMicrotask(() => {
-      this.#isAnnouncing = false;
+      this.#isAnnouncementQueued = false;
       const interest = this.#announcement;
       let isMissed = false;
       for (const peer of this.#links.keys()) {
@@ -298,14 +306,14 @@ export class MeshBus implements Bus {
   #onAnnouncement(from: string, address: string, payload: Uint8Array): AcceptResult {
     const { process, endpoint, peers: announced, subjects } = decodeInterest(payload);
     const { peers } = this.#options;
-    const known = this.#processes.get(from);
-    if (known !== undefined && known !== process && this.canReach(from)) {
+    const nameHolder = this.#processIds.get(from);
+    if (nameHolder !== undefined && nameHolder !== process && this.canReach(from)) {
       // Probe the process that holds the name. If it is dead, the probe is not acknowledged and its
       // link closes, so the new process succeeds when it retries.
       this.#send(from, meshName(MeshKind.interest), this.#announcement);
       return 'name-taken';
     }
-    this.#processes.set(from, process);
+    this.#processIds.set(from, process);
     this.#interests.set(from, new Set(subjects));
     // Record the sender's own address, then the addresses that it reports for other peers.
     peers.recordVisit(from, { ...endpoint, host: endpoint.host || address });
@@ -316,18 +324,22 @@ export class MeshBus implements Bus {
   }
 
   #answer(from: string, id: number, subject: string, payload: Uint8Array): void {
-    let isOpen = true;
+    let isUnanswered = true;
     const respond = (sent: Payload): void => {
       const answer = payloadBytes(sent);
       checkAnswer(answer);
-      if (isOpen && !this.#isClosed) this.#send(from, meshName(MeshKind.answer, id), answer);
-      isOpen = false;
+      if (isUnanswered && !this.#isClosed) this.#send(from, meshName(MeshKind.answer, id), answer);
+      isUnanswered = false;
     };
     if (this.#deliver(subject, payload, respond)) return;
     this.#send(from, meshName(MeshKind.none, id), EMPTY);
   }
 
-  /** Returns whether there was a subscriber. */
+  /**
+   * Passes a message to the local subscribers, and returns whether there were any. `respond` is
+   * undefined for a published message. An answer to such a message is only checked for its size,
+   * and then dropped.
+   */
   #deliver(
     subject: string,
     payload: Uint8Array,

@@ -13,6 +13,7 @@ import type { LinkEndpoint } from '../links/dial-link.ts';
 export const VISIT_MS = 10_000;
 
 export class MeshPeers {
+  /** The name of this process. */
   readonly own: string;
   /** A random id that changes each time the process starts. */
   readonly process = randomBytes(8).toString('hex');
@@ -21,7 +22,7 @@ export class MeshPeers {
    * Addresses reported by others that differ from the known ones. They are not announced to peers,
    * because two nodes would pass conflicting addresses back and forth forever.
    */
-  readonly #reportedEndpoints = new Map<string, LinkEndpoint>();
+  readonly #alternativeEndpoints = new Map<string, LinkEndpoint>();
   readonly #departed = new Set<string>();
   /**
    * For each process that has connected to us, the time until which its address is kept even if it
@@ -59,24 +60,28 @@ export class MeshPeers {
 
   #record(name: string, endpoint: LinkEndpoint): void {
     if (name === this.own) return;
-    this.#reportedEndpoints.delete(name);
+    this.#alternativeEndpoints.delete(name);
     const known = this.#endpoints.get(name);
     if (known !== undefined && isSame(known, endpoint)) return;
     this.#endpoints.set(name, endpoint);
     this.#notify();
   }
 
-  /** Records an address reported by a third process. */
+  /**
+   * Records an address reported by a third process. If no address is known for `name`, the report
+   * is trusted as if the process had been reached there. Otherwise a differing address is only kept
+   * as an alternative for `nextEndpoint`.
+   */
   recordReported(name: string, endpoint: LinkEndpoint): void {
     if (name === this.own) this.ownReportedEndpoint = endpoint;
     const known = this.#endpoints.get(name);
     if (known === undefined) this.recordReached(name, endpoint);
-    else if (!isSame(known, endpoint)) this.#reportedEndpoints.set(name, endpoint);
+    else if (!isSame(known, endpoint)) this.#alternativeEndpoints.set(name, endpoint);
   }
 
   /** The address to dial next: alternates between the known and the reported one. */
   nextEndpoint(name: string): LinkEndpoint | undefined {
-    const reported = this.#reportedEndpoints.get(name);
+    const reported = this.#alternativeEndpoints.get(name);
     if (reported === undefined) return this.#endpoints.get(name);
     this.#triesReported = !this.#triesReported;
     return this.#triesReported ? reported : this.#endpoints.get(name);
@@ -91,7 +96,7 @@ export class MeshPeers {
     if (nowMs < (this.#visitsUntilMs.get(name) ?? nowMs)) return;
     this.#visitsUntilMs.delete(name);
     this.#departed.add(name);
-    this.#reportedEndpoints.delete(name);
+    this.#alternativeEndpoints.delete(name);
     if (this.#endpoints.delete(name)) this.#notify();
   }
 

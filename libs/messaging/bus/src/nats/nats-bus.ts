@@ -129,9 +129,9 @@ export class NatsBus implements Bus {
   readonly #requests: NatsRequests;
   readonly #publisher: NatsPublisher;
   readonly #liveness: Liveness;
-  readonly #hasHeartbeats: boolean;
+  readonly #hasBeats: boolean;
   /** Subscriptions that the server refused. They are retried on the next connection. */
-  readonly #forbidden = new Set<Subscribed>();
+  readonly #refusedSubscriptions = new Set<Subscribed>();
   #server: NatsServerInfo;
   /**
    * Invariant: undefined from the moment when a connection is given up until the next one is up.
@@ -139,6 +139,10 @@ export class NatsBus implements Bus {
   #socket: Socket | undefined;
   #closing: Promise<void> | undefined;
   #isSlowReported = false;
+  /**
+   * The current or latest outage. `error` is the last error message, which is kept so that repeats
+   * during the outage are not reported.
+   */
   #outage = { sinceMs: 0, attempts: 0, reportedMs: 0, error: '' };
 
   private constructor({ connection, socket }: Connected, options: NatsBusOptions) {
@@ -150,7 +154,7 @@ export class NatsBus implements Bus {
     this.#requests = new NatsRequests(createInbox(options.inboxPrefix));
     this.#publisher = new NatsPublisher(connection);
     this.#liveness = new Liveness(connection, () => this.reconnect());
-    this.#hasHeartbeats = options.hasBeats ?? false;
+    this.#hasBeats = options.hasBeats ?? false;
     this.#adopt(socket());
     this.#listen({
       subject: this.#requests.subject,
@@ -193,7 +197,7 @@ export class NatsBus implements Bus {
   }
 
   subscribe(subject: string, handler: Handler): BusSubscription {
-    // Why: for a subject without wildcards, the subject of each message need not be decoded.
+    // For a subject without wildcards, the subject of each message need not be decoded.
     const literalSubject = /[*>]/.test(subject) ? undefined : subject;
     const subscribed: Subscribed = {
       subject,
@@ -203,7 +207,7 @@ export class NatsBus implements Bus {
     if (this.#closing === undefined) this.#listen(subscribed);
     return {
       unsubscribe: () => {
-        this.#forbidden.delete(subscribed);
+        this.#refusedSubscriptions.delete(subscribed);
         subscribed.live?.unsubscribe();
         this.#publisher.onSubscriptionsChanged();
       },
@@ -220,7 +224,7 @@ export class NatsBus implements Bus {
 
   /**
    * Returns a new `NatsProbe` for each configured server, with `name` as its connection name.
-   * Unrelated to `probe`, which checks this bus's own connection.
+   * Unrelated to `probe`, which concerns this bus's own connection.
    */
   serverProbes(name: string): readonly NatsProbe[] {
     const options = { ...this.#options, name };
@@ -238,6 +242,10 @@ export class NatsBus implements Bus {
     return this.#closing;
   }
 
+  /**
+   * Returns false if the message is dropped. `reply` is the subject for the answer, or '' if no
+   * answer is expected.
+   */
   #send(subject: string, reply: string, sent: Payload): boolean {
     const payload = payloadBytes(sent);
     assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
@@ -248,13 +256,17 @@ export class NatsBus implements Bus {
     }
     this.#counters.published += 1;
     this.#publisher.publish(socket, subject, reply, payload);
-    if (!this.#hasHeartbeats) {
+    if (!this.#hasBeats) {
       this.probe();
       this.companion?.probe();
     }
     return true;
   }
 
+  /**
+   * Whether the bytes would exceed the buffer limit (invariant 2). Also emits the event `slow`,
+   * which is not repeated until the buffer has fallen below half of the limit.
+   */
   #isFull(socket: Socket, additionalBytes: number): boolean {
     const waitingBytes = socket.writableLength;
     if (waitingBytes + additionalBytes <= WAITING_BYTES_MAX) {
@@ -271,7 +283,7 @@ export class NatsBus implements Bus {
       callback: (error, message) => {
         // The only error here is a refused subscription. The library has already closed it.
         if (error === null) subscribed.onMessage(message);
-        else this.#forbidden.add(subscribed);
+        else this.#refusedSubscriptions.add(subscribed);
       },
     });
     this.#publisher.onSubscriptionsChanged();
@@ -356,8 +368,8 @@ export class NatsBus implements Bus {
     }
     this.#adopt(socket);
     this.#counters.reconnects += 1;
-    const refused = [...this.#forbidden];
-    this.#forbidden.clear();
+    const refused = [...this.#refusedSubscriptions];
+    this.#refusedSubscriptions.clear();
     for (const subscribed of refused) this.#listen(subscribed);
     const afterMs = performance.now() - this.#outage.sinceMs;
     this.#onEvent({ kind: 'connected', server: this.#server.address, afterMs });

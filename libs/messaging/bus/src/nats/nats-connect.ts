@@ -89,6 +89,7 @@ const VERSION_MIN = '2.9.10';
 /** Room for a frame and the headers of JetStream publishes. */
 const PAYLOAD_BYTES_MIN = Limits.frameBytesMax + 16 * 1024;
 
+/** The options that make the NATS library use our `SocketTransport` instead of its built-in transport. */
 const OWN_TRANSPORT: Omit<ConnectionOptions, 'servers'> = {
   reconnectToServer: (pool) => {
     // The library calls this hook before every dial. Install our transport each time, because the
@@ -177,12 +178,12 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
     try {
       return await withTimeout(attempt, leftMs);
     } catch (error) {
-      const wasRefused = refusal !== undefined;
+      const wasPreviousDialRefused = refusal !== undefined;
       cause = error;
       // A dial cut short by the deadline proves nothing, so the previous refusal is kept.
       refusal =
         (await refusalOf(error, options)) ?? (error instanceof DialTimeout ? refusal : undefined);
-      if (refusal !== undefined && wasRefused) break;
+      if (refusal !== undefined && wasPreviousDialRefused) break;
     }
     const wait = reconnectWait();
     if (performance.now() + wait >= deadline) break;
@@ -203,12 +204,13 @@ async function refusalOf(
   options: NatsConnectOptions,
 ): Promise<BusConnectError | undefined> {
   const { servers, user, tls } = options;
-  if (isRefusal(error)) {
+  if (isCredentialsRefusal(error)) {
     const who = user === undefined ? 'a connection without a user' : `user ${user}`;
     const message = `the nats-server at ${servers.join(', ')} refuses ${who}`;
     return new BusConnectError('AUTHORIZATION', message, error);
   }
   if (tls === undefined && tlsErrorCode(error) === undefined) return undefined;
+  // TLS may be the cause, so probe the servers to find out.
   const fault = await tlsFaultOf(options);
   return fault && new BusConnectError(fault.code, fault.message, error);
 }
@@ -269,6 +271,6 @@ function reconnectWait(): number {
  * only mean that the server is busy. A server that is reloading its users can also cause a refusal
  * (see `dialUntil`).
  */
-function isRefusal(error: unknown): error is AuthorizationError {
+function isCredentialsRefusal(error: unknown): error is AuthorizationError {
   return error instanceof AuthorizationError && !/timeout/i.test(error.message);
 }

@@ -40,7 +40,7 @@ export class Liveness {
   #timer: NodeJS.Timeout | undefined;
   #isIdle = false;
   /** Whether the connection was used since the newest ping. */
-  #isUsed = false;
+  #wasUsedSincePing = false;
 
   constructor(connection: NatsConnection, onDead: () => void) {
     this.#connection = connection;
@@ -71,28 +71,33 @@ export class Liveness {
    * message, so it must be cheap.
    */
   recordUse(): void {
-    this.#isUsed = true;
+    this.#wasUsedSincePing = true;
     if (!this.#isIdle || this.#socket === undefined) return;
     this.#isIdle = false;
     this.#scheduleCheck(this.#socket);
   }
 
+  /**
+   * One check. Reports a dead connection, or else sends a ping if one is due and schedules the next
+   * check.
+   */
   #tick(socket: Socket): void {
-    const bytes = socket.bytesRead - this.#bytesSeen;
-    this.#silentTicks = bytes === 0 ? this.#silentTicks + 1 : 0;
+    const newBytes = socket.bytesRead - this.#bytesSeen;
+    this.#silentTicks = newBytes === 0 ? this.#silentTicks + 1 : 0;
     this.#bytesSeen = socket.bytesRead;
     this.#unansweredTicks = this.#unansweredPings === 0 ? 0 : this.#unansweredTicks + 1;
     if (this.#silentTicks >= SILENT_TICKS_MAX || this.#unansweredTicks >= UNANSWERED_TICKS_MAX) {
       this.#onDead();
       return;
     }
+    // The time since the last check, in units of `TICK_MS`.
     const elapsedTicks = this.#isIdle ? IDLE_TICK_MS / TICK_MS : 1;
     this.#ticksSincePing += elapsedTicks;
-    const isQuiet = bytes < IDLE_BYTES_PER_TICK * elapsedTicks;
+    const isQuiet = newBytes < IDLE_BYTES_PER_TICK * elapsedTicks;
     // Also ping if the connection was used but little has arrived. The pending ping keeps the
     // connection from counting as idle, so the frequent checks continue.
-    const isDue = this.#ticksSincePing >= PING_TICKS || (isQuiet && this.#isUsed);
-    if (this.#silentTicks > 0 || isDue) this.#ping(socket);
+    const isPingDue = this.#ticksSincePing >= PING_TICKS || (isQuiet && this.#wasUsedSincePing);
+    if (this.#silentTicks > 0 || isPingDue) this.#ping(socket);
     this.#isIdle = isQuiet && this.#unansweredPings === 0;
     this.#scheduleCheck(socket);
   }
@@ -105,7 +110,7 @@ export class Liveness {
 
   #ping(socket: Socket): void {
     this.#ticksSincePing = 0;
-    this.#isUsed = false;
+    this.#wasUsedSincePing = false;
     this.#unansweredPings += 1;
     // `flush` of the NATS client sends a ping, and resolves when the pong arrives.
     this.#connection.flush().then(

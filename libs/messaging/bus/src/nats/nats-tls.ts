@@ -128,6 +128,10 @@ interface Handshake {
   readonly signal: AbortSignal;
 }
 
+/**
+ * Tries a TLS handshake, and checks two things in turn: that this process accepts the server's
+ * certificate, and that the server accepts this process.
+ */
 async function handshakeFault(
   socket: Socket,
   { at, server, tls, signal }: Handshake,
@@ -164,7 +168,10 @@ async function handshakeFault(
   }
 }
 
-/** Returns undefined for a network error. */
+/**
+ * Returns the code of a TLS error. Returns undefined for a network error (which has a `syscall`),
+ * and for an aborted wait.
+ */
 export function tlsErrorCode(error: unknown): string | undefined {
   const { code, syscall } = (error ?? {}) as Partial<NodeJS.ErrnoException>;
   return syscall === undefined && code !== 'ABORT_ERR' ? code : undefined;

@@ -45,6 +45,8 @@ export class SocketTransport implements Transport {
     const { signal } = this.#ended;
     const lookupOptions = options.dial ?? dialOptions();
     let socket = this.#adoptSocket(dial({ host: hostname, port, noDelay: true, ...lookupOptions }));
+    // A server begins with an INFO line, which says whether to use TLS. The bytes read here are
+    // later passed to the NATS client as its first chunk.
     const { info, bytes } = await greeting(socket, signal);
     checkOptions(info, options);
     if (info.tls_required === true || info.tls_available === true) {

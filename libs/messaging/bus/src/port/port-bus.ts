@@ -94,6 +94,10 @@ export class PortBus implements Bus {
     this.#channel.send(kind, id, 0, subject, EMPTY);
   }
 
+  /**
+   * Sends an operation with a payload. `id` identifies the request that is made or answered, and
+   * `detail` is the timeout of a request. Each is 0 for operations that do not use it.
+   */
   #send(
     kind: PortOperation,
     id: number,
@@ -106,8 +110,9 @@ export class PortBus implements Bus {
   }
 
   /**
-   * `detail` depends on `kind`: the index of the error code for a failure, and the request token
-   * for a message.
+   * Handles an operation from the other thread. For an answer or a failure, `id` names the request,
+   * and a failure's `detail` is the index of its error code. For a message, `id` names the
+   * subscription, and `detail` is the `token` of `#deliver`.
    */
   #onOperation({ kind, id, detail, payload }: Operation): void {
     if (this.#isClosed) return;

@@ -1,6 +1,7 @@
 /**
  * A channel between two threads of one process, over a MessagePort. Each end sends operations with
- * binary payloads, which arrive in order.
+ * binary payloads, which arrive in order. One end owns a bus, which the other end uses through the
+ * channel.
  *
  * All operations of one event loop turn travel in one message, whose buffer is transferred without
  * a copy. Each operation has these fields, where `u8+subject` is the subject preceded by its
@@ -69,10 +70,7 @@ export class PortChannel {
     port.on('message', (bytes: ArrayBuffer) => this.#onMessage(new Uint8Array(bytes)));
   }
 
-  /**
-   * One end of the channel owns a bus, which the other end uses through the channel. Returns the
-   * status of that bus, as its owner last passed it to `publishStatus`.
-   */
+  /** The status of the bus, as the end that owns it last passed it to `publishStatus`. */
   get status(): BusStatus {
     return STATUSES[Atomics.load(this.#shared, STATUS_SLOT)] as BusStatus;
   }
@@ -81,7 +79,10 @@ export class PortChannel {
     Atomics.store(this.#shared, STATUS_SLOT, STATUSES.indexOf(status));
   }
 
-  /** Bytes that the other thread has not consumed. */
+  /**
+   * Bytes that the other thread has not consumed, whether posted or still queued. `| 0` keeps the
+   * difference correct when the counters wrap around.
+   */
   get waitingBytes(): number {
     return ((this.#sentBytes - Atomics.load(this.#shared, 1 - this.#side)) | 0) + this.#queueBytes;
   }

@@ -15,12 +15,13 @@ const EMPTY = new Uint8Array(0);
  * Limit on unanswered requests to the other side. Beyond it the oldest are dropped, as they timed
  * out long ago.
  */
-const OPEN_REQUESTS_MAX = 65_536;
+const PENDING_REQUESTS_MAX = 65_536;
 
 export class PortServer {
   readonly #bus: Bus;
   readonly #channel: PortChannel;
   readonly #subscriptions = new Map<number, BusSubscription>();
+  /** The requests that were forwarded to the other thread and await its response, by token. */
   readonly #pendingRequests = new Map<number, BusMessage>();
   #lastToken = 0;
 
@@ -79,10 +80,15 @@ export class PortServer {
         this.#bus.reconnect();
         return;
       default:
+        // `probe` is the only other operation that is sent in this direction.
         this.#bus.probe();
     }
   }
 
+  /**
+   * Makes a request on behalf of the other thread, and sends back the result. `send` takes the
+   * kind, id, detail, subject and payload of an `Operation`. Unused fields are 0 or empty.
+   */
   async #request(
     id: number,
     timeoutMs: number,
@@ -115,7 +121,7 @@ export class PortServer {
   #trackRequest(message: BusMessage): number {
     this.#lastToken = (this.#lastToken % 0xffff_ffff) + 1;
     this.#pendingRequests.set(this.#lastToken, message);
-    if (this.#pendingRequests.size > OPEN_REQUESTS_MAX) {
+    if (this.#pendingRequests.size > PENDING_REQUESTS_MAX) {
       this.#pendingRequests.delete(this.#pendingRequests.keys().next().value as number);
     }
     return this.#lastToken;
