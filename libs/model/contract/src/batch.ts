@@ -39,6 +39,7 @@ export function beginBatch(writer: ByteWriter, header: BatchHeader): void {
     .u16(header.commands);
 }
 
+/** Appends the command that `encode` writes. The 4-byte length in front of it is filled in afterwards. */
 export function appendCommand(writer: ByteWriter, encode: (writer: ByteWriter) => void): void {
   const at = writer.length;
   writer.u32(0);
@@ -51,6 +52,7 @@ export function appendCommand(writer: ByteWriter, encode: (writer: ByteWriter) =
  * that a leader may put it into an entry. Commands stay opaque.
  */
 export function isProposableBatch(batch: Uint8Array): boolean {
+  // The batch and its 4-byte length must fit an otherwise empty entry.
   if (batch.length > Limits.entryBytesMax - ENTRY_HEADER_BYTES - 4) return false;
   const reader = new ByteReader(batch);
   try {

@@ -6,7 +6,7 @@
  * subjects. A published message may also be duplicated, but a request never is. So if a receiver
  * refuses a request, the sender knows that no second copy can still be carried out.
  *
- * Adapters: `memory` and `nats`. Both pass one contract suite.
+ * The adapters, such as `MemoryBus`, `NatsBus` and `MeshBus`, all pass one conformance suite.
  */
 import type { Payload } from './payload.ts';
 

@@ -26,6 +26,10 @@ import type { SumLimits, SumPoint } from '@kvstore/state-machine';
 /** Storages compare their data from this feature level on. */
 export const COMPARING_LEVEL = 5;
 
+/**
+ * Asks for the checksum of the slice at `from`. The sum covers the revisions from `oldest` to
+ * `revision` (`SumPoint`). `pairs` and `bytes` limit the slice's size (`SumLimits`).
+ */
 export interface SumRequest extends SumPoint, SumLimits {
   readonly kind: 'sum';
   readonly clusterTag: number;
@@ -70,6 +74,7 @@ const PAIRS_MAX = 100_000;
 const BYTES_MAX = 16 * 1024 * 1024;
 
 export function encodeCompareRequest(request: CompareRequest): Uint8Array {
+  // The fixed fields of a `sum` request, the larger of the two kinds, take 43 bytes.
   const writer = new ByteWriter(43 + request.from.length);
   if (request.kind === 'look') {
     return writer

@@ -39,6 +39,7 @@ export interface LogEntry {
   readonly body: Uint8Array;
 }
 
+/** The size of an entry's fields before its body. */
 const ENTRY_OVERHEAD_BYTES = 29;
 
 export function encodeEntry(writer: ByteWriter, entry: LogEntry): void {

@@ -21,6 +21,10 @@ const fractionBits = (root: number): number => (root % 1) * 2 ** 32;
 const INITIAL = Int32Array.from(PRIMES.slice(0, 8), (prime) => fractionBits(Math.sqrt(prime)));
 const ROUND_CONSTANTS = Int32Array.from(PRIMES, (prime) => fractionBits(Math.cbrt(prime)));
 
+/**
+ * The running SHA-256 state. Like `words` and `result`, this is a scratch buffer that all instances
+ * share.
+ */
 const state = new Int32Array(8);
 /** The SHA-256 message schedule. The first 16 words hold the current block. */
 const words = new Int32Array(64);
@@ -51,7 +55,10 @@ export class FrameMac {
     return endsWithTag(frame, this.#compute(frame, frame.length - MAC_BYTES));
   }
 
-  /** The result is valid until the next call. */
+  /**
+   * Returns the MAC of the first `length` bytes: hash(outer pad, hash(inner pad, bytes)). The
+   * result is valid until the next call.
+   */
   #compute(bytes: Uint8Array, length: number): Uint8Array {
     if (length >= NATIVE_BYTES_MIN) {
       const hmac = createHmac('sha256', this.#key).update(bytes.subarray(0, length));
@@ -113,7 +120,11 @@ function loadBlock(bytes: Uint8Array, at: number, count: number): void {
   }
 }
 
-/** Pads and hashes the last block, which has `count` bytes. */
+/**
+ * Pads and hashes the last block, which has `count` bytes. The padding is the byte 0x80, zeros, and
+ * the input's length in bits as 8 bytes. If that length does not fit, it goes into an extra block.
+ * `totalBytes` includes the key's pad block.
+ */
 function finish(count: number, totalBytes: number): void {
   words[count >> 2] = (words[count >> 2] as number) | (0x80 << shiftOf(count));
   if (count >= BLOCK_BYTES - 8) {

@@ -33,8 +33,9 @@ import { type Payload, payloadBytes } from './payload.ts';
 const VERSION = 1;
 /** Version, kind, incarnation, term and the length of the body. */
 const FIXED_BYTES = 1 + 1 + 8 + 8 + 4;
-const SENDERS_MAX = 64;
-const NO_MAC = new Uint8Array(MAC_BYTES);
+const RECENT_SENDERS_MAX = 64;
+/** Fills the MAC's place in a frame until `sign` overwrites it. */
+const MAC_PLACEHOLDER = new Uint8Array(MAC_BYTES);
 
 export const SenderRole = {
   consensus: 'consensus',
@@ -223,6 +224,9 @@ export function claimedKind(payload: Payload): number | undefined {
 /**
  * Seals (encodes and signs) the frames of one sender, and opens (verifies and decodes) the frames
  * that this sender receives.
+ *
+ * `seal` and `open` handle the body as bytes, and `receive` is `open` plus decoding the body.
+ * `wrap` and `unwrap` handle the body as a value, and skip all encoding within a thread.
  */
 export class FrameCodec {
   readonly #mac: FrameMac;
@@ -233,7 +237,7 @@ export class FrameCodec {
   readonly #refusalCounts = new Map<FrameRefusal, number>();
   readonly #secondSecretCounts = new Map<string, number>();
   /** The latest senders of authentic frames. Their names are recognized by their bytes, and not decoded again. */
-  #senders: readonly SenderNames[] = [];
+  #recentSenders: readonly SenderNames[] = [];
   /** Called after every frame that was refused. */
   onRefused: (() => void) | undefined;
 
@@ -275,7 +279,7 @@ export class FrameCodec {
       .u64(atTerm)
       .raw(this.#names)
       .bytes32(body)
-      .raw(tag ?? NO_MAC)
+      .raw(tag ?? MAC_PLACEHOLDER)
       .finish();
     if (tag === undefined) this.#mac.sign(frame);
     return frame;
@@ -318,6 +322,8 @@ export class FrameCodec {
 
   /** The frame with its body as a value, however it travelled. Undefined when it is refused. */
   unwrap<Body>(payload: Payload, format: BodyFormat<Body>): Frame<Body> | undefined {
+    // A frame from this thread is used as it is, if its format, cluster and group match. Any other
+    // frame is checked as bytes by `receive`, which also counts refusals.
     if (payload instanceof ValueFrame && payload.format === format) {
       const { cluster, group } = payload.codec.#identity;
       const isOurs = cluster === this.#identity.cluster && group === this.#identity.group;
@@ -350,7 +356,7 @@ export class FrameCodec {
       const { localTag } = this.#identity;
       // Look for a recent sender whose encoded names come next in the frame. `skipIfNext` consumes
       // the bytes only if they match.
-      const known = this.#senders.find(({ bytes: names }) => reader.skipIfNext(names));
+      const known = this.#recentSenders.find(({ bytes: names }) => reader.skipIfNext(names));
       const from = known ?? this.#readNames(reader);
       if (from === undefined) return FrameRefusal.cluster;
       const body = reader.bytes32();
@@ -363,7 +369,8 @@ export class FrameCodec {
       }
       const { role, name } = from;
       if (role === undefined || !sendersOf[kind].includes(role)) return FrameRefusal.role;
-      if (known === undefined) this.#senders = [from, ...this.#senders].slice(0, SENDERS_MAX);
+      if (known === undefined)
+        this.#recentSenders = [from, ...this.#recentSenders].slice(0, RECENT_SENDERS_MAX);
       if (!isLocalOrFirstSecret && !isArchived) {
         const sender = `${role}/${name}`;
         this.#secondSecretCounts.set(sender, (this.#secondSecretCounts.get(sender) ?? 0) + 1);

@@ -80,6 +80,7 @@ export async function requestHello(
 ): Promise<Hello | undefined> {
   const request: HelloRequest = { process, ...(start && { start }) };
   const answer = await requestControl(bus, frames, subject, request, timeoutMs, decodeHello);
+  // A string stands for a failure: 'not-sent' or 'no-answer'.
   return typeof answer === 'string' ? undefined : answer;
 }
 

@@ -98,14 +98,14 @@ export class LeaseBoard {
   }
 
   /**
-   * Runs `words` under the sequence lock. There is only one writer at a time. `| 1n` is used
+   * Runs `update` under the sequence lock. There is only one writer at a time. `| 1n` is used
    * instead of an increment, because the version is already odd if an earlier writer died in the
    * middle of a write.
    */
-  #write(words: () => void): void {
+  #write(update: () => void): void {
     const odd = Atomics.load(this.#words, VERSION) | 1n;
     Atomics.store(this.#words, VERSION, odd);
-    words();
+    update();
     Atomics.store(this.#words, VERSION, odd + 1n);
   }
 

@@ -43,6 +43,7 @@ export const READ: BodyFormat<ReadBatch> = {
 };
 
 export function encodeRead(batch: ReadBatch): Uint8Array {
+  // The initial capacity: 22 bytes for the batch's header, and an estimate of 64 for each read.
   const writer = ByteWriter.pooled(22 + batch.reads.length * 64)
     .u64(batch.minIndex)
     .u64(batch.minRevision)

@@ -93,6 +93,11 @@ export function ownFaultIn({ warnings }: StopVerdict, node: string): string | un
   return warnings.find((warning) => warning.startsWith(`${node}: `));
 }
 
+/**
+ * Refuses the stop if a voter is being removed, if the other fit voters are no majority, or if the
+ * node could not start again because of its master key. The faults of other voters are added to the
+ * reasons of a refusal, and are otherwise warnings.
+ */
 function decideVerdict(
   node: string,
   list: MemberListing,
@@ -101,30 +106,32 @@ function decideVerdict(
 ): StopVerdict {
   const { members = [] } = list;
   const voters = members.filter(({ role }) => role === 'voter').map((each) => each.node);
-  const others = voters.filter((each) => each !== node);
+  const otherVoters = voters.filter((each) => each !== node);
   const faultLines = (name: string | undefined): readonly string[] => {
     const fault = unfitReason(reportOf(name, status), targetIndex) ?? fullDiskOf(name, status);
     return fault === undefined ? [] : [`${name}: ${fault}.`];
   };
-  const unfit = others.flatMap(faultLines);
-  const fit = others.length - unfit.length;
-  const needed = Math.floor(voters.length / 2) + 1;
+  const faultsOfOthers = otherVoters.flatMap(faultLines);
+  const fitCount = otherVoters.length - faultsOfOthers.length;
+  const majority = Math.floor(voters.length / 2) + 1;
   const reasons: string[] = [];
   if (members.some(({ change }) => change === 'leaving')) {
     reasons.push('The voters are changing. Try again in a moment.');
-  } else if (others.length < needed) {
+  } else if (otherVoters.length < majority) {
+    // The other voters are too few for a majority even if all are fit. That happens only with one
+    // or two voters.
     reasons.push(`With fewer than 3 voters, the store is unavailable while ${node} is down.`);
-  } else if (voters.includes(node) && fit < needed) {
-    const count = `${fit} of ${voters.length} voters would work, and writes need ${needed}`;
+  } else if (voters.includes(node) && fitCount < majority) {
+    const count = `${fitCount} of ${voters.length} voters would work, and writes need ${majority}`;
     reasons.push(`Without ${node}, ${count}.`);
   }
   const lostKey = status.ownWarnings?.find(({ topic }) => topic === 'master-key');
   if (lostKey !== undefined)
     reasons.push(`${node} would not be able to start again, because ${lostKey.text}`);
-  const warnings = warningsOf(node, others.length > 0 && list.leader === node, status);
+  const warnings = warningsOf(node, otherVoters.length > 0 && list.leader === node, status);
   return reasons.length === 0
-    ? { can_stop: true, reasons, warnings: [...faultLines(node), ...unfit, ...warnings] }
-    : { can_stop: false, reasons: [...reasons, ...unfit], warnings };
+    ? { can_stop: true, reasons, warnings: [...faultLines(node), ...faultsOfOthers, ...warnings] }
+    : { can_stop: false, reasons: [...reasons, ...faultsOfOthers], warnings };
 }
 
 function unfitReason(report: Report, targetIndex: number): string | undefined {

@@ -16,7 +16,7 @@ import { assert, type NodeId } from '@kvstore/std';
 import { SenderRole } from './frame.ts';
 
 const TOKEN = /^[a-z0-9][a-z0-9-]{0,62}$/;
-const KNOWN_NODES_MAX = 256;
+const CACHED_NAMES_MAX = 256;
 
 export function isSubjectToken(text: string): boolean {
   return TOKEN.test(text);
@@ -62,8 +62,8 @@ export class Subjects {
   readonly #cluster: string;
   readonly #prefix: string;
   /**
-   * Subjects are cached, because a new string for each message would have to be flattened and
-   * hashed by V8 when the bus looks it up.
+   * Subjects are cached by role, name and operation, because a new string for each message would
+   * have to be flattened and hashed by V8 when the bus looks it up.
    */
   readonly #cache = {
     consensus: new Map<string, Map<string, string>>(),
@@ -136,7 +136,7 @@ export class Subjects {
       role !== 'gateway' || isSubjectToken(name),
       'gateway name must match [a-z0-9][a-z0-9-]{0,62}',
     );
-    if (byName.size >= KNOWN_NODES_MAX) byName.clear();
+    if (byName.size >= CACHED_NAMES_MAX) byName.clear();
     const subject = `${this.#prefix}.${role}.${name}.${operation}`;
     byName.set(name, (byName.get(name) ?? new Map<string, string>()).set(operation, subject));
     return subject;
@@ -170,7 +170,11 @@ interface BusPermissions {
   readonly subscribe: readonly string[];
 }
 
-/** The subjects that one process may publish and subscribe to on NATS. All others are denied. */
+/**
+ * The subjects that one process may publish and subscribe to on NATS. All others are denied. The
+ * wildcard `*` matches one token, and `>` all remaining tokens. To answer a request, a process must
+ * be allowed to publish to the sender's inbox.
+ */
 export function busPermissions(identity: BusIdentity): BusPermissions {
   const { role, name, gateway = name } = identity;
   if (role !== 'node') return permissionsOf({ ...identity, role });
@@ -179,10 +183,10 @@ export function busPermissions(identity: BusIdentity): BusPermissions {
     permissionsOf({ ...identity, role: SenderRole.storage }),
     permissionsOf({ ...identity, role: SenderRole.gateway, name: gateway }),
   ];
-  const all = (of: keyof BusPermissions): readonly string[] => [
-    ...new Set(parts.flatMap((each) => each[of])),
+  const unionOf = (direction: keyof BusPermissions): readonly string[] => [
+    ...new Set(parts.flatMap((each) => each[direction])),
   ];
-  return { publish: all('publish'), subscribe: all('subscribe') };
+  return { publish: unionOf('publish'), subscribe: unionOf('subscribe') };
 }
 
 function permissionsOf({

@@ -25,7 +25,10 @@ const LEASE_TTL_MS_MIN = 1_000;
 const LEASE_TTL_MS_MAX = 86_400_000;
 const WIDE_LEASE_TTL_MS_MAX = 9e12;
 
-/** Checks the fields that all writes have. */
+/**
+ * Checks the fields that all writes have. `principal` and `digest` (a hash of the request) are
+ * checked only if the write has an idempotency key, with which they serve to recognize a retry.
+ */
 export function invalidWrite(command: Write): string | undefined {
   if (!isNamespace(command.namespace)) return 'namespace must match [a-z0-9][a-z0-9._-]{0,62}';
   if (command.idempotencyKey === undefined) return undefined;

@@ -126,6 +126,10 @@ export class DefinitionTable {
     this.#saveTotals(id.kind, -1);
   }
 
+  /**
+   * Stores the definition under the next version, and returns that version. `countChange` is 1 for
+   * a new definition, and 0 for an existing one.
+   */
   #write(definition: Omit<Definition, 'version'>, countChange: number): number {
     // A restore raises `idBase`, so that versions from before the restore are not reused.
     const version = Math.max(this.#lastVersion, this.#state.idBase) + 1;

@@ -47,6 +47,8 @@ export class EndedChunks {
     const ended = { key: endedChunksKey(revision, upload), revision, upload, at, chunks };
     this.#write(ended);
     const first = this.first;
+    // `first` may come from the cache, and so predate the write above. Replace it if the new entry
+    // sorts earlier.
     const isFirst =
       first === undefined ||
       revision < first.revision ||
@@ -75,6 +77,10 @@ export class EndedChunks {
     return removed;
   }
 
+  /**
+   * Removes up to `max` chunks of the first entry, and returns how many. The highest chunk numbers
+   * go first, so that the stored count is enough to say which chunks remain.
+   */
   #removeSome(max: number): number {
     const { first } = this;
     assert(

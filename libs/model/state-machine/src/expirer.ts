@@ -1,7 +1,7 @@
 /**
- * Removes expired keys, leases and sessions, at the start of each entry. Each entry removes a
- * limited number of items, within a small work budget, so that no command waits long. The leader
- * adds clock entries (entries without commands) until nothing is left.
+ * Removes expired keys, leases and sessions, at the start of each entry. So that no command waits
+ * long, each entry has two limits: a number of items, and a small budget of work (the step budget).
+ * The leader adds clock entries (entries without commands) until nothing is left.
  */
 import { assertNever, InvariantError, type LogTimeMs } from '@kvstore/std';
 import type { ExpiryIndex } from './expiry-index.ts';
@@ -89,6 +89,7 @@ export class Expirer {
         this.#parts.keyspace.uploads.expire(id, due);
         return 1;
       case ExpiryKind.lease:
+        // Leases have an expiry index of their own, which `#expireLeases` reads.
         throw new InvariantError('a lease in the index of the others');
       default:
         return assertNever(kind);

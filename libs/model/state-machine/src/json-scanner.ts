@@ -29,7 +29,10 @@ const ESCAPE_VALUES = encodeUtf8('"\\/\b\f\n\r\t');
 const NOTHING: Uint8Array = new Uint8Array(0);
 
 export class JsonScanner {
-  /** The start and end offsets of each pointer's value, set by `scan`. -1 if there is no such value. */
+  /**
+   * The start and end offsets of each pointer's value, set by `scan`. If there is no such value,
+   * the start is -1, and the end has no meaning.
+   */
   readonly starts: number[];
   readonly ends: number[];
   readonly #paths: readonly (readonly Segment[])[];
@@ -52,6 +55,8 @@ export class JsonScanner {
     this.#bytes = bytes;
     this.starts.fill(-1);
     const hasBom = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
+    // The last argument is a mask with one bit for each pointer. All bits are set, because every
+    // pointer starts at the root value.
     let end = this.#scanValue(this.#skipSpace(hasBom ? 3 : 0), 0, (1 << this.#paths.length) - 1);
     if (end !== FAILED && this.#skipSpace(end) < bytes.length)
       end = this.#invalid(this.#skipSpace(end));
@@ -65,6 +70,7 @@ export class JsonScanner {
     const elements: Uint8Array[] = [];
     let at = this.#skipSpace(1);
     while (at < array.length - 1 && elements.length < limit) {
+      // Scan at depth 1, looking for no pointer. Then step over the comma or the closing bracket.
       const end = this.#scanValue(at, 1, 0);
       elements.push(array.subarray(at, end));
       at = this.#skipSpace(this.#skipSpace(end) + 1);
@@ -85,6 +91,7 @@ export class JsonScanner {
     else if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) end = this.#scanScalar(at);
     else if (depth === DEPTH_MAX) end = this.#fail(`is nested deeper than ${DEPTH_MAX} levels`);
     else end = this.#scanContainer(at, depth, onPath);
+    // Record the offsets for each pointer that ends at this value.
     for (let n = 0; onPath >> n !== 0; n++) {
       if ((onPath & (1 << n)) === 0 || this.#paths[n]?.length !== depth) continue;
       this.starts[n] = at;
@@ -154,6 +161,8 @@ export class JsonScanner {
     while (at < bytes.length) {
       const byte = bytes[at] as number;
       if (byte === QUOTE) return at + 1;
+      // The length of this character or escape in bytes. 0 marks it as invalid, as a control
+      // character is.
       let length = byte < 0x20 ? 0 : 1;
       if (byte >= 0x80) length = sequenceLength(bytes, at);
       else if (byte === BACKSLASH) {
@@ -199,6 +208,7 @@ export function numberEnd(bytes: Uint8Array, from: number): number {
   let at = bytes[from] === MINUS ? from + 1 : from;
   at = bytes[at] === ZERO ? at + 1 : digitsEnd(bytes, at);
   if (at !== FAILED && bytes[at] === DOT) at = digitsEnd(bytes, at + 1);
+  // 0x65 and 0x45 are `e` and `E`, which begin an exponent.
   if (at === FAILED || (bytes[at] !== 0x65 && bytes[at] !== 0x45)) return at;
   return digitsEnd(bytes, bytes[at + 1] === PLUS || bytes[at + 1] === MINUS ? at + 2 : at + 1);
 }
@@ -262,6 +272,8 @@ function hexAt(bytes: Uint8Array, from: number): number {
   let unit = 0;
   for (let at = from; at < from + 4; at++) {
     const byte = bytes[at] ?? 0;
+    // `| 0x20` makes a letter lowercase, and subtracting 0x57 maps `a` to `f` to the values 10 to
+    // 15.
     if (isWithin(byte, ZERO, ZERO + 9)) unit = 16 * unit + byte - ZERO;
     else if (isWithin(byte | 0x20, 0x61, 0x66)) unit = 16 * unit + (byte | 0x20) - 0x57;
     else return -1;

@@ -63,7 +63,10 @@ export interface KeyspaceHooks extends RetentionHooks {
   readonly pairsPerWrite: (namespace: string) => number | undefined;
   /** Called when a command has written or deleted the key. Expiry does not call this. */
   readonly keyWritten: (namespace: string, key: Uint8Array) => void;
-  /** Called when the live keys and bytes of a namespace have changed by these amounts, for any reason. */
+  /**
+   * Called when the live keys and bytes of a namespace have changed by these amounts, for any
+   * reason. `versionKey` identifies the changed key in the `OrderedStore`.
+   */
   readonly usageChanged: (
     namespace: string,
     versionKey: Uint8Array,
@@ -92,6 +95,7 @@ export interface KeyspaceHooks extends RetentionHooks {
 
 /** The combined hooks of all features, as used by a `Keyspace` and its commands. */
 export interface KeyspaceFeatures extends KeyspaceHooks {
+  /** The features' tables, which are looked up by their class. */
   readonly tables: Instances;
   /** Delegates the command to the feature that owns its kind. */
   apply(command: { readonly kind: string }): Outcome;

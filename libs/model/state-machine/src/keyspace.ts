@@ -158,6 +158,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     // `recordExpiryWork` may throw, to defer a command that has spent too much work on expired
     // keys. That must not happen within `atOnce`, where the command may be partly written.
     if (this.#changesInRevision === undefined) this.work.recordExpiryWork(this.work.spent - spent);
+    // The key is now absent, so there is no record to pass.
     return this.loadFromRecord(namespace, key, undefined);
   }
 
@@ -170,6 +171,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /** Like `peek`, for a key whose newest record the caller has read. */
   loadFromRecord(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): LoadedKey {
+    // `live` and `record` are both undefined if the key has no record, or the newest is a
+    // tombstone.
     const live = newest && readVersion(newest);
     const record = live && newest;
     const recordBytes = record?.length ?? 0;
@@ -179,8 +182,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * A copy of the live version as it is stored, if it has at most `bytesMax` bytes. Must be called
-   * right after `loadForWrite`, before any write.
+   * A copy of the live version as it is stored, if it exceeds neither `bytesMax` nor
+   * `HELD_RECORD_BYTES_MAX`. Must be called right after `loadForWrite`, before any write.
    */
   copyRecord({ live, stored }: LoadedKey, bytesMax: number): Uint8Array | undefined {
     if (live === undefined || stored === undefined || stored.length > bytesMax) return undefined;
@@ -364,10 +367,12 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /**
    * Returns false only if no key of the namespace has changed after `since`. Returns true if that
-   * revision is too old to check.
+   * cannot be checked: the revision is compacted or in the future, or too many changes follow it.
    */
   mayHaveChanged(namespace: string, since: Revision): boolean {
     if (since < this.#state.watermark || since > this.#state.revision) return true;
+    // The change list holds identities, which lack the first byte (`Space.versions`) of a version
+    // key.
     const prefix = namespacePrefix(namespace).subarray(1);
     const bounds = { from: changeKey((since + 1) as Revision, 0), to: CHANGES_END };
     let left = CHANGES_READ_MAX;
@@ -410,6 +415,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       withExpiry(record, successor),
     );
     this.#moveExpiry(identity, live.expiresAt, expiresAt);
+    // With 'keep', no work is passed, so the lease keeps the work already recorded for this key.
     this.leases.moveKey(
       identity,
       live.lease,
@@ -433,6 +439,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const { namespace, key } = decodeIdentity(identity);
     const keyState = this.peek(namespace, key);
     assert(keyState.live?.lease === lease, 'a lease lists a key that is not its own');
+    // Clear `lease`, so that `#remove` does not try to detach the key from a lease that is gone.
     this.#remove(keyState, { ...keyState.live, lease: undefined }, cause);
   }
 
@@ -498,6 +505,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     if (keyState.derived !== undefined) this.features.updateDerived(keyState, revision, undefined);
   }
 
+  /** Adds `keys` and `bytes`, which may be negative, to the counts of live data (invariant 2). */
   #updateUsage({ namespace }: UserKey, versionKey: Uint8Array, keys: number, bytes: number): void {
     this.#state.keys += keys;
     this.#state.bytes += bytes;
@@ -505,7 +513,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     this.features.usageChanged(namespace, versionKey, keys, bytes);
   }
 
-  /** Valid until the next key is looked up or written. */
+  /**
+   * Returns the store key of one version of a user key. The result is valid until the next key is
+   * looked up or written.
+   */
   #versionKeyOf({ namespace, key }: UserKey, revision: Revision): Uint8Array {
     const versionKey = newestVersionKey(namespace, key, this.#versionKey);
     setRevision(versionKey, revision);
@@ -515,9 +526,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   /** Stores a version and its change. Returns the key's identity, valid until the next write. */
   #write(versionKey: Uint8Array, revision: Revision, record: Uint8Array): Uint8Array {
     const identity = identityOf(versionKey, this.#identity);
-    const n = this.#changesInRevision === undefined ? 0 : this.#changesInRevision++;
+    const indexInRevision = this.#changesInRevision === undefined ? 0 : this.#changesInRevision++;
     this.#store.put(versionKey, record);
-    this.#store.put(changeKey(revision, n, this.#changeKey), identity);
+    this.#store.put(changeKey(revision, indexInRevision, this.#changeKey), identity);
+    // Two key-value pairs were written, and each contains the identity.
     this.work.spend(2 * (PAIR_WORK + identity.length) + record.length);
     return identity;
   }

@@ -57,6 +57,10 @@ const KeysMax = { plain: 1_000, wide: 100_000 } as const;
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** The first feature level at which a lease records its owner. */
 const OWNER_LEVEL = 8;
+/**
+ * `HAS_OWNER` and `IS_WIDE` are flags in the top bits of a lease's encoded key count (see
+ * `writeKeysAndOwner`).
+ */
 const HAS_OWNER = 2 ** 31;
 const IS_WIDE = 2 ** 30;
 const U32_END = 2 ** 32;
@@ -105,7 +109,7 @@ export class LeaseTable {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
   readonly #expiry: ExpiryIndex;
-  /** The last id that was assigned. */
+  /** The last id that was assigned or skipped. */
   #last = 0;
   #count = 0;
   /** If false, no lease has an alias, so alias lookups are skipped. */
@@ -137,6 +141,7 @@ export class LeaseTable {
   countKeys(): number {
     const bounds = { from: leaseKey(0), to: leaseKey(this.#last + 1) };
     let keys = 0;
+    // The lease's id is not needed here or in `hasAnyIn`, so `decodeLease` gets 0 as a placeholder.
     for (const { value } of this.#store.scan(bounds)) keys += decodeLease(0, value).keys;
     return keys;
   }
@@ -153,15 +158,23 @@ export class LeaseTable {
   *leasesFrom(id: number): Iterable<Lease> {
     if (id > this.#last) return;
     const bounds = { from: leaseKey(id), to: leaseKey(this.#last + 1) };
+    // In a lease's store key, the id follows a prefix of two bytes.
     for (const { key, value } of this.#store.scan(bounds))
       yield decodeLease(readU64(key, 2), value);
   }
 
   /**
-   * For a wide lease, `wide` is the id that the client chose, which must be unused, or 0n to use
-   * the assigned id.
+   * Creates a lease, which is wide if `wide` is given. That argument is the id that the client
+   * chose, which must be unused, or 0n to use the assigned id.
    */
-  grant(namespace: string, ttlMs: number, principal: string | undefined, wide?: bigint): Lease {
+  grant(
+    namespace: string,
+    ttlMs: number,
+    principal: string | undefined,
+    chosenWideId?: bigint,
+  ): Lease {
+    // `nextId` may return the same id twice within one log entry, so enforce that ids increase
+    // (invariant 3).
     let id = Math.max(this.#last + 1, this.#state.nextId());
     // Skip the ids that clients have chosen as aliases in this namespace (invariant 5).
     while (this.#mayHaveAliases && this.#idOfAlias(namespace, BigInt(id)) !== undefined) id += 1;
@@ -169,7 +182,8 @@ export class LeaseTable {
     const expiresAt = after(this.#state.logTime, ttlMs);
     const owner = this.#state.featureLevel < OWNER_LEVEL ? undefined : principal;
     const plain = { id, namespace, ttlMs, expiresAt, indexedAt: expiresAt, keys: 0, owner };
-    const lease = wide === undefined ? plain : { ...plain, wideId: wide || BigInt(id) };
+    const lease =
+      chosenWideId === undefined ? plain : { ...plain, wideId: chosenWideId || BigInt(id) };
     this.#write(lease);
     const alias = aliasOf(lease);
     if (alias !== undefined) {
@@ -177,7 +191,7 @@ export class LeaseTable {
       this.#mayHaveAliases = true;
     }
     this.#expiry.insert(expiresAt, ExpiryKind.lease, u64Bytes(id));
-    this.#changeCount(1);
+    this.#adjustLeaseCount(1);
     return lease;
   }
 
@@ -185,7 +199,7 @@ export class LeaseTable {
   skipIdsTo(id: number): void {
     this.#last = Math.max(this.#last, id);
     // Persists the last id, which is stored with the count.
-    this.#changeCount(0);
+    this.#adjustLeaseCount(0);
   }
 
   find(id: number): Lease | undefined {
@@ -226,8 +240,8 @@ export class LeaseTable {
   expiryOf({ ttlMs, expiresAt, wideId, importedAt }: Lease): LogTimeMs {
     if (importedAt !== undefined && this.#state.openedAt <= importedAt) return expiresAt;
     const extension = wideId === undefined ? Math.min(ttlMs, OPENING_EXTENSION_MS_MAX) : ttlMs;
-    const opened = after(this.#state.openedAt, extension);
-    return opened > expiresAt ? opened : expiresAt;
+    const expiryAfterOpening = after(this.#state.openedAt, extension);
+    return expiryAfterOpening > expiresAt ? expiryAfterOpening : expiresAt;
   }
 
   /** Extends the lease by its whole time to live from now on. */
@@ -265,12 +279,12 @@ export class LeaseTable {
     }
     if (from !== undefined) {
       const member = leaseMemberKey(from, identity);
-      this.#changeKeys(from, -1, -this.#workOf(member));
+      this.#adjustTotals(from, -1, -this.#workOf(member));
       this.#store.delete(member);
     }
     if (to !== undefined) {
       this.#store.put(leaseMemberKey(to, identity), work === undefined ? NOTHING : u64Bytes(work));
-      this.#changeKeys(to, 1, work ?? 0);
+      this.#adjustTotals(to, 1, work ?? 0);
     }
   }
 
@@ -306,7 +320,7 @@ export class LeaseTable {
     const growth = work - this.#workOf(member);
     if (growth === 0) return;
     this.#store.put(member, u64Bytes(work));
-    this.#changeKeys(id, 0, growth);
+    this.#adjustTotals(id, 0, growth);
   }
 
   /**
@@ -329,7 +343,7 @@ export class LeaseTable {
     const alias = aliasOf(lease);
     if (alias !== undefined) this.#store.delete(leaseAliasKey(lease.namespace, alias));
     this.#expiry.remove(indexedAt, ExpiryKind.lease, u64Bytes(id));
-    this.#changeCount(-1);
+    this.#adjustLeaseCount(-1);
     return members;
   }
 
@@ -351,7 +365,7 @@ export class LeaseTable {
     return 'extended';
   }
 
-  #changeKeys(id: number, by: number, workDelta: number): void {
+  #adjustTotals(id: number, by: number, workDelta: number): void {
     const lease = this.find(id);
     assert(lease !== undefined, 'the lease of a key must exist');
     const keys = lease.keys + by;
@@ -366,7 +380,7 @@ export class LeaseTable {
     this.#store.put(leaseKey(lease.id), encodeLease(lease));
   }
 
-  #changeCount(by: number): void {
+  #adjustLeaseCount(by: number): void {
     this.#count += by;
     const bytes = new Uint8Array(16);
     writeU64(bytes, 0, this.#count);
@@ -424,6 +438,7 @@ export function writeKeysAndOwner(writer: ByteWriter, { keys, owner, wideId }: L
 
 export function readKeysAndOwner(reader: ByteReader): Pick<Lease, 'keys' | 'owner' | 'wideId'> {
   const field = reader.u32();
+  // The count is in the bits below both flags.
   const keys = field % IS_WIDE;
   const owner = field < HAS_OWNER ? undefined : decodeUtf8(reader.bytes16());
   if ((field & IS_WIDE) === 0) return { keys, owner };

@@ -125,7 +125,8 @@ export const KEY_RULES = {
 
 /**
  * The key that sorts before all versions of a user key. `OrderedStore.first` finds the newest
- * version from here.
+ * version from here. The revision bytes are all zero, which is the complement of the highest
+ * possible revision.
  */
 export function newestVersionKey(
   namespace: string,
@@ -290,6 +291,7 @@ export function sessionKey(session: number): Uint8Array {
 /** All outcomes of a session are between (session, 0) and (session + 1, 0). */
 export function sessionBatchKey(session: number, batchNo: number): Uint8Array {
   const bytes = systemKey(System.sessionBatch, session, 8);
+  // Here and below, 10 is the length of the prefix that `systemKey` writes: space, kind and a u64.
   writeU64(bytes, 10, batchNo);
   return bytes;
 }
@@ -303,6 +305,7 @@ export function idempotencyTableKey(
   const keyBytes = encodeUtf8(idempotencyKey);
   const length = 2 + textLength(principalBytes) + asciiTextLength(namespace) + textLength(keyBytes);
   const bytes = new Uint8Array(length);
+  // Here and below, byte 0 needs no assignment, because `Space.system` is 0.
   bytes[1] = System.idempotency;
   writeText(bytes, writeAsciiText(bytes, writeText(bytes, 2, principalBytes), namespace), keyBytes);
   return bytes;
@@ -315,6 +318,7 @@ export function definitionKey(parts: readonly string[]): Uint8Array {
   const texts = parts.map((part) => encodeUtf8(part));
   const bytes = new Uint8Array(texts.reduce((length, text) => length + textLength(text), 2));
   bytes[1] = System.definition;
+  // Write the texts one after another. Each `writeText` returns the offset for the next.
   texts.reduce((at, text) => writeText(bytes, at, text), 2);
   return bytes;
 }

@@ -76,7 +76,10 @@ export interface OrderedStore {
    * prefix, each new key sorts before the older ones, and no key is overwritten or deleted.
    */
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined;
-  /** In byte order, descending with `reverse`. A write ends the scan. */
+  /**
+   * Yields the pairs in byte order, or descending with `reverse`. A scan must not be continued
+   * after a write to the store.
+   */
   scan(bounds: KeyBounds): Iterable<KeyValue>;
   /** Like `scan`, but reads the pairs in place. */
   cursor(bounds: Omit<KeyBounds, 'unwantedAfter' | 'isOnePass'>): PairCursor;

@@ -71,12 +71,15 @@ const OutcomeKind = {
   transaction: 8,
   leased: 9,
   leaseRevoked: 10,
+  // Reports how much history the store keeps.
   retained: 11,
   upload: 12,
   accessSet: 13,
   definitionChanged: 14,
   mirrored: 15,
   leasedWide: 16,
+  // A namespace's compaction mark (its oldest readable revision) has moved. Unrelated to the
+  // leader's marks.
   marked: 17,
   nested: 18,
   workLimit: 19,
@@ -323,10 +326,18 @@ function decodeOutcome(reader: ByteReader): Outcome {
 }
 
 function readPut(reader: ByteReader): Outcome {
-  const at = revision(reader.u64());
+  const outcomeRevision = revision(reader.u64());
   const { kind, version, createRevision, createdAt, updatedAt, expiresAt } =
     readKeyAttributes(reader);
-  return { kind, revision: at, version, createRevision, createdAt, updatedAt, expiresAt };
+  return {
+    kind,
+    revision: outcomeRevision,
+    version,
+    createRevision,
+    createdAt,
+    updatedAt,
+    expiresAt,
+  };
 }
 
 function readKeyAttributes(reader: ByteReader): Extract<OperationResult, { kind: 'put' }> {
@@ -361,13 +372,13 @@ function readLeased(reader: ByteReader): LeasedOutcome {
 }
 
 function readRangeDeleted(reader: ByteReader): Outcome {
-  const at = revision(reader.u64());
+  const outcomeRevision = revision(reader.u64());
   const deleted = reader.u32();
   const before = revision(reader.u64());
   const next = reader.bytes16();
   return {
     kind: 'range-deleted',
-    revision: at,
+    revision: outcomeRevision,
     deleted,
     before,
     next: next.length === 0 ? undefined : next,
@@ -375,7 +386,7 @@ function readRangeDeleted(reader: ByteReader): Outcome {
 }
 
 function readTransaction(reader: ByteReader): Outcome {
-  const at = revision(reader.u64());
+  const outcomeRevision = revision(reader.u64());
   const succeeded = reader.flag();
   const failed = reader.list(reader.u16(), () => ({
     place: reader.u16(),
@@ -383,7 +394,7 @@ function readTransaction(reader: ByteReader): Outcome {
     version: reader.u64(),
   }));
   const results = reader.list(reader.u16(), readResult);
-  return { kind: 'transaction', revision: at, succeeded, failed, results };
+  return { kind: 'transaction', revision: outcomeRevision, succeeded, failed, results };
 }
 
 function readResult(reader: ByteReader): OperationResult {

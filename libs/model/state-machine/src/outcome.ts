@@ -94,6 +94,9 @@ export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
  * The refusals that are not stored under an idempotency key. A retry of the request must be able to
  * succeed once the cause is gone. Also, a namespace that is over its quota must not use up more
  * space through stored refusals.
+ *
+ * `accessChanged`, `schemasChanged` and `notPrimary` need not be listed. They refuse a write before
+ * it is applied, and such refusals are never stored.
  */
 export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
   RejectCode.quotaExceeded,

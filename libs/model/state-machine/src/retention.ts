@@ -133,19 +133,25 @@ export class Retention {
   timeWatermarkReaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
     const { ageMs } = this.#rule;
     const { logTime, revision: current } = this.#state;
+    // With the extra revision (invariant 6), the watermark reaches `revision` only when the next
+    // revision has passed the age limit.
     const revisionToAgeOut = (revision + this.#extraRevisions) as Revision;
     if (ageMs === 0 || revisionToAgeOut > current) return undefined;
     const at = revisionToAgeOut === revision ? writtenAt : this.timeOf(revisionToAgeOut);
     const period = Math.max(Math.ceil((at + ageMs) / CHECK_PERIOD_MS), periodOf(logTime) + 1);
+    // The start of that period. `after` serves only to cap it at `LOG_TIME_MAX`.
     return after(0 as LogTimeMs, period * CHECK_PERIOD_MS);
   }
 
-  /** Called when the feature level was raised from `before`. */
+  /**
+   * Called when the feature level was raised from `before`. At `HISTORY_LEVEL` the default rule
+   * begins to apply. A store that already has old history gets `KEEP_ALL` instead (invariant 4).
+   */
   onLevelRaised(before: number): void {
     const { revision, watermark, logTime, featureLevel } = this.#state;
     if (before >= HISTORY_LEVEL || featureLevel < HISTORY_LEVEL || revision === watermark) return;
-    const first = this.timeOf((watermark + 1) as Revision);
-    if (logTime - first > NEW_STORE_MS_MAX) this.setRule(KEEP_ALL);
+    const firstWriteTime = this.timeOf((watermark + 1) as Revision);
+    if (logTime - firstWriteTime > NEW_STORE_MS_MAX) this.setRule(KEEP_ALL);
   }
 
   setRule({ ageMs, revisions }: RetentionRule): void {
@@ -165,10 +171,10 @@ export class Retention {
     const oldest = Math.min(wanted, ...this.#hooks().heldRevisions()) as Revision;
     if (oldest <= watermark) return;
     const cutoffTime = logTime - HISTORY_AGE_MS_MIN;
-    const to = this.timeOf(oldest) <= cutoffTime ? oldest : this.#revisionAt(cutoffTime);
-    if (to <= watermark) return;
-    this.#oldestAt = this.timeOf(to);
-    this.#state.watermark = to;
+    const newWatermark = this.timeOf(oldest) <= cutoffTime ? oldest : this.#revisionAt(cutoffTime);
+    if (newWatermark <= watermark) return;
+    this.#oldestAt = this.timeOf(newWatermark);
+    this.#state.watermark = newWatermark;
     this.#save();
   }
 
@@ -194,6 +200,7 @@ export class Retention {
   #applyRule(): void {
     const { ageMs, revisions } = this.#rule;
     const { revision, logTime } = this.#state;
+    // Each limit gives a wanted watermark, or 0 if the limit is off. The higher one wins.
     const byAge = ageMs === 0 ? 0 : this.#revisionAt(logTime - ageMs) - this.#extraRevisions;
     const byCount = revisions === 0 ? 0 : revision - revisions;
     this.compact(Math.max(byAge, byCount) as Revision);
@@ -217,7 +224,10 @@ export class Retention {
     return low as Revision;
   }
 
-  /** Log time of a revision above the watermark. */
+  /**
+   * Returns the log time of a revision above the watermark. The revision's first change (number 0)
+   * names a key, whose version at that revision stores the time.
+   */
   timeOf(revision: Revision): LogTimeMs {
     const from = changeKey(revision, 0);
     const [change] = this.#store.scan({ from, to: changeKey(revision, 1) });

@@ -116,6 +116,7 @@ export class SessionTable {
     const ids: number[] = [];
     const bounds = { from: sessionKey(0), to: sessionKey(Number.MAX_SAFE_INTEGER) };
     for (const { key, value } of this.#store.scan(bounds)) {
+      // In a session's key, the id follows a prefix of two bytes.
       const session = decodeSession(readU64(key, 2), value);
       if (this.#expiryOf(session) > this.#state.logTime) ids.push(session.id);
       if (ids.length === limit) break;
@@ -187,17 +188,18 @@ export class SessionTable {
    * least 1) of its outcomes. If outcomes remain, the index entry stays, so that a later call
    * removes them. Returns the number of removed outcomes, but at least 1.
    */
-  expire(indexId: Uint8Array, dueAt: LogTimeMs, workMax: number): number {
+  expire(encodedId: Uint8Array, dueAt: LogTimeMs, workMax: number): number {
     assert(
       this.#changed.length === 0,
       'sessions must expire before any batch of the entry is applied',
     );
-    const id = readU64(indexId, 0);
+    const id = readU64(encodedId, 0);
     const session = this.#find(id);
+    // The session is missing if an earlier call removed it, but left some of its outcomes.
     const end = session === undefined ? dueAt : this.#expiryOf(session);
     if (end > this.#state.logTime) {
-      this.#expiry.remove(dueAt, ExpiryKind.session, indexId);
-      this.#expiry.insert(end, ExpiryKind.session, indexId);
+      this.#expiry.remove(dueAt, ExpiryKind.session, encodedId);
+      this.#expiry.insert(end, ExpiryKind.session, encodedId);
       return 1;
     }
     if (session !== undefined) {
@@ -206,7 +208,7 @@ export class SessionTable {
     }
     const batchKeys = this.#batchKeys(id, workMax);
     for (const key of batchKeys) this.#store.delete(key);
-    if (batchKeys.length < workMax) this.#expiry.remove(dueAt, ExpiryKind.session, indexId);
+    if (batchKeys.length < workMax) this.#expiry.remove(dueAt, ExpiryKind.session, encodedId);
     return Math.max(1, batchKeys.length);
   }
 
@@ -220,6 +222,7 @@ export class SessionTable {
   }
 
   #find(id: number): Session | undefined {
+    // A cached session is inserted again, which makes it the most recently used.
     const cached = this.#cache.get(id);
     if (cached !== undefined) {
       this.#cache.delete(id);
@@ -235,8 +238,8 @@ export class SessionTable {
 
   #expiryOf(session: Session): LogTimeMs {
     const extension = Math.min(session.ttlMs, OPENING_EXTENSION_MS_MAX);
-    const opened = after(this.#state.openedAt, extension);
-    return opened > session.expiresAt ? opened : session.expiresAt;
+    const expiryAfterOpening = after(this.#state.openedAt, extension);
+    return expiryAfterOpening > session.expiresAt ? expiryAfterOpening : session.expiresAt;
   }
 
   #change(session: Session): void {
@@ -245,7 +248,10 @@ export class SessionTable {
     this.#changed.push(session);
   }
 
-  /** Invariant 2 limits this loop, however far `doneBelow` moves. */
+  /**
+   * Advances the session's `doneBelow`, and deletes the outcomes below it. Invariant 2 limits the
+   * loop, however far `doneBelow` moves.
+   */
   #forgetBelow(session: Session, doneBelow: number): void {
     const end = Math.min(doneBelow, session.highest + 1);
     for (let batchNo = session.doneBelow; batchNo < end; batchNo++) {

@@ -120,7 +120,7 @@ export class StateMachine {
   #isBehind = false;
   /**
    * Whether the writes of the current batch must be deferred, because an earlier batch of its
-   * session ran out of work budget (see `#mustWait`).
+   * session ran out of work budget (see `#mustDefer`).
    */
   #isPaused = false;
   #hasDeferred = false;
@@ -328,7 +328,10 @@ export class StateMachine {
     return new AppliedResult(encoded, state.revision);
   }
 
-  /** Estimates the work of the next entry in little memory, and changes nothing. */
+  /**
+   * Estimates the work of the next entry, using little memory. Changes no stored state, but resets
+   * the counter behind `lastEntryWork`.
+   */
   estimateWork({ stamp, batches }: Pick<AppliedEntry, 'stamp' | 'batches'>): number {
     const estimate = new EntryEstimate(this.#keyspace);
     const logTime = Math.max(stamp ?? 0, this.#state.logTime);
@@ -362,12 +365,20 @@ export class StateMachine {
     state.save(this.#store);
   }
 
+  /**
+   * Applies a batch at most once, and returns its encoded outcomes. `position` is the index of its
+   * first command among all commands of the entry.
+   */
   #applyBatch(batch: Batch, position: number): Uint8Array {
     // Session 0 means no session. Such a batch may only register one.
     if (batch.session === 0) return this.#applyCommands(batch, position);
+    // A batch with malformed sequence numbers is answered as stale, so that apply does not throw
+    // (invariant 4).
     if (!isCount(batch.batchNo) || !isCount(batch.doneBelow)) return STALE;
     const session = this.#sessions.findLive(batch.session);
     if (session === undefined) return SESSION_EXPIRED;
+    // `refusal` is the answer to a batch that must not be applied. For a duplicate, that answer is
+    // its stored outcomes.
     const refusal = this.#sessions.refusal(session, batch);
     if (refusal !== undefined) return refusal;
     this.#isPaused = this.#sessions.isPaused(session, batch);
@@ -408,6 +419,7 @@ export class StateMachine {
         encodeOutcome(writer, this.#registerSession(command, position));
         return;
       case 'keep-alive':
+        // There is nothing to do, because every applied batch renews its session.
         encodeOutcome(writer, { kind: 'kept-alive' });
         return;
       case 'raise-level':
@@ -417,7 +429,7 @@ export class StateMachine {
         encodeOutcome(writer, this.#invalid(command.reason));
         return;
       default:
-        if (this.#mustWait(command)) this.#defer();
+        if (this.#mustDefer(command)) this.#defer();
         else this.#applyOnce(command);
     }
   }
@@ -429,7 +441,7 @@ export class StateMachine {
    * A lease's keep-alive is never deferred: it causes no further work, and its lease must not
    * expire because of other clients' load.
    */
-  #mustWait({ kind }: WriteCommand): boolean {
+  #mustDefer({ kind }: WriteCommand): boolean {
     return (this.#isPaused || this.#keyspace.work.isStepBudgetSpent) && kind !== 'lease-keep-alive';
   }
 
@@ -445,7 +457,7 @@ export class StateMachine {
   #applyOnce(command: WriteCommand): void {
     const writer = this.#outcomes;
     const type = writeTypeOf(command.kind);
-    if (this.#isAboveLevel(command)) {
+    if (this.#needsHigherLevel(command)) {
       encodeOutcome(writer, this.#rejected(RejectCode.featureLevel, BELOW_LEVEL));
       return;
     }
@@ -477,6 +489,7 @@ export class StateMachine {
       const start = writer.length;
       const outcome = type.apply(this.#keyspace, command);
       encodeOutcome(writer, outcome);
+      // A transient refusal is not remembered, so that a retry can succeed once the cause is gone.
       if (outcome.kind === 'rejected' && TRANSIENT_REFUSALS.has(outcome.code)) return;
       this.#idempotency.remember(tableKey, idempotencyKey, digest, writer.view().subarray(start));
     } else if (remembered.digest === digest) {
@@ -487,23 +500,29 @@ export class StateMachine {
     }
   }
 
-  #isAboveLevel(command: WriteCommand): boolean {
+  #needsHigherLevel(command: WriteCommand): boolean {
     const { featureLevel } = this.#state;
+    // `FEATURE_LEVEL` is the highest level that this build knows, so no command needs more.
     if (featureLevel >= FEATURE_LEVEL) return false;
     if (command.kind !== 'change-definition') return levelOf(command) > featureLevel;
+    // The level that a definition needs depends on its kind and body, so it is looked up here and
+    // passed to `levelOf`.
     const level = levelOfChange(this.#kinds, command);
     return levelOf({ ...command, level }) > featureLevel;
   }
 
   #registerSession(command: RegisterSessionCommand, position: number): Outcome {
     const { featureLevel } = this.#state;
-    // `knows` is the highest feature level that the gateway supports.
+    // `knows` is the highest feature level that the gateway supports. A gateway that does not send
+    // it counts as level 1.
     if ((command.knows ?? 1) < featureLevel) {
       const detail = `the cluster has feature level ${featureLevel}: upgrade this gateway`;
       return this.#rejected(RejectCode.featureLevel, detail);
     }
     const invalid = invalidSession(command);
     if (invalid !== undefined) return this.#invalid(invalid);
+    // An id may be derived from the entry's index and `position`, which leaves each entry a fixed
+    // number of ids.
     if (position >= IDS_PER_ENTRY) return this.#invalid('too many commands in one entry');
     const session = this.#state.nextId(position);
     if (!isCount(session)) return this.#invalid('no session ids are left');

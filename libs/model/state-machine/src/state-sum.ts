@@ -52,9 +52,9 @@ const PAIRS_PER_CLOCK_CHECK = 32;
  * The scan steps over at most this many pairs that are not summed. It is then restarted at the next
  * wanted key, which jumps over the rest.
  */
-const STEPS_MAX = 16;
+const SKIPPED_PAIRS_MAX = 16;
 /** A key's versions are sorted newest first, so this revision sorts after all of them. */
-const BELOW_ALL = 0 as Revision;
+const AFTER_ALL_VERSIONS = 0 as Revision;
 
 /** Whether a slice that begins at `from` can be compared only at the same applied index. */
 export function hasNoRevision(from: Uint8Array): boolean {
@@ -100,20 +100,23 @@ export class StateSum {
    */
   run(isTimeUp: () => boolean): boolean {
     let examined = 0;
+    // Each iteration starts a scan at `#next`. `#visit` may move `#next` ahead of the scan, which
+    // then skips pairs. The scan ends when the slice is complete, the space has no more pairs, or
+    // too many were skipped. Only the last case leads to another iteration.
     while (!this.#isDone) {
       const bounds = { ...this.#bounds(), isOnePass: true };
       let skipped = 0;
-      let isAtEnd = true;
+      let isScanExhausted = true;
       for (const { key, value } of isEmpty(bounds) ? [] : this.#store.scan(bounds)) {
         examined += 1;
         if (examined % PAIRS_PER_CLOCK_CHECK === 0 && isTimeUp()) return false;
         if (compareBytes(key, this.#next) >= 0) this.#visit(key, value);
         else skipped += 1;
-        if (!this.#isDone && skipped < STEPS_MAX) continue;
-        isAtEnd = false;
+        if (!this.#isDone && skipped < SKIPPED_PAIRS_MAX) continue;
+        isScanExhausted = false;
         break;
       }
-      if (isAtEnd) this.#finishSpace();
+      if (isScanExhausted) this.#finishSpace();
     }
     return true;
   }
@@ -130,7 +133,9 @@ export class StateSum {
     // is below `oldest`, the previous slice has already handled that last version, so skip the rest
     // of the key.
     const isWithinVersions = this.#space === Space.versions && from.length > VERSIONS_START.length;
-    return isWithinVersions && revisionOf(from) < oldest ? withRevision(from, BELOW_ALL) : from;
+    return isWithinVersions && revisionOf(from) < oldest
+      ? withRevision(from, AFTER_ALL_VERSIONS)
+      : from;
   }
 
   #bounds(): KeyBounds {
@@ -148,6 +153,11 @@ export class StateSum {
     return { from, to: VERSIONS_END, unwantedAfter };
   }
 
+  /**
+   * Adds the pair if it belongs in the sum, and moves `#next` to the next key that may belong. Of a
+   * key's versions, those above `revision` are skipped, and so are those after the first one at or
+   * below `oldest`.
+   */
   #visit(key: Uint8Array, value: Uint8Array): void {
     if (this.#space !== Space.versions) {
       this.#add(key, value);
@@ -162,7 +172,7 @@ export class StateSum {
     }
     // Skip a tombstone at or below `oldest`, because other replicas may have compacted it away.
     if (at > oldest || isValueRecord(value)) this.#add(key, value);
-    this.#next = withRevision(key, at > oldest ? ((at - 1) as Revision) : BELOW_ALL);
+    this.#next = withRevision(key, at > oldest ? ((at - 1) as Revision) : AFTER_ALL_VERSIONS);
   }
 
   #add(key: Uint8Array, value: Uint8Array): void {
@@ -173,7 +183,7 @@ export class StateSum {
     this.#isDone = this.#pairs >= pairs || this.#bytes >= bytes;
   }
 
-  /** Called when the key space has no more pairs. */
+  /** Ends the slice when its space has no more pairs. The next slice begins in the next space. */
   #finishSpace(): void {
     this.#next = Uint8Array.of(this.#space + 1);
     this.#isDone = true;

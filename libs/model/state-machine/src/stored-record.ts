@@ -57,7 +57,7 @@ const NO_TAGS: readonly Tag[] = [];
  * The end of the fixed fields. A record of kind `value` has its value here, and a record of kind
  * `more` has its flags.
  */
-const VALUE_OFFSET = 53;
+const FIXED_FIELDS_END = 53;
 const TOMBSTONE_BYTES = 17;
 
 export type TombstoneCause = 'delete' | 'expire';
@@ -163,11 +163,14 @@ export function writtenAt(record: StoredRecord): LogTimeMs {
 /** Like `writtenAt`, for a record that is not decoded. */
 export function readWrittenAt(record: Uint8Array): LogTimeMs {
   if (isRestored(record)) return writtenAt(decodeRecord(record));
+  // Offset 33 is a value's "updated at", and offset 9 is a tombstone's log time.
   return readU64(record, isValueRecord(record) ? 33 : 9) as LogTimeMs;
 }
 
 function isRestored(record: Uint8Array): boolean {
-  return record[0] === RecordKind.more && ((record[VALUE_OFFSET] ?? 0) & MoreFlag.restoredAt) !== 0;
+  return (
+    record[0] === RecordKind.more && ((record[FIXED_FIELDS_END] ?? 0) & MoreFlag.restoredAt) !== 0
+  );
 }
 
 export function readModRevision(record: Uint8Array): Revision {
@@ -175,8 +178,8 @@ export function readModRevision(record: Uint8Array): Revision {
 }
 
 /**
- * Copies a value record as if its key had been created at revision `created`. With `resetAt`, the
- * copy also becomes version 1, written at that time.
+ * Copies a value record as if its key had been created and last written at revision `created`. With
+ * `resetAt`, the copy also becomes version 1, written at that time.
  */
 export function asCreatedAt(
   record: Uint8Array,
@@ -213,9 +216,9 @@ const NO_LEASE_OR_CHUNKS: Pick<Version, 'lease' | 'chunks'> = {
 
 /** Reads the fields that have no fixed offset. The record must be of kind `more`. */
 function readLeaseAndChunks(record: Uint8Array): Pick<Version, 'lease' | 'chunks'> {
-  const flags = record[VALUE_OFFSET] ?? 0;
+  const flags = record[FIXED_FIELDS_END] ?? 0;
   const has = (flag: number): boolean => (flags & flag) !== 0;
-  let at = VALUE_OFFSET + 1;
+  let at = FIXED_FIELDS_END + 1;
   if (has(MoreFlag.contentEncoding)) at += 1 + (record[at] ?? 0);
   const lease = has(MoreFlag.lease) ? readU64(record, at) : undefined;
   if (!has(MoreFlag.chunks)) return { lease, chunks: undefined };
@@ -232,8 +235,10 @@ function readLeaseAndChunks(record: Uint8Array): Pick<Version, 'lease' | 'chunks
 export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint8Array {
   const { value, contentType, tags } = record;
   const more = hasExtendedFields(record) ? encodeMore(record) : NOTHING;
-  const valueOffset = VALUE_OFFSET + more.length;
+  const valueOffset = FIXED_FIELDS_END + more.length;
   const type = encodeName(contentType);
+  // The content type's length and the tag count take one byte each. The two lengths of a tag take
+  // three bytes.
   let length = valueOffset + value.length + 1 + type.length + 1;
   for (const tag of tags) length += 3 + utf8Length(tag.name) + utf8Length(tag.value);
   const bytes = scratch?.take(length) ?? new Uint8Array(length);
@@ -245,7 +250,7 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
   writeU64(bytes, 33, record.updatedAt);
   writeU64(bytes, 41, record.expiresAt ?? 0);
   writeU32(bytes, 49, record.chunks === undefined ? value.length : record.chunks.bytes);
-  if (more.length > 0) bytes.set(more, VALUE_OFFSET);
+  if (more.length > 0) bytes.set(more, FIXED_FIELDS_END);
   bytes.set(value, valueOffset);
   let at = valueOffset + value.length;
   bytes[at++] = type.length;
@@ -256,6 +261,10 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
   return bytes;
 }
 
+/**
+ * Whether the record needs the kind `more`. `leaseAlias` is not checked, because it never occurs
+ * without `lease`.
+ */
 function hasExtendedFields({
   contentEncoding,
   lease,
@@ -300,6 +309,8 @@ export function withExpiry(
   const { lease, leaseAlias } = successor;
   const previousLease =
     record[0] === RecordKind.more ? readLeaseAndChunks(record).lease : undefined;
+  // Changing the lease or dropping `restoredAt` affects the optional attributes, so the record must
+  // be encoded again. Otherwise it is enough to overwrite the fixed fields in a copy.
   if (lease !== previousLease || isRestored(record)) {
     const before = decodeRecord(record) as ValueRecord;
     return encodeValueRecord({ ...before, ...successor, lease, leaseAlias, restoredAt: undefined });
@@ -405,7 +416,7 @@ export class RecordView {
    * The offset in `#bytes` of the length byte of the content type that was decoded last. It is -1
    * if no content type has been decoded from this buffer yet.
    */
-  #typeAt = -1;
+  #lastTypeAt = -1;
   #valueAt = 0;
   #valueEnd = 0;
   /** The offset of the next unread byte. */
@@ -423,12 +434,12 @@ export class RecordView {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
       this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-      this.#typeAt = -1;
+      this.#lastTypeAt = -1;
     }
     this.#at = from;
     this.#end = to;
     if (!isValueRecord(bytes, from)) throw new DecodeError('a removal among live keys');
-    this.#take(VALUE_OFFSET);
+    this.#take(FIXED_FIELDS_END);
     this.modRevision = this.#u64(from + 1) as Revision;
     this.createRevision = this.#u64(from + 9) as Revision;
     this.version = this.#u64(from + 17);
@@ -521,20 +532,21 @@ export class RecordView {
    */
   #readContentType(): void {
     const view = this.#view;
-    const before = this.#typeAt;
+    const before = this.#lastTypeAt;
     const at = this.#at;
     const length = this.#u8();
     this.#take(length);
-    // Compare the length byte and the text four bytes at a time. The last word may overlap the one
-    // before it.
+    // Compare the length byte and the text four bytes at a time. Together they have `length + 1`
+    // bytes, so the last word begins at `length - 3`, and may overlap the one before it. A text of
+    // fewer than 3 bytes does not fill a word, and is always decoded.
     let isSame = before >= 0 && length >= 3 && view.getUint8(before) === length;
     for (let n = 0; isSame && n <= length; n += 4) {
-      const word = Math.min(n, length - 3);
-      isSame = view.getInt32(at + word, true) === view.getInt32(before + word, true);
+      const wordOffset = Math.min(n, length - 3);
+      isSame = view.getInt32(at + wordOffset, true) === view.getInt32(before + wordOffset, true);
     }
     if (isSame) return;
     this.contentType = decodeName(this.#bytes, at + 1, length);
-    this.#typeAt = at;
+    this.#lastTypeAt = at;
   }
 
   #u64(at: number): number {

@@ -78,6 +78,8 @@ export class SystemState {
     state.watermark = revision(reader.u64());
     state.keys = reader.u64();
     state.bytes = reader.u64();
+    // The record may end with `idBase`, or with `idBase` and `#lastTimedId`. `save` omits these
+    // fields rather than end with a 0, so a final 0 is invalid.
     if (state.featureLevel >= ID_BASE_LEVEL && reader.remaining > 0) {
       state.idBase = reader.u64();
       if (state.featureLevel >= TIMED_IDS_LEVEL && reader.remaining > 0) {

@@ -117,8 +117,8 @@ export class UploadTable {
 
   /** Whether the limits allow this many more uploads and bytes. */
   hasRoom(uploads: number, bytes: number): boolean {
-    const { uploads: others, bytes: staged } = this.#totals;
-    return others + uploads <= UPLOADS_MAX && staged + bytes <= STAGED_BYTES_MAX;
+    const { uploads: stagedUploads, bytes: stagedBytes } = this.#totals;
+    return stagedUploads + uploads <= UPLOADS_MAX && stagedBytes + bytes <= STAGED_BYTES_MAX;
   }
 
   /** The sum of `chargeOf` over the staged uploads of a namespace. Scans all staged uploads. */
@@ -126,6 +126,7 @@ export class UploadTable {
     if (this.#totals.uploads === 0) return 0;
     let bytes = 0;
     for (const { value } of this.#store.scan({ from: uploadKey(0), to: UPLOADS_END })) {
+      // The charge does not depend on the upload's id, so 0 serves as a placeholder.
       const upload = decodeUpload(0, value);
       if (upload.namespace === namespace) bytes += chargeOf(upload);
     }
@@ -138,8 +139,8 @@ export class UploadTable {
     // (invariant 3).
     const id = Math.max(this.#lastId + 1, this.#state.nextId());
     this.#lastId = id;
-    const credit = replaces > 0 && this.#hooks().isMetered(namespace) && { replaces };
-    const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#nextDueAt, ...credit };
+    const replacesField = replaces > 0 && this.#hooks().isMetered(namespace) && { replaces };
+    const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#nextDueAt, ...replacesField };
     this.#write(upload);
     this.#addToTotals({ uploads: 1 });
     return upload;
@@ -196,7 +197,7 @@ export class UploadTable {
 
   /**
    * Concatenates the leading chunks of a value until there are at least `length` bytes, or the
-   * value ends.
+   * value ends. The first chunk is always read.
    */
   readLeadingBytes({ upload, count }: Chunks, length: number): Uint8Array {
     const parts: Uint8Array[] = [];

@@ -103,7 +103,10 @@ export class UploadedValues {
     return [...this.#staged.values()].reduce((sum, upload) => sum + chargeOf(upload), 0);
   }
 
-  /** Returns the value that the put will store, without changing any state. */
+  /**
+   * Returns the value that the put will store. Writes nothing to the store, but notes in `#kept` an
+   * upload whose chunks must stay.
+   */
   valueOf(content: NewValue, uploaded: Uploaded): NewValue | Rejected {
     const { uploads, revision } = this.#keyspace;
     const { chunks, checksum } = uploaded;
@@ -120,7 +123,10 @@ export class UploadedValues {
     return { ...content, chunks, checksum };
   }
 
-  /** Called when the transaction commits. */
+  /**
+   * Called when the transaction commits. Completes the uploads that stay in chunks. Discards the
+   * others, which were either joined into a record or not used.
+   */
   end(): void {
     const { uploads } = this.#keyspace;
     for (const upload of this.#staged.values()) {

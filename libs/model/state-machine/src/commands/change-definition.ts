@@ -90,16 +90,20 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   invalidReason: (command, kinds) => invalidDefinitionChange(kinds, command),
   apply(keyspace, { id, ifVersion, change }) {
     const { definitions, revision } = keyspace;
+    // `effects` is the further work that this kind of definition needs when one is set or deleted.
     const { effects } = keyspace.table(DefinitionKinds).of(id.kind);
     const existing = definitions.find(id);
     const version = existing?.version ?? 0;
     const conditionFailed = (detail: string): Outcome =>
       rejected(RejectCode.conditionFailed, revision, detail, {
+        // A definition has only a version, and takes no revision.
         modRevision: 0 as Revision,
         version,
       });
-    const changed = (to: number): Outcome => {
-      return { kind: 'definition-changed', version: to, existed: existing !== undefined };
+    // The outcome of a successful command. Version 0 means that the definition does not exist
+    // afterwards.
+    const changed = (newVersion: number): Outcome => {
+      return { kind: 'definition-changed', version: newVersion, existed: existing !== undefined };
     };
     if (ifVersion !== undefined && ifVersion !== version) {
       return conditionFailed(`the definition has version ${version}, not ${ifVersion}`);
@@ -108,9 +112,9 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
       case 'set': {
         const full = existing === undefined ? fullReason(keyspace, id) : undefined;
         if (full !== undefined) return rejected(RejectCode.definitionsFull, revision, full);
-        const next = definitions.set(id, change.body, existing);
-        effects?.set(keyspace, id, change.body, next);
-        return changed(next);
+        const nextVersion = definitions.set(id, change.body, existing);
+        effects?.set(keyspace, id, change.body, nextVersion);
+        return changed(nextVersion);
       }
       case 'delete':
         if (existing === undefined) return changed(0);
@@ -128,6 +132,10 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   },
 };
 
+/**
+ * Returns why there is no room for a new definition, or undefined if there is room. A kind may have
+ * its own limit besides the general one.
+ */
 function fullReason(keyspace: Keyspace, id: DefinitionId): string | undefined {
   if (!keyspace.definitions.hasRoom(id.kind)) {
     return `there is no room for another ${id.kind}: the limit is ${DEFINITIONS_PER_KIND_MAX}`;

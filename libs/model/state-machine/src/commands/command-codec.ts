@@ -27,6 +27,10 @@ import { decodeRaise, encodeRaise } from './raise-level.ts';
 import { decodeRegistration, encodeRegistration } from './session.ts';
 import { writeTypeByNumber, writeTypeOf } from './writes.ts';
 
+/**
+ * The numbers of the command kinds that this file refers to. Each kind of write declares its own
+ * number in its `WriteType`.
+ */
 const REGISTER_SESSION = 3;
 const KEEP_ALIVE = 4;
 const RAISE_LEVEL = 8;
@@ -88,6 +92,7 @@ export function encodeCommand(
   header?: CommandHeader,
 ): void {
   const lowest = levelOf(command);
+  // Level 1 has no header, so a command with a header needs at least level 2.
   const level = header === undefined ? lowest : Math.max(lowest, 2);
   writer.u8(level);
   switch (command.kind) {
@@ -130,7 +135,10 @@ function encodeHeader(
   if (schemas !== undefined) writer.u64(schemas);
 }
 
-/** Upper bound of the bytes that `encodeCommand` will append. Used to split commands into batches. */
+/**
+ * Upper bound of the bytes that `encodeCommand` will append. Used to split commands into batches.
+ * The constants 16 and 8 cover the level, the kind and the fixed-size fields, rounded up.
+ */
 export function commandBytesMax(command: Encodable): number {
   switch (command.kind) {
     case 'register-session':

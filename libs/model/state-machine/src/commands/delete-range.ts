@@ -29,7 +29,11 @@ export const RANGE_KEYS_MAX = 1_000;
  * are still stored as history, and skipping them takes time.
  */
 const SCANNED_KEYS_MAX = 10_000;
-const RANGE_BYTES_MAX = 1_025;
+/**
+ * The longest `from` or `to`: one byte more than the longest key, so that a bound can lie just
+ * after any key.
+ */
+const BOUND_BYTES_MAX = 1_025;
 const NO_KEY = new Uint8Array(0);
 
 export interface DeleteRangeCommand extends Write {
@@ -54,7 +58,7 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
   decode(reader, { principal, namespace }) {
     const from = reader.bytes16();
     const to = reader.bytes16();
-    if (Math.max(from.length, to.length) > RANGE_BYTES_MAX) throw new DecodeError('range length');
+    if (Math.max(from.length, to.length) > BOUND_BYTES_MAX) throw new DecodeError('range length');
     const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const notAfter = reader.u64();
@@ -115,7 +119,11 @@ function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteR
     }
     if (!isLive || (notAfter !== undefined && modRevision > notAfter)) continue;
     const at = keyspace.loadFromRecord(namespace, key, record);
+    // Older feature levels have no work limit. The content `undefined` asks for the work of
+    // deleting the key.
     if (keyspace.work.isEnforced) work += changeWork(keyspace, at, undefined);
+    // Remember where the small budget ran out, and go on in case the whole range fits `workMax`.
+    // The first key is always taken, so that every command makes progress.
     if (work > STEP_WORK && doomed.length > 0) {
       smallStep ??= { doomed: doomed.slice(), next: key };
       if (work > workMax) return smallStep;

@@ -11,9 +11,10 @@ import { JsonScanner } from '../json-scanner.ts';
 /** The limit for a patch and its result: the largest value that needs no chunks. */
 const BYTES_MAX = 320 * 1024;
 
-/** The members of an object, or the text of any other value. */
+/** A parsed patch: a map of the members if it is an object, and otherwise its JSON text. */
 type Patch = ReadonlyMap<string, Patch> | string;
 
+/** The stored value to patch. `chunks` is set if the value is so large that it is stored in chunks. */
 interface Target {
   readonly value: Uint8Array;
   readonly chunks?: object | undefined;
@@ -94,11 +95,16 @@ class Merge {
     return end;
   }
 
+  /**
+   * Appends the patched form of the object at `start`, and returns the offset after that object.
+   * First each stored member is copied, patched or dropped. Then the patch's remaining members are
+   * added.
+   */
   #appendObject(start: number, patch: ReadonlyMap<string, Patch>): number {
     const target = this.#target;
     const unapplied = new Map(patch);
     let separator = '';
-    let lastEnd = start + 1;
+    let lastValueEnd = start + 1;
     this.result += '{';
     const end = visitJsonMembers(target, start, (name, valueAt, memberAt) => {
       const change = unapplied.get(name);
@@ -107,17 +113,19 @@ class Merge {
       if (patch.has(name) && !unapplied.delete(name)) this.hasRepeatedMember = true;
       // A null in the patch removes the member.
       if (change === 'null') {
-        lastEnd = skipJsonValue(target, valueAt);
+        lastValueEnd = skipJsonValue(target, valueAt);
       } else {
+        // Copy the member's name and colon.
         this.result += separator + target.slice(memberAt, valueAt);
         separator = ',';
-        lastEnd = this.appendValue(valueAt, change);
+        lastValueEnd = this.appendValue(valueAt, change);
       }
-      return lastEnd;
+      return lastValueEnd;
     });
     const added = newMembers(unapplied);
     if (added !== '') this.result += separator + added;
-    this.result += target.slice(lastEnd, end);
+    // Copy the closing brace, with any whitespace before it.
+    this.result += target.slice(lastValueEnd, end);
     return end;
   }
 }

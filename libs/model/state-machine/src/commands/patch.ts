@@ -2,8 +2,10 @@
  * Applies a JSON merge patch to the value of a key. The state machine does the merge, so concurrent
  * patches never conflict. The key keeps its content type and tags.
  *
- *   u16+key · idempotency key · conditions · u8 keeps its expiry · [0: u64 ttl ms (0: none)] · u32+patch
- *   · u8 was validated · [1: u64 mod revision]
+ * In the command's format, a part in brackets is present only if the flag before it has that value:
+ *
+ *   u16+key · idempotency key · conditions · u8 keeps its expiry · [if 0: u64 ttl ms (0: none)]
+ *   · u32+patch · u8 was validated · [if 1: u64 mod revision]
  */
 import { invalidKey, invalidTtl } from '../command-validity.ts';
 import { refusedByConditions } from '../conditions.ts';

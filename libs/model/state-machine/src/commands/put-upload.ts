@@ -4,6 +4,8 @@
  *
  *   u16+key · idempotency key · conditions · content with an empty value · extras
  *   · u64 bytes · u32 CRC-32C of the value · u64 upload · u32 chunks
+ *
+ * The last four fields take 24 bytes. The command exists from feature level 5 on.
  */
 import { assert } from '@kvstore/std';
 import { invalidContent, invalidKey } from '../command-validity.ts';
@@ -33,7 +35,7 @@ import {
 import type { WriteType } from './write-type.ts';
 import type { SingleKeyWrite } from './write.ts';
 
-const NUMBER = 16;
+const COMMAND_NUMBER = 16;
 
 export interface PutUploadCommand extends SingleKeyWrite, Content {
   readonly kind: 'put-upload';
@@ -44,7 +46,7 @@ export interface PutUploadCommand extends SingleKeyWrite, Content {
 }
 
 export const putUpload: WriteType<PutUploadCommand> = {
-  number: NUMBER,
+  number: COMMAND_NUMBER,
   requiredLevel: (request) => Math.max(5, contentLevel(request)),
   bytesMax: (request) =>
     keyWriteBytesMax(request.key, request.conditions) + contentBytesMax(request) + 24,
@@ -68,7 +70,7 @@ export const putUpload: WriteType<PutUploadCommand> = {
     // The digest tells a retry from a different request with the same idempotency key. The upload
     // id is left out of the digest, because a client that retries uploads the value again, under a
     // new id.
-    const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key });
+    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key });
     const chunks = { upload: reader.u64(), count: reader.u32(), bytes };
     const write = { namespace, key, conditions, principal, idempotencyKey, digest };
     return { kind: 'put-upload', ...write, ...content, chunks, checksum };
@@ -82,6 +84,8 @@ export const putUpload: WriteType<PutUploadCommand> = {
     const { namespace, key, conditions, lease, chunks } = command;
     const at = keyspace.loadForWrite(namespace, key);
     const upload = keyspace.uploads.find(namespace, chunks.upload);
+    // The upload already counts toward the namespace's quota. `chargedBytes` keeps the quota check
+    // from counting those bytes twice.
     const refusal =
       refusedByConditions(keyspace, conditions, at) ??
       refusedByChecks(keyspace, namespace, [{ at, lease, content: command }], {
@@ -90,6 +94,8 @@ export const putUpload: WriteType<PutUploadCommand> = {
       });
     if (refusal !== undefined) return refusal;
     assert(upload !== undefined, 'a missing upload has passed the checks');
+    // The chunks stay stored, and from now on belong to the key's record, which refers to them
+    // through `command.chunks`.
     keyspace.uploads.complete(upload);
     return keyspace.put(at, command);
   },

@@ -73,16 +73,24 @@ export const transaction: WriteType<TransactionCommand> = {
   // Returns one upper bound for both the encoded command and its outcome. So each comparison and
   // operation counts with its size in the command or in the outcome, whichever is larger.
   bytesMax({ compares, success, failure }) {
+    // Begin with the fields that every write has. A transaction has no key or conditions of its
+    // own.
     let bytes = keyWriteBytesMax(NO_KEY, []);
     for (const { key, operand } of compares) {
       const operandBytes = typeof operand === 'number' ? 0 : operand.length;
+      // 12 bytes cover the key's length (2), the target and relation (2), and the operand or its
+      // length (at most 8).
       bytes += Math.max(12 + key.length + operandBytes, FAILED_BYTES);
     }
+    // The records that `get` operations return in the outcome. Each record has a size limit, and so
+    // has their total.
     let recordsBytes = 0;
     for (const operation of failure.length === 0 ? success : [...success, ...failure]) {
       const contentBytes = operation.kind === 'put' ? contentBytesMax(operation) : 0;
+      // 12 bytes cover the kind (1), the key's length (2), and the amount of an `add` (9).
       bytes += Math.max(12 + operation.key.length + contentBytes, RESULT_BYTES);
       if (isUploaded(operation)) bytes += UPLOADED_BYTES;
+      // The time to live is a u64.
       if (isExpiringAdd(operation)) bytes += 8;
       if (operation.kind === 'get') recordsBytes += RECORD_BYTES_MAX;
     }
@@ -106,6 +114,8 @@ export const transaction: WriteType<TransactionCommand> = {
     const success = reader.list(reader.u16(), read);
     const failure = reader.list(reader.u16(), read);
     uploads?.end();
+    // A digest of the bytes read since `start`. If the idempotency key is used again, the digest
+    // tells a retry from a different request.
     const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
     const kind = 'transaction';
     return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };

@@ -46,6 +46,7 @@ const ExtraFlag = { keepsTtl: 1, contentEncoding: 2, lease: 4, restored: 8 } as 
 const KEY_BYTES_MAX = 1024;
 const RESTORED_BYTES = 32;
 const TAGS_MAX = 16;
+/** A name of up to 64 bytes and a value of up to 256, each after its length prefix. */
 const TAG_BYTES_MAX = 1 + 64 + 2 + 256;
 /** An upper bound on the size of the principal, namespace, idempotency key and length prefixes. */
 const COMMON_BYTES_MAX = 600;
@@ -130,7 +131,10 @@ function readRevisions(reader: ByteReader): Revision[] {
   return reader.list(reader.u16(), () => revision(reader.u64()));
 }
 
-/** Upper bound for the size of a write without its content. */
+/**
+ * Upper bound for the size of a write without its content. Each condition has a u8 kind, followed
+ * by either a u16 count and u64 revisions, or at most one u64.
+ */
 export function keyWriteBytesMax(key: Uint8Array, conditions: readonly Condition[]): number {
   let bytes = COMMON_BYTES_MAX + key.length;
   for (const condition of conditions) {
@@ -266,5 +270,6 @@ export function digestOf(
   if (idempotencyKey === undefined) return 0;
   const request = reader.bytesSince(start);
   const seed = (xxh32(encodeUtf8(namespace), kind) ^ xxh32(key, kind)) >>> 0;
+  // Two hashes with different seeds give the upper 21 bits and the lower 32.
   return (xxh32(request, ~seed) & 0x1f_ffff) * 0x1_0000_0000 + xxh32(request, seed);
 }

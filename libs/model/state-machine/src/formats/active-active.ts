@@ -89,13 +89,13 @@ const PROBLEM_BYTES_MAX = 4_096;
  * `keyWriteBytesMax` expects a key, but this command has none. This dummy key is passed instead, so
  * that `bytesMax` includes 320 bytes for the action's small fields.
  */
-const FIELDS_MAX = new Uint8Array(320);
+const DUMMY_KEY = new Uint8Array(320);
 
 export const activeActive: WriteType<ActiveActiveCommand> = {
   number: 27,
   requiredLevel: ({ action }) => (action.kind === 'offer' ? REGION_CHECKS_LEVEL : ACTIVE_LEVEL),
   bytesMax: ({ action }) =>
-    keyWriteBytesMax(FIELDS_MAX, []) +
+    keyWriteBytesMax(DUMMY_KEY, []) +
     (action.kind === 'merge' ? action.part.length : PROBLEM_BYTES_MAX),
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({

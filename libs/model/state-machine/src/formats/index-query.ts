@@ -62,7 +62,10 @@ export interface IndexQuery {
   readonly resumeAt: Uint8Array | undefined;
 }
 
-/** `too-early`: the index became ready after the read point. `invalid`: the values do not fit its fields. */
+/**
+ * A status is encoded as its position in this list. `too-early` means that the index became ready
+ * after the read point, and `invalid` that the query's values do not fit the index's fields.
+ */
 const STATUSES = ['found', 'missing', 'building', 'failed', 'too-early', 'invalid'] as const;
 
 export interface IndexResult {
@@ -96,6 +99,7 @@ const QueryFlag = { keysOnly: 1, countOnly: 2, prefix: 4, all: 7 } as const;
 const ResultFlag = { leftOut: 64, partial: 128, all: 192 } as const;
 const NONE = new Uint8Array(0);
 
+/** Returns the feature level that the query requires. */
 export function levelOfIndexQuery({ prefix, countOnly }: IndexQuery): number {
   return prefix !== undefined || countOnly === true ? INDEX_OPTIONS_LEVEL : INDEXES_LEVEL;
 }
@@ -145,18 +149,18 @@ export function readIndexQuery(reader: ByteReader): IndexQuery {
 }
 
 export function readIndexResult(reader: ByteReader): IndexResult {
-  const code = reader.u8();
-  const status = STATUSES[code & ~ResultFlag.all];
+  const statusByte = reader.u8();
+  const status = STATUSES[statusByte & ~ResultFlag.all];
   if (status === undefined) throw new DecodeError('unknown status of an index');
-  const body = reader.bytes16();
+  const encodedSpec = reader.bytes16();
   return {
     status,
-    spec: status === 'missing' ? undefined : decodeIndexSpec(body),
+    spec: status === 'missing' ? undefined : decodeIndexSpec(encodedSpec),
     readyAt: reader.u64() as Revision,
     detail: decodeUtf8(reader.bytes16()),
-    leftOut: (code & ResultFlag.leftOut) === 0 ? undefined : reader.u64(),
+    leftOut: (statusByte & ResultFlag.leftOut) === 0 ? undefined : reader.u64(),
     page: status === 'found' ? new RangeResult(reader) : undefined,
-    resumesOutside: (code & ResultFlag.partial) !== 0 && reader.flag(),
+    resumesOutside: (statusByte & ResultFlag.partial) !== 0 && reader.flag(),
   };
 }
 
@@ -172,10 +176,10 @@ interface ResultHead extends Pick<IndexResult, 'status' | 'readyAt' | 'detail' |
 }
 
 export function writeIndexResultHead(writer: ByteWriter, head: ResultHead): void {
-  let code = STATUSES.indexOf(head.status);
-  if (head.isPartial) code |= ResultFlag.partial;
-  if (head.leftOut !== undefined) code |= ResultFlag.leftOut;
-  writer.u8(code).bytes16(head.body).u64(head.readyAt).bytes16(encodeUtf8(head.detail));
+  let statusByte = STATUSES.indexOf(head.status);
+  if (head.isPartial) statusByte |= ResultFlag.partial;
+  if (head.leftOut !== undefined) statusByte |= ResultFlag.leftOut;
+  writer.u8(statusByte).bytes16(head.body).u64(head.readyAt).bytes16(encodeUtf8(head.detail));
   if (head.leftOut !== undefined) writer.u64(head.leftOut);
 }
 

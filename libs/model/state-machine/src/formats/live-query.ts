@@ -38,7 +38,7 @@ export const LIVE_QUERIES_LEVEL = 25;
 export interface IndexBuild {
   readonly namespace: string;
   readonly name: string;
-  /** The encoded `IndexSpec`. */
+  /** The index's definition: an encoded `IndexSpec`. */
   readonly body: Uint8Array;
   readonly readyAt: Revision;
 }
@@ -72,7 +72,7 @@ export interface KeyVersion {
 export interface IndexTermsQuery {
   readonly kind: 'index-terms';
   readonly build: IndexBuild;
-  /** The oldest revision among `versions`. History must still include it. */
+  /** A read point at the oldest revision among `versions`. History must still include that revision. */
   readonly at: ReadPoint | undefined;
   readonly versions: readonly KeyVersion[];
 }

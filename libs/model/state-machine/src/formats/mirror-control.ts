@@ -96,12 +96,12 @@ const PREFIX_BYTES_MAX = 1_024;
  * `keyWriteBytesMax` computes a command's maximum size from its key. This command has no key, so a
  * dummy key that is long enough for any action's fields stands in.
  */
-const FIELDS_MAX = new Uint8Array(PREFIX_BYTES_MAX + 600);
+const DUMMY_KEY = new Uint8Array(PREFIX_BYTES_MAX + 600);
 
 export const mirrorControl: WriteType<MirrorControlCommand> = {
   number: 22,
   requiredLevel: ({ action }) => (action.kind === 'advance' ? REGION_CHECKS_LEVEL : MIRRORS_LEVEL),
-  bytesMax: () => keyWriteBytesMax(FIELDS_MAX, []),
+  bytesMax: () => keyWriteBytesMax(DUMMY_KEY, []),
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({
     kind: 'mirror-control',
@@ -116,8 +116,9 @@ export const mirrorControl: WriteType<MirrorControlCommand> = {
     if ('base' in action && action.base > BASE_MAX) return 'a revision advances to 2^52 at most';
     if (action.kind !== 'follow') return undefined;
     const { role, namespace, prefix } = action;
-    const isRange = role === 'edge' ? isNamespace(namespace) : !namespace && prefix.length === 0;
-    const isValid = isRange && prefix.length <= PREFIX_BYTES_MAX;
+    const rangeSuitsRole =
+      role === 'edge' ? isNamespace(namespace) : !namespace && prefix.length === 0;
+    const isValid = rangeSuitsRole && prefix.length <= PREFIX_BYTES_MAX;
     return isValid ? undefined : 'an edge has a range, and a standby has none';
   },
   apply: (keyspace, command) => keyspace.features.apply(command),

@@ -228,6 +228,10 @@ function readItem(reader: ByteReader): MirrorItem {
   }
 }
 
+/**
+ * Mirrored content reuses the encoding of a put, with the expiry time in the field `ttlMs`. That
+ * encoding can also express a lease or 'keep', which are invalid here.
+ */
 function readMirrored(reader: ByteReader): MirroredContent {
   const content = readExtras(reader, readContent(reader), MIRRORS_LEVEL);
   const { value, contentType, tags, contentEncoding, ttlMs: expiresAt, lease } = content;

@@ -8,7 +8,7 @@
  *   state   u8 role · u64 lineage · u64 changed at · u64 revision then · u64 turn · u64 step · u8+holder
  *           · u64 claim expiry · u8+source · u64 its lineage · u8+namespace · u16+prefix · u64 cursor
  *           · u64 revision of the source · u64 synced at · u64 drained · u8 forced · u16+problem
- *           · u8 has a copy · [u64 not after · u16+place] · u8 staged parts · u8+upload namespace · u64 upload
+ *           · u8 has a copy · [u64 not after · u16+place] · u8 staged parts · u8+upload namespace · [u64 upload]
  */
 import {
   type ByteReader,
@@ -22,6 +22,7 @@ import {
   type Revision,
 } from '@kvstore/std';
 
+/** The feature level that introduces mirrors. */
 export const MIRRORS_LEVEL = 13;
 export const MIRROR_ROLES = ['primary', 'demoted', 'standby', 'edge'] as const;
 export type MirrorRole = (typeof MIRROR_ROLES)[number];
@@ -104,7 +105,9 @@ export function writeMirrorState(writer: ByteWriter, state: MirrorState): void {
 export function readMirrorState(reader: ByteReader): MirrorState {
   const role = MIRROR_ROLES[reader.u8()];
   if (role === undefined) throw new DecodeError('unknown role of a store');
-  const uploadIn = (namespace: string) => (namespace ? { namespace, id: reader.u64() } : undefined);
+  // An empty namespace means that there is no upload, and no id follows.
+  const readUploadIn = (namespace: string) =>
+    namespace ? { namespace, id: reader.u64() } : undefined;
   return {
     role,
     lineage: reader.u64(),
@@ -128,6 +131,6 @@ export function readMirrorState(reader: ByteReader): MirrorState {
       ? { notAfter: revision(reader.u64()), place: decodeUtf8(reader.bytes16()) }
       : undefined,
     stagedParts: reader.u8(),
-    upload: uploadIn(decodeUtf8(reader.bytes8())),
+    upload: readUploadIn(decodeUtf8(reader.bytes8())),
   };
 }

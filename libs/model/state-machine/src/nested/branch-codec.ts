@@ -34,7 +34,7 @@ import {
 const TARGETS = ['version', 'create-revision', 'mod-revision', 'lease', 'value'] as const;
 const KINDS = ['put', 'delete', 'range', 'branch'] as const;
 const PutFlag = { keepsValue: 1, keepsLease: 2, withPrevious: 4, lease: 8, uploaded: 16 } as const;
-const PUT_FLAGS = 31;
+const ALL_PUT_FLAGS = 31;
 
 export function writeBranch(writer: ByteWriter, { compares, success, failure }: Branch): void {
   writer.u16(compares.length);
@@ -116,7 +116,7 @@ function readOperation(reader: ByteReader, uploads: UploadReader, depth: number)
 function readPut(reader: ByteReader, uploads: UploadReader): NestedPut {
   const key = readKey(reader);
   const flags = reader.u8();
-  if (flags > PUT_FLAGS) throw new DecodeError('unknown flags of a put');
+  if (flags > ALL_PUT_FLAGS) throw new DecodeError('unknown flags of a put');
   const put: NestedPut = {
     kind: 'put',
     key,
@@ -126,5 +126,7 @@ function readPut(reader: ByteReader, uploads: UploadReader): NestedPut {
     keepsLease: (flags & PutFlag.keepsLease) !== 0,
     withPrevious: (flags & PutFlag.withPrevious) !== 0,
   };
+  // `uploads` wraps the same `reader`. `next` reads the `uploaded` fields, and pairs them with the
+  // command's next upload id.
   return (flags & PutFlag.uploaded) === 0 ? put : { ...put, uploaded: uploads.next() };
 }

@@ -66,10 +66,10 @@ export class NestedRun {
   readonly #spans: SpanReader;
   readonly #uploads: UploadedValues | undefined;
   /** Whether the comparisons held, for each branch that was evaluated. */
-  readonly #branches: boolean[] = [];
+  readonly #branchResults: boolean[] = [];
   readonly #chosenOperations: Leaf[] = [];
-  readonly #puts: PutStep[] = [];
-  readonly #deletes: DeleteStep[] = [];
+  readonly #putSteps: PutStep[] = [];
+  readonly #deleteSteps: DeleteStep[] = [];
   /**
    * The keys that this transaction's deletes have selected so far, so that overlapping ranges do
    * not delete a key twice. Undefined unless there are several deletes.
@@ -77,6 +77,7 @@ export class NestedRun {
   #deletedKeys: Set<string> | undefined;
   #deletedCount = 0;
   #deleteWork = 0;
+  /** The net change that the prepared steps make to the number of keys and to their size. */
   readonly #growth = { keys: 0, bytes: 0 };
 
   constructor(keyspace: Keyspace, namespace: string, uploads: readonly Uploaded[]) {
@@ -89,7 +90,7 @@ export class NestedRun {
 
   apply(root: Branch): Outcome {
     const keyspace = this.#keyspace;
-    const { revision: present } = keyspace;
+    const { revision: currentRevision } = keyspace;
     this.#chooseOperations(root);
     const puts = this.#chosenOperations.filter((leaf) => leaf.kind === 'put');
     const deletes = this.#chosenOperations.filter((leaf) => leaf.kind === 'delete');
@@ -97,10 +98,10 @@ export class NestedRun {
       this.#refusalOfScanLimit() ??
       this.#refusalOfDuplicates(puts, deletes) ??
       this.#preparePuts(puts) ??
-      this.#refusalOfReads(present) ??
+      this.#refusalOfReads(currentRevision) ??
       this.#prepareDeletes(deletes);
     if (refusal !== undefined) return refusal;
-    return commitTransaction(keyspace, this.#namespace, this.#puts, {
+    return commitTransaction(keyspace, this.#namespace, this.#putSteps, {
       uploads: this.#uploads,
       changes: () => this.#derivedChanges(),
       otherWork: this.#deleteWork,
@@ -109,9 +110,13 @@ export class NestedRun {
     });
   }
 
+  /**
+   * Evaluates the comparisons of a branch and of the nested branches that it selects. Collects the
+   * selected puts, deletes and reads (the leaves) in `#chosenOperations`.
+   */
   #chooseOperations({ compares, success, failure }: Branch): void {
     const succeeded = compares.every((compare) => this.#spans.holds(compare));
-    this.#branches.push(succeeded);
+    this.#branchResults.push(succeeded);
     for (const operation of succeeded ? success : failure) {
       if (operation.kind === 'branch') this.#chooseOperations(operation);
       else this.#chosenOperations.push(operation);
@@ -138,6 +143,10 @@ export class NestedRun {
     );
   }
 
+  /**
+   * Checks each put, and adds its step to `#putSteps`. Returns the first refusal. In a request, a lease
+   * id of 0 means no lease.
+   */
   #preparePuts(puts: readonly NestedPut[]): Rejected | undefined {
     const [keyspace, namespace] = [this.#keyspace, this.#namespace];
     for (const { key, value, lease: id, keepsValue, keepsLease, uploaded } of puts) {
@@ -163,7 +172,13 @@ export class NestedRun {
       // beforehand.
       const content = (uploaded && this.#uploads?.valueOf(inline, uploaded)) ?? inline;
       if (isRejected(content)) return content;
-      this.#puts.push({ at, lease, ttlMs, keepsValue, content: keepsValue ? undefined : content });
+      this.#putSteps.push({
+        at,
+        lease,
+        ttlMs,
+        keepsValue,
+        content: keepsValue ? undefined : content,
+      });
       if (keepsValue) continue;
       const { keys, bytes } = growthOf(at, content.chunks?.bytes ?? content.value.length);
       this.#grow(keys, bytes);
@@ -172,9 +187,10 @@ export class NestedRun {
   }
 
   /** Rejects a range read at a compacted or future revision. Revision 0 means the current one. */
-  #refusalOfReads(present: Revision): Rejected | undefined {
+  #refusalOfReads(currentRevision: Revision): Rejected | undefined {
     for (const leaf of this.#chosenOperations) {
-      if (leaf.kind !== 'range' || leaf.revision === 0 || leaf.revision === present) continue;
+      if (leaf.kind !== 'range' || leaf.revision === 0 || leaf.revision === currentRevision)
+        continue;
       const refusal = this.#keyspace.marks.refusalOfRead(this.#namespace, leaf.revision);
       if (refusal !== undefined) return refusal;
     }
@@ -185,7 +201,7 @@ export class NestedRun {
     if (deletes.length > 1) this.#deletedKeys = new Set();
     for (const span of deletes) {
       const keys: Uint8Array[] = [];
-      this.#deletes.push(keys);
+      this.#deleteSteps.push(keys);
       for (const at of this.#liveKeysOf(span)) {
         const refusal = this.#planDelete(keys, at);
         if (refusal !== undefined) return refusal;
@@ -205,6 +221,10 @@ export class NestedRun {
     }
   }
 
+  /**
+   * Adds a key to `keys`, the step of one delete, unless an earlier delete has selected it. Returns
+   * a refusal once the deletes exceed the limit on keys or on work.
+   */
   #planDelete(keys: Uint8Array[], at: LoadedKey): Rejected | undefined {
     const keyspace = this.#keyspace;
     if (this.#deletedKeys !== undefined) {
@@ -234,8 +254,8 @@ export class NestedRun {
    * out the keys that keep their value, because their derived data stays as it is.
    */
   #derivedChanges(): KeyChanges {
-    const writes: KeyChange[] = this.#puts.filter(changesDerivedData);
-    for (const key of this.#deletes.flat()) {
+    const writes: KeyChange[] = this.#putSteps.filter(changesDerivedData);
+    for (const key of this.#deleteSteps.flat()) {
       writes.push({
         at: { ...NOT_LOOKED_UP, namespace: this.#namespace, key },
         content: undefined,
@@ -254,12 +274,12 @@ export class NestedRun {
     let deletes = 0;
     for (const { kind } of this.#chosenOperations) {
       if (kind === 'put') {
-        const { at, lease, ttlMs, content } = this.#puts[puts++] as PutStep;
+        const { at, lease, ttlMs, content } = this.#putSteps[puts++] as PutStep;
         // For a put that keeps the value, `setExpiry` writes a new version with the same value.
         if (content === undefined) keyspace.setExpiry(at, ttlMs, lease);
         else keyspace.put(at, content);
       } else if (kind === 'delete') {
-        for (const key of this.#deletes[deletes++] as DeleteStep) {
+        for (const key of this.#deleteSteps[deletes++] as DeleteStep) {
           keyspace.delete(keyspace.loadForWrite(this.#namespace, key));
         }
       }
@@ -268,8 +288,8 @@ export class NestedRun {
       kind: 'nested',
       before,
       revision: keyspace.revision,
-      branches: this.#branches,
-      deleted: this.#deletes.map(({ length }) => length),
+      branches: this.#branchResults,
+      deleted: this.#deleteSteps.map(({ length }) => length),
     };
   }
 

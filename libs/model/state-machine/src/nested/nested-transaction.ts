@@ -47,6 +47,8 @@ export interface NestedTransactionCommand extends Write, Branch {
 export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   number: COMMAND_NUMBER,
   requiredLevel: () => NESTED_TRANSACTIONS_LEVEL,
+  // `partsOf` flattens all levels of nesting. `branches` is the number of inner transactions, to
+  // which 1 is added for the outermost one.
   bytesMax(request) {
     const { compares, leaves, branches } = partsOf(request);
     let bytes =
@@ -72,6 +74,8 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
     const start = reader.offset;
     const { compares, success, failure } = readBranch(reader, uploads);
     uploads.end();
+    // The digest tells a retry from another request with the same idempotency key. It covers the
+    // bytes from `start` on, and so leaves out the upload ids.
     const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
     const kind = 'nested-transaction';
     return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
@@ -79,6 +83,8 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   invalidReason: invalidBranch,
   apply(keyspace, command) {
     const run = new NestedRun(keyspace, command.namespace, uploadsOf(partsOf(command).leaves));
+    // Each lookup may remove an expired key. If those removals take too much work, the transaction
+    // is interrupted before its first write, and deferred.
     return keyspace.work.runInterruptibly(() => run.apply(command));
   },
 };

@@ -134,23 +134,25 @@ export function unreadableChanges(
 }
 
 /**
- * Runs the query, and appends the encoded result to `writer`. `present` is the store's current
+ * Runs the query, and appends the encoded result to `writer`. `currentRevision` is the store's current
  * revision, and `slice` is the page's work budget. `selects` is an additional filter on the
  * changes.
  */
 export function runChanges(
   store: OrderedStore,
   query: ChangesQuery,
-  present: Revision,
+  currentRevision: Revision,
   slice: Slice,
   writer: ByteWriter,
   selects?: (key: Uint8Array, revision: Revision) => boolean,
 ): void {
-  const countAt = writer.length;
+  const countOffset = writer.length;
   writer.u32(0);
   let count = 0;
   let bytes = 0;
-  let next: ChangePosition = { revision: (present + 1) as Revision, taken: 0 };
+  // Unless the page ends early, the next query continues after the current revision. A query
+  // without a position also starts there, and so finds no changes.
+  let next: ChangePosition = { revision: (currentRevision + 1) as Revision, taken: 0 };
   const at = query.at ?? next;
   const isInRange = filterOf(query);
   const bounds = { from: changeKey(at.revision, at.taken), to: CHANGES_END };
@@ -179,9 +181,11 @@ export function runChanges(
       writer.bytes16(identity).bytes32(record);
       count += 1;
     }
+    // `isSpent` stays false until progress is recorded, so every page moves past at least one
+    // change.
     slice.recordProgress();
   }
-  writer.patchU32(countAt, count);
+  writer.patchU32(countOffset, count);
   writePosition(writer, next);
 }
 

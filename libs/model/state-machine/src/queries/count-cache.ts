@@ -53,6 +53,7 @@ export class CountCache {
 
   /** Called when a key is created or removed. */
   invalidate(versionKey: Uint8Array): void {
+    // While `#bytes` is 0, there is only the initial, uncounted block, and nothing to invalidate.
     if (this.#bytes > 0) (this.#blocks[this.#blockIndexOf(versionKey)] as Block).since = Infinity;
   }
 
@@ -66,6 +67,8 @@ export class CountCache {
     const first = this.#blockIndexOf(from);
     for (let index = first, last = this.#blockIndexOf(to); index <= last; index++) {
       const block = blocks[index] as Block;
+      // `start` is the very object `block.from` unless the range begins inside the block. So `===`,
+      // here and in `#walk`, tests whether the count starts at the block's beginning.
       const start = index === first && compareBytes(from, block.from) > 0 ? from : block.from;
       // Use the cached count if the whole block lies in the range, and the count is valid at
       // `revision`. Otherwise scan the block's keys.
@@ -91,15 +94,17 @@ export class CountCache {
   #walk(block: Block, bounds: WalkBounds, revision: Revision, slice: Slice): Counted {
     const walk = new KeyWalk(this.#store, bounds, { revision, logTime: undefined }, slice);
     try {
-      let [count, keys, newest] = [0, 0, 0];
-      for (; keys < BLOCK_KEYS && walk.nextStored(); keys++) {
+      let [count, scannedKeys, newestRevision] = [0, 0, 0];
+      // `nextStored` also visits keys that are not live. They count toward the block's size, but
+      // not toward `count`.
+      for (; scannedKeys < BLOCK_KEYS && walk.nextStored(); scannedKeys++) {
         if (walk.isLive) count += 1;
-        newest = Math.max(newest, revisionOf(walk.key, walk.keyLength));
+        newestRevision = Math.max(newestRevision, revisionOf(walk.key, walk.keyLength));
       }
       const { nextVersionKey } = walk;
       if (nextVersionKey !== undefined) {
         // If keys remain although the block is not full, the work budget has run out.
-        if (keys < BLOCK_KEYS) return { count, ahead: nextVersionKey };
+        if (scannedKeys < BLOCK_KEYS) return { count, ahead: nextVersionKey };
         // Split before all versions of the next key. Versions sort newest first, so the highest
         // possible revision, `ABOVE_ALL`, precedes them.
         setRevision(nextVersionKey, ABOVE_ALL);
@@ -107,14 +112,15 @@ export class CountCache {
       }
       // Cache the count only if the walk began at the block's start, and saw no write after
       // `revision`.
-      if (bounds.from === block.from && newest <= revision) {
+      if (bounds.from === block.from && newestRevision <= revision) {
         // If the walk has reached `bounds.to`, end the block there. The count then covers a whole
         // block, and can be cached for the next query, which likely has the same upper bound. Do
         // not split if the walk found no keys, or empty blocks would pile up.
-        if (nextVersionKey === undefined && keys > 0) this.#splitAt(bounds.to);
+        if (nextVersionKey === undefined && scannedKeys > 0) this.#splitAt(bounds.to);
+        // The walk has covered the whole block if the next block begins at or before `bounds.to`.
         const next = this.#blocks[this.#blockIndexOf(block.from) + 1];
-        const isWhole = next !== undefined && compareBytes(next.from, bounds.to) <= 0;
-        if (isWhole) [block.count, block.since] = [count, revision];
+        const reachedBlockEnd = next !== undefined && compareBytes(next.from, bounds.to) <= 0;
+        if (reachedBlockEnd) [block.count, block.since] = [count, revision];
       }
       return { count, ahead: undefined };
     } finally {

@@ -99,14 +99,16 @@ export function runHistory(
 ): void {
   writer.u64(oldest);
   const countAt = writer.length;
+  // A placeholder for the count, which is filled in below.
   writer.u32(0);
   let count = 0;
   let resumeBelow = 0;
   let bytes = 0;
   for (const { revision, record } of keptVersions(store, query, oldest)) {
     bytes += LENGTH_PREFIX_BYTES + record.length;
-    const isOver = bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX);
-    if (count >= Math.max(1, query.limit) || slice.isSpent || (isOver && count > 0)) {
+    const exceedsBytesMax = bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX);
+    if (count >= Math.max(1, query.limit) || slice.isSpent || (exceedsBytesMax && count > 0)) {
+      // The bound is exclusive, and the next page must begin with this version.
       resumeBelow = revision + 1;
       break;
     }
@@ -142,9 +144,9 @@ function* keptVersions(
     // Read the revision from the record. After a restore, the record has the revision of the
     // restore, while its store key still has the old one.
     const revision = readModRevision(record);
-    const isOlder = below === undefined || revision < below;
+    const isBelowBound = below === undefined || revision < below;
     // The version that was current at `oldest` is retained only if it is a value, not a removal.
-    if (isOlder && (revision > oldest || isValueRecord(record))) yield { revision, record };
+    if (isBelowBound && (revision > oldest || isValueRecord(record))) yield { revision, record };
     if (revision <= oldest) return;
   }
 }

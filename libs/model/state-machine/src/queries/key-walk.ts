@@ -115,6 +115,8 @@ export class KeyWalk {
       pair !== undefined && !this.#slice.isSpent;
       pair = this.#lookahead
     ) {
+      // When ascending, `pair` is the newest version of its key. If that version was written after
+      // the read point, the slow path finds the wanted one.
       if (canUseFastPath && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
         if (isValueRecord(pair.bytes, pair.valueAt)) count += 1;
         this.#step(versionPrefixLength(pair.key, pair.keyLength));
@@ -147,7 +149,11 @@ export class KeyWalk {
 
   /**
    * Moves past all versions of the key whose first pair is `first`, and keeps the record that was
-   * current at the read point.
+   * current at the read point. There are three ways to finish:
+   *   1. When ascending, the wanted version is found, and the store skips the older ones.
+   *   2. The cursor reaches the next key, or the end.
+   *   3. After `STEPS_MAX` steps, a lookup fetches the record, and a seek skips the remaining
+   *      versions.
    */
   #consumeVersions(first: PairView): void {
     const { reverse } = this.#bounds;

@@ -61,6 +61,7 @@ const NONE: Uint8Array = new Uint8Array(0);
 export function writeLeaseQuery(writer: ByteWriter, query: LeaseQuery): void {
   const { namespace, lease, from, withoutKeys } = query;
   writer.bytes8(encodeUtf8(namespace));
+  // An ordinary id is a number, and a wide id is a bigint.
   if (typeof lease === 'number') writer.u64(lease);
   else writeWideId(writer, lease).u8(withoutKeys === true ? 1 : 0);
   writer.bytes16(from);
@@ -97,6 +98,7 @@ export function runLease(leases: LeaseTable, query: LeaseQuery, writer: ByteWrit
   writer.u8(1).u64(lease.ttlMs).u64(leases.expiryOf(lease));
   writeKeysAndOwner(writer, lease);
   const countAt = writer.length;
+  // A placeholder for the number of keys in this page, which is filled in below.
   writer.u32(0);
   let count = 0;
   let next: Uint8Array = NONE;

@@ -107,6 +107,10 @@ export function runNamespaces(
   writePosition(writer, resumeAt);
 }
 
+/**
+ * Counts one namespace after another, until all are counted or `slice` is used up. In the latter
+ * case, `countFrom` returns the key at which it stopped.
+ */
 function countSlice(
   store: OrderedStore,
   resumeAt: NamespacesPosition | undefined,
@@ -114,6 +118,8 @@ function countSlice(
   slice: Slice,
 ): Pick<NamespacesResult, 'namespaces' | 'resumeAt'> {
   const namespaces: NamespaceCount[] = [];
+  // The store key at which the scan continues. The store holds the versions of user keys, sorted by
+  // namespace and key.
   let from =
     resumeAt === undefined ? VERSIONS_START : newestVersionKey(resumeAt.namespace, resumeAt.key);
   for (;;) {

@@ -219,6 +219,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
     case 'history':
       return query.below;
     case 'changes':
+      // `at.revision` is the next revision to read, which need not exist yet.
       return query.at && ((query.at.revision - 1) as Revision);
     case 'index-changes':
       return revisionNeededBy(query.changes);
@@ -360,7 +361,13 @@ interface QuerySource extends RangeSource {
   readonly features: { query(query: Query, run: QueryRun): void };
 }
 
-/** Appends the encoded result. The page ends early when `isTimeUp` returns true. */
+/**
+ * Runs a query, and appends its encoded result. The page ends early when `isTimeUp` returns true.
+ *
+ * Two groups of queries may get an `Unreadable` result, and are checked first: those that read the
+ * keys at a read point, and those that read changes from a position. Queries that belong to a
+ * feature, such as indexes, are passed to `features`.
+ */
 export function runQuery(
   source: QuerySource,
   query: Query,
@@ -383,6 +390,7 @@ export function runQuery(
     if (query.kind === 'namespaces') return runNamespaces(source, query, at, isTimeUp, writer);
     return features.query(query, { at, slice: new Slice(isTimeUp), writer });
   }
+  // An 'index-changes' query wraps a 'changes' query, so both get the same check.
   const innerQuery = query.kind === 'index-changes' ? query.changes : query;
   const unreadable =
     innerQuery.kind === 'changes' ? unreadableChanges(state, innerQuery.at) : undefined;

@@ -49,10 +49,12 @@ export class RangeResult {
     if (at === undefined) throw new DecodeError('a range without its point');
     this.at = at;
     this.count = reader.u32();
-    const count = reader.u32();
+    const itemCount = reader.u32();
+    // Walk the items once, to validate them, collect the prefixes, and find where they end.
+    // `reader` advances only afterwards, in `raw`.
     const items = new RangeItems(reader.rest());
     const prefixes: Uint8Array[] = [];
-    for (let n = 0; n < count; n++) {
+    for (let n = 0; n < itemCount; n++) {
       if (!items.next()) throw new DecodeError('truncated');
       if (items.isPrefix) prefixes.push(new Uint8Array(items.key));
     }
@@ -129,6 +131,7 @@ export class RangeItems {
     const { bytes, end: at } = this;
     if (at === bytes.length) return false;
     const kind = bytes[at];
+    // The key follows the kind (1 byte) and its own length (2 bytes, big-endian).
     this.from = at + 3;
     this.to = this.from + (((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0));
     this.isPrefix = kind === ItemKind.prefix;

@@ -115,6 +115,7 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
 }
 
 export function readRangeQuery(reader: ByteReader): RangeQuery {
+  // The raw byte of `give`, which is read below. Its high bit is `countsRest`.
   let give = 0;
   const query: RangeQuery = {
     kind: 'range',
@@ -170,6 +171,7 @@ export function runRange(
   }
   writeReadPoint(writer, at);
   const count = known.find(({ name }) => name === query.namespace)?.keys ?? 0;
+  // The result has the count, zero items, and no next page.
   writer.u32(count).u32(0).bytes16(NONE);
 }
 
@@ -191,8 +193,9 @@ class RangePage {
   readonly #keyOffset: number;
   /** A buffer that starts with the current key. */
   #key = new Uint8Array(64);
+  /** The `count` of the result. Unlike `#itemCount`, it includes keys that are counted but not returned. */
   #count = 0;
-  #items = 0;
+  #itemCount = 0;
   #bytes = 0;
 
   constructor(query: RangeQuery, writer: ByteWriter, at: ReadPoint) {
@@ -205,11 +208,12 @@ class RangePage {
 
   fill(source: RangeSource, slice: Slice): void {
     writeReadPoint(this.#writer, this.#at);
-    const countsAt = this.#writer.length;
+    const countsOffset = this.#writer.length;
+    // Reserve room for the two counts, which are known only after the items are written.
     this.#writer.u32(0).u32(0);
     const resumeAt = isNamespace(this.#query.namespace) ? this.#read(source, slice) : undefined;
-    this.#writer.patchU32(countsAt, this.#count);
-    this.#writer.patchU32(countsAt + 4, this.#items);
+    this.#writer.patchU32(countsOffset, this.#count);
+    this.#writer.patchU32(countsOffset + 4, this.#itemCount);
     this.#writer.bytes16(resumeAt ?? NONE);
   }
 
@@ -227,14 +231,17 @@ class RangePage {
     // A log time in the read point hides the keys that had expired by then. The count cache ignores
     // expiry, so it cannot serve such a read.
     if (query.countsRest !== true || logTime !== undefined) return this.#walk(store, slice);
+    // An ascending count needs no items, so the cache answers the whole query.
     if (query.give === 'count' && !query.reverse) {
       const { from, to } = boundsOf(query);
       const { count, ahead } = counts.count(from, to, revision, slice);
       this.#count = count;
       return ahead && userKeyOf(ahead, this.#keyOffset);
     }
+    // Fill the page first. If it reaches `limit` and more keys follow, add their number to the
+    // count.
     const resumeAt = this.#walk(store, slice);
-    if (resumeAt === undefined || this.#items < Math.max(1, query.limit)) return resumeAt;
+    if (resumeAt === undefined || this.#itemCount < Math.max(1, query.limit)) return resumeAt;
     const { from, to } = boundsOf({ ...query, resumeAt });
     const { count, ahead } = counts.count(from, to, revision, slice);
     if (ahead === undefined) this.#count += count;
@@ -252,6 +259,10 @@ class RangePage {
     }
   }
 
+  /**
+   * Adds keys until the page is full, the work budget is spent, or the range ends. Returns where
+   * the next page begins, if there is one.
+   */
   #fillFrom(walk: KeyWalk): Uint8Array | undefined {
     const { give, delimiter = NONE } = this.#query;
     if (give === 'count' && delimiter.length === 0) {
@@ -261,19 +272,20 @@ class RangePage {
         if (walk.keyLength > this.#key.length) this.#key = new Uint8Array(walk.key.length);
         const length = copyUserKey(walk.key, walk.keyLength, this.#keyOffset, this.#key);
         const common = commonPrefixLength(this.#key, length, this.#query.prefix.length, delimiter);
-        if (!this.#add(walk, length, common)) return this.#resumeAt(this.#key.slice(0, length));
+        if (!this.#add(walk, length, common))
+          return this.#resumePointFor(this.#key.slice(0, length));
         if (common > 0) this.#skipCommonPrefix(walk, this.#key.slice(0, common));
       }
     }
     const { nextVersionKey } = walk;
-    return nextVersionKey && this.#resumeAt(userKeyOf(nextVersionKey, this.#keyOffset));
+    return nextVersionKey && this.#resumePointFor(userKeyOf(nextVersionKey, this.#keyOffset));
   }
 
   /**
    * Returns the `resumeAt` that makes the next page begin with `key`. When descending, `resumeAt`
    * is an exclusive bound, so a zero byte is appended.
    */
-  #resumeAt(key: Uint8Array): Uint8Array {
+  #resumePointFor(key: Uint8Array): Uint8Array {
     if (!this.#query.reverse) return key;
     const successor = new Uint8Array(key.length + 1);
     successor.set(key);
@@ -288,6 +300,8 @@ class RangePage {
     const { give, limit, bytesMax } = this.#query;
     if (give !== 'count') {
       if (this.#count >= Math.max(1, limit)) return false;
+      // An item has one of four forms: a whole entry, a common prefix, an entry without content
+      // (for `attributes`), or only a key.
       const hasRecord = common === 0 && give === 'entries';
       const recordWithoutContent =
         common === 0 && give === 'attributes'
@@ -300,7 +314,7 @@ class RangePage {
       const isOver = this.#bytes + size > Math.min(bytesMax, RESULT_BYTES_MAX);
       if (isOver && this.#count > 0) return false;
       this.#bytes += size;
-      this.#items += 1;
+      this.#itemCount += 1;
       const items = this.#itemWriter;
       if (hasRecord) items.writeEntry(this.#key, keyLength, bytes, recordAt, recordLength);
       else if (common > 0) items.prefix(this.#key, common);

@@ -50,6 +50,7 @@ export function withRestoredRecords(store: OrderedStore): OrderedStore {
     revision: revision(reader.u64()),
     at: logTimeMs(reader.u64()),
   }));
+  // A store whose last restore was below feature level 26 has only `RESET_BY_RESTORE_KEY`.
   const restoreRevision =
     decoded(store.get(RESTORED_KEY), (reader) => revision(reader.u64())) ?? reset?.revision;
   return restoreRevision === undefined
@@ -182,6 +183,7 @@ class RestoredCursor implements PairCursor, PairView {
     const stored = bytes.subarray(valueAt, valueAt + valueLength);
     this.key = key;
     this.keyLength = keyLength;
+    // A separated value is adjusted later, once `load` has read it.
     this.bytes = isSeparated ? stored : this.#records.adjustRecord(key, stored);
     this.valueLength = valueLength;
     this.isSeparated = isSeparated;

@@ -66,7 +66,7 @@ export function* startOver(
     openFeatures(features, own, store, state),
   );
   const { retention, definitions, uploads } = keyspace;
-  const rule = retention.retained;
+  const retentionRule = retention.retained;
   // Log time may move backwards here, because the old cluster's clock may have been wrong.
   state.logTime = state.openedAt = now;
   const endStep = (): void => {
@@ -75,6 +75,10 @@ export function* startOver(
     state.save(store);
     keyspace.work.beginEntry();
   };
+  /**
+   * Makes one pass over the store keys within `bounds`. Ends a step after each page, and also
+   * whenever its work reaches `STEP_WORK`.
+   */
   function* forEachKey(bounds: KeyBounds, visit: (key: Uint8Array) => void): Generator<void> {
     for (const page of pagesOf(store, bounds)) {
       for (const key of page) {
@@ -89,6 +93,7 @@ export function* startOver(
   }
 
   let [expiredKeys, leasedKeys] = [0, 0];
+  // Remove every lease with its keys.
   yield* forEachKey(systemKeyBounds(System.leaseExpiry), (key) => {
     const lease = leases.find(readU64(decodeExpiryKey(key).id, 0));
     assert(lease !== undefined, 'the expiry index disagrees with the lease');
@@ -108,16 +113,20 @@ export function* startOver(
   yield* forEachKey(systemKeyBounds(System.session, System.idempotency), (key) =>
     store.delete(key),
   );
+  // Release the claims on definitions of all kinds.
   yield* forEachKey(definitionBounds([]), (key) => {
     const definition = decodeDefinition(store.get(key) as Uint8Array);
     if (definition.claim !== undefined) definitions.release(definition);
   });
 
+  // The last step jumps to the new ids and revision, which drops all history.
   state.featureLevel = FEATURE_LEVEL;
   keyspace.skipIdsTo(idBase);
   retention.beginAt(first);
-  retention.setRule(rule);
+  retention.setRule(retentionRule);
   keyspace.features.startedOver('restore-from-files');
+  // The stored records keep their old revisions. With this marker, they are read as having the new
+  // one (`withRestoredRecords`).
   markRestored(store, first);
   endStep();
   yield;
@@ -138,6 +147,7 @@ function* pagesOf(store: OrderedStore, { from, to }: KeyBounds): Generator<reado
     }
     const last = page.at(-1);
     if (last === undefined) return;
+    // Appending a zero byte gives the smallest key after `last`.
     next = Uint8Array.of(...last, 0);
     yield page;
   }

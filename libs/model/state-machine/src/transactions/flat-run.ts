@@ -44,6 +44,8 @@ export function runFlatTransaction(
   // Look up all keys before the first write. A lookup removes a key that has expired, and that
   // removal takes its own revision, which must come before the transaction's revision.
   const steps = operations.map((operation) => stepOf(keyspace, namespace, operation));
+  // The commit first fills in the missing values (`resolveValues`) and checks the `changes`. It
+  // calls `write` only if nothing was refused.
   return commitTransaction(keyspace, namespace, steps, {
     uploads,
     resolveValues: () =>
@@ -120,6 +122,7 @@ function resolveSums(keyspace: Keyspace, steps: readonly Step[]): Rejected | und
       return rejected(RejectCode.notAnInteger, keyspace.revision, detail, at.live);
     }
     const { contentType, tags } = before ?? { contentType: 'text/plain', tags: [] };
+    // The addition's time to live applies only to a new key. An existing key keeps its expiry.
     const ttlMs = before === undefined ? operation.ttlMs : 'keep';
     step.content = { value: encodeUtf8(String(step.sum)), contentType, tags, ttlMs };
   }
@@ -168,6 +171,7 @@ const INTEGER = /^-?\d{1,16}$/;
 
 /** NaN if the value is not an integer. */
 function integerOf({ value, contentEncoding }: ValueRecord): number {
+  // A safe integer has at most 17 characters: a sign and 16 digits.
   if (value.length > 17 || contentEncoding !== undefined) return NaN;
   // Do not decode as UTF-8, which would throw on invalid bytes.
   const text = String.fromCharCode(...value);

@@ -44,12 +44,13 @@ export class EntryEstimate {
   addExpiries(expiry: ExpiryIndex, logTime: number): void {
     for (const { kind, id } of expiry.dueItems(logTime, DUE_MAX)) {
       if (kind === ExpiryKind.key) this.#addChange(decodeIdentity(id));
-      if (kind === ExpiryKind.lease) this.#addLease(this.#keyspace.leases.find(readU64(id, 0)));
+      if (kind === ExpiryKind.lease) this.#addLeaseEnd(this.#keyspace.leases.find(readU64(id, 0)));
     }
   }
 
   /** The command must be valid. */
   addCommand(command: Command): void {
+    // A put command serves as both arguments, because it has the key and the new value.
     if (command.kind === 'put') this.#addChange(command, command);
     if (command.kind === 'delete') this.#addChange(command);
     if (command.kind === 'set-ttl') this.#addCopy(command);
@@ -58,14 +59,14 @@ export class EntryEstimate {
       this.#addChange(command, contentOf(command.patch));
     }
     if (command.kind === 'delete-range') {
-      this.#addRange(
+      this.#addRangeDelete(
         { namespace: command.namespace, key: command.from },
         command.to,
         RANGE_KEYS_MAX,
       );
     }
     if (command.kind === 'lease-revoke') {
-      this.#addLease(this.#keyspace.leases.findIn(command.namespace, command.lease));
+      this.#addLeaseEnd(this.#keyspace.leases.findIn(command.namespace, command.lease));
     }
     if (command.kind === 'transaction') {
       for (const each of [...command.success, ...command.failure])
@@ -79,12 +80,16 @@ export class EntryEstimate {
   #addOperation(namespace: string, operation: Operation | Leaf): void {
     const key = { namespace, key: operation.key };
     if (operation.kind === 'delete') {
+      // A delete in a nested transaction may cover a range. An empty `end` means no upper bound.
       const end = 'end' in operation ? operation.end : undefined;
       if (end === undefined) this.#addChange(key);
-      else this.#addRange(key, end.length === 0 ? undefined : end, NestedLimits.deletedKeysMax);
+      else
+        this.#addRangeDelete(key, end.length === 0 ? undefined : end, NestedLimits.deletedKeysMax);
     }
     if (operation.kind !== 'put') return;
     if ('keepsValue' in operation && operation.keepsValue) return this.#addCopy(key);
+    // A put may refer to a large value that was uploaded earlier. Count that value if the reference
+    // is valid, and otherwise the inline one.
     const { uploaded } = operation;
     const inline = contentOf(operation.value);
     const content =
@@ -93,14 +98,18 @@ export class EntryEstimate {
     this.#addChange(key, content === undefined || isRejected(content) ? inline : content);
   }
 
-  #addRange({ namespace, key: from }: UserKey, to: Uint8Array | undefined, keysMax: number): void {
-    let left = keysMax;
+  #addRangeDelete(
+    { namespace, key: from }: UserKey,
+    to: Uint8Array | undefined,
+    keysMax: number,
+  ): void {
+    let keysLeft = keysMax;
     for (const { key, isLive } of this.#keyspace.storedKeys(namespace, from, to)) {
-      if (this.#scanBudget-- <= 0 || left === 0) return;
+      if (this.#scanBudget-- <= 0 || keysLeft === 0) return;
       const hash = xxh32(key, 0);
       if (!isLive || this.#deletedHashes.has(hash)) continue;
       this.#deletedHashes.add(hash);
-      left -= 1;
+      keysLeft -= 1;
       this.#addChange({ namespace, key });
     }
   }
@@ -109,7 +118,7 @@ export class EntryEstimate {
    * Adds the work of deleting a lease's keys. The loop does not stop at `#workMax`, because a lease
    * that was filled before the work limit was enforced may take more work than the limit allows.
    */
-  #addLease(lease: Lease | undefined): void {
+  #addLeaseEnd(lease: Lease | undefined): void {
     const keyspace = this.#keyspace;
     if (lease === undefined || this.work > this.#workMax) return;
     for (const identity of keyspace.leases.membersOf(lease)) {
@@ -119,11 +128,13 @@ export class EntryEstimate {
     }
   }
 
+  /** Adds the work of storing `content`, or of deleting the key if there is no content. */
   #addChange({ namespace, key }: UserKey, content?: NewValue): void {
     if (this.work > this.#workMax) return;
     this.work += changeWork(this.#keyspace, this.#keyspace.peek(namespace, key), content);
   }
 
+  /** Adds the work of a new version that keeps the key's value, for which the record is copied. */
   #addCopy({ namespace, key }: UserKey): void {
     if (this.work > this.#workMax) return;
     this.work += copyWork(this.#keyspace, this.#keyspace.peek(namespace, key));

@@ -98,6 +98,8 @@ export class WorkMeter {
    * overtakes this one.
    */
   defer(): Rejected {
+    // This makes the step's work infinite for `isStepBudgetSpent`, without changing the entry's
+    // total.
     this.#spentBeforeStep = -Infinity;
     return deferred(this.#state.revision);
   }
