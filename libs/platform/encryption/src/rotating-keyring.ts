@@ -59,7 +59,8 @@ export class RotatingKeyring implements Keyring {
   readonly #options: KeyringOptions;
   /** The cache of unwrapped data keys, by `wrappingText`: the master key's name and the wrapped bytes. */
   readonly #secrets = new Map<string, Promise<Uint8Array>>();
-  readonly #stored = new StoredKeys(() => this.#current.wrapped);
+  /** The data keys of the monitored files, each with the result of its last check. */
+  readonly #storedKeys = new StoredKeys(() => this.#current.wrapped);
   #current: DataKey;
   #failure: KeyUnavailableError | undefined;
   #timer: Timer | undefined;
@@ -96,7 +97,8 @@ export class RotatingKeyring implements Keyring {
   async open(key: WrappedKey): Promise<DataKey> {
     const name = wrappingText(key);
     try {
-      const secret = this.#secrets.get(name) ?? this.#cache(name, this.#masterOf(key).unwrap(key));
+      const secret =
+        this.#secrets.get(name) ?? this.#cacheSecret(name, this.#masterOf(key).unwrap(key));
       return { wrapped: key, secret: await secret };
     } catch (error) {
       this.#secrets.delete(name);
@@ -104,8 +106,12 @@ export class RotatingKeyring implements Keyring {
     }
   }
 
+  /**
+   * Whether `key` is wrapped by the current master key. An equal name is not enough, because the
+   * master key may have been recreated under that name.
+   */
   isCurrentMaster(key: WrappedKey): boolean {
-    return key.masterKey === this.#current.wrapped.masterKey && !this.#stored.hasFailed(key);
+    return key.masterKey === this.#current.wrapped.masterKey && !this.#storedKeys.hasFailed(key);
   }
 
   async rewrap(key: WrappedKey, from: Keyring = this): Promise<WrappedKey> {
@@ -121,7 +127,7 @@ export class RotatingKeyring implements Keyring {
 
   /** The periodic check covers the keys of `data` from now on. */
   monitor(data: Pick<SealedData, 'keys'>): void {
-    this.#stored.add(data);
+    this.#storedKeys.add(data);
   }
 
   /**
@@ -133,13 +139,18 @@ export class RotatingKeyring implements Keyring {
     try {
       for (let round = 0; round < RESEAL_ROUNDS_MAX; round++) {
         await this.#rotate();
+        // This first check only records which data keys are refused. `isCurrentMaster` is then
+        // false for those keys, so that `data.reseal` replaces them too.
         await this.#checkAll(data.keys());
         await data.reseal();
-        if (await this.#checkAll(data.keys())) return this.#reportFailure(this.#stored.failure());
+        if (await this.#checkAll(data.keys()))
+          return this.#updateFailure(this.#storedKeys.failure());
       }
       throw new Error('some files still have a data key that the current master key does not open');
     } catch (error) {
-      this.#reportFailure(error instanceof KeyUnavailableError ? error : this.#stored.failure());
+      this.#updateFailure(
+        error instanceof KeyUnavailableError ? error : this.#storedKeys.failure(),
+      );
       throw error;
     }
   }
@@ -174,17 +185,17 @@ export class RotatingKeyring implements Keyring {
   }
 
   #cacheDataKey({ wrapped, secret }: DataKey): void {
-    this.#cache(wrappingText(wrapped), Promise.resolve(secret)).catch(crash);
+    this.#cacheSecret(wrappingText(wrapped), Promise.resolve(secret)).catch(crash);
   }
 
-  #cache(name: string, secret: Promise<Uint8Array>): Promise<Uint8Array> {
+  #cacheSecret(name: string, secret: Promise<Uint8Array>): Promise<Uint8Array> {
     this.#secrets.set(name, secret);
     return secret;
   }
 
   /** Drops the oldest secrets that no monitored file needs. */
   #trimCache(): void {
-    const stored = this.#stored.all();
+    const stored = this.#storedKeys.all();
     const current = wrappingText(this.#current.wrapped);
     const unused = [...this.#secrets.keys()].filter(
       (name) => name !== current && !stored.has(name),
@@ -203,8 +214,9 @@ export class RotatingKeyring implements Keyring {
   async #tick(): Promise<void> {
     this.#trimCache();
     const outage = await failureOf(this.#checkAndRotate());
+    // The keyring was closed during the check.
     if (this.#timer === undefined) return;
-    this.#reportFailure(outage ?? this.#stored.failure());
+    this.#updateFailure(outage ?? this.#storedKeys.failure());
     this.#schedule(outage === undefined ? this.#options.master.checkMs : RETRY_MS);
   }
 
@@ -217,15 +229,15 @@ export class RotatingKeyring implements Keyring {
   async #checkAndRotate(): Promise<void> {
     const next = await newKey(this.#options);
     const { wrapped: current } = this.#current;
-    const others = this.#stored.inCheckOrder().filter((key) => key !== current);
-    this.#stored.record(current, await this.#refusalOf(current));
-    const isCurrentLost = this.#stored.hasFailed(current);
+    const others = this.#storedKeys.inCheckOrder().filter((key) => key !== current);
+    this.#storedKeys.record(current, await this.#refusalOf(current));
+    const isCurrentLost = this.#storedKeys.hasFailed(current);
     for (const key of others.slice(0, CHECKED_KEYS_MAX)) {
-      this.#stored.record(key, await this.#refusalOf(key));
-      if (this.#stored.hasFailed(key)) break;
+      this.#storedKeys.record(key, await this.#refusalOf(key));
+      if (this.#storedKeys.hasFailed(key)) break;
     }
     // Do not rotate away from a lost master key while stored data depends on it (invariant 6).
-    if (isCurrentLost && this.#stored.failure() !== undefined) return;
+    if (isCurrentLost && this.#storedKeys.failure() !== undefined) return;
     // Use the absolute difference: a clock that was set back must not postpone the rotation.
     const isDue = Math.abs(next.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
     if (isCurrentLost || isDue || !this.isCurrentMaster(next.wrapped))
@@ -236,7 +248,7 @@ export class RotatingKeyring implements Keyring {
   async #checkAll(keys: readonly WrappedKey[]): Promise<boolean> {
     for (const key of distinct(keys).values()) {
       if (key.masterKey !== this.#current.wrapped.masterKey) continue;
-      this.#stored.record(key, await this.#refusalOf(key));
+      this.#storedKeys.record(key, await this.#refusalOf(key));
     }
     return keys.every((key) => this.isCurrentMaster(key));
   }
@@ -260,10 +272,10 @@ export class RotatingKeyring implements Keyring {
   }
 
   /**
-   * Records the failure, and calls `onFailure` if it has changed. Two failures with the same remedy
-   * count as the same.
+   * Records the failure, or clears it if `failure` is undefined, and calls `onFailure` on a change.
+   * Two failures with the same remedy count as the same.
    */
-  #reportFailure(failure: KeyUnavailableError | undefined): void {
+  #updateFailure(failure: KeyUnavailableError | undefined): void {
     const hasChanged = failure?.remedy !== this.#failure?.remedy;
     this.#failure = failure;
     if (hasChanged) this.#options.onFailure(failure);

@@ -172,6 +172,8 @@ export class GatewayThread {
   #receive(from: number, envelope: Envelope): void {
     if (envelope.kind !== 'call') {
       const asked = this.#peers.get(from)?.asked;
+      // A reply's `kind` names the function that settles the pending promise: `resolve` or
+      // `reject`.
       asked?.get(envelope.id)?.[envelope.kind](envelope.body);
       asked?.delete(envelope.id);
     } else if (this.#callsBeforeStart === undefined) this.#serve(from, envelope);

@@ -75,7 +75,7 @@ export function texts(label: string): OptionType<readonly string[]> {
 export const documents: OptionType<readonly Readonly<Record<string, unknown>>[]> = {
   label: 'list',
   read: (given) => {
-    const list = typeof given === 'string' ? parsedJson(given) : given;
+    const list = typeof given === 'string' ? parseJsonOrKeepText(given) : given;
     return Array.isArray(list) && list.every(isMapping)
       ? list
       : new Invalid('expected a list of mappings');
@@ -86,7 +86,7 @@ function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
   return Object.prototype.toString.call(value) === '[object Object]';
 }
 
-function parsedJson(text: string): unknown {
+function parseJsonOrKeepText(text: string): unknown {
   try {
     return parseJsonText(text);
   } catch {
@@ -263,6 +263,7 @@ export const networks = listType(
 );
 
 function isNetwork(value: string): boolean {
+  // A single address has no prefix length. The default of 1 merely passes the check below.
   const [, address = '', bits = '1'] = /^([\da-f:.]+)(?:\/([1-9]\d*))?$/i.exec(value) ?? [];
   const family = isIP(address);
   return family !== 0 && Number(bits) <= (family === 4 ? 32 : 128);

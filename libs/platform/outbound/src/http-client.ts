@@ -50,6 +50,8 @@ export class HttpClient {
       if (refusal !== undefined)
         throw new AddressRefused(`${url.protocol}//${url.host} ${refusal}`);
     }
+    // If the request goes through a proxy, the agent records in this object whether it is still
+    // waiting for the proxy.
     const tunnel: TunnelProgress = {};
     const target = { ...urlToHttpOptions(url), agent: this.agentOf(url.protocol), tunnel };
     try {
@@ -89,6 +91,7 @@ export class HttpClient {
     const options = { keepAlive, maxSockets, ...dial, maxCachedSessions: 0 };
     const agent: Agent = new (moduleOf(protocol).Agent)(options);
     if (protocol === 'https:' && tls !== undefined) {
+      // Read the TLS settings for each connection, so that replaced certificates take effect.
       const connect = agent.createConnection.bind(agent);
       agent.createConnection = (to, done) => connect({ ...to, ...tlsOptions(tls()) }, done);
     }

@@ -46,7 +46,7 @@ export class PolledFiles<Content> {
   /** The bytes that `current` was parsed from. */
   #snapshot: Snapshot;
   /** When the read in progress began. Undefined if there is none. */
-  #pollBeganMs: number | undefined;
+  #readBeganMs: number | undefined;
   #lastPollMs = 0;
   #pathBeingRead: string | undefined;
 
@@ -64,7 +64,10 @@ export class PolledFiles<Content> {
     if (this.#paths.length > 0) pollWhileInUse(new WeakRef(this), options.pollMs);
   }
 
-  /** Reads the files in the background, unless a read is already in progress. */
+  /**
+   * Starts to read the files in the background. If the previous read is still in progress, reports
+   * a fault once that read has taken `READ_MS_MAX`.
+   */
   poll(): void {
     if (this.#paths.length === 0) return;
     const nowMs = performance.now();
@@ -72,19 +75,19 @@ export class PolledFiles<Content> {
     // slow then.
     const wasPaused = nowMs - this.#lastPollMs > 2 * (this.#options.pollMs ?? POLL_MS);
     this.#lastPollMs = nowMs;
-    if (this.#pollBeganMs === undefined) return void this.#reload().catch(crash);
-    if (wasPaused || nowMs - this.#pollBeganMs < READ_MS_MAX) return;
+    if (this.#readBeganMs === undefined) return void this.#reload().catch(crash);
+    if (wasPaused || nowMs - this.#readBeganMs < READ_MS_MAX) return;
     // Without a path, this read is still queued behind that of another `PolledFiles`.
     const file = this.#pathBeingRead ?? 'another certificate or secret';
     this.#setFault(`reading ${file} takes more than ${READ_MS_MAX / 1_000} s`);
   }
 
   async #reload(): Promise<void> {
-    this.#pollBeganMs = performance.now();
+    this.#readBeganMs = performance.now();
     const reading = PolledFiles.#lastRead.then(() => this.#readAll());
     PolledFiles.#lastRead = reading;
     const next = await reading;
-    this.#pollBeganMs = undefined;
+    this.#readBeganMs = undefined;
     try {
       if (!isSame(next, this.#snapshot)) {
         this.current = this.#options.parse((path) => bytesIn(next, path), this.current);
@@ -97,6 +100,7 @@ export class PolledFiles<Content> {
   }
 
   async #readAll(): Promise<Snapshot> {
+    // Start from the previous snapshot, to keep the content of pipes, which are not read again.
     const snapshot = new Map(this.#snapshot);
     for (const path of this.#paths) {
       this.#pathBeingRead = path;

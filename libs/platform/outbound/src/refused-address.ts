@@ -67,11 +67,12 @@ export function refusedHost(host: string): string | undefined {
 
 /** Like `refusedAddress`, for an IP address that a name resolves to. */
 export function refusedIp(ip: string): string | undefined {
+  // Drop the zone of an IPv6 address, as in `fe80::1%eth0`.
   const [address = ''] = ip.split('%');
   if (isIP(address) === 0) return 'is not an IP address';
-  const plain = embeddedIpv4(address);
-  const family = isIPv6(plain) ? 'ipv6' : 'ipv4';
-  return REFUSED.find(({ ranges }) => ranges.check(plain, family))?.why;
+  const unwrapped = embeddedIpv4(address);
+  const family = isIPv6(unwrapped) ? 'ipv6' : 'ipv4';
+  return REFUSED.find(({ ranges }) => ranges.check(unwrapped, family))?.why;
 }
 
 function isEncrypted(kind: string): boolean {
@@ -115,5 +116,6 @@ function embeddedIpv4(host: string): string {
   const normal = withoutBrackets(new URL(`http://[${host}]`).hostname);
   const [, high, low] = EMBEDDED_IPV4.exec(normal) ?? [];
   if (high === undefined || low === undefined) return normal;
+  // `URL` rewrites a host that is one 32-bit number in dotted form.
   return new URL(`http://${parseInt(high, 16) * 0x1_0000 + parseInt(low, 16)}`).hostname;
 }

@@ -71,20 +71,24 @@ export class SharedLookups {
     });
   }
 
+  /**
+   * Runs one look-up and updates `state`. After a failure, returns the cached addresses if any
+   * remain, and otherwise rejects.
+   */
   async #query(name: string, state: NameState): Promise<Addresses> {
     const beganMs = performance.now();
     try {
       state.addresses = await this.#lookUp(name);
       state.result = undefined;
-      this.#recordOutcome(name, state, false);
+      this.#setTimedOut(name, state, false);
     } catch (error) {
-      const isUnknown = systemCodeOf(error) === 'ENOTFOUND';
+      const isNoSuchName = systemCodeOf(error) === 'ENOTFOUND';
       // Drop the cached addresses of a deleted name, because they may belong to another server by
       // now.
-      if (isUnknown) state.addresses = undefined;
+      if (isNoSuchName) state.addresses = undefined;
       // "No such name" counts as an answer. Any other failure counts as a timeout if it was slow.
-      if (isUnknown || performance.now() - beganMs > CACHE_FALLBACK_MS) {
-        this.#recordOutcome(name, state, !isUnknown);
+      if (isNoSuchName || performance.now() - beganMs > CACHE_FALLBACK_MS) {
+        this.#setTimedOut(name, state, !isNoSuchName);
       }
       const pauseMs = state.hasTimedOut ? PAUSE_AFTER_TIMEOUT_MS : PAUSE_MS;
       setTimeout(() => (state.result = undefined), pauseMs).unref();
@@ -93,7 +97,7 @@ export class SharedLookups {
     return state.addresses;
   }
 
-  #recordOutcome(name: string, state: NameState, hasTimedOut: boolean): void {
+  #setTimedOut(name: string, state: NameState, hasTimedOut: boolean): void {
     if (hasTimedOut || state.hasTimedOut) this.#onEvent?.({ name, isAnswered: !hasTimedOut });
     state.hasTimedOut = hasTimedOut;
   }

@@ -64,6 +64,7 @@ export function reloading<Files extends TlsFiles>(
   const files = new PolledFiles<Files>({
     parse: (read, current) => (current ? validatedReplacement(parse(read), current) : parse(read)),
     onFault(cause) {
+      // `onFault` is called without a cause when the fault has ended.
       if (cause === undefined)
         return log.event('info', `the files of ${owner} can be used again`, {});
       const message = `the files of ${owner} cannot be used: the previous ones stay in use`;
@@ -74,6 +75,8 @@ export function reloading<Files extends TlsFiles>(
     },
   });
   if ((files.current.ca ?? files.current.cert) !== undefined) {
+    // Register the certificates for warnings about their expiry. `log` serves as the key to this
+    // thread's list.
     CertificatesInUse.of(log).add(owner, {
       current: () => files.current,
       fault: () => files.fault,
@@ -98,6 +101,7 @@ function validatedReplacement<Files extends TlsFiles>(files: Files, current: Tls
     throw new Error('the CA file is empty, truncated or not in PEM format');
   }
   createSecureContext({ cert, key });
+  // Never replace a valid certificate with an invalid one (invariant 2).
   const refusal = refusedReplacement(current, files, Date.now());
   if (refusal !== undefined) throw new Error(refusal);
   return files;
@@ -108,6 +112,7 @@ function hasWholeCertificates(pem: string): boolean {
     .split(/(?=-----BEGIN )/)
     .filter((block) => /^-----BEGIN [A-Z\d ]*CERTIFICATE/.test(block));
   try {
+    // The constructor throws for a damaged certificate.
     return blocks.map((block) => new X509Certificate(block)).length > 0;
   } catch {
     return false;
@@ -122,6 +127,7 @@ export function tlsOptions({ ca, cert, key, allowsPinning = false }: TlsFiles) {
 
 /** The server's certificate must match `host`, unless `rules` overrides that check. */
 export function connectTls(to: Destination, files: TlsFiles = {}, rules: TlsRules = {}): TLSSocket {
+  // TLS does not allow an IP address as the server name (SNI).
   const servername = isIP(to.host) === 0 ? to.host : undefined;
   return connect({ ...to, ...tlsOptions(files), servername, ...rules });
 }

@@ -54,6 +54,7 @@ export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
   const mayChange = mayHaveMember && (hasLossyNumber(text) || INTEGER_NAME.test(text));
   if (!mayChange) return parseJsonText(text);
   JSON.parse(text);
+  // `build` needs valid JSON. The `JSON.parse` above runs only to check the syntax.
   return build(text, within === WHOLE_TEXT, within);
 }
 
@@ -80,30 +81,36 @@ interface OpenContainer {
  * text may be nested to any depth.
  */
 function build(text: string, isExact: boolean, exactMember?: string): unknown {
-  const outer: OpenContainer[] = [];
-  let open: OpenContainer = { isObject: false, isExact, items: [] };
-  const isNextExact = () => open.isExact || (open.isObject && open.items.at(-1) === exactMember);
+  const enclosing: OpenContainer[] = [];
+  // The innermost open container. At first this is an artificial array, which receives the
+  // top-level value.
+  let container: OpenContainer = { isObject: false, isExact, items: [] };
+  // Whether the next value is parsed exactly. In an object, the last item is that value's member
+  // name.
+  const isNextExact = () =>
+    container.isExact || (container.isObject && container.items.at(-1) === exactMember);
   for (let at = 0; at < text.length;) {
     const start = at++;
     const char = text[start] as string;
     if (char === '{' || char === '[') {
-      outer.push(open);
-      open = { isObject: char === '{', isExact: isNextExact(), items: [] };
+      enclosing.push(container);
+      container = { isObject: char === '{', isExact: isNextExact(), items: [] };
     } else if (char === '}' || char === ']') {
-      const value = open.isObject ? objectOf(open) : open.items;
-      open = outer.pop() as OpenContainer;
-      open.items.push(value);
+      const value = container.isObject ? objectOf(container) : container.items;
+      container = enclosing.pop() as OpenContainer;
+      container.items.push(value);
     } else if (char === '"') {
       at = skipJsonString(text, start);
-      open.items.push(unquote(text.slice(start, at)));
+      container.items.push(unquote(text.slice(start, at)));
     } else if (char > ' ' && char !== ',' && char !== ':') {
+      // The token is a number, `true`, `false` or `null`.
       at = skipJsonValue(text, start);
       const source = text.slice(start, at);
       const value: unknown = JSON.parse(source);
-      open.items.push(isNextExact() && String(value) !== source ? rawJSON(source) : value);
+      container.items.push(isNextExact() && String(value) !== source ? rawJSON(source) : value);
     }
   }
-  return open.items[0];
+  return container.items[0];
 }
 
 /** Avoids property assignment, because a member may be named `__proto__`. */

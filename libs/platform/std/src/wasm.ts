@@ -43,9 +43,14 @@ export interface WasmFunction {
  * additional ones.
  */
 export function wasmFunction(pages: number, locals: number, code: Code): WasmFunction {
+  // The body begins by declaring one group of additional locals, all of type i32.
   const body = [1, locals, I32, ...code, Op.end];
-  // The magic number and version, then the sections: type (1), function (3), memory (5), export (7)
-  // and code (10).
+  // The magic number and version, then these sections, by id:
+  //   1 type: a function (0x60) with three i32 parameters and one i32 result
+  //   3 function: one function, of type 0
+  //   5 memory: has a maximum (1); both minimum and maximum are `pages`
+  //   7 export: memory (kind 2) number 0, and function (kind 0) number 0
+  //   10 code: the size of the body, and the body
   const bytes = new Uint8Array([
     0x00,
     0x61,

@@ -19,7 +19,7 @@ interface Block {
 }
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----.+?-----END \1-----/gs;
-const AS_PEM = 'Save it as PEM, which begins with -----BEGIN.';
+const SAVE_AS_PEM_REMEDY = 'Save it as PEM, which begins with -----BEGIN.';
 
 type Certificates = readonly [X509Certificate, ...X509Certificate[]];
 
@@ -49,7 +49,7 @@ function certificatesIn(file: NamedFile, bytes: Buffer): Certificates {
     const [first = blocks.length === 0 ? new X509Certificate(bytes) : undefined, ...rest] = found;
     if (first !== undefined) return [first, ...rest];
   } catch (error) {
-    throw fault(file, 'has no certificate that can be read', AS_PEM, error);
+    throw fault(file, 'has no certificate that can be read', SAVE_AS_PEM_REMEDY, error);
   }
   const what = `has no certificate, only a ${blocks[0]?.type.toLowerCase()}`;
   throw fault(file, what, 'Specify the file that contains the certificate.');
@@ -69,7 +69,7 @@ export async function readKey(file: NamedFile): Promise<KeyObject> {
   try {
     return block === undefined ? derKey(bytes) : createPrivateKey(block.pem);
   } catch (error) {
-    throw fault(file, 'has no key that can be read', AS_PEM, error);
+    throw fault(file, 'has no key that can be read', SAVE_AS_PEM_REMEDY, error);
   }
 }
 

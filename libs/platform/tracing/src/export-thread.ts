@@ -84,6 +84,8 @@ main.on('message', (message: ToExport) => {
     sdk.shutdown().then(end, end);
     return;
   }
+  // Pass on only the spans that fit the SDK's queue, so that the others can be counted and reported
+  // as lost.
   const taken = message.spans.slice(0, maxQueueSize - queued);
   queued += taken.length;
   taken.forEach(record);

@@ -59,12 +59,15 @@ export function otlpExporter({ endpoint, protocol }: ExportSettings, log: Reload
   );
 }
 
-/** Exports nothing until the host has passed the address check. */
+/**
+ * Wraps `exporter` so that it exports nothing until the host has passed the address check. A failed
+ * check is repeated at the next export.
+ */
 function withAddressCheck(url: URL, exporter: SpanExporter): SpanExporter {
   let addressCheck: Promise<void> | undefined;
   const send = async (...[spans, done]: Parameters<SpanExporter['export']>): Promise<void> => {
     try {
-      await (addressCheck ??= chooseRoute(url));
+      await (addressCheck ??= checkAddressAndSetProxy(url));
       exporter.export(spans, done);
     } catch (error) {
       addressCheck = undefined;
@@ -84,7 +87,7 @@ function withAddressCheck(url: URL, exporter: SpanExporter): SpanExporter {
  * grpc-js reads its proxy only from environment variables, so this function rewrites them. The rest
  * of the process is not affected, because the export thread has its own copy of the environment.
  */
-async function chooseRoute(url: URL): Promise<void> {
+async function checkAddressAndSetProxy(url: URL): Promise<void> {
   for (const name of GRPC_PROXY_VARIABLES) delete process.env[name];
   const host = withoutBrackets(url.hostname);
   const port = Number(url.port || (url.protocol === 'http:' ? 80 : 443));

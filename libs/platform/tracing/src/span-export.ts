@@ -36,6 +36,8 @@ export class SpanExport {
     let lastLoss: Loss | undefined;
     // Drop the query string, because it may contain an API key for the receiver.
     const [receiver = ''] = settings.endpoint.split('?');
+    // `rarely` runs its callback at most once every ten minutes. The message handler below sets
+    // `lastLoss` or `lastWarning` before it calls the matching logger.
     const logLoss = rarely(() => {
       log.event('warn', `spans do not reach ${receiver}`, {
         cause: lastLoss?.cause,
@@ -43,15 +45,15 @@ export class SpanExport {
         remedy: lastLoss?.isNotFound === true ? pathHint(receiver) : REMEDY,
       });
     });
-    let warning = '';
-    const warn = rarely(() =>
-      log.event('warn', 'the OpenTelemetry SDK reports a problem', { cause: warning }),
+    let lastWarning = '';
+    const logWarning = rarely(() =>
+      log.event('warn', 'the OpenTelemetry SDK reports a problem', { cause: lastWarning }),
     );
     this.#thread.on('message', (message: FromExport) => {
       if (message.kind === 'event') return log.event(...message.event);
       if (message.kind === 'warning') {
-        warning = message.text;
-        warn();
+        lastWarning = message.text;
+        logWarning();
         return;
       }
       this.lost += message.lost;

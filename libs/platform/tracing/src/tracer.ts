@@ -12,16 +12,16 @@ import type { Span } from './span.ts';
 
 const TRACES_PER_SECOND_MAX = 1_000;
 /**
- * Matches `version-traceid-parentid-flags`. Version ff and all-zero ids are invalid. Versions after
- * 00 may have more fields after the flags.
+ * Matches `version-traceid-parentid-flags`, whose parts have 2, 32, 16 and 2 hex digits. Version ff
+ * and all-zero ids are invalid. Versions after 00 may have more fields after the flags.
  */
 const TRACEPARENT =
   /^(?:00(?=.{53}$)|(?!00|ff)[\da-f]{2})-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(?:-|$)/;
 /** The final hex digits for which the lowest bit of the flags, `sampled`, is set. */
-const SAMPLED = '13579bdf';
+const SAMPLED_DIGITS = '13579bdf';
 const TRACE_ID_START = 3;
 /** The offset of the last digit of the flags in a `traceparent`. */
-const FLAGS_END = 54;
+const LAST_FLAGS_DIGIT_AT = 54;
 const TRACESTATE_MAX = 512;
 
 export interface TraceFields {
@@ -75,16 +75,16 @@ export class Trace {
    */
   addSpan(span: SpanInput, parentId = this.spanId): string {
     const spanId = randomId(8);
-    this.#finish(span, { kind: 'internal', spanId, parentId });
+    this.#emitSpan(span, { kind: 'internal', spanId, parentId });
     return spanId;
   }
 
   end(span: SpanInput): void {
     this.#isOver = true;
-    this.#finish(span, { kind: 'server', spanId: this.spanId, parentId: this.#parentId });
+    this.#emitSpan(span, { kind: 'server', spanId: this.spanId, parentId: this.#parentId });
   }
 
-  #finish(span: SpanInput, place: Pick<Span, 'kind' | 'spanId' | 'parentId'>): void {
+  #emitSpan(span: SpanInput, place: Pick<Span, 'kind' | 'spanId' | 'parentId'>): void {
     const [startMs, endMs] = [this.#originMs + span.startMs, this.#originMs + span.endMs];
     this.#emit({ ...span, ...place, traceId: this.traceId, state: this.#state, startMs, endMs });
   }
@@ -144,7 +144,7 @@ export class Tracer {
 
   #isSampled(parent: string | undefined): boolean {
     if (parent === undefined) return Math.random() < this.#sampleRate;
-    if (this.#isParentBased) return SAMPLED.includes(parent.charAt(FLAGS_END));
+    if (this.#isParentBased) return SAMPLED_DIGITS.includes(parent.charAt(LAST_FLAGS_DIGIT_AT));
     return traceIdRatio(parent) < this.#sampleRate;
   }
 

@@ -49,7 +49,7 @@ export class AppRole {
   readonly #send: Send;
   readonly #mount: string;
   readonly #note: SecretIdNote;
-  #locked:
+  #lockout:
     { readonly secretId: string; readonly untilMs: number; readonly error: Error } | undefined;
   /**
    * The role name for secret id lookups. Undefined before the first login, and after Vault has
@@ -69,10 +69,10 @@ export class AppRole {
   /** Resolves with Vault's answer. Rejects with an `Error` whose message is for operators. */
   async logIn(): Promise<unknown> {
     const secretId = await this.#settings.readSecret();
-    this.#expectUsable(secretId);
+    this.#throwIfUnusable(secretId);
     const answer = await this.#note.withLock(this.#settings.timeoutMs, () => {
       // Another process may have been refused meanwhile.
-      this.#expectUsable(secretId);
+      this.#throwIfUnusable(secretId);
       return this.#sendLogin(secretId);
     });
     const role = fieldOf(answer, 'auth', 'metadata', 'role_name');
@@ -104,9 +104,13 @@ export class AppRole {
     }
   }
 
-  #expectUsable(secretId: string): void {
+  /**
+   * Throws if the secret id must not be sent now: the role seems to be locked, the id has expired,
+   * or the pause after its last refusal is not over.
+   */
+  #throwIfUnusable(secretId: string): void {
     const { clock } = this.#settings;
-    const locked = this.#locked;
+    const locked = this.#lockout;
     if (locked?.secretId === secretId && clock.monotonicMs() < locked.untilMs) throw locked.error;
     const { validUntilMs: untilMs = Infinity, refusal } = this.#note.read(secretId);
     if (clock.wallMs() >= untilMs) {
@@ -140,18 +144,20 @@ export class AppRole {
     const answer = await this.#send(path, { role_id: this.#roleId, secret_id: secretId });
     const { refusal } = this.#note.read(secretId);
     const reason = `${reasonOf(answer)} at ${path}`;
-    // Vault has refused the secret id. Once that is recorded, `#expectUsable` throws the error for
+    // Vault has refused the secret id. Once that is recorded, `#throwIfUnusable` throws the error for
     // the operator.
     if (answer.status === 400) {
       const count = (refusal?.count ?? 0) + 1;
       this.#note.update(secretId, { refusal: { reason, atMs: clock.wallMs(), count } });
-      this.#expectUsable(secretId);
+      this.#throwIfUnusable(secretId);
     }
+    // The role is probably locked. Until `LOCKED_PAUSE_MS` has passed, logins with this secret id
+    // fail with the same error, without being sent.
     if (answer.status === 403) {
       const error = new Error(
         `${reason}: check approle_mount, and whether \`vault read sys/locked-users\` shows a lockout after failed logins`,
       );
-      this.#locked = { secretId, untilMs: clock.monotonicMs() + LOCKED_PAUSE_MS, error };
+      this.#lockout = { secretId, untilMs: clock.monotonicMs() + LOCKED_PAUSE_MS, error };
       throw error;
     }
     const body = successBodyOf(answer);
@@ -167,5 +173,7 @@ export class AppRole {
 function validUntilMs({ body, dateMs }: JsonAnswer, nowMs: number): number {
   const expiresMs = Date.parse(String(fieldOf(body, 'data', 'expiration_time')));
   if (!(expiresMs > 0)) return Number.MAX_SAFE_INTEGER;
+  // `dateMs` is Vault's current time, from its `Date` header. So `expiresMs - dateMs` is the id's
+  // remaining lifetime.
   return nowMs + expiresMs - (dateMs ?? nowMs) - EXPIRY_MARGIN_MS;
 }

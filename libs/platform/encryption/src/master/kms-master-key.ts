@@ -19,6 +19,7 @@ export interface KmsSettings {
   readonly serviceIn: (region: string) => KeyService;
 }
 
+/** The encryption context: KMS decrypts only if it gets the same context as at encryption. */
 const CONTEXT = { application: 'kvstore' };
 /**
  * Printable ASCII of bounded length, because the ARN is stored in each wrapped data key, whose size
@@ -56,11 +57,15 @@ export class KmsMasterKey implements MasterKey {
     return (await this.#callKms('Decrypt', key, body, 'Plaintext')).bytes;
   }
 
-  async #callKms(action: string, key: string, fields: object, field: string) {
+  /**
+   * Runs a KMS action. Returns the master key's ARN, and the bytes of the reply's base64 field
+   * `replyField`. Throws `KeyUnavailableError`.
+   */
+  async #callKms(action: string, key: string, requestFields: object, replyField: string) {
     const region = regionOfArn(key) ?? this.#settings.region;
     const service = this.#settings.serviceIn(region);
     try {
-      const request = JSON.stringify({ KeyId: key, EncryptionContext: CONTEXT, ...fields });
+      const request = JSON.stringify({ KeyId: key, EncryptionContext: CONTEXT, ...requestFields });
       const headers = await this.#signedHeaders(service, region, action, request);
       const { status, body } = await requestJson(service, { path: '/', headers, body: request });
       if (status !== 200) {
@@ -69,9 +74,9 @@ export class KmsMasterKey implements MasterKey {
           .filter((text) => typeof text === 'string');
         throw new Error([`status ${status}`, ...details].join(', ').slice(0, 400));
       }
-      const [arn, blob] = [String(fieldOf(body, 'KeyId')), fieldOf(body, field)];
+      const [arn, blob] = [String(fieldOf(body, 'KeyId')), fieldOf(body, replyField)];
       if (typeof blob !== 'string' || !BLOB.test(blob) || !ARN.test(arn)) {
-        throw new Error(`its answer has no valid ${field}`);
+        throw new Error(`its answer has no valid ${replyField}`);
       }
       return { arn, bytes: Uint8Array.from(Buffer.from(blob, 'base64')) };
     } catch (error) {

@@ -44,6 +44,7 @@ export class SecretIdNote {
     this.#scope = scope;
   }
 
+  /** The note describes only one secret id. For any other id, the result is empty. */
   read(secretId: string): SecretIdFacts {
     const note = this.#readNote();
     if (fieldOf(note, 'hash') !== this.#hashOf(secretId)) return {};
@@ -106,6 +107,7 @@ function tryReplaceFile(path: string, text: string): boolean {
   }
 }
 
+/** The lock is a directory, which only one caller can create. */
 async function tryAcquireLock(lock: string, holdMsMax: number): Promise<boolean> {
   const endMs = performance.now() + holdMsMax;
   while (performance.now() < endMs) {
@@ -116,6 +118,7 @@ async function tryAcquireLock(lock: string, holdMsMax: number): Promise<boolean>
       if (fieldOf(error, 'code') !== 'EEXIST') return false;
     }
     const takenMs = statSync(lock, { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
+    // `Math.abs` also covers a lock dated far in the future, as after the clock was set back.
     if (Math.abs(Date.now() - takenMs) > holdMsMax) remove(lock);
     await sleep(LOCK_POLL_MS);
   }

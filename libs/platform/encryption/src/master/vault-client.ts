@@ -55,6 +55,10 @@ export class VaultClient {
     return data;
   }
 
+  /**
+   * Returns the token for the next request. Logs in if an AppRole has no token yet. Otherwise
+   * renews the token first if it is new to this client, or if its renewal is due.
+   */
   async #validToken(): Promise<string> {
     const { readSecret, clock } = this.#settings;
     const role = this.#role;
@@ -64,7 +68,8 @@ export class VaultClient {
     const token = (role && this.#token) ?? (await readSecret());
     if (token !== this.#token || clock.monotonicMs() >= this.#renewAtMs) {
       // Vault refuses a renewal with 400 or 403. The token is then used anyway, because it can be
-      // valid without being renewable.
+      // valid without being renewable. After any other error status, nothing is stored, so the next
+      // request tries the renewal again.
       const { status, body } = await this.#send('auth/token/renew-self', {}, token);
       if (status === 200 || status === 400 || status === 403) {
         this.#storeToken(token, body);
@@ -106,6 +111,10 @@ export class VaultClient {
     return token;
   }
 
+  /**
+   * Stores the token, and sets the time of its next renewal. If `answer` has no TTL, as after a
+   * refused renewal, the token is not renewed again.
+   */
   #storeToken(token: string, answer: unknown): void {
     const seconds = Number(fieldOf(answer, 'auth', 'lease_duration'));
     this.#token = token;

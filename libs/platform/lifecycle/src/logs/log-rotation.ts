@@ -40,8 +40,11 @@ export const LOG_ROTATION: LogRotation = { bytes: 16 * 1024 * 1024, files: 4, ch
  */
 export const OWN_LOG_VARIABLE = 'KV_OWN_LOG';
 
-const LOCK_KEY = 'kvstore.log-lock';
-/** After this wait, the thread that holds the lock is assumed to have been terminated. */
+const LOCK_ENVIRONMENT_KEY = 'kvstore.log-lock';
+/**
+ * After this wait, the thread that holds the lock is assumed to have been terminated, and the
+ * waiting thread takes the lock over.
+ */
 const LOCK_WAIT_MS = 5_000;
 const CHUNK_BYTES = 64 * 1024;
 
@@ -66,7 +69,7 @@ export function rotateByRename(log: string, rotation = LOG_ROTATION): boolean {
  */
 export async function rotateOwnLog(log: string, rotation = LOG_ROTATION): Promise<never> {
   const lock = new Int32Array(new SharedArrayBuffer(4));
-  setEnvironmentData(LOCK_KEY, lock);
+  setEnvironmentData(LOCK_ENVIRONMENT_KEY, lock);
   for (;;) {
     await sleep(rotation.checkMs, undefined, { ref: false });
     // After an error, such as a full disk, the log is as it was, and the next check tries again.
@@ -79,7 +82,7 @@ export async function rotateOwnLog(log: string, rotation = LOG_ROTATION): Promis
  * not rotate its log.
  */
 export function withLogLock(write: (line: string) => void): (line: string) => void {
-  const lock = getEnvironmentData(LOCK_KEY) as Int32Array | undefined;
+  const lock = getEnvironmentData(LOCK_ENVIRONMENT_KEY) as Int32Array | undefined;
   return lock === undefined ? write : (line) => runLocked(lock, () => write(line));
 }
 
@@ -111,7 +114,10 @@ async function copyAndTruncate(
   }
 }
 
-/** Appends the lines that were logged while the copy was made. */
+/**
+ * Appends the lines that were logged while the copy was made. The size of the copy is the offset in
+ * the log at which to continue.
+ */
 function appendRest(log: string, copy: string): void {
   const file = openSync(log, 'r');
   try {
@@ -136,6 +142,7 @@ function shiftRotatedFiles(log: string, { files }: LogRotation): void {
   }
 }
 
+/** Runs `action` under the lock. `lock[0]` is 1 while a thread holds the lock, and 0 otherwise. */
 function runLocked(lock: Int32Array, action: () => void): void {
   while (Atomics.exchange(lock, 0, 1) === 1) {
     if (Atomics.wait(lock, 0, 1, LOCK_WAIT_MS) === 'timed-out') break;

@@ -21,6 +21,10 @@ export interface EventLog {
   ): void;
 }
 
+/**
+ * Nest passes a "context", the name of the component that logs, as the last argument of each call.
+ * The contexts below write its start-up lines.
+ */
 const FRAMEWORK_CONTEXTS: ReadonlySet<string> = new Set([
   'InstanceLoader',
   'NestApplication',
@@ -30,7 +34,10 @@ const FRAMEWORK_CONTEXTS: ReadonlySet<string> = new Set([
   'RoutesResolver',
 ]);
 
-const START_CONTEXTS: ReadonlySet<string> = new Set(['ExceptionHandler', 'NestApplication']);
+const STARTUP_ERROR_CONTEXTS: ReadonlySet<string> = new Set([
+  'ExceptionHandler',
+  'NestApplication',
+]);
 
 /** Has the methods of Nest's `LoggerService`. */
 export class KvLogger implements EventLog {
@@ -64,8 +71,8 @@ export class KvLogger implements EventLog {
   }
 
   /**
-   * Drops `info` lines for this long. A warning ends the quiet period early, so that a later `info`
-   * line, which says that the problem is over, is not dropped.
+   * Drops lines of level `info` and below for this long. A warning ends the quiet period early, so
+   * that a later `info` line, which says that the problem is over, is not dropped.
    */
   quietFor(durationMs: number): void {
     this.#isQuiet = true;
@@ -74,13 +81,13 @@ export class KvLogger implements EventLog {
 
   log(message: unknown, ...rest: unknown[]): void {
     const context = rest.at(-1);
-    const framework = typeof context === 'string' && FRAMEWORK_CONTEXTS.has(context);
-    this.#write(framework ? 'debug' : 'info', message, rest);
+    const isFromFramework = typeof context === 'string' && FRAMEWORK_CONTEXTS.has(context);
+    this.#write(isFromFramework ? 'debug' : 'info', message, rest);
   }
 
   /** Nest's startup errors are logged at `debug`, because they are also rethrown and reported by `main`. */
   error(message: unknown, ...rest: unknown[]): void {
-    const isRethrown = START_CONTEXTS.has(String(rest.at(-1)));
+    const isRethrown = STARTUP_ERROR_CONTEXTS.has(String(rest.at(-1)));
     this.#write(isRethrown ? 'debug' : 'error', message, rest);
   }
 

@@ -85,7 +85,11 @@ export class BatchSender {
     }
   }
 
-  /** `count` is 0 if no batch was made. */
+  /**
+   * Halves the next batch if this one may have been too large. A refused batch of several items
+   * yields `split`, and any other failure yields `failed`, with a pause. `count` is the number of
+   * items in the batch, or 0 if no batch was made.
+   */
   #onFailure(error: unknown, count: number, hasTimedOut: boolean): Outcome {
     // `code` serves as the reason if `message` is empty, as it is in an `AggregateError` of
     // `node:net`.
@@ -107,6 +111,10 @@ export class BatchSender {
   }
 }
 
+/**
+ * Truncates an error message. If it is about an untrusted certificate, returns just that cause with
+ * advice.
+ */
 function withRemedy(message: string): string {
   const reason = message.slice(0, REASON_LENGTH_MAX);
   const [untrusted] = UNKNOWN_AUTHORITY.exec(reason) ?? [];
