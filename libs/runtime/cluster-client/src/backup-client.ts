@@ -62,13 +62,13 @@ export class BackupClient {
     const { bus, frames, clock, timers, backup, isAlone, routing } = this.#options;
     const addressed: AddressedBackupRequest = { ...request, clusterTag: routing.clusterTag };
     const deadlineMs = clock.monotonicMs() + timeoutMs;
-    const missing = failure(
+    const unavailable = failure(
       'UNAVAILABLE',
       `No backup service answers as ${backup}. The service runs only where backup_folder or backup_bucket is set. If either is set, see kvstore status and the log of that process.`,
     );
     for (let tries = 1; ; tries++) {
       const leftMs = deadlineMs - clock.monotonicMs();
-      if (leftMs <= 0) return missing;
+      if (leftMs <= 0) return unavailable;
       const answer = await requestControl<BackupAnswer>(
         bus,
         frames,
@@ -87,8 +87,10 @@ export class BackupClient {
         answer === 'not-sent' && bus.status === 'connected' && !this.#isServiceExpected;
       // The service may exist, so return the failure as retryable. Only an absent service gets
       // `retryable: false` below.
-      if (!isAbsent) return missing;
-      if (isAlone || tries === TRIES) return { ...missing, retryable: false };
+      if (!isAbsent) return unavailable;
+      // In a cluster, try a few more times before reporting the absence, in case a service has just
+      // started.
+      if (isAlone || tries === TRIES) return { ...unavailable, retryable: false };
       await new Promise<void>((resolve) => void timers.after(PAUSE_MS, resolve));
     }
   }

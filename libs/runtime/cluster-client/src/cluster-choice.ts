@@ -117,16 +117,18 @@ export class ClusterChoice {
     }
     if (seen.tag === followed.tag) return this.#follow(seen);
     const isRival = mayHaveSplit(followed, seen);
-    const silentMs = seen.heardAtMs - followed.heardAtMs;
-    // Switch once the followed cluster is silent. A cluster that is no rival may have been started
-    // by mistake, so it must wait for the longer `CLUSTER_FORGOTTEN_MS`.
-    if (silentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS)) return this.#follow(seen);
+    const followedSilentMs = seen.heardAtMs - followed.heardAtMs;
+    // Switch to the mark's cluster once the followed one is silent. If the mark's cluster is no
+    // rival, it may have been started by mistake, so the silence must last for the longer
+    // `CLUSTER_FORGOTTEN_MS`.
+    if (followedSilentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS))
+      return this.#follow(seen);
     if (isRival) this.#rival = seen;
     // Report a conflict only if the followed cluster has sent a mark between two foreign marks,
     // which shows that both clusters are running. If only foreign marks arrive, a recovered cluster
     // may have replaced the old one, and that is not a fault.
-    const isRecent = seen.heardAtMs - this.#lastForeignMarkAtMs < CLUSTER_SILENT_MS;
-    if (isRecent && followed.heardAtMs >= this.#lastForeignMarkAtMs) {
+    const hadRecentForeignMark = seen.heardAtMs - this.#lastForeignMarkAtMs < CLUSTER_SILENT_MS;
+    if (hadRecentForeignMark && followed.heardAtMs >= this.#lastForeignMarkAtMs) {
       this.#options.onOtherStore?.(
         `one store runs on ${followed.members.join(', ')}, and another on ${seen.members.join(', ')}`,
       );

@@ -150,6 +150,10 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #options: ClusterClientOptions;
   readonly #frames: FrameCodec;
   readonly #subjects: Subjects;
+  /**
+   * The host that each node last reported, so that the status can name it while the node does not
+   * answer.
+   */
   readonly #hosts = new Map<NodeId, string>();
   readonly #routing: Routing;
   /**
@@ -160,13 +164,13 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #writer: Writer;
   readonly #timings: WriteTimings;
   readonly #reader: Reader;
-  readonly #members: MemberClient;
-  readonly #init: InitClient;
+  readonly #memberClient: MemberClient;
+  readonly #initClient: InitClient;
   readonly #backups: BackupClient;
   readonly #features: Features;
   readonly #workLimit: WorkLimitTracker | undefined;
   readonly #changes: ChangeRequests;
-  readonly #hub: WatchHub;
+  readonly #watchHub: WatchHub;
   readonly #access: AccessView;
 
   constructor(definitionKinds: DefinitionKinds, options: ClusterClientOptions) {
@@ -275,7 +279,7 @@ export class ClusterClient implements KvClient, FeedSource {
       waitingQueriesMax: WAITING_QUERIES_MAX,
     });
     this.#changes = new ChangeRequests(shared);
-    this.#hub = new WatchHub({
+    this.#watchHub = new WatchHub({
       source: this,
       watcherCount: options.watcherCount,
       clock,
@@ -283,8 +287,8 @@ export class ClusterClient implements KvClient, FeedSource {
       random,
       onFatal,
     });
-    this.#members = new MemberClient({ ...shared, bus: lanes.control });
-    this.#init = new InitClient({
+    this.#memberClient = new MemberClient({ ...shared, bus: lanes.control });
+    this.#initClient = new InitClient({
       process: `${gateway}/${options.incarnation}`,
       ask: (node, request, timeoutMs) =>
         this.#requestStatus(SenderRole.consensus, node, request, timeoutMs),
@@ -340,7 +344,7 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   get watchers(): number {
-    return this.#hub.watcherCount;
+    return this.#watchHub.watcherCount;
   }
 
   /** Feature level of the cluster's state, as far as this gateway knows. */
@@ -382,13 +386,14 @@ export class ClusterClient implements KvClient, FeedSource {
     this.logClock.stop();
     this.#features.stop();
     this.#workLimit?.stop();
-    this.#hub.stop(failure('UNAVAILABLE', 'the gateway is stopping'));
+    this.#watchHub.stop(failure('UNAVAILABLE', 'the gateway is stopping'));
     this.#writer.stop();
     this.#timings.stop();
     this.#reader.stop();
     this.#routing.stop();
   }
 
+  /** The reason why this client cannot serve requests, or undefined if it is ready. */
   get notReady(): string | undefined {
     const { data, control } = this.#options.lanes;
     if (data.status !== 'connected' || control.status !== 'connected') {
@@ -440,6 +445,8 @@ export class ClusterClient implements KvClient, FeedSource {
       if (isFailure(result)) return result;
       if (result.kind === 'rejected' && result.code === RejectCode.schemasChanged) {
         if (allowedBy !== undefined) return { kind: 'decided', outcome: result };
+        // The namespace turns out to have schemas. Remember that and start over, which marks the
+        // write as exempt.
         this.#namespacesWithSchemas.add(request.namespace);
         return this.#write(
           request,
@@ -448,12 +455,13 @@ export class ClusterClient implements KvClient, FeedSource {
           route,
         );
       }
+      // The usual case: any outcome other than outdated access rules is final.
       if (result.kind !== 'rejected' || result.code !== RejectCode.accessChanged) {
         this.onWriteDecided?.(request, sentMs, clock.monotonicMs());
         return { kind: 'decided', outcome: result };
       }
-      // In an `accessChanged` rejection, `actualVersion` is the current revision of the access
-      // rules.
+      // The access rules were outdated. Wait for the current ones, whose revision is in
+      // `actualVersion`. The loop then retries a service's write, if time is left.
       await this.#access.waitForRevision(result.actualVersion);
       leftMs = deadlineMs - clock.monotonicMs();
       if (allowedBy !== undefined || leftMs <= 0) return { kind: 'decided', outcome: result };
@@ -487,7 +495,7 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
-    return this.#hub.watch(request, sink);
+    return this.#watchHub.watch(request, sink);
   }
 
   nextChanges(at: ChangePosition, waitMs: number): Promise<NextChanges> {
@@ -508,6 +516,7 @@ export class ClusterClient implements KvClient, FeedSource {
     request: EncryptionRequest,
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
+    // Only 'reseal', which starts the work, needs a feature level. Level 0 skips the check.
     const level = request === 'reseal' ? ENCRYPTION_LEVEL : 0;
     return this.#sendAtLevel(level, timeoutMs, () =>
       this.#nodeStatuses(timeoutMs, { encryption: request }),
@@ -530,17 +539,21 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   init(timeoutMs: number): Promise<InitResult> {
-    return this.#init.run(this.#routing.members, timeoutMs);
+    return this.#initClient.run(this.#routing.members, timeoutMs);
   }
 
+  /**
+   * Lists or changes the members. A listing with `afterNewEntry` first appends a log entry, because
+   * a stuck member of an idle cluster would otherwise look up to date.
+   */
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
     if (request.kind !== 'list' || !request.afterNewEntry)
-      return this.#members.request(request, timeoutMs);
+      return this.#memberClient.request(request, timeoutMs);
     const halfMs = Math.ceil(timeoutMs / 2);
     // Write a keep-alive only to create a new log entry. Its outcome is ignored, because the member
     // list shows which members have stored the entry.
     await this.#writer.write({ kind: 'keep-alive' }, halfMs);
-    return this.#members.request({ kind: 'list' }, halfMs);
+    return this.#memberClient.request({ kind: 'list' }, halfMs);
   }
 
   backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
@@ -596,8 +609,11 @@ export class ClusterClient implements KvClient, FeedSource {
     return outcome.kind === 'level-raised';
   }
 
-  #nodeStatuses(timeoutMs: number, more: StatusRequest = {}): Promise<readonly NodeStatus[]> {
-    const request = { gateway: this.#claim, ...more };
+  #nodeStatuses(
+    timeoutMs: number,
+    extraFields: StatusRequest = {},
+  ): Promise<readonly NodeStatus[]> {
+    const request = { gateway: this.#claim, ...extraFields };
     return Promise.all(
       this.#routing.members.map((node) => this.#nodeStatus(node, request, timeoutMs)),
     );

@@ -35,6 +35,8 @@ export class Definitions {
 
   async get(id: DefinitionId, timeoutMs: number): Promise<FoundDefinition | undefined | Failure> {
     const kinds = this.#client.definitionKinds;
+    // Validate the id. Nothing is deleted: a deletion is just the change for which only the id is
+    // checked.
     const invalid = invalidDefinitionChange(kinds, { id, change: { kind: 'delete' } });
     if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
     const found = await this.#read([id.kind, id.namespace, id.name], timeoutMs, LINEARIZABLE);
@@ -121,6 +123,8 @@ export class Definitions {
     const kinds = this.#client.definitionKinds;
     const invalid = invalidDefinitionChange(kinds, { id, change });
     if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
+    // The command's namespace is used only for routing. The definition's own namespace is part of
+    // `id`.
     const origin = { namespace: 'default', principal: this.#principal, idempotencyKey: undefined };
     const level = levelOfChange(kinds, { id, change });
     const command = { kind: 'change-definition', ...origin, id, ifVersion, change, level } as const;

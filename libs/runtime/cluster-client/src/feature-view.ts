@@ -40,13 +40,15 @@ export function featureView(
   nodes: readonly NodeStatus[],
   own: GatewayClaim | undefined,
 ): FeatureView {
-  const bySession = new Map<number, GatewayClaim>();
+  const claimBySession = new Map<number, GatewayClaim>();
   for (const { consensus } of nodes) {
-    for (const claim of consensus?.gateways ?? []) bySession.set(claim.session, claim);
+    for (const claim of consensus?.gateways ?? []) claimBySession.set(claim.session, claim);
   }
-  if (own !== undefined) bySession.set(own.session, own);
-  const claims = [...bySession.values()];
-  for (const claim of claims) for (const id of claim.formerSessions) bySession.set(id, claim);
+  if (own !== undefined) claimBySession.set(own.session, own);
+  const claims = [...claimBySession.values()];
+  // A claim also covers its gateway's former sessions. They are added only now, so that `claims`
+  // has no duplicates.
+  for (const claim of claims) for (const id of claim.formerSessions) claimBySession.set(id, claim);
   const levels = nodes.flatMap(({ storage }) => storage?.featureLevel ?? []);
   return {
     level: levels.length === 0 ? undefined : Math.max(...levels),
@@ -57,7 +59,7 @@ export function featureView(
           participant(`consensus ${node}`, consensus),
           participant(`storage ${node}`, storage),
         ]),
-      ...liveSessions(nodes).map((session) => gatewayOf(session, bySession, claims)),
+      ...liveSessions(nodes).map((session) => gatewayOf(session, claimBySession, claims)),
     ],
     claims,
   };
@@ -116,24 +118,26 @@ function participant(name: string, status: { readonly knows?: number } | undefin
  * storage knows which gateway a session belongs to.
  */
 function liveSessions(nodes: readonly NodeStatus[]): readonly LiveSession[] {
-  let furthest: NodeStatus['storage'];
+  let newestStorage: NodeStatus['storage'];
   const named = new Map<number, LiveSession>();
   for (const { storage } of nodes) {
     if (storage?.sessions === undefined) continue;
     for (const session of storage.sessions) {
       if (session.gateway !== undefined) named.set(session.id, session);
     }
-    if (furthest === undefined || storage.appliedIndex > furthest.appliedIndex) furthest = storage;
+    if (newestStorage === undefined || storage.appliedIndex > newestStorage.appliedIndex)
+      newestStorage = storage;
   }
-  return furthest?.sessions?.map((session) => named.get(session.id) ?? session) ?? [];
+  return newestStorage?.sessions?.map((session) => named.get(session.id) ?? session) ?? [];
 }
 
+/** Returns the participant that stands for one live session of a gateway. */
 function gatewayOf(
   { id, gateway }: LiveSession,
-  bySession: ReadonlyMap<number, GatewayClaim>,
+  claimBySession: ReadonlyMap<number, GatewayClaim>,
   claims: readonly GatewayClaim[],
 ): Participant {
-  const claim = bySession.get(id);
+  const claim = claimBySession.get(id);
   const name = claim?.name ?? gateway;
   const level = { knows: claim?.knows ?? LEVEL_MIN, isSure: claim !== undefined };
   if (name === undefined) return { name: NAMELESS, ...level };

@@ -78,8 +78,12 @@ export class Features {
   readonly #options: FeaturesOptions;
   readonly #waiters = new Set<Waiter>();
   #level = LEVEL_MIN;
+  /**
+   * A summary of the latest status replies: the state's level, the level that each process
+   * supports, and the gateways' claims.
+   */
   #view: FeatureView | undefined;
-  #seenAtMs = Number.NEGATIVE_INFINITY;
+  #viewUpdatedAtMs = Number.NEGATIVE_INFINITY;
   /** The time since which every poll has found a process that may not support this build's level. */
   #blockedSinceMs: number | undefined;
   #isPolling = false;
@@ -127,7 +131,7 @@ export class Features {
   waitForLevel(level: number, timeoutMs: number): Promise<Failure | undefined> {
     if (level <= this.#level) return Promise.resolve(undefined);
     const { clock, timers } = this.#options;
-    const isFresh = clock.monotonicMs() - this.#seenAtMs < FRESH_MS;
+    const isFresh = clock.monotonicMs() - this.#viewUpdatedAtMs < FRESH_MS;
     if (this.#stopped || (isFresh && this.#isBlocked(level))) {
       return Promise.resolve(this.#unavailable(level));
     }
@@ -171,6 +175,10 @@ export class Features {
     );
   }
 
+  /**
+   * Tries once to raise the level to the highest one that all processes support. The raise is a
+   * write, so it is skipped while this gateway has no session.
+   */
   async #poll(): Promise<void> {
     const { isAlone, requestStatuses, ownClaim, knows, raiseLevel } = this.#options;
     if (isAlone) {
@@ -190,7 +198,7 @@ export class Features {
     const view = featureView(nodes, this.#options.ownClaim());
     const nowMs = this.#options.clock.monotonicMs();
     this.#view = view;
-    this.#seenAtMs = nowMs;
+    this.#viewUpdatedAtMs = nowMs;
     this.recordLevel(view.level ?? LEVEL_MIN);
     const isBlocked = participantsBelow(view, this.#options.knows).length > 0;
     this.#blockedSinceMs = isBlocked ? (this.#blockedSinceMs ?? nowMs) : undefined;

@@ -27,6 +27,10 @@ export class HomeChoice {
   readonly #preferred: PreferredHome;
   readonly #clock: Clock;
   #home: NodeId | undefined;
+  /**
+   * The best choice at present: the preferred storage if it is good, or else another good one.
+   * `#home` follows this choice, possibly after a wait.
+   */
   #best: NodeId | undefined;
   #bestSinceMs = 0;
   #hasBeaconFromBest = false;
@@ -55,6 +59,7 @@ export class HomeChoice {
 
   /** Undefined if no storage is good. `good` is a subset of `members`. */
   choose(members: readonly NodeId[], good: readonly NodeId[]): NodeId | undefined {
+    // Start with the home that the gateway would have if all members were good.
     this.#home ??= bestHome(this.#preferred, members, members);
     this.#updateBest(members, good);
     if (this.#best === undefined || this.#best === this.#home) return this.#best;
@@ -64,8 +69,8 @@ export class HomeChoice {
       if (!this.#hasBeaconFromBest || nowMs - this.#bestSinceMs < waitMs) return this.#home;
       this.#returnedAtMs = nowMs;
     } else {
-      const failedAgain = nowMs - this.#returnedAtMs < RETURN_BACKOFF.pauseMsMax;
-      this.#failedReturns = failedAgain ? this.#failedReturns + 1 : 0;
+      const failedSoonAfterReturn = nowMs - this.#returnedAtMs < RETURN_BACKOFF.pauseMsMax;
+      this.#failedReturns = failedSoonAfterReturn ? this.#failedReturns + 1 : 0;
     }
     this.#home = this.#best;
     this.changes += 1;
@@ -91,8 +96,8 @@ function bestHome(
   const gatewayNumber =
     typeof preferred === 'number' ? preferred : Math.max(0, all.indexOf(preferred));
   const index = gatewayNumber % all.length;
-  const first = all[index];
-  if (first !== undefined && good.includes(first)) return first;
+  const assigned = all[index];
+  if (assigned !== undefined && good.includes(assigned)) return assigned;
   // The preferred storage is not good, so spread its gateways over the good storages. For example,
   // with 3 members, gateways 0, 3 and 6 all have `index` 0. Adding `gatewayNumber / all.length` (0,
   // 1 and 2) gives each a different offset.

@@ -63,6 +63,8 @@ export class LogClock implements Clock {
   wallMs(): number {
     if (this.#offsetMs === undefined) return this.#options.clock.wallMs();
     const nowMs = Math.floor(this.monotonicMs() + this.#offsetMs);
+    // After a small correction backwards, repeat the last result until the time has caught up
+    // (invariant 2).
     if (nowMs > this.#lastMs || this.#lastMs - nowMs > TOLERANCE_MS) this.#lastMs = nowMs;
     return this.#lastMs;
   }

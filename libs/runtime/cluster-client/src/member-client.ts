@@ -34,11 +34,12 @@ export interface MemberClientOptions {
 
 type Answer = MemberReply | 'not-sent' | 'no-answer';
 
-const RETRY_MS = 20;
+const ATTEMPT_PAUSE_MS = 20;
 /** Timeout of one attempt, in case the leader stops while handling it. */
 const ATTEMPT_MS_MAX = 2_000;
 /** The part of the timeout that is reserved for the reply's transit. */
 const REPLY_MARGIN_MS = 50;
+/** How long the caller is advised to wait after NO_LEADER. */
 const RETRY_AFTER_MS = 1_000;
 
 export class MemberClient {
@@ -53,27 +54,27 @@ export class MemberClient {
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     // True once a leader has answered `unsettled`: the change may have begun, but its result is not
     // known yet.
-    let mayBeDone = false;
+    let hadUnsettledAnswer = false;
     /**
      * True once an attempt has got no answer. That attempt may still be carried out, even if a
      * later one is refused.
      */
-    let isUnanswered = false;
+    let hadUnansweredAttempt = false;
     let lastFailure: Failure | undefined;
     for (;;) {
       const leftMs = deadlineMs - clock.monotonicMs();
       if (leftMs <= 0) break;
       const { leader } = routing;
       if (leader === undefined) {
-        await this.#pause(Math.min(RETRY_MS, leftMs));
+        await this.#pause(Math.min(ATTEMPT_PAUSE_MS, leftMs));
         continue;
       }
       const answer = await this.#ask(leader, request, leftMs);
-      if (answer === 'no-answer') isUnanswered = true;
+      if (answer === 'no-answer') hadUnansweredAttempt = true;
       if (typeof answer !== 'string') {
         if (answer.kind === 'members')
           return this.#refreshFromNewLeader(answer, leader, deadlineMs);
-        if (answer.kind === 'unsettled') mayBeDone = true;
+        if (answer.kind === 'unsettled') hadUnsettledAnswer = true;
         // Ignore a refusal that names no leader. `routing` is shared, so an empty hint would clear
         // the known leader for all other requests.
         if (answer.kind === 'not-leader' && answer.leader !== undefined) {
@@ -82,13 +83,14 @@ export class MemberClient {
         if (isFailure(answer)) {
           // These failures are retried, because they may be transient.
           const isTransient = answer.code === 'OVERLOADED' || isStoragesBehind(answer);
-          if (!isTransient) return isUnanswered ? outcomeUnknown() : answer;
+          if (!isTransient) return hadUnansweredAttempt ? outcomeUnknown() : answer;
           lastFailure = answer;
         }
       }
-      await this.#pause(Math.min(RETRY_MS, Math.max(deadlineMs - clock.monotonicMs(), 0)));
+      await this.#pause(Math.min(ATTEMPT_PAUSE_MS, Math.max(deadlineMs - clock.monotonicMs(), 0)));
     }
-    return (mayBeDone || isUnanswered) && request.kind !== 'list'
+    // The deadline has passed. A 'list' changes nothing, so it leaves no outcome in doubt.
+    return (hadUnsettledAnswer || hadUnansweredAttempt) && request.kind !== 'list'
       ? outcomeUnknown()
       : (lastFailure ?? noLeader());
   }

@@ -106,9 +106,9 @@ export class ReadRounds {
   /** The open round. */
   #round: Round | undefined;
   /** How many reads the last round had. */
-  #lastReads = 0;
+  #lastRoundSize = 0;
   /** How many reads in a row needed a round, and found no other read waiting for one. */
-  #loneReads = 0;
+  #loneReadStreak = 0;
   readonly #gathering: Gathering;
   #stopped = false;
 
@@ -129,8 +129,9 @@ export class ReadRounds {
   add(read: WaitingRead): void {
     const wasIdle = this.#round === undefined && this.#linearizable.length === 0;
     this.#enqueue(read);
-    this.#loneReads = wasIdle && this.#linearizable.length === 1 ? this.#loneReads + 1 : 0;
-    if (this.#loneReads > LONE_READS_MIN) this.#startRound();
+    this.#loneReadStreak =
+      wasIdle && this.#linearizable.length === 1 ? this.#loneReadStreak + 1 : 0;
+    if (this.#loneReadStreak > LONE_READS_MIN) this.#startRound();
     else this.#gathering.begin();
   }
 
@@ -211,8 +212,8 @@ export class ReadRounds {
     // because clients that wait for their answers form two groups: one is in the open round while
     // the other waits for the next. The groups may differ much in size.
     const isBusy =
-      this.#lastReads + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);
-    this.#lastReads = round.reads.length;
+      this.#lastRoundSize + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);
+    this.#lastRoundSize = round.reads.length;
     this.#requestReadIndex(leader, isBusy).then(
       (index) => {
         if (index !== undefined) this.#grant(round, index);
@@ -222,6 +223,10 @@ export class ReadRounds {
     );
   }
 
+  /**
+   * Sends a round's reads with the index that the leader has granted. The reads of an abandoned
+   * round are also in a later one (invariant 2), so `hasIndex` keeps them from being sent twice.
+   */
   #grant(round: Round, index: LogIndex): void {
     if (this.#round === round) this.#round = undefined;
     const reads = round.reads.filter(needsIndex);

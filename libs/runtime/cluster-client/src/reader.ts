@@ -30,7 +30,7 @@ export class Reader {
   readonly #rounds: ReadRounds;
   /** All unanswered reads, tracked to enforce their deadlines and `waitingReadsMax`. */
   readonly #pending = new Set<WaitingRead>();
-  #queries = 0;
+  #pendingQueryCount = 0;
   readonly #sweeper: Sweeper;
   #stopped = false;
 
@@ -41,6 +41,7 @@ export class Reader {
       onBacklogSent: () => this.#rounds.resume(),
     });
     this.#rounds = new ReadRounds(options, storages);
+    // Sweep every `SWEEP_MS` while reads are waiting, and never while there are none.
     this.#sweeper = new Sweeper(options.timers, SWEEP_MS, NEVER, () => this.#sweep());
   }
 
@@ -77,17 +78,17 @@ export class Reader {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    const isFull = this.#queries >= this.#options.waitingQueriesMax;
+    const isFull = this.#pendingQueryCount >= this.#options.waitingQueriesMax;
     const refusal = this.#refusal() ?? (isFull ? overloaded() : undefined);
     if (refusal !== undefined) return Promise.resolve(refusal);
     return new Promise((resolve) => {
       const read = waitingQuery(query, options, this.#deadlineMs(timeoutMs), (answer) => {
         this.#pending.delete(read);
-        this.#queries -= 1;
+        this.#pendingQueryCount -= 1;
         // The cast is safe, because `decodeResult` accepts only a result of the query's kind.
         resolve(answer as QueryAnswer<Asked>);
       });
-      this.#queries += 1;
+      this.#pendingQueryCount += 1;
       this.#add(read);
     });
   }
@@ -111,7 +112,10 @@ export class Reader {
     this.#rounds.add(read);
   }
 
-  /** Returns whether any read is still waiting. */
+  /**
+   * Fails the reads whose deadline has passed. Their callbacks remove them from `#pending`. Returns
+   * whether any read is still waiting.
+   */
   #sweep(): boolean {
     if (this.#pending.size === 0) return false;
     const now = this.#options.clock.monotonicMs();

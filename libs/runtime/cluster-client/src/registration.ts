@@ -65,14 +65,14 @@ const REMEMBERED_MAX = 32;
 export class Registration {
   readonly #options: RegistrationOptions;
   /** Batch number of the registration in progress. */
-  #batchNo: number | undefined;
+  #currentBatchNo: number | undefined;
   /**
    * True if any attempt of the current registration used the legacy form, which may be refused
    * regardless of this gateway's level.
    */
-  #isLegacyForm = false;
+  #hasSentLegacyForm = false;
   /** Batch numbers of recent registrations. */
-  #batchNos: readonly number[] = [];
+  #recentBatchNos: readonly number[] = [];
   /** Sessions of the last registrations. */
   #sessions: readonly number[] = [];
   #sentAtMs = Number.NEGATIVE_INFINITY;
@@ -89,7 +89,7 @@ export class Registration {
 
   /** Registers a new session, even if a registration is in progress. */
   restart(): void {
-    this.#batchNo = undefined;
+    this.#currentBatchNo = undefined;
     this.request();
   }
 
@@ -99,6 +99,11 @@ export class Registration {
     if (this.#options.clock.monotonicMs() - this.#sentAtMs > pauseMs) this.request();
   }
 
+  /**
+   * Sends the registration in progress, or begins one under a random batch number. The leader's
+   * reply is ignored, because the outcome comes from a storage (see `take`). A bus error is left to
+   * `retry`.
+   */
   request(): void {
     const { bus, frames, subjects, routing, gateway, clock, random } = this.#options;
     const { leader, home } = routing;
@@ -110,7 +115,9 @@ export class Registration {
     }
     // Retries reuse the batch number, so that the outcome of any attempt completes the
     // registration. The surplus sessions expire.
-    const batchNo = (this.#batchNo ??= this.#rememberBatchNo(1 + random.below(0x7fff_ffff)));
+    const batchNo = (this.#currentBatchNo ??= this.#beginRegistration(
+      1 + random.below(0x7fff_ffff),
+    ));
     this.#sentAtMs = clock.monotonicMs();
     const body = encodePropose({ route: { home, gateway }, batch: this.#encodeBatch(batchNo) });
     const frame = frames.seal(FrameKind.propose, routing.term, body);
@@ -123,31 +130,35 @@ export class Registration {
 
   /**
    * Processes outcomes from a storage. Returns the new session's id if one of them completes the
-   * registration in progress.
+   * registration in progress. A late outcome of an earlier registration completes nothing, but its
+   * session is still claimed.
    */
   take(batches: readonly BatchOutcomeBytes[]): number | undefined {
     for (const { batchNo, bytes } of batches) {
-      if (!this.#batchNos.includes(batchNo)) continue;
+      if (!this.#recentBatchNos.includes(batchNo)) continue;
       const decided = decodeOutcomes(bytes);
       const outcome = decided.kind === 'applied' ? decided.outcomes[0] : undefined;
       if (outcome?.kind === 'session-registered') {
         this.#claimSession(outcome.session);
-        if (batchNo !== this.#batchNo) continue;
-        this.#batchNo = undefined;
+        if (batchNo !== this.#currentBatchNo) continue;
+        this.#currentBatchNo = undefined;
         this.refusal = undefined;
         return outcome.session;
       }
-      if (batchNo !== this.#batchNo) continue;
+      if (batchNo !== this.#currentBatchNo) continue;
       const isTooLow = outcome?.kind === 'rejected' && outcome.code === RejectCode.featureLevel;
       if (isTooLow) this.#onRefused(outcome.detail);
     }
     return undefined;
   }
 
-  /** Claims the sessions of this gateway's registrations whose outcomes were lost. */
+  /**
+   * Claims the sessions of this gateway's registrations whose outcomes were lost. A session's
+   * `registration` is the number of the batch that registered it.
+   */
   claimOwnSessions(sessions: readonly LiveSession[]): void {
     for (const { id, registration } of sessions) {
-      if (registration !== undefined && this.#batchNos.includes(registration))
+      if (registration !== undefined && this.#recentBatchNos.includes(registration))
         this.#claimSession(id);
     }
   }
@@ -157,20 +168,20 @@ export class Registration {
     this.#sessions = [session, ...this.#sessions].slice(0, REMEMBERED_MAX);
   }
 
-  #rememberBatchNo(batchNo: number): number {
-    this.#batchNos = [batchNo, ...this.#batchNos].slice(0, REMEMBERED_MAX);
-    this.#isLegacyForm = false;
+  #beginRegistration(batchNo: number): number {
+    this.#recentBatchNos = [batchNo, ...this.#recentBatchNos].slice(0, REMEMBERED_MAX);
+    this.#hasSentLegacyForm = false;
     return batchNo;
   }
 
   #onRefused(detail: string): void {
     const { onLevel, knows } = this.#options;
-    this.#batchNo = undefined;
+    this.#currentBatchNo = undefined;
     // A refusal of the legacy form only shows that the cluster is above level 1, so register again
-    // with this build's level. Any other refusal means that this gateway is too old.
-    // `#isLegacyForm` decides, and not `featureLevel()`, which may have risen since the
-    // registration was sent.
-    if (!this.#isLegacyForm || knows === LEVEL_MIN) {
+    // with this build's level. This gateway is too old if the newer form was refused, or if this
+    // build knows only level 1. `#hasSentLegacyForm` decides, and not `featureLevel()`, which may have
+    // risen since the registration was sent.
+    if (!this.#hasSentLegacyForm || knows === LEVEL_MIN) {
       this.refusal = detail;
       return;
     }
@@ -184,7 +195,7 @@ export class Registration {
     beginBatch(writer, { session: 0, batchNo, doneBelow: 0, commands: 1 });
     const { sessionTtlMs: ttlMs, featureLevel, knows } = this.#options;
     const isLegacyForm = featureLevel() <= LEVEL_MIN;
-    this.#isLegacyForm ||= isLegacyForm;
+    this.#hasSentLegacyForm ||= isLegacyForm;
     const levelField = isLegacyForm ? {} : { knows };
     const command = { kind: 'register-session', ttlMs, ...levelField } as const;
     appendCommand(writer, (into) => encodeCommand(into, command));

@@ -9,7 +9,8 @@
  * Invariants
  *   1. The term never goes back: marks of older leaders are ignored. So are those of another cluster with the same name
  *      (`cluster-choice.ts`).
- *   2. A storage whose breaker is open is asked only when there is no other.
+ *   2. A storage whose circuit breaker is open (after repeated failures) is asked only when there
+ *      is no other.
  *   3. A storage is never asked if its node is not a member, or if its data belongs to another cluster than the followed one.
  */
 import {
@@ -37,7 +38,10 @@ export interface RoutingOptions extends ClusterChoiceOptions {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly clock: Clock;
-  /** The id of the gateway's own node or, if the gateway has no local storage, its zero-based number. */
+  /**
+   * Determines the preferred home storage: the id of the gateway's own node or, if the gateway has
+   * no local storage, the gateway's zero-based number.
+   */
   readonly home: PreferredHome;
   /** The members that are known before the first mark. */
   readonly nodes: readonly NodeId[];
@@ -55,7 +59,7 @@ export interface RoutingOptions extends ClusterChoiceOptions {
  */
 const LEADER_SILENT_MS = 1_000;
 /** `wakeFollowers` sends at most once in this interval. */
-const LEADER_CALL_INTERVAL_MS = 100;
+const WAKE_INTERVAL_MS = 100;
 /** The gateway leaves a home that lags the most advanced storage by more than this many entries. */
 const LAG_ENTRIES_MAX = 2_000;
 /**
@@ -75,27 +79,27 @@ export class Routing {
   readonly #options: RoutingOptions;
   readonly #subscriptions: BusSubscription[] = [];
   readonly #storages = new Map<NodeId, KnownStorage>();
-  readonly #home: HomeChoice;
-  readonly #cluster: ClusterChoice;
+  readonly #homeChoice: HomeChoice;
+  readonly #clusterChoice: ClusterChoice;
   #members: readonly NodeId[];
   #leader: NodeId | undefined;
   #term: Term = term(0);
   #leaderExpiresAtMs = Number.NEGATIVE_INFINITY;
-  #lastLeaderCallAtMs = Number.NEGATIVE_INFINITY;
+  #lastWakeAtMs = Number.NEGATIVE_INFINITY;
   /** The last result of `storages`. A mark, a beacon or a failure invalidates it. */
   #ordered: readonly NodeId[] = [];
   #orderedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: RoutingOptions) {
     this.#options = options;
-    this.#home = new HomeChoice(options.home, options.clock);
-    this.#cluster = new ClusterChoice(options, options.clock);
+    this.#homeChoice = new HomeChoice(options.home, options.clock);
+    this.#clusterChoice = new ClusterChoice(options, options.clock);
     this.#members = options.nodes;
   }
 
   start(): void {
     const { lanes, subjects } = this.#options;
-    this.#cluster.start();
+    this.#clusterChoice.start();
     this.#subscriptions.push(
       lanes.control.subscribe(subjects.mark, (message) => this.#onMark(message.payload)),
       lanes.control.subscribe(subjects.beacon, (message) => this.#onBeacon(message.payload)),
@@ -112,7 +116,7 @@ export class Routing {
   }
 
   get clusterTag(): number | undefined {
-    return this.#cluster.tag;
+    return this.#clusterChoice.tag;
   }
 
   /**
@@ -120,7 +124,7 @@ export class Routing {
    * be served. No leader and no storage is returned meanwhile.
    */
   get conflict(): string | undefined {
-    return this.#cluster.conflict;
+    return this.#clusterChoice.conflict;
   }
 
   get term(): Term {
@@ -141,8 +145,8 @@ export class Routing {
   wakeFollowers(): void {
     const { lanes, frames, subjects, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#lastLeaderCallAtMs < LEADER_CALL_INTERVAL_MS) return;
-    this.#lastLeaderCallAtMs = nowMs;
+    if (nowMs - this.#lastWakeAtMs < WAKE_INTERVAL_MS) return;
+    this.#lastWakeAtMs = nowMs;
     const question = frames.seal(FrameKind.readIndex, this.#term, new Uint8Array(0));
     for (const node of this.#members) {
       lanes.data.publish(subjects.consensus(node, ConsensusOperation.readIndex), question);
@@ -150,7 +154,7 @@ export class Routing {
   }
 
   get homeChanges(): number {
-    return this.#home.changes;
+    return this.#homeChoice.changes;
   }
 
   get breakerTrips(): number {
@@ -173,12 +177,16 @@ export class Routing {
     return this.storages()[0];
   }
 
-  /** Healthy storages: the home first, and last those that do not answer or are far behind. */
+  /**
+   * Returns the storages in the order in which to ask them. A storage is included if it has
+   * recently sent a beacon that reports it as healthy. The home comes first. Storages that are far
+   * behind, or whose breaker is open, come last.
+   */
   storages(): readonly NodeId[] {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs < this.#orderedUntilMs) return this.#ordered;
-    const { good, others } = this.#byState();
-    const home = this.#home.choose(this.#members, good);
+    const { good, others } = this.#splitCandidates();
+    const home = this.#homeChoice.choose(this.#members, good);
     this.#ordered =
       home === undefined ? others : [home, ...good.filter((node) => node !== home), ...others];
     this.#orderedUntilMs = others.length === 0 ? nowMs + ORDER_CACHE_MS : Number.NEGATIVE_INFINITY;
@@ -198,11 +206,11 @@ export class Routing {
     return beacon && this.#members.includes(home) && this.#isOurs(beacon) ? home : undefined;
   }
 
-  #byState(): { readonly good: readonly NodeId[]; readonly others: readonly NodeId[] } {
-    const candidates = this.#healthy();
-    const best = candidates.reduce((most, { beacon }) => Math.max(most, beacon.applied), 0);
+  #splitCandidates(): { readonly good: readonly NodeId[]; readonly others: readonly NodeId[] } {
+    const candidates = this.#candidateStorages();
+    const appliedMax = candidates.reduce((most, { beacon }) => Math.max(most, beacon.applied), 0);
     const isGood = ({ breaker, beacon }: KnownStorage): boolean =>
-      breaker.allowsRequests && best - beacon.applied <= LAG_ENTRIES_MAX;
+      breaker.allowsRequests && appliedMax - beacon.applied <= LAG_ENTRIES_MAX;
     const good = candidates.filter(isGood).map(({ node }) => node);
     const others = candidates.filter((each) => !isGood(each)).map(({ node }) => node);
     return { good, others };
@@ -226,12 +234,12 @@ export class Routing {
     this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
   }
 
-  #healthy(): (KnownStorage & { readonly node: NodeId })[] {
+  #candidateStorages(): (KnownStorage & { readonly node: NodeId })[] {
     if (this.conflict !== undefined) return [];
-    const oldest = this.#options.clock.monotonicMs() - STORAGE_SILENT_MS;
+    const silentBeforeMs = this.#options.clock.monotonicMs() - STORAGE_SILENT_MS;
     const healthy: (KnownStorage & { readonly node: NodeId })[] = [];
     for (const [node, storage] of this.#storages) {
-      if (!storage.beacon.healthy || storage.heardAtMs < oldest) continue;
+      if (!storage.beacon.healthy || storage.heardAtMs < silentBeforeMs) continue;
       if (!this.#members.includes(node) || !this.#isOurs(storage.beacon)) continue;
       healthy.push({ ...storage, node });
     }
@@ -249,12 +257,12 @@ export class Routing {
     const { members } = received.body;
     const hasOtherMembers = members.join() !== this.#members.join();
     this.#members = members;
-    const newer = frame.term > this.#term;
+    const isNewTerm = frame.term > this.#term;
     this.#term = frame.term;
     this.#leader = name;
     this.#leaderExpiresAtMs =
       this.#options.clock.monotonicMs() + LEADER_SILENT_MS + 2 * received.body.restMs;
-    if (newer) this.#options.onNewTerm();
+    if (isNewTerm) this.#options.onNewTerm();
     if (hasOtherMembers) this.#options.onStoragesChanged?.();
   }
 
@@ -263,7 +271,7 @@ export class Routing {
    * switch to another cluster, the term and the leader are reset.
    */
   #follows(mark: Mark): boolean {
-    const choice = this.#cluster.receiveMark(mark);
+    const choice = this.#clusterChoice.receiveMark(mark);
     if (choice === 'foreign') this.#options.frames.recordRefusal(FrameRefusal.foreign);
     if (choice !== 'changed') return choice === 'followed';
     this.#term = term(0);
@@ -285,7 +293,8 @@ export class Routing {
     const heardAtMs = clock.monotonicMs();
     const known = this.#storages.get(name);
     const { incarnation } = received.frame.sender;
-    const hasStarted = known?.incarnation !== incarnation && this.#members.includes(name);
+    const isFirstBeaconSinceStart =
+      known?.incarnation !== incarnation && this.#members.includes(name);
     if (known === undefined) {
       this.#dropFormerMembers();
       const breaker = new CircuitBreaker(clock);
@@ -295,12 +304,12 @@ export class Routing {
       known.incarnation = incarnation;
       known.heardAtMs = heardAtMs;
     }
-    this.#home.recordBeacon(name, this.#members, this.#byState().good);
-    if (hasStarted) this.#options.onStoragesChanged?.();
+    this.#homeChoice.recordBeacon(name, this.#members, this.#splitCandidates().good);
+    if (isFirstBeaconSinceStart) this.#options.onStoragesChanged?.();
   }
 
   #isOurs({ clusterTag }: Beacon): boolean {
-    return this.#cluster.acceptsCluster(clusterTag);
+    return this.#clusterChoice.acceptsCluster(clusterTag);
   }
 
   /** Drops former members, so that the map stays bounded. */

@@ -90,8 +90,8 @@ interface Exchange<Answer extends Reply> {
   readonly isAboutRules?: boolean;
   /** The read counts towards `RANGES_SENT_MAX`. */
   readonly isLimited?: boolean;
-  frame(awaited: WaitCondition): Payload;
-  /** Undefined if the frame is refused. Throws `DecodeError`. */
+  frame(waitCondition: WaitCondition): Payload;
+  /** Decodes the storage's reply. Returns undefined if its frame is refused. Throws `DecodeError`. */
   open(payload: Payload): OpenedAnswer<Answer> | undefined;
   /** Handles the answer of a storage that served the read. */
   resolve(answer: Answer): void;
@@ -162,9 +162,11 @@ export class StorageReads {
       }
     }
     if (batch.length > 0) this.#sendGets(batch, minIndex);
+    // Drop the queries that have timed out in the queue. The queue is scanned only if its oldest
+    // query is one of them.
     if (this.#queuedRanges[0]?.read.settled)
       this.#queuedRanges = this.#queuedRanges.filter(({ read }) => !read.settled);
-    this.#sendRanges();
+    this.#sendQueuedRanges();
   }
 
   /**
@@ -185,7 +187,7 @@ export class StorageReads {
     return isRange && read.minRevision <= this.#seenRevision;
   }
 
-  #sendRanges(): void {
+  #sendQueuedRanges(): void {
     while (this.#rangesInFlight < RANGES_SENT_MAX) {
       const next = this.#queuedRanges.shift();
       if (next === undefined) return;
@@ -197,7 +199,7 @@ export class StorageReads {
   #sendGets(gets: readonly WaitingGet[], minIndex: LogIndex): void {
     const { frames, routing } = this.#options;
     const reads = gets.map(({ request }) => request);
-    this.#exchange(gets, minIndex, {
+    this.#attempt(gets, minIndex, {
       frame: ({ minRevision, waitMs }) =>
         frames.wrap(READ, routing.term, { minIndex, minRevision, waitMs, reads }),
       open: (payload) => openAnswers(frames, payload),
@@ -217,16 +219,18 @@ export class StorageReads {
   #sendQuery(read: WaitingQuery, minIndex: LogIndex, isLimited: boolean): void {
     const { frames, routing } = this.#options;
     const { query } = read;
-    this.#exchange([read], minIndex, {
+    this.#attempt([read], minIndex, {
       isAboutRules: query.kind === 'access',
       isLimited,
-      frame: (awaited) =>
-        frames.seal(FrameKind.query, routing.term, encodeQueryRequest({ ...awaited, query })),
+      frame: (waitCondition) =>
+        frames.seal(FrameKind.query, routing.term, encodeQueryRequest({ ...waitCondition, query })),
       open: (payload) => {
         const opened = openQueryReply(frames, payload);
         if (opened === undefined) return undefined;
         const reply = decodeQueryReply(opened.body);
         const { status, revision: at } = reply;
+        // `overloaded()` is only a placeholder: `resolve` is not called unless the query was
+        // served.
         const answer = status === ReadStatus.served ? queryAnswerOf(query, reply) : overloaded();
         return { access: opened.access, body: { status, revision: at, answer } };
       },
@@ -234,7 +238,13 @@ export class StorageReads {
     });
   }
 
-  #exchange<Answer extends Reply>(
+  /**
+   * Makes one attempt at one storage, and handles the result: - No answer, or the storage is
+   * behind: the reads go back to their source for a retry. - The storage is overloaded or could not
+   * read: the reads fail. - Served: `exchange.resolve` gets the answer. In each case, a limited
+   * range query then frees its slot for the next one in the queue.
+   */
+  #attempt<Answer extends Reply>(
     reads: readonly WaitingRead[],
     minIndex: LogIndex,
     exchange: Exchange<Answer>,
@@ -275,7 +285,7 @@ export class StorageReads {
       if (!exchange.isLimited) return;
       this.#rangesInFlight -= 1;
       if (this.#queuedRanges.length === 0) return;
-      this.#sendRanges();
+      this.#sendQueuedRanges();
       if (!this.#hasBacklog) this.#source.onBacklogSent();
     }, onFatal);
   }
@@ -292,16 +302,19 @@ export class StorageReads {
     return { minIndex, minRevision, waitMs: Math.max(1, Math.min(leftMs, ATTEMPT_MS_MAX)) };
   }
 
+  /** Returns undefined if the storage gives no valid reply in time. */
   async #request<Answer extends Reply>(
     storage: NodeId,
-    awaited: WaitCondition,
+    waitCondition: WaitCondition,
     exchange: Exchange<Answer>,
   ): Promise<Answer | undefined> {
     const { bus, subjects, access } = this.#options;
-    const frame = exchange.frame(awaited);
+    const frame = exchange.frame(waitCondition);
     try {
       const subject = subjects.storage(storage, StorageOperation.read);
-      const answer = exchange.open(await bus.request(subject, frame, awaited.waitMs + REPLY_MS));
+      const answer = exchange.open(
+        await bus.request(subject, frame, waitCondition.waitMs + REPLY_MS),
+      );
       if (answer === undefined) return undefined;
       // `answer.access` is the revision of the storage's access rules. Hold the reply until this
       // gateway has them.

@@ -34,7 +34,7 @@ export interface WaitingQuery extends Waiting {
 
 export type WaitingRead = WaitingGet | WaitingQuery;
 
-const NONE: readonly NodeId[] = [];
+const NONE_TRIED: readonly NodeId[] = [];
 const NO_REVISION = revision(0);
 
 export function waitingGet(
@@ -51,7 +51,7 @@ export function waitingGet(
     minRevision: minRevisionOf(consistency, minRevision, atRevision),
     deadlineMs,
     resolve,
-    tried: NONE,
+    tried: NONE_TRIED,
     hasIndex: false,
     settled: false,
   };
@@ -71,7 +71,7 @@ export function waitingQuery(
     minRevision: minRevisionOf(consistency, minRevision, revisionNeededBy(query)),
     deadlineMs,
     resolve,
-    tried: NONE,
+    tried: NONE_TRIED,
     hasIndex: false,
     settled: false,
   };
@@ -105,10 +105,13 @@ export function fail(read: WaitingRead, why: Failure): void {
   read.resolve(why);
 }
 
-/** Records that `storage` did not serve these reads. `count` is the total number of storages. */
+/**
+ * Records that `storage` did not serve these reads. `count` is the total number of storages. Once a
+ * read has tried them all, its list is emptied, so that it can try each again.
+ */
 export function recordTried(reads: readonly WaitingRead[], storage: NodeId, count: number): void {
   for (const read of reads) {
-    read.tried = read.tried.length + 1 < count ? [...read.tried, storage] : NONE;
+    read.tried = read.tried.length + 1 < count ? [...read.tried, storage] : NONE_TRIED;
   }
 }
 
@@ -116,7 +119,11 @@ function isLinearizable({ kind }: Consistency): boolean {
   return kind === 'linearizable' || kind === 'lease';
 }
 
-/** A non-linearizable read of a past revision waits until the storage has reached that revision. */
+/**
+ * Returns the revision that a storage must reach before it answers: the highest of `minRevision`,
+ * the session's revision, and `atRevision`. A linearizable read ignores `atRevision` here, because
+ * it already waits for everything that is committed.
+ */
 function minRevisionOf(
   consistency: Consistency,
   minRevision: Revision | undefined,

@@ -101,22 +101,26 @@ export class WorkLimitTracker {
     this.#timer?.cancel();
     this.#isChecking = true;
     this.#isStale = false;
-    this.#adjust().then((isRight) => {
+    this.#adjust().then((isSettled) => {
       this.#isChecking = false;
-      if (this.#stopped || (isRight && !this.#isStale)) return;
+      if (this.#stopped || (isSettled && !this.#isStale)) return;
       this.#timer = timers.after(this.#backoff.nextMs(), () => this.#check());
     }, onFatal);
   }
 
   /**
-   * Resolves to true if the limit was already correct. After a change it resolves to false, so that
-   * the limit is checked again: another gateway may have changed it concurrently.
+   * Sets the limit to the safe value if needed. Resolves to true if no further check is needed: an
+   * operator has set the limit, or all members have answered and the limit was already correct.
+   * After a change it resolves to false, because another gateway may have changed the limit
+   * concurrently.
    */
   async #adjust(): Promise<boolean> {
     const view = workLimitView(await this.#options.fetchStatuses(REQUEST_TIMEOUT_MS));
     if (view?.limit === undefined) return false;
     const { limit, safeBytes, silent } = view;
     if (!limit.isAutomatic) return true;
+    // A silent member may have even less memory. So until all have answered, the limit may only be
+    // lowered (invariant 1).
     const isChangeDue = silent.length === 0 ? safeBytes !== limit.bytes : safeBytes < limit.bytes;
     if (isChangeDue) await this.#options.client.write(automaticLimit(view), REQUEST_TIMEOUT_MS);
     return !isChangeDue && silent.length === 0;

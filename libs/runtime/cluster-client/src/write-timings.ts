@@ -27,7 +27,10 @@ export interface WriteTimingsOptions {
 }
 
 interface TracedWrite {
-  /** The route may still be incomplete, because the leader's answer often arrives after the outcome. */
+  /**
+   * The write's leader, log index and home storage, filled in as the write proceeds. The route may
+   * still be incomplete, because the leader's answer often arrives after the outcome.
+   */
   readonly route: WriteRoute;
   readonly queuedMs: number;
   readonly answeredMs: number;
@@ -61,8 +64,10 @@ export class WriteTimings {
     const queuedMs = clock.monotonicMs();
     const result = await write(route);
     const answered = { route, queuedMs, answeredMs: clock.monotonicMs(), report };
+    // One request can ask about only so many entries. Further writes are reported with just their
+    // local timings.
     if (this.#newer.length < TIMES_ASKED_MAX) this.#newer.push(answered);
-    else report(timingOf(answered));
+    else report(localTimingOf(answered));
     this.#scheduleFetch();
     return result;
   }
@@ -71,7 +76,7 @@ export class WriteTimings {
   stop(): void {
     this.#timer?.cancel();
     for (const each of [...this.#older.splice(0), ...this.#newer.splice(0)])
-      each.report(timingOf(each));
+      each.report(localTimingOf(each));
   }
 
   #scheduleFetch(): void {
@@ -94,10 +99,15 @@ export class WriteTimings {
       const isThisEntry = ({ index }: { readonly index: number }): boolean =>
         index === committed?.index;
       const commit = leaders.get(committed?.leader)?.times?.find(isThisEntry);
-      each.report({ ...timingOf(each), commit, apply: homes.get(home)?.times?.find(isThisEntry) });
+      each.report({
+        ...localTimingOf(each),
+        commit,
+        apply: homes.get(home)?.times?.find(isThisEntry),
+      });
     }
   }
 
+  /** Groups the routes by `nodeOf`, and asks each node once for the timings of its entries. */
   async #askAll<Status>(
     role: SenderRole,
     routes: readonly WriteRoute[],
@@ -120,6 +130,6 @@ export class WriteTimings {
   }
 }
 
-function timingOf({ route, queuedMs, answeredMs }: TracedWrite): WriteTiming {
+function localTimingOf({ route, queuedMs, answeredMs }: TracedWrite): WriteTiming {
   return { ...route, queuedMs, answeredMs };
 }

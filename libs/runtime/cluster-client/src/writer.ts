@@ -129,6 +129,7 @@ export class Writer {
    * memory more than once: as a request, and in its encoded batch.
    */
   #sentBytes = 0;
+  /** After `begin`, lets writes accumulate for a few event-loop turns, and then calls `#flush`. */
   readonly #gathering: Gathering;
   /**
    * Paces the resending of writes that the state machine has deferred, because their entry had used
@@ -257,6 +258,10 @@ export class Writer {
 
   // --- from requests to batches -----------------------------------------------------------------
 
+  /**
+   * Sends queued writes in batches, as far as the window allows. Nothing is sent without a session
+   * or a leader, or while refused batches wait.
+   */
   #flush(): void {
     if (this.#mayHaveExpired) this.#onSessionLost();
     if (this.#session === undefined) return;
@@ -264,6 +269,8 @@ export class Writer {
       this.#options.routing.wakeFollowers();
       return;
     }
+    // Deferred writes wait in the queue until the window is empty. `resume` then sorts the queue
+    // for resending.
     if (this.#outstanding.size === 0) this.#queue = this.#deferrals.resume(this.#queue);
     if (!this.#refusedBatches.isEmpty) return;
     let taken = 0;
@@ -314,6 +321,8 @@ export class Writer {
     const { routing, clock } = this.#options;
     const { leader, home } = routing;
     const now = clock.monotonicMs();
+    // The leader may be down. Wake the followers of an idle cluster, so that they elect another one
+    // soon (ADR 18).
     if (leader === undefined || batch.attempts > 0) routing.wakeFollowers();
     if (leader === undefined || home === undefined) {
       batch.nextActionMs = now + LEADER_WAIT_MS;
@@ -409,6 +418,7 @@ export class Writer {
   }
 
   /**
+   * Proposes a refused batch again when it is due, or fails it at its earliest deadline.
    * `isOvertaken` means that a later batch, which may write the same key, is already in the log. A
    * retry could reorder those writes, so the batch fails instead.
    */
@@ -440,6 +450,8 @@ export class Writer {
     const batch = this.#outstanding.get(batchNo);
     if (batch === undefined) return;
     if (status === OutcomeStatus.unknownSession) this.#onSessionLost();
+    // Only `decided` comes with an outcome. If the batch is still outstanding, a later sweep
+    // follows it up.
     if (status !== OutcomeStatus.decided) return;
     const decided = decodeOutcomes(bytes);
     switch (decided.kind) {
@@ -448,6 +460,7 @@ export class Writer {
           decided.outcomes.length === batch.waiting.length,
           'the number of outcomes must equal the number of writes in the batch',
         );
+        // Deferred writes are taken out of the batch first, so `#finish` does not answer them.
         this.#requeue(this.#deferrals.extractDeferred(batch, decided.outcomes));
         this.#finish(batch, (place) => decided.outcomes[place] as Outcome);
         return;
@@ -631,6 +644,13 @@ export class Writer {
     }
   }
 
+  /**
+   * Checks one outstanding batch, in this order: 1. A batch for which the leader had no room is
+   * left to `#retryRefused`. 2. If a write's deadline has passed and no copy can be in the log, the
+   * batch is withdrawn. 3. Otherwise each overdue write gets COMMIT_UNKNOWN, and the batch ends
+   * with the last of them. 4. When a retry is due, the batch is proposed again or, if committed,
+   * its outcome is queried.
+   */
   #sweepBatch(batch: OutstandingBatch, now: number): void {
     if (waitsForRoom(batch)) return this.#retryRefused(batch, now);
     if (batch.earliestDeadlineMs <= now) {

@@ -127,6 +127,10 @@ export function readArguments(
 }
 
 /**
+ * Classifies the words as options, positional arguments or `--`. An option and its value form one
+ * token. The caller must take the texts from `line`, by each token's `index`, because negative
+ * numbers are masked here.
+ *
  * Avoids the strict mode of `parseArgs`, whose errors give no remedy, and which refuses values such
  * as `-5`.
  */
@@ -159,8 +163,8 @@ export function asksForHelp(line: readonly string[], options: Options): boolean 
 }
 
 /**
- * An option is never taken as a value. Otherwise, with `$P` unset, `--prefix $P --replace` would
- * swallow `--replace`.
+ * Returns `text`, the word after an option, as that option's value. Another option is never taken
+ * as a value. Otherwise, with `$P` unset, `--prefix $P --replace` would swallow `--replace`.
  */
 function nextValue(
   written: string,
@@ -237,8 +241,9 @@ export function checkWords(
     throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}`);
   }
   const placeholders = names.flatMap((name) => name.match(/[^\s[\]…]+/g) ?? []);
-  // Arguments beyond the placeholders cycle through those of the last group, as in `[KEY VALUE]…`.
-  // There, the index below alternates between -2 (KEY) and -1 (VALUE).
+  // Find each argument's placeholder, to see whether the argument may be empty. If there are more
+  // arguments than placeholders, the last group repeats. For `[KEY VALUE]…`, the index passed to
+  // `at` then alternates between -2 (KEY) and -1 (VALUE).
   const lastGroupSize = names.at(-1)?.split(' ').length ?? 1;
   for (const [i, word] of words.entries()) {
     const name =

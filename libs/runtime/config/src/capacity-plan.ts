@@ -26,10 +26,14 @@ export interface CapacityPlan {
 
 const NUMBER = String.raw`(\d{1,9}(?:\.\d{1,3})?)`;
 
-function field(example: string, parse: (text: string) => number | undefined): OptionType<number> {
+function fieldType(
+  example: string,
+  parse: (text: string) => number | undefined,
+): OptionType<number> {
   return optionType('', `something like "${example}"`, parse);
 }
 
+/** Parses a number followed by a suffix, such as `80%`. Returns undefined if the text has another form. */
 function numberIn(text: string, suffixPattern: string): number | undefined {
   const number = new RegExp(`^${NUMBER} ?${suffixPattern}$`, 'i').exec(text)?.[1];
   return number === undefined ? undefined : Number(number);
@@ -42,11 +46,11 @@ function scaled(number: number | undefined, factor: number): number | undefined 
 const bytesOf = (text: string): number | undefined =>
   parseByteSize(text) ?? scaled(numberIn(text, 'Ti?B'), 1024 ** 4);
 
-const threshold = field('80%', (text) => {
+const threshold = fieldType('80%', (text) => {
   const percent = numberIn(text, '%(?: of capacity)?');
   return percent !== undefined && percent > 0 && percent <= 100 ? percent / 100 : undefined;
 });
-const periods = field('12', (text) => (/^[1-9]\d?$/.test(text) ? Number(text) : undefined));
+const periods = fieldType('12', (text) => (/^[1-9]\d?$/.test(text) ? Number(text) : undefined));
 
 /** For each property of `GrowthPlan`: its name in the configuration, and its type. */
 type Fields = Readonly<Record<keyof GrowthPlan, readonly [string, OptionType<number>]>>;
@@ -61,14 +65,16 @@ const THRESHOLDS = {
   critical: ['threshold_critical', threshold],
 } as const;
 
-const monthlyBytes = field('10GB/month', (text) =>
+const monthlyBytes = fieldType('10GB/month', (text) =>
   text.endsWith('/month') ? bytesOf(text.slice(0, -'/month'.length)) : undefined,
 );
-const rate = field(
+const rate = fieldType(
   '10K QPS',
   (text) => numberIn(text, '(?:QPS)?') ?? scaled(numberIn(text, 'K ?(?:QPS)?'), 1_000),
 );
-const quarterlyShare = field('15%/quarter', (text) => scaled(numberIn(text, '%/quarter'), 0.01));
+const quarterlyShare = fieldType('15%/quarter', (text) =>
+  scaled(numberIn(text, '%/quarter'), 0.01),
+);
 
 const METRICS = new Map<unknown, Metric>([
   [
@@ -76,7 +82,7 @@ const METRICS = new Map<unknown, Metric>([
     {
       part: 'storage',
       fields: {
-        current: ['current', field('500GB', bytesOf)],
+        current: ['current', fieldType('500GB', bytesOf)],
         growth: ['growth_rate', monthlyBytes],
         periods: ['projection_months', periods],
         ...THRESHOLDS,
@@ -113,7 +119,7 @@ export const capacityPlan: OptionType<CapacityPlan> = {
       if (metric === undefined) {
         return new Invalid('name: expected storage_growth or request_rate_growth');
       }
-      const plan = growthOf(metric, values);
+      const plan = readGrowthPlan(metric, values);
       if (plan instanceof Invalid) return plan;
       if (metric.part in plans) return new Invalid(`${String(name)} is listed twice`);
       if (plan.warning > plan.critical) {
@@ -125,15 +131,16 @@ export const capacityPlan: OptionType<CapacityPlan> = {
   },
 };
 
-function growthOf({ part, fields }: Metric, values: object): GrowthPlan | Invalid {
+/** Starts from the metric's defaults, and overrides one property for each configured field in `values`. */
+function readGrowthPlan({ part, fields }: Metric, values: object): GrowthPlan | Invalid {
   let plan = DEFAULTS[part];
-  for (const [key, given] of Object.entries(values)) {
-    const found = Object.entries(fields).find(([, [name]]) => name === key);
-    if (found === undefined) return new Invalid(`Unrecognized key: "${key}"`);
-    const [member, [, type]] = found;
+  for (const [configName, given] of Object.entries(values)) {
+    const found = Object.entries(fields).find(([, [name]]) => name === configName);
+    if (found === undefined) return new Invalid(`Unrecognized key: "${configName}"`);
+    const [property, [, type]] = found;
     const value = type.read(given);
-    if (value instanceof Invalid) return new Invalid(`${key}: ${value.reason}`);
-    plan = { ...plan, [member]: value };
+    if (value instanceof Invalid) return new Invalid(`${configName}: ${value.reason}`);
+    plan = { ...plan, [property]: value };
   }
   return plan;
 }

@@ -112,6 +112,7 @@ export async function loadConfig<Values>(
   if (!set.has('host')) values.host = sources.env['KV_DEFAULT_HOST'] ?? values.host;
   if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
   const isSystemFile = explicitPath === undefined && found?.path === SYSTEM_FILE;
+  // `config` is the same object as `values`, so the assignments to `values` below change it too.
   const config = values as Config & Values;
   const otel = readOtelSettings(config, set, sources);
   Object.assign(values, otel.options);
@@ -168,8 +169,8 @@ function parse(option: OptionRow<unknown>, setting: Setting, sources: ConfigSour
   }
   // Kubernetes sets variables for each Service ("service links"), and their names can collide with
   // those of options.
-  const link = serviceLinkFault(setting.origin, String(setting.value));
-  if (link !== undefined) throw startError(link);
+  const linkFault = serviceLinkFault(setting.origin, String(setting.value));
+  if (linkFault !== undefined) throw startError(linkFault);
   const given = JSON.stringify(setting.value);
   // A URL may contain a password.
   const isSecret = option.secret || (option.type.label.startsWith('url') && given.includes('@'));
@@ -195,6 +196,7 @@ function readFlags(sources: ConfigSources, table: readonly Entry[]): Flags {
   let given: Arguments;
   try {
     given = readArguments(sources.argv, options);
+    // The empty usage refuses any positional argument.
     checkWords('', given.words);
   } catch (error) {
     throw error instanceof UsageError ? configurationError(error.message) : error;
@@ -287,8 +289,8 @@ function readSecret(
   origin: string,
 ): Setting {
   const path = expandPath(value, origin, sources);
-  const isKey = field === 'clusterSecret' || field === 'clusterSecretAlso';
-  const decode = isKey ? decodeKey : decodeLine;
+  const isClusterSecret = field === 'clusterSecret' || field === 'clusterSecretAlso';
+  const decode = isClusterSecret ? decodeClusterSecret : decodeLine;
   const content = readFile(sources, path, decode);
   if (content === undefined)
     throw configurationError(`${origin} names ${path}, which does not exist`);
@@ -300,7 +302,7 @@ function readSecret(
  * characters. That must not change, because all processes of an existing cluster have to derive the
  * same key.
  */
-function decodeKey(bytes: Uint8Array): string {
+function decodeClusterSecret(bytes: Uint8Array): string {
   try {
     return decodeLine(bytes);
   } catch {

@@ -121,6 +121,8 @@ export class Fields {
       this.refuse('cert_file and key_file must be set together');
     }
     try {
+      // The context is created only as a test: this throws if the certificate and key are invalid
+      // or do not match.
       if (cert !== undefined) createSecureContext({ cert, key });
     } catch (error) {
       this.refuse(`cert_file and key_file cannot be used (${errorCode(error)})`);

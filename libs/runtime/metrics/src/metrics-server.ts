@@ -73,8 +73,11 @@ export class MetricsServer {
 
   async #answerReadiness(response: ServerResponse, query: string | undefined): Promise<void> {
     const { notReady, notCaughtUp } = this.#health;
-    const waits = new URLSearchParams(query).has('caught-up');
-    answerHealth(response, notReady() ?? (waits ? await notCaughtUp?.().catch(String) : undefined));
+    const mustBeCaughtUp = new URLSearchParams(query).has('caught-up');
+    answerHealth(
+      response,
+      notReady() ?? (mustBeCaughtUp ? await notCaughtUp?.().catch(String) : undefined),
+    );
   }
 
   async close(): Promise<void> {

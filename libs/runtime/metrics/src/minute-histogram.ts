@@ -37,6 +37,8 @@ export class Durations {
   /** Returns the quantile in microseconds, or undefined if nothing was recorded. */
   quantileUs(quantile: number): number | undefined {
     if (this.count === 0) return undefined;
+    // Subtract the buckets' counts from the quantile's rank, to find the bucket that contains it.
+    // That bucket's geometric middle is the estimate.
     let left = Math.ceil(quantile * this.count);
     const bucket = this.buckets.findIndex((count) => (left -= count) <= 0);
     const middleMs = SHORTEST_MS * 2 ** ((bucket + 0.5) / BUCKETS_PER_DOUBLING);
@@ -47,6 +49,7 @@ export class Durations {
 export class MinuteHistogram {
   /** Which second each slot holds. */
   readonly #seconds = new Float64Array(SLOTS).fill(-1);
+  /** The counts of all slots in one array, with `BUCKETS` consecutive counts per slot. */
   readonly #buckets = new Uint32Array(SLOTS * BUCKETS);
   readonly #failed = new Uint32Array(SLOTS);
   readonly #maxMs = new Float64Array(SLOTS);

@@ -54,6 +54,7 @@ export function hasBackups({ backupType, backupFolder, backupBucket }: Config): 
 
 export class BackupThread {
   readonly #thread: ServiceThread<ToBackupThread, FromBackupThread>;
+  /** One promise for each step of the service's startup, resolved by the thread's message of that kind. */
   readonly #steps = {
     opened: Promise.withResolvers<void>(),
     serves: Promise.withResolvers<void>(),
@@ -115,6 +116,7 @@ export class BackupThread {
     return answer as DestinationTrouble | 'none' | undefined;
   }
 
+  /** Collects the thread's metrics. */
   families(): Promise<readonly MetricFamily[]> {
     return this.#thread.families();
   }

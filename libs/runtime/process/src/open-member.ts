@@ -45,8 +45,10 @@ export interface MemberOptions {
 /** Throws `StartError`. Releasing the lock is registered with `shutdown`. */
 export async function openMember(options: MemberOptions): Promise<NodeContext> {
   const { config, log, shutdown } = options;
-  const unfinished = unfinishedWorkIn(resolve(config.dataDir));
-  if (unfinished !== undefined) throw unfinished;
+  // Refuse to start on a directory with unfinished work, such as an interrupted recovery or
+  // restore.
+  const unfinishedWorkError = unfinishedWorkIn(resolve(config.dataDir));
+  if (unfinishedWorkError !== undefined) throw unfinishedWorkError;
   const dataPath = resolve(config.dataDir, options.folder);
   const partPath = join(dataPath, options.part);
   lockDirectory(partPath, shutdown);

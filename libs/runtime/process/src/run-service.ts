@@ -88,38 +88,37 @@ export function runService<Values>(
   // Output may go to a full disk or a closed pipe, which must not end the process.
   for (const output of [process.stdout, process.stderr]) output.on('error', () => undefined);
   return runMain(async () => {
-    const outcome = await loadConfig(features, processSources());
-    if (outcome.kind === 'help') {
+    const loaded = await loadConfig(features, processSources());
+    if (loaded.kind === 'help') {
       process.stdout.write(
         configHelp(features, program, commandOf(program), process.argv.slice(2)),
       );
       return;
     }
-    if (outcome.kind === 'version') {
+    if (loaded.kind === 'version') {
       process.stdout.write(`${version}\n`);
       return;
     }
+    // A node runs all services in one process.
     const isNode = parts.includes('gateway') && parts.includes('consensus');
     const machine = {
       cores: availableParallelism(),
-      limitBytes: outcome.config.memoryLimit ?? memoryLimitBytes(),
+      limitBytes: loaded.config.memoryLimit ?? memoryLimitBytes(),
     };
-    const { gatewayThreads, warning } = chooseThreads(
-      outcome.config.gatewayThreads,
-      parts,
-      machine,
-    );
-    const memory = memoryOf(outcome.config, outcome.set, { ...machine, parts, gatewayThreads });
+    const { gatewayThreads, warning } = chooseThreads(loaded.config.gatewayThreads, parts, machine);
+    const memory = memoryOf(loaded.config, loaded.set, { ...machine, parts, gatewayThreads });
+    // Restarts the process once, with memory settings that can be chosen only at startup. In the
+    // restarted process, this call returns.
     if (memory.isShort) reExecForLowMemory();
     const logFilePath = process.env[OWN_LOG_VARIABLE];
     if (logFilePath !== undefined) rotateOwnLog(logFilePath).catch(crash);
-    const log = serviceLogger(outcome.config);
+    const log = serviceLogger(loaded.config);
     // Without this handler, Node prints the line that threw, which in a bundle is the whole file.
     process.on('uncaughtException', stopOn(log));
     const config = isNode
-      ? { ...outcome.config, ...(await withNames(outcome.config, outcome.set, log)) }
-      : outcome.config;
-    const { systemFile } = outcome;
+      ? { ...loaded.config, ...(await withNames(loaded.config, loaded.set, log)) }
+      : loaded.config;
+    const { systemFile } = loaded;
     if (systemFile !== undefined) log.event('info', `using the configuration in ${systemFile}`);
     const folderWarning = oddFolderNotice(config.dataDir);
     if (folderWarning !== undefined) log.event('warn', folderWarning);
@@ -127,7 +126,7 @@ export function runService<Values>(
     if (memory.warning !== undefined) log.event('warn', memory.warning);
     if (warning !== undefined) log.event('warn', warning);
     configureOutbound(features, config, log);
-    SecretMonitor.start(outcome.secretFiles, log);
+    SecretMonitor.start(loaded.secretFiles, log);
     // `tuneHeaps` invalidates V8's cache of compiled code, so it normally runs after startup. A
     // process that is short of memory needs it now.
     if (memory.isShort) tuneHeaps(memory);
@@ -138,7 +137,7 @@ export function runService<Values>(
     const threads =
       gatewayThreads > 1 &&
       (await import('./gateway-threads/join-threads.ts')).prepareThreads(gatewayThreads, log);
-    const { otel, set } = outcome;
+    const { otel, set } = loaded;
     await start({ config, otel, set, memory, log, shutdown, keyring, ...threads });
     if (!memory.isShort) tuneHeaps(memory);
     // Lowers V8's thresholds for optimizing a function, now that the one-time startup code has run.
@@ -159,6 +158,10 @@ async function withNames(
   return set.has('gatewayName') ? config : withGatewayOfNode(config);
 }
 
+/**
+ * Computes the memory budget. Only the sizes that were set explicitly are passed on, so that the
+ * others are fitted to the available memory.
+ */
 function memoryOf(
   config: Config,
   set: ReadonlySet<ConfigField>,

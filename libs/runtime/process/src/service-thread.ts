@@ -3,8 +3,8 @@
  * worker's.
  *
  * Invariant: neither thread outlives the other. When the service's thread exits, the process exits
- * with its code; the thread is never restarted alone. The exception is a thread that `mayEnd`: the
- * process continues without it.
+ * with its code (1 instead of 0, as the exit was not requested); the thread is never restarted
+ * alone. The exception is a thread that `mayEnd`: the process continues without it.
  */
 import { once } from 'node:events';
 import { type Transferable, Worker } from 'node:worker_threads';

@@ -37,10 +37,11 @@ export class Deferrals {
     { batchNo, waiting }: OutstandingBatch,
     outcomes: readonly Outcome[],
   ): readonly PendingWrite[] {
-    const first = outcomes.findIndex(isDeferred);
-    const lastApplied = waiting[(first === -1 ? outcomes.length : first) - 1];
+    const firstDeferred = outcomes.findIndex(isDeferred);
+    // The write just before the first deferred one, or the batch's last write if none was deferred.
+    const lastApplied = waiting[(firstDeferred === -1 ? outcomes.length : firstDeferred) - 1];
     this.#lastFlow = (lastApplied && flowOf(lastApplied.command)) ?? this.#lastFlow;
-    if (first === -1) {
+    if (firstDeferred === -1) {
       this.#window = Math.min(2 * this.#window, Limits.sessionBatchesMax);
       return NONE;
     }
@@ -73,6 +74,8 @@ export class Deferrals {
   /** Called while no batch is outstanding. Returns the queue in the order in which it is to be sent. */
   resume(queue: PendingWrite[]): PendingWrite[] {
     if (!this.isDraining) return queue;
+    // Deferred writes come first, in the order of their original batches. All other writes sort
+    // after them.
     const batchOf = (write: PendingWrite) => this.#batchOf.get(write) ?? Number.MAX_SAFE_INTEGER;
     const ordered = queue.toSorted((a, b) => batchOf(a) - batchOf(b));
     this.#batchOf.clear();

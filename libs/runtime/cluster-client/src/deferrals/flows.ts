@@ -28,6 +28,10 @@ interface Span {
 }
 
 const UNBOUNDED = new Uint8Array(0);
+/**
+ * The empty array has two meanings here: as `key` it is the lowest possible key, and as `end` it
+ * means unbounded.
+ */
 const ALL_KEYS: Span = { key: UNBOUNDED, end: UNBOUNDED };
 
 /** Returns undefined for session management commands. */
@@ -42,20 +46,22 @@ export function flowOf(command: Encodable): Flow | undefined {
  * that may touch the same keys.
  */
 export function moveFlowToEnd(queue: readonly PendingWrite[], flow: Flow): PendingWrite[] {
-  const first: PendingWrite[] = [];
-  const last: PendingWrite[] = [];
-  const held = new SpanSet();
+  const staying: PendingWrite[] = [];
+  const moved: PendingWrite[] = [];
+  const touchedKeys = new SpanSet();
+  // Must be called once per write, in queue order. The keys of each moved write are added to
+  // `touchedKeys`, so that later writes to those keys are moved too.
   const goesLast = (command: Encodable): boolean => {
     if (!('principal' in command)) return false;
     if (command.principal !== flow.principal || command.namespace !== flow.namespace) return false;
     const spans = spansOf(command);
     const isInFlow = command.kind === flow.kind && command.partOf === flow.partOf;
-    if (!isInFlow && !spans.some((span) => held.mayOverlap(span))) return false;
-    for (const span of spans) held.add(span);
+    if (!isInFlow && !spans.some((span) => touchedKeys.mayOverlap(span))) return false;
+    for (const span of spans) touchedKeys.add(span);
     return true;
   };
-  for (const write of queue) (goesLast(write.command) ? last : first).push(write);
-  return first.concat(last);
+  for (const write of queue) (goesLast(write.command) ? moved : staying).push(write);
+  return staying.concat(moved);
 }
 
 /**
@@ -72,11 +78,15 @@ export function mayShareKey(
       if (write === undefined) return ALL_KEYS;
       return 'principal' in write.command ? spansOf(write.command) : [];
     });
-  const held = new SpanSet();
-  for (const span of spansIn(a)) held.add(span);
-  return spansIn(b).some((span) => held.mayOverlap(span));
+  const touchedKeys = new SpanSet();
+  for (const span of spansIn(a)) touchedKeys.add(span);
+  return spansIn(b).some((span) => touchedKeys.mayOverlap(span));
 }
 
+/**
+ * Returns the keys and ranges that the command names. A command or operation with a `key` field
+ * already has the shape of a `Span`.
+ */
 function spansOf(command: WriteRequest): readonly Span[] {
   if ('key' in command) return [command];
   if (command.kind === 'delete-range') return [{ key: command.from, end: command.to ?? UNBOUNDED }];
@@ -93,6 +103,7 @@ function spansOf(command: WriteRequest): readonly Span[] {
  * delays a write.
  */
 class SpanSet {
+  /** The hashes of the single keys. */
   readonly #hashes = new Set<number>();
   /** Two bounding spans: one over all ranges, and one over all keys and ranges. */
   #ranges: Span | undefined;
@@ -118,6 +129,8 @@ function boundingSpan(a: Span | undefined, b: Span): Span {
   if (a === undefined) return b;
   const key = compareBytes(a.key, b.key) < 0 ? a.key : b.key;
   const { end = b.key } = b;
+  // Use the end of `a` if `b` is bounded and `a` extends at least as far. Otherwise use the end of
+  // `b`.
   return { key, end: end.length > 0 && reaches(a, end) ? (a.end ?? a.key) : end };
 }
 

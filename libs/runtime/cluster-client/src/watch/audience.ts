@@ -45,22 +45,22 @@ export const COMPARISONS_MAX = 10_000_000;
 
 export class Audience {
   readonly #namespaces = new Map<string, Groups>();
-  #size = 0;
+  #listenerCount = 0;
 
   get size(): number {
-    return this.#size;
+    return this.#listenerCount;
   }
 
   add(range: WatchRange, listener: Listener): void {
     this.#findOrAddGroup(range).listeners.add(listener);
-    this.#size += 1;
+    this.#listenerCount += 1;
   }
 
   remove(range: WatchRange, listener: Listener): void {
     const groups = this.#namespaces.get(range.namespace);
     const group = groups && findGroup(groups, range);
     if (group === undefined || !group.listeners.delete(listener)) return;
-    this.#size -= 1;
+    this.#listenerCount -= 1;
     if (group.listeners.size > 0 || groups === undefined) return;
     removeGroup(groups, range);
     const { ofKey, ofPrefix, ofRange } = groups;
@@ -82,11 +82,12 @@ export class Audience {
     return delivered;
   }
 
+  /** Removes all listeners, and makes each read further changes by itself. */
   dismiss(): void {
-    this.#dismissRanges();
-    const all = [...this.#namespaces.values()].flatMap(({ ofKey }) => [...ofKey.values()]);
+    this.#dismissPrefixesAndRanges();
+    const keyGroups = [...this.#namespaces.values()].flatMap(({ ofKey }) => [...ofKey.values()]);
     this.#namespaces.clear();
-    this.#dismissGroups(all);
+    this.#dismissGroups(keyGroups);
   }
 
   /**
@@ -105,7 +106,7 @@ export class Audience {
       // One match per change is always allowed. Groups of single keys never need more, so the
       // second pass cannot exceed the limits.
       if (comparisons > COMPARISONS_MAX || matches > Math.max(MATCHES_MAX, changes.length)) {
-        this.#dismissRanges();
+        this.#dismissPrefixesAndRanges();
         return this.#match(changes);
       }
       for (const group of groupsOf(groups, mapKeyOf(change.key))) {
@@ -118,7 +119,7 @@ export class Audience {
     return changesByGroup;
   }
 
-  #dismissRanges(): void {
+  #dismissPrefixesAndRanges(): void {
     for (const [namespace, { ofKey, ofPrefix, ofRange }] of this.#namespaces) {
       for (const sameLength of ofPrefix.values()) this.#dismissGroups(sameLength.values());
       this.#dismissGroups([...ofRange.values()].map(({ group }) => group));
@@ -130,7 +131,7 @@ export class Audience {
 
   #dismissGroups(groups: Iterable<Group>): void {
     for (const { listeners } of groups) {
-      this.#size -= listeners.size;
+      this.#listenerCount -= listeners.size;
       for (const listener of listeners) listener.returnToCatchUp();
     }
   }

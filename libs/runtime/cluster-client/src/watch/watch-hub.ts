@@ -78,15 +78,18 @@ export const STALLED_MS_MAX = 60_000;
 const SWEEP_MS = 5_000;
 
 export class WatchHub {
+  /** Reads revisions that do not fit in one response, for watchers that are catching up. */
   readonly largeRevisions = new LargeRevisions((query) => this.read(query, undefined));
   readonly #options: WatchHubOptions;
+  /** The listeners of ordinary watches, by key range. */
   readonly #audience = new Audience();
+  /** The listeners that watch the results of an index query. */
   readonly #liveQueries: LiveQueries;
   readonly #watchers = new Set<Watcher>();
-  readonly #watcherCount: SharedCount;
+  readonly #allThreadsWatcherCount: SharedCount;
   readonly #readers = new Semaphore(READERS_MAX);
   #delivered = 0 as Revision;
-  #turnBeganMs = 0;
+  #sliceBeganMs = 0;
   #isPolling = false;
   /**
    * True if the changes after `delivered` cannot be read and all watchers were dismissed. The next
@@ -98,7 +101,7 @@ export class WatchHub {
 
   constructor(options: WatchHubOptions) {
     this.#options = options;
-    this.#watcherCount = options.watcherCount ?? new SharedCount();
+    this.#allThreadsWatcherCount = options.watcherCount ?? new SharedCount();
     this.#liveQueries = new LiveQueries(options.source, options.random);
   }
 
@@ -111,14 +114,16 @@ export class WatchHub {
     return this.#options.clock.monotonicMs();
   }
 
+  /** The number of watchers on this thread only. */
   get watcherCount(): number {
     return this.#watchers.size;
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
     const watcher = new Watcher(this, request, sink);
-    const isFull = this.#watcherCount.add(1) > WATCHERS_MAX;
+    const isFull = this.#allThreadsWatcherCount.add(1) > WATCHERS_MAX;
     const refusal = this.#stopped ?? (isFull ? tooManyWatchers() : undefined);
+    // A refused watcher is added and counted too. `removeWatcher` undoes both when it ends.
     this.#watchers.add(watcher);
     if (this.#stopped === undefined) {
       this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#sweep());
@@ -144,7 +149,7 @@ export class WatchHub {
   }
 
   removeWatcher(watcher: Watcher): void {
-    if (this.#watchers.delete(watcher)) this.#watcherCount.add(-1);
+    if (this.#watchers.delete(watcher)) this.#allThreadsWatcherCount.add(-1);
     if (this.#watchers.size > 0) return;
     this.#sweeper?.cancel();
     this.#sweeper = undefined;
@@ -205,6 +210,11 @@ export class WatchHub {
     else this.#audience.remove(range, listener);
   }
 
+  /**
+   * Polls for as long as there are listeners. A reply with changes is delivered. After any other
+   * reply (no changes, no answer, or changes that cannot be read), polling restarts from
+   * `delivered`. If the hub cannot continue from there, it dismisses all listeners.
+   */
   async #pollChanges(): Promise<void> {
     const { source } = this.#options;
     let revisions = new Revisions();
@@ -244,7 +254,10 @@ export class WatchHub {
     this.#isPolling = false;
   }
 
-  /** Returns the largest number of watchers notified for any one revision. */
+  /**
+   * Delivers the revisions in order. Returns the largest number of watchers notified for any one
+   * revision.
+   */
   async #deliverAll(revisions: readonly (readonly Change[])[]): Promise<number> {
     if (!this.#liveQueries.isEmpty) await this.#liveQueries.prepare(revisions);
     let notifiedMax = 0;
@@ -254,18 +267,22 @@ export class WatchHub {
     return notifiedMax;
   }
 
-  /** Returns the number of watchers notified. */
+  /**
+   * Delivers one revision, and then yields to the event loop if `SLICE_MS` is used up. Returns the
+   * number of watchers notified.
+   */
   async #deliver(changes: readonly Change[]): Promise<number> {
     const revision = changes[0]?.record.modRevision as Revision;
     const count =
       this.#audience.deliver(revision, changes) + this.#liveQueries.deliver(revision, changes);
     this.#delivered = revision;
-    if (this.nowMs - this.#turnBeganMs < SLICE_MS) return count;
+    if (this.nowMs - this.#sliceBeganMs < SLICE_MS) return count;
     await new Promise<void>((resolve) => this.#options.timers.endOfTurn(resolve));
-    this.#turnBeganMs = this.nowMs;
+    this.#sliceBeganMs = this.nowMs;
     return count;
   }
 
+  /** Dismisses the live queries whose index was removed, and ends the watchers that have stalled. */
   #sweep(): void {
     if (!this.#liveQueries.isEmpty) this.#run(() => this.#liveQueries.verify());
     for (const watcher of this.#watchers) {

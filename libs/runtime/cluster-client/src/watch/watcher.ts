@@ -152,6 +152,11 @@ export class Watcher implements Watch, Listener {
     return 'large' in step ? this.#readLarge(step.large) : this.#readPage(step.at);
   }
 
+  /**
+   * Reads one page of history, opens the watch if this is its first page, and delivers the page's
+   * complete revisions. Then tries to join the hub, unless the page ends within a revision. Returns
+   * the next step, or undefined if the watcher has joined the hub, is paused or has ended.
+   */
   async #readPage(at: ChangePosition | undefined): Promise<Step | undefined> {
     const { range, after, timeoutMs } = this.#request;
     const answer = await this.#hub.read(
@@ -159,8 +164,10 @@ export class Watcher implements Watch, Listener {
       this.#needsLinearizableRead ? timeoutMs : undefined,
     );
     if (this.#state !== 'reading') return undefined;
-    if (isFailure(answer)) return this.#retry(answer, { at });
+    if (isFailure(answer)) return this.#pauseOrEnd(answer, { at });
     this.#needsLinearizableRead = false;
+    // `next` is the position at which the next page begins, so `next.revision - 1` is the last
+    // revision that is complete.
     const { next, changes } = answer.result;
     if (this.#delivered === undefined) this.#open(after ?? ((next.revision - 1) as Revision));
     // The sink may have closed the watch as it opened.
@@ -203,11 +210,15 @@ export class Watcher implements Watch, Listener {
     // Watchers share the read of a large revision. Undefined means that the read was abandoned
     // because no watcher needed it at that moment, so repeat it.
     if (whole === undefined) return { large: revision };
-    if (isFailure(whole)) return this.#retry(whole, { large: revision });
+    if (isFailure(whole)) return this.#pauseOrEnd(whole, { large: revision });
     return this.#deliver(whole) ? { at: positionAfter(revision) } : undefined;
   }
 
-  async #retry(why: Failure, step: Step): Promise<Step> {
+  /**
+   * Handles a failed read, and returns the same step to be repeated. If the failure ends the watch,
+   * the loop in `read` stops without running that step.
+   */
+  async #pauseOrEnd(why: Failure, step: Step): Promise<Step> {
     // A watch that has opened waits out an outage. A watch that has not opened yet waits only with
     // `waitsForStore`.
     const mayWait = this.#request.waitsForStore === true || this.#delivered !== undefined;

@@ -56,13 +56,15 @@ export function takeSdkVariables(
     if (variable !== undefined && value !== undefined) accepted[variable.name] = String(value);
   };
   for (const [name, type] of Object.entries(SDK_VARIABLE_TYPES)) accept(variables.take(name), type);
+  // Each setting of the OTLP exporter has two variables (`otlpNames`): one for all signals, and one
+  // for traces. `takeOtlp` consumes both, and prefers the one for traces.
   accept(variables.takeOtlp('TIMEOUT'), POSITIVE);
   accept(variables.takeOtlp('COMPRESSION'), inAnyCase(oneOf(['gzip', 'none'])));
   const file = optionType('path', 'a file that exists', (path) =>
     sources.exists(path) ? path : undefined,
   );
   for (const variable of takeTlsFiles(variables, endpoint)) accept(variable, file);
-  // The SDK merges the two lists of headers.
+  // For headers, pass on both variables, because the SDK merges the two lists.
   for (const name of otlpNames('HEADERS')) {
     const headers = takeHeaders(variables, name);
     if (headers.length > 0) accepted[name] = headers.join();
@@ -85,8 +87,8 @@ function takeTlsFiles(
 ): readonly (Variable | undefined)[] {
   const isPlain = new URL(endpoint).protocol === 'http:';
   const insecure = variables.takeOtlp('INSECURE');
-  // The `INSECURE` variable has no effect. Warn only if it is set and does not agree with the
-  // endpoint's scheme.
+  // The `INSECURE` variable has no effect, so warn if it disagrees with the endpoint's scheme.
+  // `warnIgnored` skips variables that are not set.
   if (insecure?.value.toLowerCase() !== String(isPlain)) {
     variables.warnIgnored(
       [insecure],
@@ -95,25 +97,25 @@ function takeTlsFiles(
     );
   }
   const authority = variables.takeOtlp('CERTIFICATE');
-  const client = [variables.takeOtlp('CLIENT_CERTIFICATE'), variables.takeOtlp('CLIENT_KEY')];
+  const clientFiles = [variables.takeOtlp('CLIENT_CERTIFICATE'), variables.takeOtlp('CLIENT_KEY')];
   if (isPlain) {
     variables.warnIgnored(
-      [authority, ...client],
+      [authority, ...clientFiles],
       'the endpoint has no TLS',
       'use an https:// endpoint',
     );
     return [];
   }
-  if (!client.includes(undefined)) return [authority, ...client];
+  if (!clientFiles.includes(undefined)) return [authority, ...clientFiles];
   variables.warnIgnored(
-    client,
+    clientFiles,
     'a client certificate and its key must be set together',
     'set both',
   );
   return [authority];
 }
 
-/** Returns the valid entries. */
+/** Returns the valid `name=value` entries of a variable that lists headers, and warns about the others. */
 function takeHeaders(variables: OtelVariables, name: string): readonly string[] {
   const entries = entriesOf(variables.take(name)?.value ?? '');
   for (const [index, entry] of entries.entries()) {

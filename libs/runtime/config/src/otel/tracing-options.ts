@@ -42,9 +42,9 @@ const RATIO = optionType('number', 'a number from 0 to 1', (value) =>
 const KEEP_ONE = 'set only one of them';
 
 /**
- * Each step takes the variables that it handles out of `variables`, so that a warning can name
- * those left over. `takeOtlp('X')` takes both `OTEL_EXPORTER_OTLP_TRACES_X` and
- * `OTEL_EXPORTER_OTLP_X`, and prefers the first.
+ * Reads the tracing settings from the environment. Each step takes the variables that it handles
+ * out of `variables`, so that a warning can name those left over. `takeOtlp('X')` takes both
+ * `OTEL_EXPORTER_OTLP_TRACES_X` and `OTEL_EXPORTER_OTLP_X`, and prefers the first.
  */
 export function readOtelSettings(
   config: Config,
@@ -57,6 +57,8 @@ export function readOtelSettings(
     isSdkDisabled(variables, explicitOptions) || !selectsOtlp(variables, explicitOptions);
   const hasEndpoint = explicitOptions.has('tracingEndpoint') || variables.hasOtlp('ENDPOINT');
   const receiver = hasEndpoint ? takeReceiver(variables, config, explicitOptions) : undefined;
+  // The receiver is returned even if tracing is disabled, because the caller would refuse tracing
+  // flags as unused without an endpoint. The caller clears the endpoint after that check.
   if (isDisabled) return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
   if (receiver?.tracingEndpoint === undefined) {
     variables.warnIgnored(

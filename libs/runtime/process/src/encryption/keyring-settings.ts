@@ -24,6 +24,10 @@ import { timelyReader, whyUnreadable } from './timely-reader.ts';
 const TIMEOUT_MS = 10_000;
 const FILE_BYTES_MAX = 1024 * 1024;
 const VAULT_PATH = /^(?=.{1,120}$)(\w[\w.-]*\/)*\w[\w.-]*$/;
+/**
+ * The file in the data directory that records whether Vault's secret id has expired or was refused,
+ * to avoid needless logins.
+ */
 const SECRET_ID_NOTE = 'vault-login.json';
 const MISSING_KEY_REMEDY =
   'Copy the key of the cluster there. For a new store, make one with `openssl rand -base64 32 > FILE`.';
@@ -71,7 +75,7 @@ function currentMaster(config: Config, log: EventLog): MasterKey | Promise<Maste
       'Keep one, and list an old key in encryption.previous.',
     );
   }
-  if (file !== undefined) return currentFileKey(file, resolve(config.dataDir));
+  if (file !== undefined) return currentMasterFromFile(file, resolve(config.dataDir));
   if (vault !== undefined) return vaultKey(config, vault, log);
   if (kms !== undefined) return kmsKey(config, kms);
   throw configError('encryption options are set, but no master key', `Set one of ${names}.`);
@@ -85,7 +89,7 @@ async function previousMaster(config: Config, key: string, log: EventLog): Promi
   return fileKey('encryption.previous', path, MISSING_PREVIOUS_KEY_REMEDY, 'unwrap');
 }
 
-function currentFileKey(path: string, dataDir: string): MasterKey {
+function currentMasterFromFile(path: string, dataDir: string): MasterKey {
   const hasData = globSync(['*/identity.json', '*/*/identity.json'], { cwd: dataDir }).length > 0;
   const remedy = hasData
     ? `Put the key of this store there: a new one cannot open what is encrypted in ${dataDir}. If the key is lost, copy it from another member, or restore a backup.`
@@ -95,8 +99,9 @@ function currentFileKey(path: string, dataDir: string): MasterKey {
 
 /**
  * Loads a master key from a file. To detect that the file was lost or replaced, the file is read
- * again before each `wrap` (encrypting a data key) or each `unwrap` (decrypting one), as chosen by
- * `recheckBefore`. A pipe is not rechecked, because it can be read only once.
+ * again before the operation that `recheckBefore` names. For the current master key, that is `wrap`
+ * (encrypting a data key). A previous master key never wraps, so it is rechecked before `unwrap`. A
+ * pipe is not rechecked, because it can be read only once.
  */
 function fileKey(
   option: string,
@@ -123,7 +128,7 @@ function fileKey(
 
 function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey> {
   const { encryptionVaultAddress: address, encryptionVaultRoleId: roleId } = config;
-  const { encryptionVaultTokenFile: tokenFile, encryptionVaultSecretIdFile: idFile } = config;
+  const { encryptionVaultTokenFile: tokenFile, encryptionVaultSecretIdFile: secretIdFile } = config;
   const { encryptionVaultCaFile: caFile, encryptionVaultNamespace: namespace } = config;
   if (!VAULT_PATH.test(key)) {
     throw configError(
@@ -134,10 +139,12 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
   if (address === undefined) {
     throw configError('the Vault address is not set', 'Set encryption.vault.address.');
   }
+  // There are two ways to log in: with a token file, or as an AppRole, with a role id and a secret
+  // id file. The file of the other way must not be set.
   const [option, path, conflictingFile] =
     roleId === undefined
-      ? ['token_file', tokenFile, idFile]
-      : ['secret_id_file', idFile, tokenFile];
+      ? ['token_file', tokenFile, secretIdFile]
+      : ['secret_id_file', secretIdFile, tokenFile];
   if (path === undefined || conflictingFile !== undefined) {
     throw configError(
       'Vault needs exactly one way to log in',

@@ -68,6 +68,7 @@ export interface DirectoryOwner extends Pick<
 type SecretField = 'clusterSecret' | 'clusterSecretAlso';
 
 const FORMAT_FIRST_RELEASE = 1;
+/** Unencrypted data at a feature level that the first release cannot read. */
 const FORMAT_PLAIN = 2;
 const FORMAT_ENCRYPTED = 3;
 const IDENTITY = 'identity.json';
@@ -75,7 +76,7 @@ const SECRET = 'cluster-secret';
 const SECRET_BYTES = 32;
 /** The same minimum as for the option `cluster_secret`. */
 const SECRET_BYTES_MIN = 16;
-const DISK_BYTES = 12;
+const DISK_ID_BYTES = 12;
 
 /** `identity.json` of one directory: read once, written at every change. */
 export class DataDirectory {
@@ -102,7 +103,7 @@ export class DataDirectory {
     const directory = new DataDirectory(disk, {
       ...expected,
       incarnation: (stored?.incarnation ?? 0) + 1,
-      disk: stored?.disk ?? randomBytes(DISK_BYTES).toString('hex'),
+      disk: stored?.disk ?? randomBytes(DISK_ID_BYTES).toString('hex'),
       established: stored?.established ?? false,
       clusterId: stored?.cluster_id,
       founders: stored?.founders,
@@ -139,7 +140,10 @@ export class DataDirectory {
     return clusterTag ?? (clusterId === undefined ? undefined : clusterTagOf(clusterId));
   }
 
-  /** Records that the cluster is founded, and that this disk is one of its founders. */
+  /**
+   * Records the cluster that this member has founded or was admitted to, and the founders of that
+   * cluster.
+   */
   async found(clusterId: string, founders: NonNullable<NodeIdentity['founders']>): Promise<void> {
     this.#identity = { ...this.#identity, clusterId, founders };
     await this.#write();
@@ -274,6 +278,7 @@ async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity | 
   try {
     const fields: unknown = JSON.parse(decodeText(bytes));
     const stored = decodeIdentity(fields);
+    // Files written before checksums were introduced have none.
     if (stored.checksum !== undefined && stored.checksum !== checksumOf(fields as object)) {
       throw new DecodeError('its checksum does not match');
     }

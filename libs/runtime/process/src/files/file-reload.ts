@@ -46,6 +46,7 @@ const READ_MS_MAX = 5_000;
 export function reloadOnChange<Content>(options: FollowOptions<Content>): () => string | undefined {
   const { shutdown, lookMs = POLL_MS } = options;
   const reloader = new FileReloader(options);
+  // Only the main thread, which has the index 0, polls.
   if ((options.thread?.index ?? 0) > 0) {
     reloader.requestMainThreadContent();
     return () => undefined;
@@ -61,7 +62,7 @@ class FileReloader<Content> {
    * The channel between the gateway threads. A message is either new content, or `undefined` to
    * request the main thread's content.
    */
-  readonly #threads: ThreadChannel<Content | undefined> | undefined;
+  readonly #threadChannel: ThreadChannel<Content | undefined> | undefined;
   #content: Content;
   /** The raw file contents from which `#content` was parsed. */
   #bytes = '';
@@ -74,10 +75,10 @@ class FileReloader<Content> {
   constructor(options: FollowOptions<Content>) {
     this.#options = options;
     this.#content = options.first;
-    this.#threads = options.thread?.channel<Content | undefined>(
+    this.#threadChannel = options.thread?.channel<Content | undefined>(
       `files ${options.paths.join()}`,
       (content, from) => {
-        if (content === undefined) this.#threads?.post(from, this.#content);
+        if (content === undefined) this.#threadChannel?.post(from, this.#content);
         else this.#applyContent(content);
       },
     );
@@ -88,7 +89,7 @@ class FileReloader<Content> {
    * different times.
    */
   requestMainThreadContent(): void {
-    this.#threads?.post(0, undefined);
+    this.#threadChannel?.post(0, undefined);
   }
 
   get fault(): string | undefined {
@@ -98,7 +99,7 @@ class FileReloader<Content> {
   /** Invalid or unreadable files are logged, and do not cause a rejection. */
   async check(): Promise<void> {
     // The previous check is still running: a network drive may take longer than the poll interval.
-    if (this.#beganMs !== undefined) return this.#reportHang(this.#beganMs);
+    if (this.#beganMs !== undefined) return this.#reportIfHung(this.#beganMs);
     this.#beganMs = performance.now();
     this.#skippedPolls = 0;
     try {
@@ -110,7 +111,7 @@ class FileReloader<Content> {
       const content = await this.#options.read();
       if (this.#applyContent(content)) {
         // Sends the content to the other threads, and waits until they have applied it.
-        await this.#threads?.askOthers(content);
+        await this.#threadChannel?.askOthers(content);
         this.#options.onAppliedByAllThreads?.(content);
       }
       // These bytes were fetched before `read` ran. So if a file changed in between, the next poll
@@ -133,7 +134,7 @@ class FileReloader<Content> {
     return true;
   }
 
-  #reportHang(beganMs: number): void {
+  #reportIfHung(beganMs: number): void {
     this.#skippedPolls += 1;
     // One skipped poll proves no hang: the process may have been paused during the read.
     if (this.#skippedPolls < 2 || performance.now() - beganMs < READ_MS_MAX) return;

@@ -150,6 +150,7 @@ const IN_FLIGHT_BYTES_MIN = MIB;
 const ANSWER_BYTES_MIN = 12 * MIB;
 /** The share of the limit that a storage needs to apply one log entry, beyond a full memtable. */
 const ENTRY_SHARE = 1 / 16;
+/** The share of the limit for one segment that a compaction builds (`segmentBytes`). */
 const SEGMENT_SHARE = 1 / 32;
 
 /**
@@ -158,7 +159,7 @@ const SEGMENT_SHARE = 1 / 32;
  */
 const PER_COMPACTOR = { bytes: 2048 * MIB, cores: 2 } as const;
 
-/** The weights by which the remaining memory is divided. */
+/** The weights by which the remaining memory is divided. `segments` is the weight of `openSegmentBytes`. */
 const WEIGHTS = {
   memtables: 8,
   blockCache: 3,
@@ -188,9 +189,12 @@ function pooledBudget(fixed: MemoryBudget, set: Partial<MemorySettings>): Memory
     // The operator has fixed the memtable size, so no size changes. The pool is the block cache
     // plus the memory that `fixedBudget` set aside for those memtables. The index cache is not part
     // of the pool, hence the 0.
-    return { ...fixed, poolBytes: bytesOf({ ...set, blockCacheBytes, indexCacheBytes: 0 }) };
+    return {
+      ...fixed,
+      poolBytes: memoryNeededFor({ ...set, blockCacheBytes, indexCacheBytes: 0 }),
+    };
   }
-  const poolBytes = bytesOf({ blockCacheBytes, memtableBytes, numMemtables });
+  const poolBytes = memoryNeededFor({ blockCacheBytes, memtableBytes, numMemtables });
   const cacheBytes = Math.min(blockCacheBytes, Math.floor(poolBytes * POOL_CACHE_SHARE_MIN));
   const pooledMemtableBytes = Math.floor((poolBytes - cacheBytes) / (numMemtables + FLUSH_COPIES));
   return {
@@ -198,11 +202,18 @@ function pooledBudget(fixed: MemoryBudget, set: Partial<MemorySettings>): Memory
     poolBytes,
     blockCacheBytes: cacheBytes,
     memtableBytes: pooledMemtableBytes,
+    // Scale the covered log by the same factor as the memtable.
     memtableLogBytes: Math.floor((fixed.memtableLogBytes * pooledMemtableBytes) / memtableBytes),
   };
 }
 
-/** Returns a budget in which memtables and the block cache have fixed sizes, instead of sharing a pool. */
+/**
+ * Returns a budget in which memtables and the block cache have fixed sizes, instead of sharing a pool.
+ *
+ * The fixed costs are subtracted from the limit first: the kernel's share, the baseline with its
+ * garbage, the sizes that the operator has set, and room to apply one entry. The remainder is
+ * divided by weight, and each resulting size is clamped between a minimum and its default.
+ */
 function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
   const { limitBytes, set, gatewayThreads = 1 } = options;
   const garbageBytes = clamp(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
@@ -210,17 +221,18 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
   const usableBytes = limitBytes * (1 - KERNEL_SHARE);
   // A single gateway runs on the main thread. With several, each is counted as an additional
   // thread.
-  const workers = gatewayThreads > 1 ? gatewayThreads : 0;
+  const extraThreads = gatewayThreads > 1 ? gatewayThreads : 0;
   const baselineBytes =
-    baselineOf(options) + garbageBytes + workers * (GATEWAY_THREAD_BYTES + garbageBytes);
-  const configuredBytes = bytesOf(set);
+    baselineOf(options) + garbageBytes + extraThreads * (GATEWAY_THREAD_BYTES + garbageBytes);
+  const configuredBytes = memoryNeededFor(set);
   const spareBytes = usableBytes - baselineBytes;
   const entryBytes = options.parts.includes('storage') ? limitBytes * ENTRY_SHARE : 0;
   const shares = divideByWeight(spareBytes - configuredBytes - entryBytes, unsetShares(options));
   const memtables = memtablesWithin(shares.memtables, set);
   const { proposals } = shares;
+  // One thread's share for requests. Half is for request bodies, and half for writes.
   const requests = shares.requests / gatewayThreads;
-  const marginBytes = PAUSE_MARGIN_BYTES + workers * RELAXED_GARBAGE_BYTES;
+  const marginBytes = PAUSE_MARGIN_BYTES + extraThreads * RELAXED_GARBAGE_BYTES;
   const cacheSizedBy = shares.blockCache < DEFAULTS.blockCacheBytes ? 'limit' : 'default';
   return {
     ...memtables,
@@ -265,9 +277,9 @@ function baselineOf({ parts }: MemoryBudgetOptions): number {
 
 /**
  * Returns the total memory that the given caches and memtables need, including the copies made
- * during a flush.
+ * during a flush. If `numMemtables` is absent, only one memtable is counted.
  */
-function bytesOf({
+function memoryNeededFor({
   memtableBytes = 0,
   numMemtables = 1,
   blockCacheBytes = 0,
@@ -323,8 +335,10 @@ function memtablesWithin(
   const sizeOf = (count: number): number =>
     set.memtableBytes ??
     clamp(MEMTABLE_BYTES_MIN, bytes / (count + FLUSH_COPIES), DEFAULTS.memtableBytes);
-  const counts = set.numMemtables === undefined ? [DEFAULTS.numMemtables, 3] : [set.numMemtables];
-  const numMemtables = counts.find((count) => sizeOf(count) >= MEMTABLE_BYTES_PREFERRED) ?? 2;
+  const candidateCounts =
+    set.numMemtables === undefined ? [DEFAULTS.numMemtables, 3] : [set.numMemtables];
+  const numMemtables =
+    candidateCounts.find((count) => sizeOf(count) >= MEMTABLE_BYTES_PREFERRED) ?? 2;
   return { memtableBytes: sizeOf(numMemtables), numMemtables: set.numMemtables ?? numMemtables };
 }
 

@@ -62,15 +62,15 @@ export function monitorDisk(options: DiskMonitorOptions): void {
     const why = refusal();
     return why === undefined ? undefined : noteOf(why);
   });
-  const report = new DiskReport(log, path);
+  const refusalReport = new DiskReport(log, path);
   const probeReport = new ProbeReport(log, path);
   const space = new DiskSpace(path, metrics);
-  let checks = 0;
+  let polls = 0;
   const timer = setInterval(() => {
-    report.check(refusal());
+    refusalReport.check(refusal());
     probe?.tick();
     if (probe !== undefined) probeReport.logIfChanged(probe);
-    if (checks++ % MEASURE_EVERY === 0) space.measure();
+    if (polls++ % MEASURE_EVERY === 0) space.measure();
   }, POLL_MS).unref();
   space.measure();
   probe?.tick();

@@ -33,7 +33,7 @@ export class DiskProbe {
   readonly #options: DiskProbeOptions;
   #ticks = 0;
   /** The tick at which the pending `checkDirectory` or `write` call began. Undefined between rounds. */
-  #calledAt: number | undefined;
+  #pendingSinceTick: number | undefined;
   #isStalled = false;
   #error: string | undefined;
   #directoryFault: DirectoryFault | undefined;
@@ -54,12 +54,17 @@ export class DiskProbe {
     return this.#error;
   }
 
-  /** Called once a second. */
+  /**
+   * Called once a second. While a round is running, the disk counts as stalled once the pending
+   * call has lasted `STALL_TICKS` ticks, including this one. Otherwise a new round starts every
+   * `ROUND_TICKS` ticks.
+   */
   tick(): void {
-    const tick = this.#ticks++;
+    const earlierTicks = this.#ticks++;
     this.wake();
-    if (this.#calledAt !== undefined) this.#isStalled ||= tick + 1 - this.#calledAt >= STALL_TICKS;
-    else if (tick % ROUND_TICKS === 0) this.#runRound().catch(crash);
+    if (this.#pendingSinceTick !== undefined)
+      this.#isStalled ||= earlierTicks + 1 - this.#pendingSinceTick >= STALL_TICKS;
+    else if (earlierTicks % ROUND_TICKS === 0) this.#runRound().catch(crash);
   }
 
   /** Makes the callers of `untilInPlace` check again. */
@@ -89,17 +94,18 @@ export class DiskProbe {
     return this.#directoryFault === undefined;
   }
 
+  /** Runs the two checks. The count towards a stall restarts for each of them. */
   async #runRound(): Promise<void> {
     try {
-      this.#calledAt = this.#ticks;
+      this.#pendingSinceTick = this.#ticks;
       await this.#checkDirectory();
-      this.#calledAt = this.#ticks;
+      this.#pendingSinceTick = this.#ticks;
       if (this.#directoryFault === undefined) await this.#options.write();
       this.#error = undefined;
     } catch (error) {
       this.#error = DISK_ERROR_CODES.has(errorCode(error)) ? errorCode(error) : undefined;
     }
-    this.#calledAt = undefined;
+    this.#pendingSinceTick = undefined;
     this.#isStalled = false;
   }
 

@@ -126,6 +126,10 @@ export function refusalLogger(log: EventLog): (refusal: LinkRefusal) => void {
   };
 }
 
+/**
+ * Explains a connection that was meant for another process. `from` is the process that dialled, and
+ * `to` is the one that it asked for.
+ */
 function wrongNodeDiagnosis({ from, to }: LinkCall): Diagnosis {
   return {
     cause: `${from} expects ${to} at the address of this process`,

@@ -37,14 +37,19 @@ import { PlainLinks } from './plain-links.ts';
 
 const FALLBACK_PORTS_MAX = 100;
 const NAME_CONFLICT_MS = 5_000;
+/** A name conflict counts as over once no peer has refused this node's name for this long. */
 const NAME_CONFLICT_RESET_MS = 15_000;
 const OTHER_STORE_SUFFIX = 'but belongs to another store or has a different cluster_secret';
 
 export interface MeshConnection extends ClusterConnection {
   readonly lanes: Readonly<Record<keyof Lanes, MeshBus>> & { readonly tls: ReadTls | undefined };
   readonly peers: MeshPeers;
+  /** Decides whether unencrypted links are still accepted. */
   readonly plainLinks: PlainLinks;
-  /** The address at which this node listens for links. */
+  /**
+   * The address at which this node listens for links. The host may differ from the one advertised
+   * to other nodes.
+   */
   readonly endpoint: LinkEndpoint;
   /** The names of other nodes that members of this cluster expected to find at this address. */
   readonly calledHere: ReadonlySet<string>;
@@ -72,13 +77,14 @@ export async function connectToMesh(
   const tls = await openNatsTls(config, { log, shutdown });
   const metrics = new MetricRegistry();
   // The configuration overrides the stored addresses.
-  const known = new Map([
+  const knownEndpoints = new Map([
     ...(await readPeers(new NodeDisk(join(resolve(config.dataDir), node)))).endpoints,
     ...configuredEndpoints(config),
   ]);
-  const ownEndpoint = known.get(node);
+  const ownEndpoint = knownEndpoints.get(node);
   const { linkHost: host = ownEndpoint?.host ?? config.host } = config;
   // Without a configured port, reuse this node's last known port, where the other nodes expect it.
+  // If there is none, 0 selects any free port.
   const firstPort = config.linkPort || ownEndpoint?.port || 0;
   // A node launched by `kvstore start` may change its port: if the reused port is taken, the node
   // tries the following ones and announces the new one. In all other cases only `firstPort` is
@@ -103,11 +109,11 @@ export async function connectToMesh(
     isPortFixed ? firstPort : firstPort + FALLBACK_PORTS_MAX,
   );
   const { port } = listener;
-  const advertised = config.linkAddress ?? ownEndpoint?.host ?? host;
+  const advertisedHost = config.linkAddress ?? ownEndpoint?.host ?? host;
   // A wildcard host is advertised as '', which tells the other nodes to use the address that this
   // node connects from.
-  const endpoint = { host: reachableHost(advertised, ''), port };
-  const peers = new MeshPeers(node, known);
+  const endpoint = { host: reachableHost(advertisedHost, ''), port };
+  const peers = new MeshPeers(node, knownEndpoints);
   const nameConflicts = new NameConflictMonitor(node, stopOn(log));
   const meshLane = (lane: keyof Lanes): MeshBus =>
     new MeshBus({
@@ -156,8 +162,8 @@ export async function connectToMesh(
 class NameConflictMonitor {
   readonly #node: NodeId;
   readonly #onFatal: (error: unknown) => void;
-  #firstMs = Number.NEGATIVE_INFINITY;
-  #lastMs = Number.NEGATIVE_INFINITY;
+  #firstRefusalMs = Number.NEGATIVE_INFINITY;
+  #lastRefusalMs = Number.NEGATIVE_INFINITY;
 
   constructor(node: NodeId, onFatal: (error: unknown) => void) {
     this.#node = node;
@@ -170,9 +176,9 @@ class NameConflictMonitor {
    */
   recordRefusal(): void {
     const nowMs = performance.now();
-    if (nowMs - this.#lastMs > NAME_CONFLICT_RESET_MS) this.#firstMs = nowMs;
-    this.#lastMs = nowMs;
-    if (nowMs - this.#firstMs < NAME_CONFLICT_MS) return;
+    if (nowMs - this.#lastRefusalMs > NAME_CONFLICT_RESET_MS) this.#firstRefusalMs = nowMs;
+    this.#lastRefusalMs = nowMs;
+    if (nowMs - this.#firstRefusalMs < NAME_CONFLICT_MS) return;
     this.#onFatal(
       new StartError(
         'NAME_IN_USE',

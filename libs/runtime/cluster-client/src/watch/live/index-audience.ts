@@ -59,7 +59,7 @@ export class IndexAudience {
     this.#random = random;
   }
 
-  add(prefix: Uint8Array, terms: TermRange, listener: Listener, delivered: Revision): void {
+  add(prefix: Uint8Array, terms: TermRange, listener: Listener, deliveredRevision: Revision): void {
     const byPrefix = this.#trees.get(prefix.length) ?? new Map<string, IntervalTree<Group>>();
     const tree = byPrefix.get(mapKeyOf(prefix)) ?? new IntervalTree(this.#random);
     this.#trees.set(prefix.length, byPrefix.set(mapKeyOf(prefix), tree));
@@ -68,7 +68,7 @@ export class IndexAudience {
     if (group === undefined) tree.add(interval, new Set([listener]));
     else group.add(listener);
     this.listeners.add(listener);
-    this.#joinedAt = Math.min(this.#joinedAt, delivered);
+    this.#joinedAt = Math.min(this.#joinedAt, deliveredRevision);
   }
 
   remove(prefix: Uint8Array, terms: TermRange, listener: Listener): void {
@@ -112,6 +112,7 @@ export class IndexAudience {
     // Removals must come after the puts. A group that matches both a previous and a new term
     // already has its put, so `matches.add` skips the removal.
     for (const [position, term] of previous.entries()) {
+      // Shortcut: the key still has this term, so all groups that match it already have their put.
       if (term === termKeys[position]) continue;
       const groups = groupsWith(trees, term, matches);
       if (groups.length > 0) matches.add(groups, removalFromResult(change));

@@ -2,7 +2,8 @@
  * The live queries (watches on the results of an index query) subscribed to `WatchHub` (ADR 39). A
  * change affects the queries that match its key before or after the change. The new terms (indexed
  * values) come from the change. The previous terms are cached or read from a storage, once for all
- * queries of an index.
+ * queries of an index. For each batch of revisions, the hub calls `prepare`, then `deliver` for
+ * each revision, then `release`.
  *
  * To dismiss a listener is to stop notifying it. The listener then reads the changes by itself, or
  * learns that the index is gone.
@@ -40,12 +41,12 @@ export class LiveQueries {
    * An audience holds the live queries of one index. The audiences are keyed by namespace, then by
    * index id. None is empty.
    */
-  readonly #namespaces = new Map<string, Map<string, IndexAudience>>();
+  readonly #audiencesByNamespace = new Map<string, Map<string, IndexAudience>>();
   readonly #reads = new Semaphore(READS_MAX);
   /** Caches the terms of recently changed keys. */
-  readonly #recent = new RecentTerms();
+  readonly #recentTerms = new RecentTerms();
   #prepared: readonly IndexAudience[] = [];
-  #termBytes = 0;
+  #heldTermBytes = 0;
   #isVerifying = false;
 
   constructor(source: ChangeSource, random: Random) {
@@ -54,9 +55,10 @@ export class LiveQueries {
   }
 
   get isEmpty(): boolean {
-    return this.#namespaces.size === 0;
+    return this.#audiencesByNamespace.size === 0;
   }
 
+  /** Adds a listener that has received all changes up to the revision `delivered`. */
   add(
     prefix: Uint8Array,
     { index, terms }: IndexMatch,
@@ -64,16 +66,16 @@ export class LiveQueries {
     delivered: Revision,
   ): void {
     const { namespace } = index.build;
-    const audiences = this.#namespaces.get(namespace) ?? new Map<string, IndexAudience>();
+    const audiences = this.#audiencesByNamespace.get(namespace) ?? new Map<string, IndexAudience>();
     const audience = audiences.get(index.id) ?? new IndexAudience(index, this.#random);
-    this.#namespaces.set(namespace, audiences.set(index.id, audience));
+    this.#audiencesByNamespace.set(namespace, audiences.set(index.id, audience));
     audience.add(prefix, terms, listener, delivered);
   }
 
   remove(prefix: Uint8Array, { index, terms }: IndexMatch, listener: Listener): void {
-    const audience = this.#namespaces.get(index.build.namespace)?.get(index.id);
+    const audience = this.#audiencesByNamespace.get(index.build.namespace)?.get(index.id);
     audience?.remove(prefix, terms, listener);
-    if (audience?.listeners.size === 0) this.#dismiss(audience);
+    if (audience?.listeners.size === 0) this.#dismissAudience(audience);
   }
 
   /**
@@ -94,8 +96,8 @@ export class LiveQueries {
     await Promise.all(
       Array.from(covered, ([audience, changes]) =>
         this.#reads.run(async () => {
-          const isRead = await this.#readPrevious(audience, this.#toRead(audience, changes));
-          if (!isRead) this.#dismiss(audience);
+          const isRead = await this.#readPrevious(audience, this.#changesToRead(audience, changes));
+          if (!isRead) this.#dismissAudience(audience);
         }),
       ),
     );
@@ -104,17 +106,22 @@ export class LiveQueries {
   release(): void {
     for (const audience of this.#prepared) audience.previousTerms.clear();
     this.#prepared = [];
-    this.#termBytes = 0;
-    this.#recent.trim();
+    this.#heldTermBytes = 0;
+    this.#recentTerms.trim();
   }
 
-  /** Returns how many listeners were notified. */
+  /**
+   * Notifies the listeners whose queries the revision affects, and returns their number. An
+   * audience is dismissed if matching fails, or if the revision has used up its limit of matches or
+   * comparisons (invariant 2).
+   */
   deliver(revision: Revision, changes: readonly Change[]): number {
     if (this.isEmpty) return 0;
     const matches = new Matches();
     this.#forEachCovered(changes, (audience, change) => {
       const hasRoom = matches.size <= MATCHES_MAX && matches.comparisons <= COMPARISONS_MAX;
-      if (!hasRoom || !audience.match(change, this.#recent, matches)) this.#dismiss(audience);
+      if (!hasRoom || !audience.match(change, this.#recentTerms, matches))
+        this.#dismissAudience(audience);
     });
     let delivered = 0;
     for (const [listeners, events] of matches.events) {
@@ -133,20 +140,20 @@ export class LiveQueries {
   async verify(): Promise<void> {
     if (this.#isVerifying) return;
     this.#isVerifying = true;
-    for (const audience of this.#all()) {
+    for (const audience of this.#allAudiences()) {
       const answer = await this.#readTerms(audience, []);
       if (isFailure(answer)) break;
-      if (answer.result.terms === undefined) this.#dismiss(audience);
+      if (answer.result.terms === undefined) this.#dismissAudience(audience);
     }
     this.#isVerifying = false;
   }
 
   dismiss(): void {
-    for (const audience of this.#all()) this.#dismiss(audience);
+    for (const audience of this.#allAudiences()) this.#dismissAudience(audience);
   }
 
-  #all(): IndexAudience[] {
-    return [...this.#namespaces.values()].flatMap((audiences) => [...audiences.values()]);
+  #allAudiences(): IndexAudience[] {
+    return [...this.#audiencesByNamespace.values()].flatMap((audiences) => [...audiences.values()]);
   }
 
   #forEachCovered(
@@ -154,19 +161,19 @@ export class LiveQueries {
     visit: (audience: IndexAudience, change: Change) => void,
   ): void {
     for (const change of changes) {
-      const audiences = this.#namespaces.get(change.namespace);
+      const audiences = this.#audiencesByNamespace.get(change.namespace);
       if (audiences === undefined) continue;
       for (const audience of audiences.values())
         if (audience.covers(change)) visit(audience, change);
     }
   }
 
-  #dismiss(audience: IndexAudience): void {
+  #dismissAudience(audience: IndexAudience): void {
     const { id, build } = audience.index;
-    const audiences = this.#namespaces.get(build.namespace);
+    const audiences = this.#audiencesByNamespace.get(build.namespace);
     if (audiences?.get(id) !== audience) return;
     audiences.delete(id);
-    if (audiences.size === 0) this.#namespaces.delete(build.namespace);
+    if (audiences.size === 0) this.#audiencesByNamespace.delete(build.namespace);
     for (const listener of audience.listeners) listener.returnToCatchUp();
   }
 
@@ -174,22 +181,26 @@ export class LiveQueries {
    * Selects the changes whose previous terms are not cached. The last change is always included,
    * because the storage's answer also confirms that the index still exists.
    */
-  #toRead(audience: IndexAudience, changes: readonly Change[]): Change[] {
+  #changesToRead(audience: IndexAudience, changes: readonly Change[]): Change[] {
     const last = changes.at(-1);
     return changes.filter(
-      (change) => change === last || this.#recent.get(audience, mapKeyOf(change.key)) === undefined,
+      (change) =>
+        change === last || this.#recentTerms.get(audience, mapKeyOf(change.key)) === undefined,
     );
   }
 
-  /** Returns false after a failure, at the limit of memory, or if the index is gone. */
+  /**
+   * Reads the previous terms of `changes` into `audience.previousTerms`. Returns false after a
+   * failure, at the limit of memory, or if the index is gone.
+   */
   async #readPrevious(audience: IndexAudience, changes: readonly Change[]): Promise<boolean> {
     let next = 0;
-    while (next < changes.length && this.#termBytes <= TERM_BYTES_MAX) {
+    while (next < changes.length && this.#heldTermBytes <= TERM_BYTES_MAX) {
       const answer = await this.#readTerms(audience, previousVersions(changes, next));
       if (isFailure(answer) || answer.result.terms === undefined) return false;
       for (const terms of answer.result.terms) {
-        this.#termBytes += termBytes(terms);
-        if (this.#termBytes > TERM_BYTES_MAX) return false;
+        this.#heldTermBytes += termBytes(terms);
+        if (this.#heldTermBytes > TERM_BYTES_MAX) return false;
         audience.previousTerms.set(changes[next++] as Change, terms.map(mapKeyOf));
       }
     }
