@@ -62,7 +62,9 @@ export class Flusher {
   #error: Error | undefined;
   /** Whether something waits for the queued memtables. */
   #isUrgent = false;
+  /** Set by `stop`. The queue is still flushed, but a failure is no longer retried. */
   #stopping = false;
+  /** Once set, no further flush begins. */
   #ended = false;
   /**
    * Segments that are written but not in the manifest yet. If the commit failed, only the commit is
@@ -179,6 +181,7 @@ export class Flusher {
         ids.values === undefined ? undefined : valueOptions(config, ids.values, supersededBytes),
       mayEncrypt: owner.mayEncrypt,
     };
+    // `skipPauses` covers only one task, so the call in `hurry` is repeated for each memtable.
     if (this.#isUrgent) segments.skipPauses();
     return openReaders(segments, await segments.write(memtable.share(), options), caches);
   }

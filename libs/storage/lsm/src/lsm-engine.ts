@@ -72,7 +72,7 @@ export class LsmEngine {
   readonly #options: LsmOptions;
   readonly #caches: SegmentCaches;
   readonly #flusher: Flusher;
-  readonly #burst: LargeValueBurst;
+  readonly #largeValueBurst: LargeValueBurst;
   readonly #garbage: FlushGarbage;
   readonly #live: LiveSegments;
   readonly #filterPrefixLength: FilterPrefixLength;
@@ -83,8 +83,10 @@ export class LsmEngine {
   #withinEntry = false;
   /** Counts writes, so that a scan that continues after a write is noticed. */
   #writes = 0;
+  /** The total size of the log entries that were applied to the active memtable. */
   #logBytes = 0;
   #ageTimer: Timer | undefined;
+  /** Whether a seal had to be postponed. It is tried again after each entry, flush and compaction. */
   #sealWanted = false;
   #lastSealed: LogPosition | undefined;
   #waiters: Waiter[] = [];
@@ -102,7 +104,7 @@ export class LsmEngine {
     this.#filterPrefixLength = filterPrefixLengthOf(options.keys);
     this.#version = new SuperVersion(this.#freshMemtable(), [], live.levels);
     this.#applied = live.state.position;
-    this.#burst = new LargeValueBurst(options.timers, () => this.#flushBurst());
+    this.#largeValueBurst = new LargeValueBurst(options.timers, () => this.#flushBurst());
     this.#garbage = new FlushGarbage(options.timers, () => options.onGarbage?.());
     this.#flusher = new Flusher({
       segments: options.segments,
@@ -135,9 +137,9 @@ export class LsmEngine {
     };
     const live = await LiveSegments.open({ ...options, caches });
     const engine = new LsmEngine(options, caches, live);
-    // The stored state says that revisions from `watermark` on can be read. The manifest says that
-    // history was dropped up to `historyFrom`. If `watermark` is the lower of the two, they
-    // contradict each other.
+    // The owner's stored state says that revisions from `watermark` on can be read. The manifest
+    // says that history was dropped up to `historyFrom`. The two are consistent only if `watermark`
+    // is at least `historyFrom`.
     if (live.watermark >= recovered.historyFrom) return engine;
     await engine.discard();
     const detail = `history was dropped up to revision ${recovered.historyFrom}, but the state is older`;
@@ -192,7 +194,10 @@ export class LsmEngine {
     return [...this.live.segments, ...this.#live.retiredFiles.filter(isPlain)];
   }
 
-  /** The files of `live` stay as they are until `release` is called. */
+  /**
+   * Returns the current `live` state. Its files stay on disk until `release` is called, even if a
+   * compaction replaces them.
+   */
   hold(): { readonly live: ManifestState; readonly release: () => void } {
     const { levels } = this.#live;
     this.#live.hold(levels);
@@ -277,7 +282,7 @@ export class LsmEngine {
     this.#withinEntry = true;
     this.#writes += 1;
     this.#version.active.put(key, value);
-    this.#burst.recordWrite(value.length);
+    this.#largeValueBurst.recordWrite(value.length);
   }
 
   delete(key: Uint8Array): void {
@@ -332,8 +337,10 @@ export class LsmEngine {
     await this.#wait(() => !this.files.some(isPlain));
     const keys = await RewrappedKeys.of(this.live.segments, rewrap);
     this.#live.compactor.queueRewrappedKeys(keys);
+    // `applyTo` changes nothing: it returns the segments whose key has yet to be replaced.
     await this.#wait(() => keys.applyTo(this.live.segments).length === 0);
     if (this.#closing !== undefined) throw new Error('the engine is closing');
+    // Erase the manifest's earlier states, which have the data keys under the old master key.
     await this.#options.manifest.vacuum();
     return true;
   }
@@ -382,8 +389,8 @@ export class LsmEngine {
   }
 
   /**
-   * Flushes after a burst of large values. Unlike `flush` it does not hurry, because nothing waits
-   * for it.
+   * Flushes after a burst of large values. Unlike `flush`, this does not call `Flusher.hurry`,
+   * because no caller is waiting. Afterwards a garbage collection frees the memtable.
    */
   #flushBurst(): void {
     const target = this.#applied.index;
@@ -431,9 +438,14 @@ export class LsmEngine {
     return sealed.reduce((sum, memtable) => sum + memtable.bytes, active.bytes);
   }
 
+  /**
+   * If memtables and the block cache share a memory pool, gives the cache the part that writes do
+   * not need.
+   */
   #resizeCache(): void {
     const { config } = this.#options;
     if (config.poolBytes === 0) return;
+    // The last sealed memtable is the oldest, which is flushed first.
     const flushingBytes = this.#version.sealed.at(-1)?.bytes ?? 0;
     const isMerging = this.#live.compactionWork.isRunning;
     const memtableBytes = this.#memtableBytes();
@@ -453,6 +465,10 @@ export class LsmEngine {
     this.onDurable();
   }
 
+  /**
+   * Puts the settings from `#ownerState` into effect, once the state that they were read from is on
+   * disk.
+   */
   #applyOwnerState(durable: OwnerState): void {
     this.#live.watermark = durable.watermark;
     this.#live.mayEncrypt = durable.mayEncrypt;
@@ -481,7 +497,7 @@ export class LsmEngine {
 
   #end(error: Error): void {
     this.#endReason ??= error;
-    this.#burst.stop();
+    this.#largeValueBurst.stop();
     this.#garbage.stop();
     this.#settleWaiters();
   }

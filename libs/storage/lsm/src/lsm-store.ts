@@ -58,6 +58,7 @@ export class LsmStore {
   readonly #snapshots = new Set<HeldSnapshot>();
   #openFiles: OpenFiles;
   #engine: LsmEngine;
+  /** Verifies the checksums of the live files in the background. */
   #scrubber: Scrubber;
   #damage: Error | undefined;
   #replacing: Promise<void> | undefined;
@@ -75,8 +76,8 @@ export class LsmStore {
   static async open(options: LsmStoreOptions): Promise<LsmStore> {
     // The engine needs its error handler before the store exists, so the handler is swapped once it
     // does.
-    const fatal = { current: options.onFatal };
-    const onFatal = (error: Error): void => fatal.current(error);
+    const fatalHandler = { current: options.onFatal };
+    const onFatal = (error: Error): void => fatalHandler.current(error);
     const { open, engine, damage } = await openOrSetAside(options, onFatal).catch(
       async (error: unknown) => {
         await options.files.close();
@@ -86,7 +87,7 @@ export class LsmStore {
     const store = new LsmStore(options, open, engine);
     const { fenceReason } = options.files;
     store.#damage = damage ?? (fenceReason === undefined ? undefined : new Error(fenceReason));
-    fatal.current = (error) => store.#onEngineFailure(engine, error);
+    fatalHandler.current = (error) => store.#onEngineFailure(engine, error);
     return store;
   }
 
@@ -285,9 +286,9 @@ export class LsmStore {
   }
 
   #queueFenceUpdate(step: (files: EngineFiles) => Promise<void>): Promise<void> {
-    const marked = this.#fenceUpdate.then(() => step(this.#options.files));
-    this.#fenceUpdate = marked.catch(() => undefined);
-    return marked;
+    const updated = this.#fenceUpdate.then(() => step(this.#options.files));
+    this.#fenceUpdate = updated.catch(() => undefined);
+    return updated;
   }
 
   /** Makes the store empty. The old data is moved aside, so that an operator can examine it. */
@@ -301,6 +302,10 @@ export class LsmStore {
     });
   }
 
+  /**
+   * Replaces the data with a snapshot whose files have all been received. Untrusted data is copied
+   * aside first, for an operator to examine.
+   */
   #install(state: SnapshotState): Promise<void> {
     return this.#replace(async () => {
       const { manifest } = this.#openFiles;
@@ -315,8 +320,8 @@ export class LsmStore {
   }
 
   /**
-   * Runs `step`, then opens the store again. If `step` failed, the store has the old state or the
-   * new one.
+   * Discards the engine, runs `step`, then opens the store again. `step` must close the open files.
+   * If `step` failed, the store has the old state or the new one.
    */
   #replace(step: () => Promise<void>): Promise<void> {
     assert(this.#replacing === undefined, 'only one replacement of the store may run at a time');
@@ -358,11 +363,16 @@ export class LsmStore {
     }
   }
 
+  /**
+   * Opens a new engine. If the data turns out to be damaged and is set aside, the store is left
+   * open but empty, and the damage is thrown to fail the replacement.
+   */
   async #reopen(): Promise<void> {
-    const fatal = { current: this.#options.onFatal };
-    const opened = await openOrSetAside(this.#options, (error) => fatal.current(error));
+    // The final error handler needs the engine, so it is swapped in once the engine exists.
+    const fatalHandler = { current: this.#options.onFatal };
+    const opened = await openOrSetAside(this.#options, (error) => fatalHandler.current(error));
     const { open, engine, damage } = opened;
-    fatal.current = (error) => this.#onEngineFailure(engine, error);
+    fatalHandler.current = (error) => this.#onEngineFailure(engine, error);
     this.#openFiles = open;
     this.#engine = this.#forwardDurable(engine);
     this.#scrubber = this.#startScrubber();
@@ -381,7 +391,7 @@ export class LsmStore {
     return new Scrubber({
       timers: this.#options.timers,
       liveSegments: () => engine.live.segments,
-      verify: (some) => segments.verify(some),
+      verify: (selectedSegments) => segments.verify(selectedSegments),
       onDamage: (error) => this.#onEngineFailure(engine, error),
     });
   }
@@ -424,6 +434,8 @@ async function openEngine(
   onFatal: (error: Error) => void,
 ): Promise<Pick<Opened, 'open' | 'engine'>> {
   let errorWhileOpening: Error | undefined;
+  // Until the engine is open, the handler only remembers the first error. Afterwards the handler is
+  // `onFatal`.
   const failure = { current: (error: Error): void => void (errorWhileOpening ??= error) };
   const reportFailure = (error: Error): void => failure.current(error);
   const open = await files.open(reportFailure);

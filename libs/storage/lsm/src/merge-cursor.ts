@@ -18,7 +18,10 @@ export interface MergeBounds {
 }
 
 interface Run {
-  /** The cursor reuses one `entry` object for all its keys. */
+  /**
+   * The cursor reuses one entry object for all its keys, so `entry` below is always the cursor's
+   * current entry.
+   */
   readonly cursor: Cursor;
   readonly entry: CursorEntry;
   /** 0 is the newest layer. */
@@ -60,12 +63,11 @@ export class MergeCursor implements Cursor {
   }
 
   /**
-   * Moves to the next key. `sharing` is a prefix length: if it is positive, all keys that share
-   * their first `sharing` bytes with the current key are skipped. A reverse merge ignores
-   * `sharing`.
+   * Moves to the next key. If `skippedPrefixBytes` is positive, also skips all keys whose first `skippedPrefixBytes`
+   * bytes equal those of the current key. A reverse merge ignores `skippedPrefixBytes`.
    */
-  next(sharing = 0): void {
-    const skipLength = this.#reverse ? 0 : sharing;
+  next(skippedPrefixBytes = 0): void {
+    const skipLength = this.#reverse ? 0 : skippedPrefixBytes;
     // The heap's root holds the current key. Other runs on that key must advance too. They are
     // recognized by comparing their key with the root's, so the root advances last. Checking the
     // root's children (indexes 1 and 2) is enough, since the second entry in heap order is always
@@ -81,19 +83,23 @@ export class MergeCursor implements Cursor {
   /**
    * Whether the run at `heapIndex` is on the current key, or on a key that is skipped along with it.
    */
-  #mustAdvance(heapIndex: number, sharing: number): boolean {
+  #mustAdvance(heapIndex: number, skippedPrefixBytes: number): boolean {
     if (heapIndex >= this.#heap.length) return false;
     const { key, keyLength } = this.entry;
     const { entry } = this.#heap[heapIndex] as Run;
-    if (sharing > 0) return entry.keyStartsWith(key, sharing);
+    if (skippedPrefixBytes > 0) return entry.keyStartsWith(key, skippedPrefixBytes);
     return entry.keyLength === keyLength && entry.keyStartsWith(key, keyLength);
   }
 
-  /** `heapIndex` must refer to the heap's root or one of its children. */
-  #advance(heapIndex: number, sharing: number): void {
+  /**
+   * Advances the run at `heapIndex`, and removes it from the heap if it leaves the bounds.
+   * `heapIndex` must refer to the heap's root or one of its children, because the heap is only
+   * repaired downwards.
+   */
+  #advance(heapIndex: number, skippedPrefixBytes: number): void {
     const heap = this.#heap;
     const run = heap[heapIndex] as Run;
-    run.cursor.next(sharing);
+    run.cursor.next(skippedPrefixBytes);
     if (!this.#isInBounds(run)) {
       const last = heap.pop() as Run;
       if (heapIndex === heap.length) return;
@@ -125,6 +131,10 @@ export class MergeCursor implements Cursor {
     heap[at] = run;
   }
 
+  /**
+   * Whether `a` comes first: the lower key when ascending, the higher key when descending, and the
+   * newer layer if the keys are equal.
+   */
   #sortsBefore(a: Run, b: Run): boolean {
     const order = a.entry.compareKey(b.entry.key, b.entry.keyLength, this.#commonPrefixLength);
     return order === 0 ? a.age < b.age : order < 0 !== this.#reverse;

@@ -59,6 +59,8 @@ export class PairCursor {
     if (this.#isClosed) return undefined;
     assert(this.#lease.isCurrent(), 'a scan must not continue after a write');
     const merged = this.#merged;
+    // On the first call, `merged` is already on its first entry. A prefix length beyond the end of
+    // the last key skips nothing.
     if (this.#hasBegun)
       merged.next(skippedPrefixBytes > merged.entry.keyLength ? 0 : skippedPrefixBytes);
     this.#hasBegun = true;

@@ -83,7 +83,10 @@ export class Beacons {
     this.#publishIfDue(CHANGED_INTERVAL_MS);
   }
 
-  /** Called when the state may have changed between marks. */
+  /**
+   * Called when the state may have changed between marks. `#publishIfDue` detects a change itself,
+   * and uses its argument only if there is none.
+   */
   onStateChanged(): void {
     this.#publishIfDue(UNCHANGED_INTERVAL_MS);
   }
@@ -122,8 +125,8 @@ export class Beacons {
   #publishIfDue(unchangedMs: number): void {
     // Add a millisecond, because timers may fire that much early.
     const nowMs = this.#options.clock.monotonicMs() + 1;
-    const hasChanged = nowMs >= this.#changeDueMs && this.#summary() !== this.#lastSummary;
-    if (hasChanged || nowMs >= this.#sentAtMs + unchangedMs) this.publish();
+    const isChangeDue = nowMs >= this.#changeDueMs && this.#summary() !== this.#lastSummary;
+    if (isChangeDue || nowMs >= this.#sentAtMs + unchangedMs) this.publish();
     this.#arm();
   }
 

@@ -41,9 +41,13 @@ export class CatchUp {
   readonly #options: CatchUpOptions;
   #target: LogIndex = logIndex(0);
   /** The applied index when the timer for `#check` was set. Undefined while no timer is pending. */
-  #appliedWhenArmed: LogIndex | undefined;
+  #appliedWhenScheduled: LogIndex | undefined;
   #pulling = false;
-  #sourceIndex = 0;
+  /**
+   * The source to pull from, as a position in `pulls.nodes`. The position after the last node
+   * stands for the archive.
+   */
+  #currentSource = 0;
   #stopped = false;
   /** The number of consecutive rounds in which the needed entry was already compacted. */
   #compactedRounds = 0;
@@ -68,12 +72,12 @@ export class CatchUp {
     if (index > this.#target) this.#target = index;
     if (
       this.#target <= this.#options.applied() ||
-      this.#appliedWhenArmed !== undefined ||
+      this.#appliedWhenScheduled !== undefined ||
       this.#pulling
     ) {
       return;
     }
-    this.#arm(PULL_DELAY_MS);
+    this.#scheduleCheck(PULL_DELAY_MS);
   }
 
   /** Records the archive's newest epoch, as named by a mark. */
@@ -109,18 +113,22 @@ export class CatchUp {
     this.#stopped = true;
   }
 
-  #arm(delayMs: number): void {
-    this.#appliedWhenArmed = this.#options.applied();
+  #scheduleCheck(delayMs: number): void {
+    this.#appliedWhenScheduled = this.#options.applied();
     this.#options.timers.after(delayMs, () => this.#check());
   }
 
+  /**
+   * Starts pulling if entries are still missing and none was applied since the timer was set. If
+   * entries are still arriving, or pulling is paused, checks again later.
+   */
   #check(): void {
-    const appliedWhenArmed = this.#appliedWhenArmed;
-    this.#appliedWhenArmed = undefined;
+    const appliedWhenScheduled = this.#appliedWhenScheduled;
+    this.#appliedWhenScheduled = undefined;
     const applied = this.#options.applied();
     if (this.#stopped || applied >= this.#target) return;
-    if (applied !== appliedWhenArmed || this.#options.isPaused()) {
-      this.#arm(applied !== appliedWhenArmed ? PULL_DELAY_MS : PAUSE_MS);
+    if (applied !== appliedWhenScheduled || this.#options.isPaused()) {
+      this.#scheduleCheck(applied !== appliedWhenScheduled ? PULL_DELAY_MS : PAUSE_MS);
       return;
     }
     this.#pulling = true;
@@ -130,11 +138,14 @@ export class CatchUp {
       })
       .finally(() => {
         this.#pulling = false;
-        if (!this.#stopped && this.#options.applied() < this.#target) this.#arm(PAUSE_MS);
+        if (!this.#stopped && this.#options.applied() < this.#target) this.#scheduleCheck(PAUSE_MS);
       });
   }
 
-  /** Pulls until the target is reached or no source has more. */
+  /**
+   * Pulls until the target is reached. Stays with a source while entries get applied, and otherwise
+   * moves to the next one. The round ends when all sources have failed in a row.
+   */
   async #pullAll(): Promise<void> {
     let failedSources = 0;
     let lowestFirstIndex: LogIndex | undefined;
@@ -150,7 +161,7 @@ export class CatchUp {
       const isCompacted = firstIndex !== undefined && firstIndex > before + 1;
       if (isCompacted && (lowestFirstIndex === undefined || firstIndex < lowestFirstIndex))
         lowestFirstIndex = firstIndex;
-      this.#sourceIndex = (this.#sourceIndex + 1) % this.#sourceCount;
+      this.#currentSource = (this.#currentSource + 1) % this.#sourceCount;
       failedSources += 1;
       if (failedSources >= this.#sourceCount) return this.#endRound(lowestFirstIndex);
     }
@@ -181,7 +192,7 @@ export class CatchUp {
   /** Pulls from the current source. Returns the first index in the source's log, if the source reports it. */
   async #pullOnce(from: LogIndex): Promise<LogIndex | undefined> {
     const { pulls, archive, applyEntries } = this.#options;
-    const node = pulls.nodes[this.#sourceIndex];
+    const node = pulls.nodes[this.#currentSource];
     if (node !== undefined) {
       const reply = await pulls.pull(node, from, Limits.entryBytesMax);
       if (reply !== undefined) await applyEntries(reply.entries, node);

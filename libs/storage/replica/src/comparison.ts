@@ -86,7 +86,7 @@ export interface ComparisonCounters {
 
 export const REST_MS = 30_000;
 /**
- * The pause before each slice. `#requestFor` also uses the pause to measure how fast entries are
+ * The pause before each slice. `#pauseAndBuildRequest` also uses the pause to measure how fast entries are
  * being applied.
  */
 const SLICE_PAUSE_MS = 100;
@@ -114,7 +114,7 @@ const RECHECKS = 2;
  */
 const REMINDERS = 20;
 const REMINDER_MS = 3_000;
-/** How long the second recheck waits for a new revision. */
+/** How long each recheck waits for a new revision. */
 const NEW_REVISION_WAIT_MS = 2_000;
 
 export class Comparison {
@@ -128,7 +128,7 @@ export class Comparison {
   #localSumMs = 0;
   readonly #startedAtMs: number;
   /** When this storage found that there is no majority. */
-  #noMajoritySinceMs = 0;
+  #noMajorityFoundAtMs = 0;
   /** Callbacks that end the current pauses early. */
   readonly #pauses = new Set<() => void>();
   #stopped = false;
@@ -179,9 +179,10 @@ export class Comparison {
     else if (hasNoMajority()) {
       // In the reply, `sinceMs` is a duration: how long ago this storage found that there is no
       // majority.
-      const sinceMs = Math.floor(clock.monotonicMs() - this.#noMajoritySinceMs);
+      const sinceMs = Math.floor(clock.monotonicMs() - this.#noMajorityFoundAtMs);
       reply = { kind: 'no-majority', sinceMs };
     }
+    // Every frame has a field for a Raft term. Comparisons need none, and send 0.
     message.respond(frames.seal(FrameKind.compareReply, term(0), encodeCompareReply(reply)));
   }
 
@@ -206,7 +207,7 @@ export class Comparison {
     let from: Uint8Array | undefined = STATE_START;
     let isWhole = true;
     while (from !== undefined) {
-      const result = await this.#compareSlice(from);
+      const result = await this.#compareWithRetries(from);
       if (result === undefined) return false;
       if (result.standing === 'majority') this.counters.slices += 1;
       else isWhole = false;
@@ -215,14 +216,17 @@ export class Comparison {
     return isWhole;
   }
 
-  /** Undefined if this storage cannot continue with the pass. */
-  async #compareSlice(from: Uint8Array): Promise<SliceResult | undefined> {
+  /**
+   * Compares a slice until a majority confirms it or a difference is found, at most `TRIES_MAX`
+   * times. Returns the last result, or undefined if this storage cannot continue with the pass.
+   */
+  async #compareWithRetries(from: Uint8Array): Promise<SliceResult | undefined> {
     let last: SliceResult | undefined;
     for (let tries = 0; tries < TRIES_MAX && this.#shouldCompare; tries++) {
-      const result = await this.#compare(from);
+      const result = await this.#compareOnce(from);
       last = result ?? last;
       if (result?.differs === true) {
-        await this.#notifyAll(from, result.revision);
+        await this.#handleDifference(from, result.revision);
         return result;
       }
       if (result?.standing === 'majority') return result;
@@ -230,14 +234,14 @@ export class Comparison {
     return this.#shouldCompare ? last : undefined;
   }
 
-  async #notifyAll(from: Uint8Array, atRevision: Revision): Promise<void> {
+  async #handleDifference(from: Uint8Array, atRevision: Revision): Promise<void> {
     this.counters.differences += 1;
     this.#options.onNotice?.({ kind: 'differing' });
-    this.#notifyPeers(from, atRevision);
+    this.#sendLook(from, atRevision);
     await this.#recheck(from, atRevision);
   }
 
-  #notifyPeers(from: Uint8Array, atRevision: Revision): void {
+  #sendLook(from: Uint8Array, atRevision: Revision): void {
     const { bus, frames, subjects, clusterTag, peers } = this.#options;
     const tag = clusterTag();
     if (tag === undefined) return;
@@ -268,7 +272,7 @@ export class Comparison {
           new DifferingError('the data here is not that of a majority of the storages'),
         );
       } else if (standing === 'no-majority') {
-        this.#noMajoritySinceMs = this.#options.clock.monotonicMs();
+        this.#noMajorityFoundAtMs = this.#options.clock.monotonicMs();
         onUntrustedData(new NoMajorityError('no majority of the storages has the same data'));
         await this.#remind(from, atRevision);
       }
@@ -283,18 +287,22 @@ export class Comparison {
    */
   async #remind(from: Uint8Array, atRevision: Revision): Promise<void> {
     for (let times = 0; times < REMINDERS && this.#options.hasNoMajority(); times++) {
-      this.#notifyPeers(from, atRevision);
+      this.#sendLook(from, atRevision);
       await this.#pause(REMINDER_MS);
       if (this.#stopped) return;
     }
   }
 
+  /**
+   * Compares the slice up to `RECHECKS` times. Returns 'minority' or 'no-majority' only if every
+   * comparison had one of these two results (invariant 1).
+   */
   async #confirmedStanding(from: Uint8Array, atRevision: Revision): Promise<Standing> {
     let standing: Standing = 'undecided';
     let seenAt = atRevision;
     for (let rechecks = 0; rechecks < RECHECKS; rechecks++) {
       await this.#waitForRevisionAfter(seenAt);
-      const result = await this.#compare(from);
+      const result = await this.#compareOnce(from);
       if (result === undefined || this.#stopped) return 'undecided';
       ({ standing, revision: seenAt } = result);
       if (standing === 'majority' || standing === 'undecided') return standing;
@@ -305,6 +313,8 @@ export class Comparison {
   /** Waits for another revision. Without a write, the same one is compared again. */
   #waitForRevisionAfter(seen: Revision): Promise<void> {
     const { waiters, served } = this.#options;
+    // Index 0 is always reached, so only the revision is awaited. If there are too many waiters,
+    // `waiters.add` returns false, and the wait is skipped.
     const awaited = { index: logIndex(0), revision: revision(seen + 1) };
     return new Promise((resolve) => {
       if (this.#stopped || served.appliedPosition().revision > seen) resolve();
@@ -313,9 +323,9 @@ export class Comparison {
   }
 
   /** Undefined if this storage cannot compute its own sum. */
-  async #compare(from: Uint8Array): Promise<SliceResult | undefined> {
+  async #compareOnce(from: Uint8Array): Promise<SliceResult | undefined> {
     const { peers, memberCount, clock } = this.#options;
-    const request = await this.#requestFor(from);
+    const request = await this.#pauseAndBuildRequest(from);
     if (request === undefined) return undefined;
     const startMs = clock.monotonicMs();
     const timeoutMs = PEER_TIMEOUT_MS + PEER_TIMEOUT_FACTOR * this.#localSumMs;
@@ -334,7 +344,7 @@ export class Comparison {
     };
   }
 
-  async #requestFor(from: Uint8Array): Promise<SumRequest | undefined> {
+  async #pauseAndBuildRequest(from: Uint8Array): Promise<SumRequest | undefined> {
     const { served, clusterTag } = this.#options;
     const { index: before } = served.appliedPosition();
     await this.#pause(SLICE_PAUSE_MS);

@@ -49,8 +49,7 @@ export class EntryPace {
   readonly #turn: TurnTime;
   /** How many more entries to read ahead. */
   #entriesToReadAhead = 0;
-  /** `fileReads` of the store after the previous entry. */
-  #earlierFileReads = 0;
+  #fileReadsAfterLastEntry = 0;
   /**
    * The entry that is being read ahead, identified by its chain hash, and its keys that were not
    * read yet.
@@ -76,14 +75,20 @@ export class EntryPace {
     this.#turn = new TurnTime({ clock, timers, restingTurns: 1, onRenewed });
   }
 
-  /** Whether the next entry may be applied now. If not, `onRenewed` will be called. */
+  /**
+   * Reads the entry's keys ahead if necessary, and returns whether the entry may be applied now. If
+   * not, `onRenewed` will be called.
+   */
   hasTimeFor(entry: LogEntry, machine: StateMachine): boolean {
     if (this.#turn.isUsedUp) return false;
     if (this.#entriesToReadAhead === 0 && entry.body.length < MANY_KEYS_BYTES) return true;
     return this.#turn.runTimed((startMs) => this.#readAhead(entry, machine, startMs));
   }
 
-  /** The `apply` callback receives the entry's content if it was already decoded here. */
+  /**
+   * Runs and times the `apply` callback, and decides from that how many further entries to read
+   * ahead. The callback receives the entry's content if it was already decoded here.
+   */
   apply(entry: LogEntry, apply: (content?: EntryContent) => Applied): Applied {
     const content = this.#decoded?.entry === entry ? this.#decoded.content : undefined;
     this.#reading = undefined;
@@ -92,14 +97,16 @@ export class EntryPace {
       const { fileReads } = this.#store;
       const applied = apply(content);
       const tookMs = this.#clock.monotonicMs() - startMs;
-      if (isSlow(tookMs, applied) && this.#hasReadFiles(fileReads)) {
+      if (isSlow(tookMs, applied) && this.#hasReadFilesSince(fileReads)) {
         this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
       } else if (this.#entriesToReadAhead > 0) {
-        const wasCached = !this.#hasReadFiles(this.#earlierFileReads);
+        // Count from the end of the previous entry, to include the files that reading ahead has
+        // read for this one.
+        const wasCached = !this.#hasReadFilesSince(this.#fileReadsAfterLastEntry);
         const weight = wasCached ? Math.max(1, commandCountOf(applied)) : 1;
         this.#entriesToReadAhead = Math.max(0, this.#entriesToReadAhead - weight);
       }
-      this.#earlierFileReads = this.#store.fileReads;
+      this.#fileReadsAfterLastEntry = this.#store.fileReads;
       return applied;
     });
   }
@@ -125,7 +132,9 @@ export class EntryPace {
       for (let next = keys.pop(); next !== undefined; next = keys.pop()) {
         machine.get(next.namespace, next.key);
         if (this.#clock.monotonicMs() - startMs < SLICE_MS) continue;
-        if (this.#hasReadFiles(fileReads)) this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
+        // The time slice is used up. If files were read in it, applying would have been slow, so
+        // treat this like a slow entry.
+        if (this.#hasReadFilesSince(fileReads)) this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
         return keys.length === 0;
       }
       return true;
@@ -144,12 +153,12 @@ export class EntryPace {
       const { namespace, key } = keys[Math.floor((probe * keys.length) / PROBED_KEYS)] as UserKey;
       machine.get(namespace, key);
       if (this.#clock.monotonicMs() - startMs >= SLOW_PROBE_MS)
-        return this.#hasReadFiles(fileReads);
+        return this.#hasReadFilesSince(fileReads);
     }
     return false;
   }
 
-  #hasReadFiles(before: number): boolean {
+  #hasReadFilesSince(before: number): boolean {
     return this.#store.fileReads !== before;
   }
 }

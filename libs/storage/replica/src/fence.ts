@@ -63,10 +63,12 @@ export class Fence {
     return this.#state.kind === 'sound' ? undefined : this.#state.why;
   }
 
+  /** Whether the store still holds the untrusted data. */
   get keeps(): boolean {
     return 'keeps' in this.#state && this.#state.keeps;
   }
 
+  /** Whether the store may be read and written ("access" in the table above). */
   get takes(): boolean {
     return !this.#isReplacing && !this.keeps;
   }
@@ -128,6 +130,8 @@ export class Fence {
       this.#state = SOUND;
       return true;
     }
+    // The fence stays, but the untrusted data is gone. `pulling` already implies that, and has no
+    // `keeps` field.
     if (state.kind !== 'pulling') this.#state = { ...state, keeps: false };
     return false;
   }

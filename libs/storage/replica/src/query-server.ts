@@ -79,6 +79,8 @@ export class QueryServer {
 
   #answer({ message, request, awaited, deadlineMs }: ReadyQuery, startMs: number): void {
     const { served, clock } = this.#options;
+    // Check `isReached` again, because the replica may have stopped serving, or replaced its store,
+    // while the query was queued.
     if (startMs >= deadlineMs || !isReached(served, awaited)) {
       this.#refuse(message, ReadStatus.behind);
       return;

@@ -97,6 +97,7 @@ export class ReadServer {
     try {
       for (const read of batch.reads) {
         const answer = this.#readOrFail(read);
+        // 8 bytes are enough for the answer's kind and length prefix in the reply.
         bytes += answer.bytes.length + 8;
         if (answers.length > 0 && bytes > Limits.entryBytesMax) break;
         answers.push(answer);

@@ -83,7 +83,7 @@ export class Rebuild {
     this.#options.receiver.cancel();
     this.#pendingAttempts += 1;
     const attempt = this.#lastAttempt
-      .then(() => this.#attempt(minIndex))
+      .then(() => this.#trySources(minIndex))
       .finally(() => {
         this.#pendingAttempts -= 1;
       });
@@ -91,10 +91,10 @@ export class Rebuild {
     return attempt;
   }
 
-  async #attempt(from: LogIndex): Promise<boolean> {
+  async #trySources(requestedIndex: LogIndex): Promise<boolean> {
     const { peers, clock, clusterTag, applied } = this.#options;
     // A snapshot must end above what is applied here.
-    const minIndex = logIndex(Math.max(from, applied() + 1));
+    const minIndex = logIndex(Math.max(requestedIndex, applied() + 1));
     const sources = this.#recentFailuresLast(peers.snapshotSources(minIndex, clock.monotonicMs()));
     if (sources.length === 0) this.waits += 1;
     for (const source of sources) {
@@ -114,6 +114,10 @@ export class Rebuild {
     return false;
   }
 
+  /**
+   * Receives a snapshot from one source, and resumes after interruptions. Returns the outcome of
+   * the last transfer.
+   */
   async #receiveFrom(source: NodeId, tag: number, minIndex: LogIndex): Promise<ReceiveOutcome> {
     const { peers, receiver, clock } = this.#options;
     for (let transfers = 1; ; transfers++) {
@@ -128,6 +132,10 @@ export class Rebuild {
     }
   }
 
+  /**
+   * Moves recently failed sources to the end, with the latest failure last. The others all get the
+   * time 0, and so keep their order.
+   */
   #recentFailuresLast(sources: readonly NodeId[]): readonly NodeId[] {
     const now = this.#options.clock.monotonicMs();
     const failureTime = (node: NodeId): number => {

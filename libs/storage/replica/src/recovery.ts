@@ -64,13 +64,14 @@ export class Recovery {
   readonly #options: RecoveryOptions;
   readonly #peers: StoragePeers;
   readonly #receiver: SnapshotReceiver;
+  /** Runs the attempts to get a snapshot from one of `#peers`. `#receiver` carries out the transfer. */
   readonly #rebuild: Rebuild;
   /** The master keys that were reported as missing since the last installed snapshot. */
   readonly #missingKeys = new Set<string>();
   #neededIndex: LogIndex | undefined;
   /** Whether files of an unfinished transfer may be left over, possibly from an earlier process. */
   #mayHaveLeftovers = true;
-  #isRunning = false;
+  #isHandlingFence = false;
   #lastRecoveryAtMs: number | undefined;
   #stopped = false;
 
@@ -152,17 +153,20 @@ export class Recovery {
     onNotice?.({ kind: canRebuild ? 'fenced' : 'no-majority', reason: why.message });
     abortReadsAndTransfers();
     onBeaconChange();
+    // Cancel any snapshot attempt that began before this fence.
     this.#rebuild.giveUp();
     // If no majority of the storages agrees on the data, only persist the fence. Storages that have
     // not noticed the disagreement may still offer snapshots, but their data is no more trustworthy
     // than ours.
     if (!canRebuild) this.#options.store.fence(why).catch(onFatal);
-    else if (!this.#isRunning) this.#run().catch(onFatal);
+    else if (!this.#isHandlingFence) this.#handleFence().catch(onFatal);
   }
 
   /** Called when the replica has applied all entries that it knows to be committed. */
   caughtUp(): void {
+    // Ignore the call while the fence forbids pulling entries, or a snapshot attempt is running.
     if (!this.fence.pulls || this.#rebuild.isRunning) return;
+    // `onCaughtUp`, like `onReplaced` below, returns true if the event lifts the fence.
     if (this.fence.onCaughtUp()) this.#onRebuilt();
     this.#neededIndex = undefined;
     if (!this.#mayHaveLeftovers) return;
@@ -175,9 +179,9 @@ export class Recovery {
    * Rebuilds the data for as long as the fence is in the state `found`, which means that damage is
    * known and not handled yet.
    */
-  async #run(): Promise<void> {
+  async #handleFence(): Promise<void> {
     const { store, resumePulling } = this.#options;
-    this.#isRunning = true;
+    this.#isHandlingFence = true;
     try {
       while (this.fence.state.kind === 'found' && !this.#stopped) {
         // `attend` moves the fence from `found` to `asking`, the state in which snapshots are
@@ -189,7 +193,7 @@ export class Recovery {
         await this.#replaceAll(why);
       }
     } finally {
-      this.#isRunning = false;
+      this.#isHandlingFence = false;
     }
     resumePulling();
   }
@@ -203,8 +207,8 @@ export class Recovery {
     const { store, firstIndex, onFailure } = this.#options;
     for (let tries = 0; this.#isAskingForSnapshot; tries++) {
       const first = await firstIndex();
-      // Check again: the replica may have been fenced meanwhile, or an earlier attempt may have
-      // succeeded.
+      // Check again: the replica may have been fenced for new damage meanwhile, or an earlier
+      // attempt may have succeeded.
       if (!this.#isAskingForSnapshot) return;
       // Pulling starts from an empty store. That is safe if the log is complete from entry 1, or if
       // there is no data to lose.

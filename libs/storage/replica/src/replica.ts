@@ -104,14 +104,21 @@ export class Replica {
   #applier: Applier;
   readonly #waiters: Waiters;
   readonly #buffer: EntryBuffer;
+  /** Spreads the applying of entries over event-loop turns, so that the thread is not blocked for long. */
   readonly #pace: EntryPace;
   #pulledOutcomes = new PulledOutcomes();
+  /** The consensus nodes that have sent an entry that does not continue this replica's chain. */
   readonly #mismatches = new Accusers();
   readonly #sessionNames = new SessionNames();
   readonly #pulls: ConsensusPulls;
   readonly #catchUp: CatchUp;
+  /** The view of this replica that `ReadServer` and `Comparison` work with. */
   readonly #served: Served;
   readonly #reads: ReadServer;
+  /**
+   * Tells the leader that this storage has readers, such as watches, so that the leader sends
+   * entries promptly.
+   */
   readonly #readers: Readers;
   readonly #beacons: Beacons;
   readonly #snapshotSender: SnapshotSender;
@@ -127,8 +134,12 @@ export class Replica {
   /** When the last mark from this replica's cluster was received. */
   #lastMarkAtMs = Number.NEGATIVE_INFINITY;
   #mark: Mark | undefined;
+  /**
+   * True while another cluster lists this node as a member, and this storage's own cluster is
+   * silent (invariant 4).
+   */
   #hasForeignData = false;
-  #resuming = false;
+  #isWaitingForStore = false;
   #flushing = false;
   #started = false;
   /** A failure that was found before the start. */
@@ -195,6 +206,7 @@ export class Replica {
     return this.#frames;
   }
 
+  /** The number of pull requests sent to consensus processes. */
   get pulls(): number {
     return this.#pulls.sent;
   }
@@ -248,6 +260,8 @@ export class Replica {
     );
     this.#beacons.start();
     this.#started = true;
+    // Handle failures from before the start. `store.damage` was found while opening the store, or
+    // is the reason of a fence from an earlier run.
     if (this.#earlyFailure !== undefined) this.failed(this.#earlyFailure);
     else if (store.damage !== undefined) this.#fenceOff(store.damage, store.applied.index > 0);
     else this.#beacons.publish();
@@ -364,8 +378,9 @@ export class Replica {
       archive: this.#options.archive,
       timers: this.#options.timers,
       applied: () => this.#options.store.applied.index,
+      // `Fence.pulls` says whether the fence allows pulling.
       isPaused: () => !(this.#takes && this.#fence.pulls),
-      applyEntries: (entries, node) => this.#offerPulled(entries, node),
+      applyEntries: (entries, node) => this.#applyPulled(entries, node),
       onOvertaken: (firstIndex) => this.#recovery.onOvertaken(firstIndex),
       onFatal: (error) => this.failed(error),
     });
@@ -389,6 +404,8 @@ export class Replica {
       this.#apply(live);
       this.#applyBuffered();
     } else {
+      // The entry follows a gap, or cannot be applied right now. `need` has any missing entries
+      // pulled.
       this.#buffer.add(live);
       this.#applyBuffered();
       this.#catchUp.need(live.entry.index);
@@ -510,7 +527,7 @@ export class Replica {
    * Applies entries pulled from the consensus process of `node`, or from the archive if `node` is
    * undefined.
    */
-  async #offerPulled(entries: readonly LogEntry[], node: NodeId | undefined): Promise<void> {
+  async #applyPulled(entries: readonly LogEntry[], node: NodeId | undefined): Promise<void> {
     for (const entry of entries) {
       while (this.#isNext(entry) && !this.#isReadyFor(entry)) await this.#pause();
       // Check again: buffered entries may have been applied during the wait.
@@ -549,6 +566,7 @@ export class Replica {
       const next = this.#buffer.takeAfter(store.applied.index);
       if (next === undefined) return;
       if (!this.#pace.hasTimeFor(next.entry, this.#stateMachine)) {
+        // Put the entry back. `#pace` calls this method again in a later turn.
         this.#buffer.add(next);
         return;
       }
@@ -557,12 +575,12 @@ export class Replica {
     // The loop has ended because the store is stalled, or because `#takes` is false. Wait for a
     // stalled store, unless a wait is already pending. If `#takes` is false, there is no need to
     // wait: `Recovery` resumes applying.
-    if (this.#resuming || !this.#takes) return;
-    this.#resuming = true;
+    if (this.#isWaitingForStore || !this.#takes) return;
+    this.#isWaitingForStore = true;
     store
       .whenWritable()
       .then(() => {
-        this.#resuming = false;
+        this.#isWaitingForStore = false;
         this.#applyBuffered();
       })
       .catch((error: unknown) => this.failed(error));
@@ -647,6 +665,7 @@ export class Replica {
     const { node, lanes } = this.#options;
     if (!routes.some(({ home }) => home === node)) return;
     for (const outcomes of homeOutcomes(node, routes, applied)) {
+      // A storage has no Raft term, so its frames carry term 0.
       const frame = this.#frames.wrap(OUTCOMES, term(0), outcomes);
       lanes.data.publish(this.#subjects.gatewayOutcomes(outcomes.gateway), frame);
     }

@@ -63,17 +63,23 @@ export class SliceSums {
       const sum = this.#canSum(request, machine) ? this.#begin(request) : undefined;
       return sum && { machine, sum };
     });
+    // A slice without history is already done: `#begin` has summed it in one step.
     if (started === undefined || hasNoRevision(request.from)) return started?.sum;
     for (;;) {
       const startMs = clock.monotonicMs();
       const isDone = started.sum.run(() => clock.monotonicMs() - startMs >= STEP_MS);
+      // Pause after the last step too, so that a series of short checksums also stays within
+      // `THREAD_SHARE`.
       await this.#pauseAfterStep(clock.monotonicMs() - startMs);
       if (isDone) return started.sum;
       if (!this.#canSum(request, started.machine)) return undefined;
     }
   }
 
-  /** Calls `begin` between two entries, as soon as the index is applied. */
+  /**
+   * Calls `begin` between two entries, as soon as the index is applied. Resolves to undefined if
+   * the wait is refused or times out.
+   */
   #whenApplied<Result>(
     { index }: SumRequest,
     begin: () => Result | undefined,
@@ -88,7 +94,8 @@ export class SliceSums {
         }
       };
       if (index <= served.appliedPosition().index) done(true);
-      // Only wait for the entry. Do not ask the replica to pull it, because it may not exist yet.
+      // Only wait for the entry (revision 0 adds no condition). Do not ask the replica to pull it,
+      // because it may not exist yet.
       else if (!waiters.add({ index, revision: revision(0) }, WAIT_MS, done)) done(false);
     });
   }

@@ -72,6 +72,10 @@ export interface SnapshotReceiverOptions {
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
+  /**
+   * Reads entries from the logs of the consensus processes. The pulls in this file pass a size
+   * limit of 1 byte, which still returns one entry.
+   */
   readonly pulls: ConsensusPulls;
   /** The commit index and chain from the leader's latest mark (commit announcement). */
   readonly marked: () => { readonly commitIndex: LogIndex; readonly chain: Chain } | undefined;
@@ -130,6 +134,9 @@ export class SnapshotReceiver {
   }
 
   /**
+   * Makes one attempt. Each round of the attempt opens a transfer and fetches one snapshot. Another
+   * round follows only if the log was compacted past that snapshot meanwhile (invariant 4).
+   *
    * The snapshot must reach `minIndex`, because the log begins after that index. Rejects when the
    * process must stop.
    */
@@ -227,6 +234,7 @@ export class SnapshotReceiver {
     // bytes.
     for (const from of received > 0 ? [received, 0] : [0]) {
       for (let at = from; at < bytes;) {
+        // Add 1, because file 0 of a request is the manifest.
         const piece = await fetch(file + 1, at, bytes - at);
         await incoming.write(file, at, piece);
         at += piece.length;

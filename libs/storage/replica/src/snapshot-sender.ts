@@ -38,8 +38,8 @@ export interface SentCounters {
   /** Transfers closed by the receiver. */
   closed: number;
   /**
-   * Transfers ended by this storage: nothing was read for too long, the transfer took too long, or
-   * the store was replaced.
+   * Transfers ended by this storage: nothing was read for too long, the transfer took too long, the
+   * receiver opened another transfer, or the store was replaced.
    */
   expired: number;
 }
@@ -64,8 +64,8 @@ export class SnapshotSender {
   readonly counters: SentCounters = { bytes: 0, opened: 0, refused: 0, closed: 0, expired: 0 };
   readonly #options: SnapshotSenderOptions;
   readonly #transfers = new Map<number, Transfer>();
-  #opened = 0;
-  #reads = 0;
+  #lastTransferNumber = 0;
+  #runningReads = 0;
   #sweeper: Timer | undefined;
 
   constructor(options: SnapshotSenderOptions) {
@@ -125,9 +125,9 @@ export class SnapshotSender {
     if (this.#transfers.size >= TRANSFERS_MAX) return refused(SnapshotRefusal.busy);
     const snapshot = store.snapshot();
     const { position, manifest } = snapshot;
-    this.#opened += 1;
+    this.#lastTransferNumber += 1;
     // The id includes the incarnation, so that ids from before a restart are not reused.
-    const transfer = incarnation * TRANSFERS_PER_INCARNATION + this.#opened;
+    const transfer = incarnation * TRANSFERS_PER_INCARNATION + this.#lastTransferNumber;
     const now = clock.monotonicMs();
     this.#transfers.set(transfer, { receiver, snapshot, openedAtMs: now, usedAtMs: now });
     this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#sweep());
@@ -162,11 +162,11 @@ export class SnapshotSender {
     if (snapshot.isReleased || request.file > snapshot.files.length) {
       return refused(SnapshotRefusal.unknown);
     }
-    if (this.#reads >= READS_MAX) return refused(SnapshotRefusal.busy);
+    if (this.#runningReads >= READS_MAX) return refused(SnapshotRefusal.busy);
     transfer.usedAtMs = this.#options.clock.monotonicMs();
     const { file, offset, length } = request;
     if (file === 0) return this.#pieceReply(snapshot.manifest.slice(offset, offset + length));
-    this.#reads += 1;
+    this.#runningReads += 1;
     try {
       return this.#pieceReply(await snapshot.read(file - 1, offset, length));
     } catch (error) {
@@ -174,7 +174,7 @@ export class SnapshotSender {
       if (snapshot.isReleased) return refused(SnapshotRefusal.unknown);
       throw error;
     } finally {
-      this.#reads -= 1;
+      this.#runningReads -= 1;
     }
   }
 

@@ -50,7 +50,7 @@ function looksRandom(compression: Compression, bytes: Uint8Array): boolean {
   return (encode(compression, samples) ?? samples).length >= samples.length;
 }
 
-/** Throws `DiskError` if the codec cannot be loaded. */
+/** Makes the codec load, by compressing one byte. Throws `DiskError` if the codec cannot be loaded. */
 export function loadCodec(compression: Compression): void {
   encode(compression, Uint8Array.of(0));
 }
@@ -134,9 +134,13 @@ const decompressOptions = (rawLength: number) => ({
  */
 function zstdContentLength(frame: Uint8Array): number | undefined {
   const view = new DataView(frame.buffer, frame.byteOffset, frame.length);
+  // The header has a 4-byte magic number, a descriptor byte, a window byte (absent in a
+  // single-segment frame), and then the content size.
   const descriptor = view.getUint8(4);
   const isSingleSegment = (descriptor & 0x20) !== 0;
   const at = isSingleSegment ? 5 : 6;
+  // The top two bits select a size field of 1, 2, 4 or 8 bytes. The 2-byte form stores the size
+  // minus 256. The 8-byte form is not supported here.
   switch (descriptor >> 6) {
     case 0:
       return isSingleSegment ? view.getUint8(at) : undefined;

@@ -77,7 +77,7 @@ export class EngineDirectory implements EngineFiles {
       openSegmentBytes,
       this.#keys,
     );
-    this.#fence = await withDiskErrors('opening the storage', () => readFence(this.#markerPath));
+    this.#fence = await withDiskErrors('opening the storage', () => readFence(this.#fenceFilePath));
     await disk.makeDirectory(directory);
     const manifest = await SqliteManifest.open({
       path: join(root, directory, MANIFEST_FILE),
@@ -88,6 +88,7 @@ export class EngineDirectory implements EngineFiles {
     try {
       const recovered = manifest.state;
       await disk.syncDirectory(directory);
+      // Remove the segment files that the manifest does not list.
       await segments.prepare(recovered.segments);
       for (const name of [directory, `${directory}/segments`]) {
         await withDiskErrors('opening the storage', () => access(join(root, name), constants.W_OK));
@@ -117,7 +118,7 @@ export class EngineDirectory implements EngineFiles {
   }
 
   unfence(): Promise<void> {
-    return withDiskErrors('unfencing the storage', () => this.#endFence());
+    return withDiskErrors('unfencing the storage', () => this.#unfence());
   }
 
   setAside(): Promise<void> {
@@ -125,17 +126,17 @@ export class EngineDirectory implements EngineFiles {
   }
 
   copyAside(): Promise<void> {
-    return withDiskErrors('keeping a copy of the storage', () => this.#keepAside());
+    return withDiskErrors('keeping a copy of the storage', () => this.#copyAside());
   }
 
   async #writeFence(why: string): Promise<void> {
-    this.#fence ??= await readFence(this.#markerPath);
+    this.#fence ??= await readFence(this.#fenceFilePath);
     const { aside = '' } = this.#fence ?? {};
     // If a name for the bad data is already reserved, the directory is fenced, and there is nothing
     // to do. `aside` is empty if the file `g0.fenced` is missing or cannot be parsed.
     if (aside !== '') return;
     const fence = { aside: await this.#unusedAsideName(), why };
-    await writeFence(this.#markerPath, fence);
+    await writeFence(this.#fenceFilePath, fence);
     await this.#syncParent();
     this.#fence = fence;
   }
@@ -144,13 +145,13 @@ export class EngineDirectory implements EngineFiles {
    * Removes the fence. If data was set aside under this fence, the copies of earlier fences are
    * deleted.
    */
-  async #endFence(): Promise<void> {
+  async #unfence(): Promise<void> {
     const asides = await this.#listSetAside();
     const kept = this.#fence?.aside ?? '';
     if (asides.includes(kept)) {
       for (const name of asides) if (name !== kept) await this.#remove(name);
     }
-    await rm(this.#markerPath, { force: true });
+    await rm(this.#fenceFilePath, { force: true });
     await this.#syncParent();
     this.#fence = undefined;
   }
@@ -167,7 +168,11 @@ export class EngineDirectory implements EngineFiles {
     await this.#syncParent();
   }
 
-  async #keepAside(): Promise<void> {
+  /**
+   * Copies the data to the name that the fence has reserved. The copy is built under a temporary
+   * name and then renamed, so a crash never leaves a partial copy under the reserved name.
+   */
+  async #copyAside(): Promise<void> {
     const { aside } = this.#fenceOrThrow;
     const { disk, root, directory } = this.#options;
     if ((await this.#listSetAside()).includes(aside)) return;
@@ -191,7 +196,7 @@ export class EngineDirectory implements EngineFiles {
     return this.#fence;
   }
 
-  get #markerPath(): string {
+  get #fenceFilePath(): string {
     return this.#siblingPath(`${basename(this.#options.directory)}.fenced`);
   }
 

@@ -48,11 +48,12 @@ export class IncomingDirectory implements IncomingFiles {
     const receivedBytes = new Map<string, number>();
     for (const name of await disk.list(directory)) {
       const sha256 = name.slice(0, name.indexOf('.'));
-      const size = (await this.#size(name)) ?? 0;
+      const sizeOnDisk = (await this.#size(name)) ?? 0;
+      // The size of the complete file, or 0 if the file is not part of this snapshot.
       const bytes = wanted.get(sha256)?.bytes ?? 0;
-      const isUsable = name.endsWith(WHOLE) ? size === bytes : size <= bytes;
+      const isUsable = name.endsWith(WHOLE) ? sizeOnDisk === bytes : sizeOnDisk <= bytes;
       if (isUsable && bytes > 0)
-        receivedBytes.set(sha256, Math.max(size, receivedBytes.get(sha256) ?? 0));
+        receivedBytes.set(sha256, Math.max(sizeOnDisk, receivedBytes.get(sha256) ?? 0));
       else await disk.unlink(this.#path(name));
     }
     return segments.map(({ sha256 }) => receivedBytes.get(sha256) ?? 0);
@@ -97,16 +98,16 @@ export class IncomingDirectory implements IncomingFiles {
   }
 
   async adopt(segments: readonly SnapshotSegment[]): Promise<readonly SegmentMetadata[]> {
-    const { disk, directory, segments: target } = this.#options;
-    const taken = new Set(await disk.list(target));
+    const { disk, directory, segments: liveDirectory } = this.#options;
+    const taken = new Set(await disk.list(liveDirectory));
     const adopted: SegmentMetadata[] = [];
     for (const segment of segments) {
       const file = unusedName(segment.id, taken);
       taken.add(file);
-      await disk.rename(this.#path(segment.sha256 + WHOLE), `${target}/${file}`);
+      await disk.rename(this.#path(segment.sha256 + WHOLE), `${liveDirectory}/${file}`);
       adopted.push({ ...segment, file });
     }
-    await runSync(target, () => disk.syncDirectory(target));
+    await runSync(liveDirectory, () => disk.syncDirectory(liveDirectory));
     await runSync(directory, () => disk.syncDirectory(directory));
     this.#adopted = new Set(adopted.map(({ file }) => file));
     return adopted;

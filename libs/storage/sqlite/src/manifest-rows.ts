@@ -29,7 +29,7 @@ export function segmentRow(
   segment: SegmentMetadata,
   label: string,
   format: TableFormat,
-  keys: DataKeys,
+  dataKeys: DataKeys,
 ): SegmentRow {
   const { historyBytes, newestRevision, rawBytes, values, dataKey } = segment;
   return {
@@ -44,7 +44,7 @@ export function segmentRow(
     entries: segment.entries,
     tombstones: segment.tombstones,
     blocks: segment.blocks,
-    firstKey: Buffer.from(dataKey ? keys.encryptBounds(segment, dataKey) : segment.firstKey),
+    firstKey: Buffer.from(dataKey ? dataKeys.encryptBounds(segment, dataKey) : segment.firstKey),
     lastKey: dataKey ? Buffer.alloc(0) : Buffer.from(segment.lastKey),
     bytes: segment.bytes,
     sha256: segment.sha256,
@@ -59,15 +59,15 @@ export function segmentRow(
   };
 }
 
-/** Empty for a segment in plain text. */
+/** Returns the row's data key as a metadata field, or an empty object if the segment is not encrypted. */
 export function dataKeyOf({ dataKey }: SegmentRow): Pick<SegmentMetadata, 'dataKey'> {
   return dataKey ? { dataKey: new Uint8Array(Buffer.from(dataKey, 'base64')) } : {};
 }
 
-function segmentOf(row: SegmentRow, label: string, keys: DataKeys): SegmentMetadata {
+function segmentOf(row: SegmentRow, label: string, dataKeys: DataKeys): SegmentMetadata {
   const { dataKey } = dataKeyOf(row);
   const bounds = dataKey
-    ? { dataKey, ...keys.decryptBounds(row.firstKey, dataKey, row.sha256) }
+    ? { dataKey, ...dataKeys.decryptBounds(row.firstKey, dataKey, row.sha256) }
     : { firstKey: new Uint8Array(row.firstKey), lastKey: new Uint8Array(row.lastKey) };
   return {
     id: row.id,
@@ -86,7 +86,7 @@ function segmentOf(row: SegmentRow, label: string, keys: DataKeys): SegmentMetad
     historyBytes: row.historyBytes ?? 0,
     rawBytes: row.rawBytes ?? 0,
     newestRevision: row.newestRevision ?? 0,
-    values: sharesOf(row.valueFiles ?? ''),
+    values: parseShares(row.valueFiles ?? ''),
   };
 }
 
@@ -98,7 +98,7 @@ function formatShares(shares: readonly ValueShare[]): string {
   return shares.map(({ file, bytes }) => `${file}:${bytes}`).join(' ');
 }
 
-function sharesOf(text: string): readonly ValueShare[] {
+function parseShares(text: string): readonly ValueShare[] {
   if (text === '') return [];
   return text.split(' ').map((share) => {
     const [file, bytes] = share.split(':').map(Number) as [number, number];
@@ -106,7 +106,7 @@ function sharesOf(text: string): readonly ValueShare[] {
   });
 }
 
-export function stateRow(label: string, state: ManifestState, keys: DataKeys): StateRow {
+export function stateRow(label: string, state: ManifestState, dataKeys: DataKeys): StateRow {
   const format = formatFor(state);
   const row = {
     id: 1,
@@ -121,7 +121,7 @@ export function stateRow(label: string, state: ManifestState, keys: DataKeys): S
     ...row,
     checksum: checksum(
       row,
-      state.segments.map((segment) => segmentRow(segment, label, format, keys)),
+      state.segments.map((segment) => segmentRow(segment, label, format, dataKeys)),
     ),
   };
 }
@@ -130,11 +130,11 @@ export function stateRow(label: string, state: ManifestState, keys: DataKeys): S
 export function stateOf(
   row: StateRow,
   segments: readonly SegmentRow[],
-  keys: DataKeys,
+  dataKeys: DataKeys,
 ): ManifestState {
   return {
     position: positionOf(row.appliedIndex, row.appliedTerm, row.appliedChain),
-    segments: inManifestOrder(segments.map((segment) => segmentOf(segment, row.label, keys))),
+    segments: inManifestOrder(segments.map((segment) => segmentOf(segment, row.label, dataKeys))),
     format: row.historyFrom === undefined ? 2 : 3,
     historyFrom: row.historyFrom ?? 0,
   };
@@ -157,8 +157,8 @@ export function checksum(
   for (const { firstKey, lastKey, label, ...rest } of byId) {
     // An empty label is left out, so that checksums computed under the former format 1, which had
     // no segment labels, stay valid.
-    const own = label === '' ? rest : { ...rest, label };
-    const fields = Object.entries(own).sort(([a], [b]) => (a < b ? -1 : 1));
+    const hashedFields = label === '' ? rest : { ...rest, label };
+    const fields = Object.entries(hashedFields).sort(([a], [b]) => (a < b ? -1 : 1));
     hash.update(JSON.stringify([fields, firstKey.toString('hex'), lastKey.toString('hex')]));
   }
   return hash.digest('hex');

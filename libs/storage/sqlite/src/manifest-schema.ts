@@ -2,10 +2,10 @@
  * The tables of the manifest for TypeORM: one row per live segment, and one row of state. Only
  * migrations change the schema. `user_version` tells a release whether it can read the file.
  *
- * A new manifest has format 2, which the first release can read. So that this release can read the
- * file for as long as possible, the migrations to later formats do not run when the file is opened
- * (see `manifest-format.ts`). `LevelsInManifest` runs in the first commit that needs format 3.
- * `DataKeysInManifest` (format 4) runs in the commit that lists the first encrypted segment.
+ * A new manifest has format 2, which the first release can read. To keep the file readable by that
+ * old release for as long as possible, the migrations to later formats do not run when the file is
+ * opened (see `manifest-format.ts`). `LevelsInManifest` runs in the first commit that needs format
+ * 3. `DataKeysInManifest` (format 4) runs in the commit that lists the first encrypted segment.
  */
 import type { ManifestFormat } from '@kvstore/lsm';
 import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm';
@@ -14,7 +14,7 @@ import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm
 export type TableFormat = ManifestFormat | 4;
 
 export const MANIFEST_FORMAT_VERSION = 4;
-/** Version 1 had no segment labels. `AddSegmentLabels` adds them. */
+/** Format 1 had no segment labels. `AddSegmentLabels` adds them. */
 export const MANIFEST_FORMAT_VERSION_MIN = 1;
 
 export interface SegmentRow {
@@ -99,6 +99,10 @@ const STATE_COLUMNS = {
   checksum: text('checksum'),
 } as const;
 
+/**
+ * The segment columns that format 3 adds. Like `STATE_WITH_LEVELS`, they are named after the
+ * migration to that format, `LevelsInManifest`.
+ */
 const LEVEL_COLUMNS = {
   historyBytes: integer('history_bytes'),
   rawBytes: integer('raw_bytes'),

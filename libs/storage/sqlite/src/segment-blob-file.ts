@@ -75,6 +75,10 @@ export class SegmentBlobFile implements SegmentSource {
     this.#handle.close();
   }
 
+  /**
+   * Reads, decrypts and decompresses a block or a part. `number` is the block's number or the
+   * part's reserved number, and serves as the nonce. `kind` is only for error messages.
+   */
   #read(opened: OpenFile, stored: StoredBytes, kind: string, number: number): ChecksummedBytes {
     const { descriptor, compression, cipher } = opened;
     const { place, storedLength, length, checksum } = stored;
@@ -83,6 +87,7 @@ export class SegmentBlobFile implements SegmentSource {
         cipher === undefined
           ? this.#readData(descriptor, place, storedLength)
           : cipher.decrypt(number, this.#readData(descriptor, place, storedLength + TAG_BYTES));
+      // Equal lengths mean that the bytes were stored uncompressed.
       return storedLength === length ? found : decompress(compression, found, length);
     });
     return { bytes, checksum };
@@ -93,6 +98,7 @@ export class SegmentBlobFile implements SegmentSource {
     try {
       const header = decodeHeader(this.#readAt(descriptor, HEADER_AT, HEADER_BYTES));
       const { compression, salt, directoryAt, blocks, directoryChecksum } = header;
+      // Only an encrypted file has a salt.
       if ((salt === undefined) !== (secret === undefined)) {
         throw new DecodeError('encryption does not match the manifest');
       }
@@ -121,6 +127,8 @@ export class SegmentBlobFile implements SegmentSource {
     const from = HEAD_BYTES + page * PAGE_BYTES + LINK_BYTES + inPage;
     const bytes = this.#readAt(descriptor, from, length + links * LINK_BYTES);
     if (links === 0) return bytes;
+    // The data of the first page is in place. Move that of each later page left, over all links
+    // before it.
     let to = PAGE_DATA_BYTES - inPage;
     for (let link = 1; link <= links; link++) {
       const next = to + link * LINK_BYTES;

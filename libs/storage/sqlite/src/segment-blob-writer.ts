@@ -41,6 +41,7 @@ export class SegmentBlobWriter implements SegmentSink {
   readonly #duty: DutyCycle;
   readonly #cipher: SegmentCipher | undefined;
   readonly #pieces: FilePiece[] = [new Uint8Array(PIECE_BYTES)];
+  /** The initial capacity is for 2,000 blocks. The writer grows if there are more. */
   readonly #directory = new ByteWriter(directoryBytes(2_000));
   #blocks = 0;
   /** The number of pages started so far. */
@@ -98,6 +99,11 @@ export class SegmentBlobWriter implements SegmentSink {
     return this.#pieces;
   }
 
+  /**
+   * Appends a block or a part, and lists it in the directory. `bytes` may be compressed, and
+   * `length` is the size before compression. The directory's `storedLength` excludes the tag that
+   * encryption adds.
+   */
   #add(number: number, bytes: Uint8Array, length: number, checksum: number): void {
     const place = this.#storedBytes;
     writeDirectoryEntry(this.#directory, { place, storedLength: bytes.length, length, checksum });
@@ -125,11 +131,16 @@ export class SegmentBlobWriter implements SegmentSink {
     }
     this.#pages += 1;
     const piece = this.#pieces[this.#pieces.length - 1] as FilePiece;
+    // Link to the next page in advance. `finish` corrects the link of the last page.
     viewOf(piece).setUint32(this.#used, this.#pages + 1);
     this.#used += LINK_BYTES;
   }
 
-  /** Writes the first two pages, which hold the schema and the row. */
+  /**
+   * Writes the first two pages, which hold the schema and the start of the row. `header` is the
+   * segment's own header, not one of SQLite's. That header goes at the end of page 2, just before
+   * the link to page 3.
+   */
   #writeHead(header: Uint8Array): void {
     const first = this.#pieces[0] as FilePiece;
     const view = viewOf(first);
@@ -137,26 +148,26 @@ export class SegmentBlobWriter implements SegmentSink {
     view.setUint32(PAGE_COUNT_AT, this.#pages);
     const payload = LOCAL_BYTES + (this.#pages - HEAD_BYTES / PAGE_BYTES) * PAGE_DATA_BYTES;
     // A row begins with its payload size and its rowid, 1.
-    const row = [...varint(payload), ...varint(1)];
-    const rowAt = PAGE_BYTES - row.length - LOCAL_BYTES - LINK_BYTES;
+    const rowPrefix = [...varint(payload), ...varint(1)];
+    const rowAt = PAGE_BYTES - rowPrefix.length - LOCAL_BYTES - LINK_BYTES;
     // Page 2 is a table leaf page. Its header is: u8 page type, u16 first free block, u16 row
     // count, u16 offset of the row area, u8 0, then a u16 offset for each row.
     view.setUint8(PAGE_BYTES, 0x0d);
     view.setUint16(PAGE_BYTES + 3, 1);
     view.setUint16(PAGE_BYTES + 5, rowAt);
     view.setUint16(PAGE_BYTES + 8, rowAt);
-    first.set([...row, ...recordHeader(payload)], PAGE_BYTES + rowAt);
+    first.set([...rowPrefix, ...recordHeader(payload)], PAGE_BYTES + rowAt);
     first.set(header, HEADER_AT);
     // The row continues in page 3, the first overflow page.
     view.setUint32(HEADER_AT + HEADER_BYTES, 3);
   }
 }
 
-let empty: Uint8Array | undefined;
+let cachedEmptyDatabase: Uint8Array | undefined;
 
 /** Two pages: the schema, and a table without rows. */
 function emptyDatabase(): Uint8Array {
-  if (empty !== undefined) return empty;
+  if (cachedEmptyDatabase !== undefined) return cachedEmptyDatabase;
   const connection = openConnection(':memory:');
   try {
     connection.exec(`
@@ -166,12 +177,15 @@ function emptyDatabase(): Uint8Array {
       PRAGMA user_version = 2;
       CREATE TABLE segment (id INTEGER PRIMARY KEY, bytes BLOB NOT NULL) STRICT;
     `);
-    empty = connection.serialize();
+    cachedEmptyDatabase = connection.serialize();
   } finally {
     connection.close();
   }
-  assert(empty.length === HEAD_BYTES, 'the empty SQLite database must have exactly two pages');
-  return empty;
+  assert(
+    cachedEmptyDatabase.length === HEAD_BYTES,
+    'the empty SQLite database must have exactly two pages',
+  );
+  return cachedEmptyDatabase;
 }
 
 /**

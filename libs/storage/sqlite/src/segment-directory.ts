@@ -1,9 +1,9 @@
 /**
  * The directory of segment files: `SegmentStore` over a `Disk`.
  *
- * A file is written under a temporary name, synced and renamed, and its directory is synced. Only
- * then does the manifest list it. So a file that the manifest does not list is left over from a
- * crash, and is removed when the directory is opened.
+ * To be published, a file is written under a temporary name, synced and renamed, and its directory
+ * is synced. Only then does the manifest list it. So a file that the manifest does not list is left
+ * over from a crash, and is removed when the directory is opened.
  */
 import { join } from 'node:path';
 import {
@@ -254,7 +254,7 @@ export class SegmentDirectory implements SegmentStore {
     const path = this.#path(name + TEMPORARY_SUFFIX);
     await this.#removeLeftovers().catch(() => undefined);
     await this.#unlinkIfExists(path);
-    let currentPath = path;
+    let pathToCleanUp = path;
     try {
       const handle = await this.#disk.create(path);
       let bytes = 0;
@@ -272,12 +272,13 @@ export class SegmentDirectory implements SegmentStore {
         await handle.close();
       }
       await this.#disk.rename(path, this.#path(file));
-      currentPath = this.#path(file);
+      pathToCleanUp = this.#path(file);
       await runSync(file, () => this.#disk.syncDirectory(this.#directory));
       return { ...properties, file, bytes, sha256 };
     } catch (error) {
-      // Why: on a full disk, the unfinished file would take the space that the next attempt needs.
-      await this.#unlinkIfExists(currentPath).catch(() => undefined);
+      // Delete the unfinished file. On a full disk, it would take the space that the next attempt
+      // needs.
+      await this.#unlinkIfExists(pathToCleanUp).catch(() => undefined);
       throw error;
     }
   }

@@ -84,6 +84,7 @@ export class SegmentThread {
     mergeControl = new WorkControl(),
     secrets?: MergeSecrets,
   ): Promise<BuiltMerge> {
+    // If `hurry()` is still in effect, it applies to this merge too.
     if (this.#buildControl.isUnthrottled) mergeControl.unthrottle();
     this.#mergeControls.add(mergeControl);
     const hurry = mergeControl.shared;
@@ -122,22 +123,24 @@ export class SegmentThread {
   async close(): Promise<void> {
     this.#buildControl.cancel();
     for (const mergeControl of this.#mergeControls) mergeControl.cancel();
-    await Promise.all([this, ...this.#helpers.values()].map((thread) => thread.#end()));
+    await Promise.all([this, ...this.#helpers.values()].map((thread) => thread.#stopWorker()));
   }
 
   #threadOf(part: number): SegmentThread {
+    // After `close`, start no new worker: the task goes to this thread, which rejects it.
     if (part === 0 || this.#closed) return this;
     const helper = this.#helpers.get(part) ?? new SegmentThread();
     this.#helpers.set(part, helper);
     return helper;
   }
 
-  async #end(): Promise<void> {
+  async #stopWorker(): Promise<void> {
     this.#closed = true;
     const worker = this.#worker;
     if (worker === undefined) return;
     const onExit = new Promise((resolve) => worker.once('exit', resolve));
-    // Why: otherwise the process could end while this waits.
+    // An idle worker is unreferenced, so without this the process could end before the worker has
+    // exited.
     worker.ref();
     worker.postMessage({ kind: 'end' } satisfies SegmentTask, []);
     await onExit;
@@ -202,6 +205,8 @@ export class SegmentThread {
       new URL(fromSource ? './segment-worker.ts' : './segment-worker.js', self),
       { execArgv: fromSource ? ['--conditions=kvstore-source'] : [] },
     );
+    // An 'error' event without a listener would crash the process, and `#run` listens only during a
+    // task.
     worker.on('error', () => undefined);
     worker.once('exit', () => {
       if (this.#worker === worker) this.#worker = undefined;

@@ -85,6 +85,10 @@ port.on('message', (task: SegmentTask) => {
   answered.finally(() => setImmediate(freeMemory)).catch(crash);
 });
 
+/**
+ * Returns the file contents in a result. Their buffers are transferred to the main thread instead
+ * of being copied.
+ */
 function piecesOf(result: SegmentTaskResult): readonly FilePiece[] {
   if (result.kind === 'built') return result.segments.flatMap(({ pieces }) => pieces);
   return result.kind === 'merged' ? result.merge.segments.flatMap(({ pieces }) => pieces) : [];

@@ -1,5 +1,6 @@
 /**
- * The manifest, which lists the live segments: TypeORM over one SQLite database, `manifest.db`.
+ * The manifest, which lists the live segments: TypeORM over one SQLite database, `manifest.db`. The
+ * database has one row for each segment, and a single state row (id 1) for the manifest as a whole.
  *
  * Invariants
  *   1. All access goes through one queue. A TypeORM data source has only one connection with this

@@ -189,6 +189,7 @@ export class Compactor {
     const { levels, watermark, keys } = this.#options;
     const present = levels();
     const byLevel = Array.from({ length: LEVELS_MAX }, (): SegmentMetadata[] => []);
+    // `?.` skips value files, whose pseudo-level lies beyond the real levels.
     for (const { metadata } of present.all()) byLevel[metadata.level]?.push(metadata);
     const valueFiles = present.valueFiles.map(({ metadata }) => metadata);
     const [cursors, rewritesPlain] = [this.#cursors, this.#rewritesPlain];
@@ -197,7 +198,11 @@ export class Compactor {
 
   /**
    * Runs and commits one compaction. A `move` puts the `upper` segments on level `to` unchanged, a
-   * `drop` deletes them, and a `merge` rewrites them together with the `lower` segments.
+   * `drop` deletes them, and a `merge` rewrites them together with the `lower` segments. `upper` is
+   * from level `from`, and `lower` from level `to`.
+   *
+   * If the commit throws, the outputs are closed but not removed, because the manifest may list
+   * them.
    */
   async #compact(compaction: Compaction): Promise<void> {
     const { kind, from, to, upper, lower } = compaction;
@@ -270,9 +275,11 @@ export class Compactor {
   }
 
   /**
-   * Merges the `upper` segments (of level `from`) with the `lower` ones (of level `to`), and
-   * returns the uncommitted outputs. `worn` lists the value files whose live values are copied to
-   * new files.
+   * Merges the `upper` segments with the `lower` ones, and returns the uncommitted outputs. The
+   * parts of the key range run concurrently, and share `outputs` and `failures`. Once a part fails,
+   * the others stop early, and all outputs are discarded.
+   *
+   * `worn` lists the value files whose live values are copied to new files.
    */
   async #merge(compaction: Compaction, watermark: number): Promise<readonly SegmentReader[]> {
     const { segments, keys, config, label, nextId, mayEncrypt } = this.#options;
@@ -292,6 +299,8 @@ export class Compactor {
       // returns the key to continue at.
       let next = begin;
       do {
+        // Two ids are taken: one for the segment, and one for the value file that may be written
+        // with it.
         const options: SegmentOptions = {
           formatVersion: SEGMENT_FORMAT_VERSION,
           compression: isRewrittenSoon ? Compression.none : config.compression,
@@ -323,6 +332,7 @@ export class Compactor {
     );
     if (failures.length === 0) return outputs;
     await this.#giveUp(outputs);
+    // Prefer a fatal error, so that a retryable one does not hide it.
     throw failures.find((error) => error instanceof Error && mustStop(error)) ?? failures[0];
   }
 

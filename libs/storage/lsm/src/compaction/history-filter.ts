@@ -37,13 +37,13 @@ export class HistoryFilter {
    * at or below the watermark, that version becomes the reference. Older versions of the same user
    * key come next, and are dropped.
    */
-  #versionLength = 0;
+  #referenceKeyLength = 0;
   /**
    * How many leading bytes the current key shares with the key of the reference version. If they
    * share all but the revision, both are versions of one user key. The number is the minimum of
    * `shared` since the reference, so the reference's key need not be kept.
    */
-  #versionShared = 0;
+  #sharedWithReference = 0;
 
   constructor({ keys, watermark, isLowest }: MergeTask) {
     this.#rules = keys.history;
@@ -58,19 +58,22 @@ export class HistoryFilter {
    * the previous key.
    */
   classifyEntry(entry: PlacedEntry, shared: number): Verdict {
-    if (shared < this.#versionShared) this.#versionShared = shared;
+    if (shared < this.#sharedWithReference) this.#sharedWithReference = shared;
     const { key, keyLength, valueLength } = entry;
     const rules = this.#rules;
     const revision = rules === undefined ? NOT_HISTORY : revisionIn(rules, key, keyLength);
-    const isNeeded = revision === NOT_HISTORY || revision > this.#watermark;
-    if (!isNeeded && key[0] === rules?.changes.begins) return 'drop changes';
+    const isUnaffectedByWatermark = revision === NOT_HISTORY || revision > this.#watermark;
+    if (!isUnaffectedByWatermark && key[0] === rules?.changes.begins) return 'drop changes';
     if (valueLength < 0) return this.#isLowest ? 'drop' : 'keep';
-    if (isNeeded) return 'keep';
-    const hasNewer =
-      keyLength === this.#versionLength && this.#versionShared >= keyLength - REVISION_BYTES;
-    if (hasNewer) return 'drop';
-    this.#versionLength = keyLength;
-    this.#versionShared = keyLength;
+    if (isUnaffectedByWatermark) return 'keep';
+    // The entry is a version at or below the watermark. It is dropped if it belongs to the same
+    // user key as the reference version, and otherwise becomes the new reference.
+    const isOlderThanReference =
+      keyLength === this.#referenceKeyLength &&
+      this.#sharedWithReference >= keyLength - REVISION_BYTES;
+    if (isOlderThanReference) return 'drop';
+    this.#referenceKeyLength = keyLength;
+    this.#sharedWithReference = keyLength;
     return this.#isLowest && this.#isRemoval(entry) ? 'drop' : 'keep';
   }
 
@@ -81,6 +84,10 @@ export class HistoryFilter {
   }
 }
 
+/**
+ * Returns the key prefix of the changes at `revision`: the byte `begins`, then the revision's high
+ * and low 32 bits.
+ */
 function changesFrom(begins: number, revision: number): Uint8Array {
   const high = Math.floor(revision / TWO_32);
   return new ByteWriter(9).u8(begins).u32(high).u32(revision).finish();

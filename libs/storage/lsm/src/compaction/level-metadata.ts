@@ -20,7 +20,10 @@ export const LOWEST_LEVEL = LEVEL_MAX;
 
 export type Segments = readonly SegmentMetadata[];
 
-/** A snapshot of the levels. */
+/**
+ * A snapshot of the levels. Methods that take a `level` see only its segments in `merged`, and
+ * their indexes refer to that list.
+ */
 export class LevelMetadata {
   readonly all: readonly Segments[];
   /**
@@ -67,7 +70,7 @@ export class LevelMetadata {
   /** Segments of `level` between the first and the last key of `segments`, up to a clean cut. */
   overlapped(level: number, segments: Segments): Segments {
     const others = this.#at(level);
-    const { first, last } = this.#keyRangeOf(segments);
+    const { first, last } = this.#stemRangeOf(segments);
     const begin = countWhile(others, (other) => compareBytes(this.#stem(other.lastKey), first) < 0);
     const end = countWhile(others, (other) => compareBytes(this.#stem(other.firstKey), last) <= 0);
     return begin >= end ? [] : others.slice(begin, this.#cleanCut(others, end));
@@ -114,7 +117,8 @@ export class LevelMetadata {
     // Below level 0, change records must be in segments of their own, and only a merge separates
     // them.
     if (segments.some((segment) => endsWithChanges(segment, this.#keys))) return false;
-    const ranges = segments.map((segment) => this.#keyRangeOf([segment]));
+    // The segments must not overlap each other either, as those of level 0 may.
+    const ranges = segments.map((segment) => this.#stemRangeOf([segment]));
     ranges.sort((a, b) => compareBytes(a.first, b.first));
     let last: Uint8Array | undefined;
     for (const range of ranges) {
@@ -139,7 +143,7 @@ export class LevelMetadata {
     return cut;
   }
 
-  #keyRangeOf(segments: Segments): { readonly first: Uint8Array; readonly last: Uint8Array } {
+  #stemRangeOf(segments: Segments): { readonly first: Uint8Array; readonly last: Uint8Array } {
     const firsts = segments.map(({ firstKey }) => this.#stem(firstKey));
     const lasts = segments.map(({ lastKey }) => this.#stem(lastKey));
     return {
@@ -166,6 +170,7 @@ export function hasOnlyChanges(segment: SegmentMetadata, keys: KeyRules): boolea
   return segment.firstKey[0] === keys.history?.changes.begins && endsWithChanges(segment, keys);
 }
 
+/** Change records sort after all other keys, so this also tells whether the segment has any. */
 function endsWithChanges({ lastKey }: SegmentMetadata, { history }: KeyRules): boolean {
   return history !== undefined && lastKey[0] === history.changes.begins;
 }

@@ -34,6 +34,7 @@ export const DUPLICATE = 0;
 /** The code of an exhausted run. */
 export const END = 0x3fff_ffff;
 const SHARED_MAX = KEY_BYTES_MAX + 1;
+/** A code stores the next byte plus 1, which ranges from 0 to 256. */
 const NEXT_BYTE_BITS = 9;
 const EMPTY_BYTES = new Uint8Array(0);
 
@@ -56,6 +57,7 @@ export class MergeInput implements PlacedEntry {
   readonly key = new Uint8Array(KEY_BYTES_MAX);
   /** How many bytes of the buffer `key` the current key takes, or -1 before the first entry. */
   keyLength = -1;
+  /** The current block. The entry's value is at `valueAt`, and `valueLength` is -1 for a tombstone. */
   bytes: Uint8Array = EMPTY_BYTES;
   valueAt = 0;
   valueLength = 0;
@@ -75,7 +77,7 @@ export class MergeInput implements PlacedEntry {
   #restartsAt = 0;
   /** Position of the next element in the block's array of restart offsets. */
   #nextRestart = 0;
-  #untilRestart = 0;
+  #entriesUntilRestart = 0;
   /** The block index of the current segment, loaded on first use. */
   #index: BlockIndex | undefined;
 
@@ -93,7 +95,7 @@ export class MergeInput implements PlacedEntry {
 
   /**
    * Moves forward to the first entry at or after `target`. The entry's code is then relative to the
-   * key `base`.
+   * key `base`. The merge passes the same `base` to all runs, so that their codes can be compared.
    */
   seek(target: Uint8Array, base: Uint8Array): void {
     if (this.keyLength < 0 || this.#isBelow(target)) {
@@ -111,13 +113,13 @@ export class MergeInput implements PlacedEntry {
 
   /** Moves to the next entry. Its code is relative to the one before. */
   next(): void {
-    if (this.#nextOffset === this.#restartsAt && !this.#openBlock()) {
+    if (this.#nextOffset === this.#restartsAt && !this.#openNextBlock()) {
       this.code = END;
       return;
     }
-    const isRestart = this.#untilRestart === 0;
-    if (isRestart) this.#passRestart();
-    this.#untilRestart -= 1;
+    const isRestart = this.#entriesUntilRestart === 0;
+    if (isRestart) this.#verifyRestart();
+    this.#entriesUntilRestart -= 1;
 
     const bytes = this.bytes;
     // The three lengths are read without a bounds check. In a damaged block these reads may pass
@@ -137,6 +139,7 @@ export class MergeInput implements PlacedEntry {
       this.isSeparated = suffixLength >= SEPARATED;
       suffixLength %= SEPARATED;
     }
+    // The third varint is the value's length plus 1, or 0 for a tombstone.
     let value = bytes[at++] as number;
     if (value > 0x7f) {
       value = this.#readVarint(at - 1);
@@ -186,6 +189,7 @@ export class MergeInput implements PlacedEntry {
     let value = 0;
     for (let shift = 0; shift < 35 && at < this.#restartsAt; shift += 7) {
       const byte = this.bytes[at++] as number;
+      // The fifth byte may add only three bits, so that the result fits in 31 bits.
       if (shift === 28 && byte > 7) break;
       value |= (byte & 0x7f) << shift;
       if (byte > 0x7f) continue;
@@ -195,17 +199,21 @@ export class MergeInput implements PlacedEntry {
     throw this.#corruptionError('varint');
   }
 
-  #passRestart(): void {
+  /**
+   * Checks that the next restart offset in the trailer points at the next entry, and moves past
+   * that offset.
+   */
+  #verifyRestart(): void {
     if (this.#nextRestart === this.bytes.length - 4)
       throw this.#corruptionError('too few restarts');
-    if (u32(this.bytes, this.#nextRestart) !== this.#nextOffset)
+    if (readU32(this.bytes, this.#nextRestart) !== this.#nextOffset)
       throw this.#corruptionError('restart');
     this.#nextRestart += 4;
-    this.#untilRestart = RESTART_INTERVAL;
+    this.#entriesUntilRestart = RESTART_INTERVAL;
   }
 
-  /** Returns false at the end of the run. */
-  #openBlock(): boolean {
+  /** Opens the next block, which may be in the next segment. Returns false at the end of the run. */
+  #openNextBlock(): boolean {
     if (this.bytes.length > 0 && this.#nextRestart !== this.bytes.length - 4) {
       throw this.#corruptionError('too many restarts');
     }
@@ -220,10 +228,10 @@ export class MergeInput implements PlacedEntry {
       segment = this.#segments[this.#segmentIndex];
     }
     if (segment === undefined) return false;
-    const number = this.#nextBlock++;
-    const found = (this.#sources[this.#segmentIndex] as SegmentSource).block(number);
-    const bytes = verifiedBytes(segment, found, number, `block ${number}`);
-    const restarts = bytes.length < 8 ? 0 : u32(bytes, bytes.length - 4);
+    const blockNumber = this.#nextBlock++;
+    const found = (this.#sources[this.#segmentIndex] as SegmentSource).block(blockNumber);
+    const bytes = verifiedBytes(segment, found, blockNumber, `block ${blockNumber}`);
+    const restarts = bytes.length < 8 ? 0 : readU32(bytes, bytes.length - 4);
     const restartsAt = bytes.length - 4 - 4 * restarts;
     if (restarts === 0 || restartsAt <= 0) throw this.#corruptionError('restarts');
     this.bytes = bytes;
@@ -244,6 +252,7 @@ export class MergeInput implements PlacedEntry {
     if (segment === undefined || compareBytes(segment.firstKey, target) >= 0) return;
     this.#index ??= this.#loadBlockIndex(segment);
     const block = this.#index.blockAtOrAfter(target);
+    // That block has already been opened, so continue from the current entry.
     if (block < this.#nextBlock) return;
     this.#nextBlock = block;
     this.#leaveBlock();
@@ -266,7 +275,7 @@ export class MergeInput implements PlacedEntry {
     this.#nextOffset = 0;
     this.#restartsAt = 0;
     this.#nextRestart = 0;
-    this.#untilRestart = 0;
+    this.#entriesUntilRestart = 0;
   }
 
   #isBelow(key: Uint8Array): boolean {
@@ -278,7 +287,7 @@ export class MergeInput implements PlacedEntry {
     return this.code !== END && compareSlice(this.key, 0, this.keyLength, key) === 0;
   }
 
-  /** The current segment. */
+  /** The current segment, or the last one if the run is exhausted. */
   get segment(): SegmentMetadata {
     return this.#segments[
       Math.min(this.#segmentIndex, this.#segments.length - 1)
@@ -291,7 +300,7 @@ export class MergeInput implements PlacedEntry {
   }
 }
 
-function u32(bytes: Uint8Array, at: number): number {
+function readU32(bytes: Uint8Array, at: number): number {
   return (
     (((bytes[at] as number) << 24) |
       ((bytes[at + 1] as number) << 16) |

@@ -35,11 +35,17 @@ export interface MergeTask {
    * their records are below the watermark.
    */
   readonly segmentBytes: number;
-  /** The segment also ends when its block index and filter have this size, however well its blocks compress. */
+  /**
+   * The segment is also closed when its block index and filter have this size, however well its
+   * blocks compress.
+   */
   readonly indexBytes?: number;
   /** The segment is also closed when its value file has this many bytes. */
   readonly valueFileBytes: number;
-  /** Value files that are mostly garbage. Their live values are copied to the new value file. */
+  /**
+   * The value files to rewrite, because they are mostly garbage, small, or yet to be encrypted.
+   * Their live values are copied to the new value file.
+   */
   readonly worn: readonly SegmentMetadata[];
   readonly keys: KeyRules;
   /**

@@ -33,8 +33,9 @@ export class MergeTree {
   /** There must be at least one run. Begins at the first entry at or after `from`. */
   constructor(runs: readonly MergeInput[], from: Uint8Array) {
     this.#runs = runs;
+    // The runs are only placeholders that give the array its length. `#play` fills in the losers.
     this.#losers = [...runs];
-    this.top = this.#start(from, EMPTY_BYTES);
+    this.top = this.#seekAndPlay(from, EMPTY_BYTES);
   }
 
   next(): void {
@@ -52,14 +53,14 @@ export class MergeTree {
 
   /** Moves forward to the first entry at or after `target`. */
   seek(target: Uint8Array): void {
-    this.top = this.#start(target, this.top.key.slice(0, this.top.keyLength));
+    this.top = this.#seekAndPlay(target, this.top.key.slice(0, this.top.keyLength));
   }
 
   /**
    * Moves every run to `target`, with a code relative to the key `base`. Then plays all matches,
    * and returns the winner.
    */
-  #start(target: Uint8Array, base: Uint8Array): MergeInput {
+  #seekAndPlay(target: Uint8Array, base: Uint8Array): MergeInput {
     for (const run of this.#runs) run.seek(target, base);
     return this.#play(1);
   }
@@ -82,6 +83,8 @@ export class MergeTree {
  */
 function isBefore(a: MergeInput, b: MergeInput): boolean {
   const code = a.code;
+  // If the codes differ, the loser's code needs no update: its key departs from the winner's at the
+  // same byte as from the earlier key.
   if (code !== b.code) return code < b.code;
   if (code === DUPLICATE || code === END) return a.age < b.age;
   const { key: left, keyLength: leftLength } = a;

@@ -47,7 +47,10 @@ export interface MergedRuns {
   readonly next: Uint8Array | undefined;
 }
 
-/** Throws `SegmentError` if an input is damaged; the output must then be discarded. */
+/**
+ * Writes the entries that are still needed, in key order, until the task's range ends or the output
+ * is full. Throws `SegmentError` if an input is damaged; the output must then be discarded.
+ */
 export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: SegmentSinks): MergedRuns {
   assert(sources.runs.length === task.runs.length, 'every run must have its sources');
   // Runs are listed newest first, so a run's position is its age.
@@ -65,12 +68,12 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
     return { properties: [writer.finish(), ...separator.finish()], next };
   };
   const { until, indexBytes = Infinity } = task;
-  let isEmpty = true;
-  let isFull = false;
+  let isOutputEmpty = true;
+  let isOutputFull = false;
   // Whether the last entry that was written is a change-log record.
-  let hasChanges = false;
+  let wasLastAChange = false;
   /** How many bytes the current key shares with the last one that was written. */
-  let shared = 0;
+  let sharedWithLastWritten = 0;
 
   // `top` is the entry with the lowest key of all runs. Its `code` encodes how many leading bytes
   // that key shares with the previous key. Two codes are special: `DUPLICATE` marks the same key
@@ -83,33 +86,39 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
     }
     if (until !== undefined && compareSlice(top.key, 0, top.keyLength, until) >= 0) break;
     const sharedWithPrevious = sharedOf(top.code);
-    if (sharedWithPrevious < shared) shared = sharedWithPrevious;
+    // Keys may have been dropped since the last write. As keys are sorted, the prefix shared with
+    // the last written key is the shortest one that any two neighbours since then have shared.
+    if (sharedWithPrevious < sharedWithLastWritten) sharedWithLastWritten = sharedWithPrevious;
     const verdict = filter.classifyEntry(top, sharedWithPrevious);
     if (verdict === 'keep') {
       const { key, keyLength } = top;
       // Change-log records get segments of their own, so the current segment ends before the first
       // one. `changes.begins` is the first byte of their keys.
       const isChange = key[0] === task.keys.history?.changes.begins;
-      if (isFull || (isChange && !hasChanges && !isEmpty)) {
+      if (isOutputFull || (isChange && !wasLastAChange && !isOutputEmpty)) {
         return finish(key.slice(0, keyLength));
       }
-      hasChanges = isChange;
-      const isOlder = writer.isOlderVersion(top, shared);
+      wasLastAChange = isChange;
+      const isOlder = writer.isOlderVersion(top, sharedWithLastWritten);
       // First read the value back if it is in a worn file. Then `separate` moves a large value to
       // the new value file. Older versions of a key have their own size threshold for that move.
       const entry = separator.separate(worn.withInlinedValue(top), isOlder);
-      const blockEnded = writer.append(entry, shared, filterPrefixLength(key, keyLength));
+      const blockEnded = writer.append(
+        entry,
+        sharedWithLastWritten,
+        filterPrefixLength(key, keyLength),
+      );
       if (blockEnded)
-        isFull = writer.storedBytes >= task.segmentBytes || writer.indexBytes >= indexBytes;
-      if (separator.storedBytes >= task.valueFileBytes) isFull = true;
-      if (separator.values >= VALUES_MAX) isFull = true;
-      isEmpty = false;
-      shared = keyLength;
+        isOutputFull = writer.storedBytes >= task.segmentBytes || writer.indexBytes >= indexBytes;
+      if (separator.storedBytes >= task.valueFileBytes) isOutputFull = true;
+      if (separator.values >= VALUES_MAX) isOutputFull = true;
+      isOutputEmpty = false;
+      sharedWithLastWritten = keyLength;
     }
     // With 'drop changes', all change-log records before `firstChange` are obsolete, so skip them
     // unread.
     if (verdict === 'drop changes') tree.seek(filter.firstChange);
     else tree.next();
   }
-  return isEmpty ? { properties: [], next: undefined } : finish(undefined);
+  return isOutputEmpty ? { properties: [], next: undefined } : finish(undefined);
 }

@@ -89,7 +89,11 @@ const SLOWED_AT = 2.4;
 const STOPPED_AT = 4;
 const LOW_URGENCY = 0.5;
 
-/** Returns undefined if there is nothing to do until a segment is added or the watermark moves. */
+/**
+ * Tries the reasons for a compaction in order of priority. If the result is a merge, adds the value
+ * files that it should rewrite. Returns undefined if there is nothing to do until a segment is
+ * added or the watermark moves.
+ */
 export function pickCompaction(state: PickerState, config: LsmConfig): Compaction | undefined {
   const levels = new LevelMetadata(state.levels, state.keys);
   const wear = new ValueWear(state.valueFiles, state.levels.flat());
@@ -123,6 +127,10 @@ export function writeLimit(levelZero: Segments, { levelZeroSegments }: LsmConfig
   return counted < STOPPED_AT * levelZeroSegments || hasFormat1Segments ? 'slowed' : 'stopped';
 }
 
+/**
+ * Picks segments that hold only changes which the watermark has passed. Such segments are deleted
+ * without a merge.
+ */
 function pickObsoleteChanges({ levels, watermark, keys }: PickerState): Choice | undefined {
   for (const [level, segments] of levels.entries()) {
     const upper = segments.filter(
@@ -144,12 +152,13 @@ function mostUrgent(compactions: readonly (Choice | undefined)[]): Choice | unde
   return chosen;
 }
 
+/** Picks level 0 if it has too many segments, or is large compared with the deeper levels. */
 function levelZero(levels: LevelMetadata, config: LsmConfig): Choice | undefined {
   const segments = levels.all[0] ?? [];
   if (segments.length === 0) return undefined;
   const counted = segments.filter(hasHistoryMetadata).length;
-  const below = levels.bytesOf(levels.all.slice(1).flat());
-  const isLarge = levels.bytesOf(segments) >= LEVEL_ZERO_SHARE * below;
+  const deeperBytes = levels.bytesOf(levels.all.slice(1).flat());
+  const isLarge = levels.bytesOf(segments) >= LEVEL_ZERO_SHARE * deeperBytes;
   const urgency = Math.max(counted / config.levelZeroSegments, isLarge ? 1 : 0);
   if (urgency >= 1) return mergeLevelZero(levels, config, urgency);
   // Segments of format 1 are not counted above. If there are any, they are merged down with low
@@ -182,6 +191,10 @@ function levelBelowZero(levels: LevelMetadata, upper: Segments, config: LsmConfi
   return isOverlapLarge && first > 1 ? first - 1 : first;
 }
 
+/**
+ * Yields a compaction for each level that exceeds its target size, which is a fixed fraction of the
+ * next level in use.
+ */
 function* oversizedLevels(
   levels: LevelMetadata,
   { cursors }: PickerState,
@@ -190,14 +203,14 @@ function* oversizedLevels(
   for (let from = 1; from < LOWEST_LEVEL; from++) {
     const bytes = levels.bytesOf(levels.merged[from] ?? []);
     const to = levels.nextLevelInUse(from);
-    const limit = levels.bytesOf(levels.merged[to] ?? []) / ratioOf(config);
-    if (bytes <= limit) continue;
+    const targetBytes = levels.bytesOf(levels.merged[to] ?? []) / ratioOf(config);
+    if (bytes <= targetBytes) continue;
     // If the level's target size is this small, the level is not needed, so all of it counts as
     // excess.
-    const excess = limit < SMALL_LEVEL * config.segmentBytes ? bytes : bytes - limit;
+    const excess = targetBytes < SMALL_LEVEL * config.segmentBytes ? bytes : bytes - targetBytes;
     const wanted = Math.min(excess, LEVEL_INPUTS_MAX * config.segmentBytes);
     const upper = cheapestRun(levels, from, to, wanted, cursors[from]);
-    yield descend(levels, from, to, upper, limit === 0 ? 1 : bytes / limit, config);
+    yield descend(levels, from, to, upper, targetBytes === 0 ? 1 : bytes / targetBytes, config);
   }
 }
 
@@ -290,16 +303,18 @@ function pickObsoleteHistory(
   for (let level = LOWEST_LEVEL; level > 0; level--) {
     const isWasteful = (segment: SegmentMetadata): boolean => {
       const { historyBytes, tombstones, entries } = segment;
-      const removed = level === LOWEST_LEVEL ? tombstones / entries : 0;
-      const share = historyBytes / levels.bytesWithValuesOf([segment]) + removed;
+      const tombstoneShare = level === LOWEST_LEVEL ? tombstones / entries : 0;
+      const share = historyBytes / levels.bytesWithValuesOf([segment]) + tombstoneShare;
       return isBelowWatermark(segment, watermark) && share >= WASTE_SHARE;
     };
     const segments = levels.merged[level] ?? [];
     const begin = segments.findIndex(isWasteful);
     if (begin === -1) continue;
-    const others = segments.slice(begin, begin + LEVEL_ZERO_INPUTS_MAX);
-    const end = others.findIndex((segment) => !isWasteful(segment));
-    const upper = levels.cleanRun(level, begin, begin + (end === -1 ? others.length : end));
+    // Take the consecutive wasteful segments from `begin` on. This is not level 0, but the same
+    // limit on inputs is used.
+    const candidates = segments.slice(begin, begin + LEVEL_ZERO_INPUTS_MAX);
+    const end = candidates.findIndex((segment) => !isWasteful(segment));
+    const upper = levels.cleanRun(level, begin, begin + (end === -1 ? candidates.length : end));
     const isLowest = levels.isLowest(level, upper);
     const urgency = LOW_URGENCY;
     return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest, urgency };
@@ -319,22 +334,24 @@ function pickHiddenByTombstones(
   for (let from = 0; from < LOWEST_LEVEL; from++) {
     const to = levels.nextLevelInUse(from);
     const segments = levels.merged[from] ?? [];
-    const choices =
+    // The segments of level 0 may overlap, so they are taken together. In other levels, each
+    // segment begins a candidate run.
+    const candidateRuns =
       from === 0 ? [segments] : segments.map((_, n) => levels.cleanRun(from, n, n + 1));
-    for (const upper of choices) {
+    for (const upper of candidateRuns) {
       const tombstones = sumOf(upper, (segment) => segment.tombstones);
       if (tombstones === 0 || !upper.every((segment) => isBelowWatermark(segment, watermark)))
         continue;
       const lower = levels.overlapped(to, upper);
       const bytes = levels.bytesWithValuesOf(lower);
       // Estimate that each tombstone hides one entry of average size.
-      const hidden =
+      const hiddenBytes =
         (tombstones * bytes) /
         Math.max(
           1,
           sumOf(lower, ({ entries }) => entries),
         );
-      if (hidden < WASTE_SHARE * (bytes + levels.bytesWithValuesOf(upper))) continue;
+      if (hiddenBytes < WASTE_SHARE * (bytes + levels.bytesWithValuesOf(upper))) continue;
       return descend(levels, from, to, upper, LOW_URGENCY, config);
     }
   }

@@ -19,7 +19,7 @@ const WORN_SHARE = 0.5;
  * The maximum data that one compaction copies out of worn or small value files, in multiples of a
  * full value file.
  */
-const REWRITTEN_MAX = 4;
+const REWRITTEN_FULL_FILES_MAX = 4;
 /** A value file counts as small up to this fraction of the full size. */
 const SMALL_FILE_FRACTION = 1 / 8;
 /**
@@ -28,7 +28,11 @@ const SMALL_FILE_FRACTION = 1 / 8;
  */
 const COMBINED_FILES_MIN = 8;
 
-/** The number of bytes that `segments` refer to, by value file id. */
+/**
+ * The number of bytes that `segments` refer to, by value file id. Value files have
+ * `SegmentMetadata` too, with the pseudo-level `VALUE_LEVEL`. They are skipped, because they refer
+ * only to themselves.
+ */
 export function referencedBytes(segments: Iterable<SegmentMetadata>): ReadonlyMap<number, number> {
   const sums = new Map<number, number>();
   for (const { level, values } of segments) {
@@ -73,22 +77,23 @@ export class ValueWear {
 
   /**
    * Chooses which value files referenced by `segments` to rewrite, up to a size limit: the most
-   * worn first, then small files if there are many. `valueFileBytes` is the size of a full value
-   * file.
+   * worn first, then small files if there are many. The first file is chosen even if it exceeds the
+   * limit. `valueFileBytes` is the size of a full value file.
    */
   filesToRewrite(segments: Segments, valueFileBytes: number): Segments {
     const referenced = referencedBytes(segments);
     const worn = [...this.#worn.values()].map(({ file }) => file);
     const files: SegmentMetadata[] = [];
-    let rewritten = 0;
+    let rewrittenBytes = 0;
     for (const file of new Set([
       ...worn,
       ...this.#smallFiles(referenced, SMALL_FILE_FRACTION * valueFileBytes),
     ])) {
       const bytes = referenced.get(file.id);
       if (bytes === undefined) continue;
-      if (files.length > 0 && rewritten + bytes > REWRITTEN_MAX * valueFileBytes) break;
-      rewritten += bytes;
+      if (files.length > 0 && rewrittenBytes + bytes > REWRITTEN_FULL_FILES_MAX * valueFileBytes)
+        break;
+      rewrittenBytes += bytes;
       files.push(file);
     }
     return files;

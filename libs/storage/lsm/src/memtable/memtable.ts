@@ -42,7 +42,8 @@ const FINGERS = 16;
 
 /**
  * The offsets of a node's fields, in words from its address. `OLDEST` links to the oldest version:
- * the last node with the same filter prefix at the time of insertion, or 0.
+ * the last node with the same filter prefix at the time of insertion, or 0. `FILTER_PREFIX` holds
+ * the length of the key's filter prefix. `PREVIOUS` links back on level 0.
  */
 const OLDEST = -5;
 const FILTER_PREFIX = -4;
@@ -53,6 +54,7 @@ const PREVIOUS = -1;
 const COLD_WORDS = 5;
 const SHAPE = 0;
 const LINKS = 1;
+/** The head is the first allocation in its arena, so only its own cold words precede its address. */
 const HEAD = COLD_WORDS;
 const END = 0;
 const TOMBSTONE_LENGTH = -1;
@@ -70,7 +72,7 @@ export class Memtable implements Layer {
   readonly #values: Arena;
   readonly #filterPrefixLength: FilterPrefixLength;
   readonly #random = new SeededRandom(0x6d65_6d74);
-  readonly #index = new PrefixIndex();
+  readonly #hashIndex = new PrefixIndex();
   readonly #fingers = new Int32Array(FINGERS * HEIGHT_MAX);
   #height = 1;
   #entries = 0;
@@ -78,12 +80,17 @@ export class Memtable implements Layer {
   #supersededValueBytes = 0;
   #bytes = 0;
   #shared = false;
-  #search = new Int32Array(64);
-  #searchBytes = new Uint8Array(this.#search.buffer);
+  /**
+   * The search key: the key that is being looked up or inserted. The private methods read it from
+   * here, as words or as bytes.
+   */
+  #searchWords = new Int32Array(64);
+  #searchBytes = new Uint8Array(this.#searchWords.buffer);
   #searchLength = 0;
-  #prefixLength = 0;
+  #searchPrefixLength = 0;
 
   constructor(filterPrefixLength: FilterPrefixLength);
+  /** Opens a read-only view of a memtable that another thread has shared. */
   constructor(shared: SharedMemtable);
   constructor(from: FilterPrefixLength | SharedMemtable) {
     this.#fingers.fill(HEAD);
@@ -91,11 +98,13 @@ export class Memtable implements Layer {
       this.#nodes = new Arena();
       this.#values = new Arena();
       this.#filterPrefixLength = from;
+      // Allocate the node at `HEAD`.
       this.#nodes.allocate((COLD_WORDS + LINKS + HEIGHT_MAX) * 4);
       return;
     }
     this.#nodes = new Arena(from.nodes);
     this.#values = new Arena(from.values);
+    // The hash index and the height are not shared. So bypass the index, and search all levels.
     this.#filterPrefixLength = () => 0;
     this.#entries = from.entries;
     this.#bytes = from.bytes;
@@ -146,7 +155,7 @@ export class Memtable implements Layer {
   }
 
   find(key: Uint8Array): Stored | undefined {
-    this.#startSearch(key);
+    this.#setSearchKey(key);
     const node = this.#firstAtOrAfter(this.#filterPrefixLength(key));
     return node !== END && this.#compare(node) === 0 ? this.valueOf(node) : undefined;
   }
@@ -160,19 +169,21 @@ export class Memtable implements Layer {
    * different filter prefix than `from`, and the hash index would miss that key.
    */
   first(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
-    this.#startSearch(from);
+    this.#setSearchKey(from);
     const node = this.#firstAtOrAfter(filterPrefix);
-    return node !== END && this.#sharesPrefix(node, prefixLength) ? this.valueOf(node) : undefined;
+    return node !== END && this.#sharesSearchPrefix(node, prefixLength)
+      ? this.valueOf(node)
+      : undefined;
   }
 
   ascend(from: Uint8Array): Cursor {
-    this.#startSearch(from);
+    this.#setSearchKey(from);
     return new MemtableCursor(this, this.#seekAtOrAfter(), false);
   }
 
   descend(before: Uint8Array | undefined): Cursor {
     if (before === undefined) return new MemtableCursor(this, this.#lastNode(), true);
-    this.#startSearch(before);
+    this.#setSearchKey(before);
     const after = this.#seekAtOrAfter();
     return new MemtableCursor(
       this,
@@ -195,6 +206,7 @@ export class Memtable implements Layer {
     return previous === HEAD ? END : previous;
   }
 
+  /** Copies the node's key into `entry`, and points `entry` at the node's value. */
   fillEntry(node: number, entry: CursorEntry): void {
     const chunk = node >>> CHUNK_WORDS_LOG2;
     const words = this.#nodes.words[chunk] as Int32Array;
@@ -234,7 +246,7 @@ export class Memtable implements Layer {
   // --- search and insertion -----------------------------------------------------------------------
 
   /**
-   * Returns the first node at or after the search key (see `#startSearch`). `filterPrefix` is the
+   * Returns the first node at or after the search key (see `#setSearchKey`). `filterPrefix` is the
    * length of that key's filter prefix, or 0 to bypass the hash index. With the index, the result
    * may be `END` if no node has that prefix.
    */
@@ -243,13 +255,13 @@ export class Memtable implements Layer {
     const first = this.#firstOfPrefix(this.#hashOf(filterPrefix), filterPrefix);
     // The hash index leaves out a prefix that has too many collisions. From then on the index is
     // incomplete, and a miss requires a search.
-    if (first === END) return this.#index.isComplete ? END : this.#seekAtOrAfter();
+    if (first === END) return this.#hashIndex.isComplete ? END : this.#seekAtOrAfter();
     return this.#compare(first) <= 0 ? first : this.#seekAtOrAfter();
   }
 
   #firstOfPrefix(hash: number, length: number): number {
-    this.#prefixLength = length;
-    return this.#index.find(hash, this.#hasPrefix);
+    this.#searchPrefixLength = length;
+    return this.#hashIndex.find(hash, this.#hasPrefix);
   }
 
   /**
@@ -257,11 +269,17 @@ export class Memtable implements Layer {
    * a closure per search.
    */
   readonly #hasPrefix = (node: number): boolean =>
-    this.filterPrefixLengthOf(node) === this.#prefixLength &&
-    this.#sharesPrefix(node, this.#prefixLength);
+    this.filterPrefixLengthOf(node) === this.#searchPrefixLength &&
+    this.#sharesSearchPrefix(node, this.#searchPrefixLength);
 
+  /**
+   * Returns the node of `key`, and inserts one if there is none. The key is compared with the first
+   * node of its filter prefix. An equal key already has that node. A smaller key is a newer
+   * version, which goes right before that node and replaces it in the hash index. For a larger key,
+   * or if the index has no such node, the skip list is searched.
+   */
   #findOrInsert(key: Uint8Array): number {
-    this.#startSearch(key);
+    this.#setSearchKey(key);
     const filterPrefix = this.#filterPrefixLength(key);
     assert(
       filterPrefix >= 0 && filterPrefix <= key.length,
@@ -274,12 +292,13 @@ export class Memtable implements Layer {
     if (order === 0) return first;
     if (order < 0) {
       const node = this.#insertBefore(first, key, filterPrefix);
-      this.#index.replace(hash, first, node);
+      this.#hashIndex.replace(hash, first, node);
       return node;
     }
     const entries = this.#entries;
     const node = this.#findOrInsertByFinger(key, filterPrefix);
-    if (first === END && this.#entries > entries) this.#index.add(hash, node);
+    // Index the prefix if the index lacks it and the node was inserted just now.
+    if (first === END && this.#entries > entries) this.#hashIndex.add(hash, node);
     return node;
   }
 
@@ -293,7 +312,7 @@ export class Memtable implements Layer {
     return node;
   }
 
-  /** Inserts the searched key right before the node `after`. */
+  /** Inserts `key`, which must be the search key, right before `after`, the newest version so far. */
   #insertBefore(after: number, key: Uint8Array, filterPrefix: number): number {
     const before = this.#word(after, PREVIOUS);
     assert(
@@ -309,7 +328,7 @@ export class Memtable implements Layer {
       if (height === 2) this.#linkOnLevel1(node, before);
     } else {
       const finger = fingerOf(key);
-      this.#descendTo(this.#fingers, finger);
+      this.#searchFromTop(this.#fingers, finger);
       this.#linkAtFinger(node, height, finger);
     }
     return node;
@@ -335,7 +354,7 @@ export class Memtable implements Layer {
     words[at + FILTER_PREFIX] = filterPrefix;
     words[at + VALUE_LENGTH] = TOMBSTONE_LENGTH;
     // Avoids `set`: V8 copies into shared memory byte by byte unless both sides are 8-byte aligned.
-    const search = this.#search;
+    const search = this.#searchWords;
     const keyAt = at + LINKS + height;
     for (let word = 0; 4 * word < key.length; word++) words[keyAt + word] = search[word] as number;
     this.#entries += 1;
@@ -375,8 +394,8 @@ export class Memtable implements Layer {
       this.#setWord(node, VALUE_LENGTH, TOMBSTONE_LENGTH);
       return;
     }
-    // Round up to a multiple of 8: V8 copies into shared memory byte by byte unless both sides are
-    // aligned.
+    // Round up to a positive multiple of 8: V8 copies into shared memory byte by byte unless both
+    // sides are aligned.
     const address = this.#values.allocate((value.length + 7) & ~7 || 8);
     const bytes = this.#values.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array;
     bytes.set(value, (address & WORD_MASK) << 2);
@@ -400,17 +419,18 @@ export class Memtable implements Layer {
       const after = this.#nextOnLevel(before, 0);
       if (after === END || this.#compare(after) <= 0) return after;
     }
-    return this.#descendTo(this.#fingers, finger);
+    return this.#searchFromTop(this.#fingers, finger);
   }
 
   #seekAtOrAfter(): number {
-    return this.#descendTo(undefined, 0);
+    return this.#searchFromTop(undefined, 0);
   }
 
   /**
-   * The first node at or after the searched key. `path` receives the node before it for each level.
+   * The first node at or after the search key. `path[offset + level]` receives the key's
+   * predecessor on each level.
    */
-  #descendTo(path: Int32Array | undefined, offset: number): number {
+  #searchFromTop(path: Int32Array | undefined, offset: number): number {
     let before = HEAD;
     let after = END;
     for (let level = this.#height - 1; level >= 0; level--) {
@@ -444,10 +464,10 @@ export class Memtable implements Layer {
    * Copies `key` into a word-aligned buffer, as the search key that `#compare` and the seek methods
    * use.
    */
-  #startSearch(key: Uint8Array): void {
+  #setSearchKey(key: Uint8Array): void {
     if (key.length > this.#searchBytes.length) {
-      this.#search = new Int32Array(key.length);
-      this.#searchBytes = new Uint8Array(this.#search.buffer);
+      this.#searchWords = new Int32Array(key.length);
+      this.#searchBytes = new Uint8Array(this.#searchWords.buffer);
     }
     this.#searchBytes.set(key);
     this.#searchLength = key.length;
@@ -460,7 +480,7 @@ export class Memtable implements Layer {
   #compare(node: number): number {
     const chunk = node >>> CHUNK_WORDS_LOG2;
     const words = this.#nodes.words[chunk] as Int32Array;
-    const search = this.#search;
+    const search = this.#searchWords;
     const at = node & WORD_MASK;
     const shape = words[at + SHAPE] as number;
     const keyLength = shape >>> 4;
@@ -479,11 +499,9 @@ export class Memtable implements Layer {
     return this.#searchLength - keyLength;
   }
 
-  /**
-   * Hash of the first `length` bytes of the searched key. All its bits depend on all these bytes.
-   */
+  /** Hash of the first `length` bytes of the search key. All its bits depend on all these bytes. */
   #hashOf(length: number): number {
-    const search = this.#search;
+    const search = this.#searchWords;
     let hash = length;
     for (let word = 0; word < length >>> 2; word++) {
       hash = Math.imul(hash ^ (search[word] as number), 0x9e37_79b1);
@@ -497,7 +515,7 @@ export class Memtable implements Layer {
     return hash ^ (hash >>> 16);
   }
 
-  #sharesPrefix(node: number, length: number): boolean {
+  #sharesSearchPrefix(node: number, length: number): boolean {
     const chunk = node >>> CHUNK_WORDS_LOG2;
     const words = this.#nodes.words[chunk] as Int32Array;
     const shape = words[(node & WORD_MASK) + SHAPE] as number;

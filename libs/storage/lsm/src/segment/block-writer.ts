@@ -32,9 +32,9 @@ export class BlockWriter {
   #restarts: number[] = [];
   #entries = 0;
   #firstKey: Uint8Array = EMPTY_BYTES;
-  /** The last key that was added, kept across `finish`. `#lastLength` is -1 before the first key. */
-  readonly #last = new Uint8Array(KEY_BYTES_MAX);
-  #lastLength = -1;
+  /** The last key that was added, kept across `finish`. `#lastKeyLength` is -1 before the first key. */
+  readonly #lastKeyBuffer = new Uint8Array(KEY_BYTES_MAX);
+  #lastKeyLength = -1;
 
   get entryCount(): number {
     return this.#entries;
@@ -46,7 +46,7 @@ export class BlockWriter {
 
   /** Returns a copy of the last key that was added. */
   get lastKey(): Uint8Array {
-    return this.#last.slice(0, this.#lastLength);
+    return this.#lastKeyBuffer.slice(0, this.#lastKeyLength);
   }
 
   /** Size that the block would have if it were finished now. */
@@ -56,9 +56,9 @@ export class BlockWriter {
 
   /** How many bytes the key has in common with the last one that was added. */
   sharedPrefixLength(key: Uint8Array, keyLength: number): number {
-    const common = Math.min(this.#lastLength, keyLength);
+    const common = Math.min(this.#lastKeyLength, keyLength);
     let length = 0;
-    while (length < common && this.#last[length] === key[length]) length++;
+    while (length < common && this.#lastKeyBuffer[length] === key[length]) length++;
     return length;
   }
 
@@ -72,21 +72,22 @@ export class BlockWriter {
    */
   append(entry: PlacedEntry, sharedWithLast: number): void {
     const { key, keyLength, valueLength } = entry;
-    const last = this.#last;
+    const last = this.#lastKeyBuffer;
     // A key ascends if it extends the last key, or is greater at the first byte that differs. A key
     // with no bytes beyond the shared prefix does not ascend, unless it is an empty key that comes
     // first.
     assert(
       sharedWithLast < keyLength
-        ? sharedWithLast >= this.#lastLength ||
+        ? sharedWithLast >= this.#lastKeyLength ||
             (last[sharedWithLast] as number) < (key[sharedWithLast] as number)
-        : this.#lastLength < 0,
+        : this.#lastKeyLength < 0,
       'keys of a block must ascend',
     );
     const needed = this.byteLength + keyLength + valueLength + OVERHEAD_MAX;
     if (needed > this.#bytes.length) this.#grow(needed);
     const into = this.#bytes;
     let at = this.#length;
+    // The number of leading key bytes that the stored entry omits. A restart omits none.
     let shared = sharedWithLast;
     if (this.#entries % RESTART_INTERVAL === 0) {
       shared = 0;
@@ -107,7 +108,7 @@ export class BlockWriter {
       at += valueLength;
     }
     this.#length = at;
-    this.#lastLength = keyLength;
+    this.#lastKeyLength = keyLength;
     this.#entries += 1;
   }
 

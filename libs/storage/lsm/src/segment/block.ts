@@ -22,7 +22,10 @@ import { readReference, REFERENCE_BYTES } from './value-reference.ts';
 
 /** The offset that means "no such entry". */
 const NONE = -1;
-/** How many unwanted entries are skipped one by one before the restart points are used. */
+/**
+ * A cursor can skip all entries with a given key prefix, such as the remaining versions of a key.
+ * It skips this many one by one, and then jumps ahead by restarts.
+ */
 const LINEAR_SKIPS_MAX = 2;
 /**
  * A skip of at least this many bytes is cached as a shortcut. A block has at most one shortcut per
@@ -68,8 +71,8 @@ export class Block {
    */
   find(key: Uint8Array): Placed | undefined {
     const at = this.#seek(key);
-    if (at === this.#restartsAt || !this.#matches(key)) return undefined;
-    return this.#value();
+    if (at === this.#restartsAt || !this.#decodedKeyEquals(key)) return undefined;
+    return this.#decodedValue();
   }
 
   /**
@@ -77,7 +80,8 @@ export class Block {
    * key begins with the first `prefixLength` bytes of `from`.
    */
   first(from: Uint8Array, prefixLength: number, entry: CursorEntry): CursorEntry | undefined {
-    const isFound = this.#seek(from) !== this.#restartsAt && this.#startsWith(from, prefixLength);
+    const isFound =
+      this.#seek(from) !== this.#restartsAt && this.#decodedKeyStartsWith(from, prefixLength);
     return isFound ? this.#fillFoundEntry(from, entry) : undefined;
   }
 
@@ -100,6 +104,7 @@ export class Block {
   step(end: number, entry: CursorEntry, sharing: number): number {
     const shortcut = this.#shortcuts?.get(end);
     const start = shortcut?.sharing === sharing ? shortcut.to : end;
+    // This call is needed even after a shortcut, because it decodes the entry for `#fillEntry`.
     const offset = this.#skipPrefix(start, entry.key, sharing);
     if (offset - start >= SHORTCUT_BYTES_MIN) this.#cacheShortcut(end, { sharing, to: offset });
     if (offset === this.#restartsAt) return NONE;
@@ -128,6 +133,7 @@ export class Block {
       if (this.#nextOffset > end) throw new DecodeError('block entry');
       offset = this.#nextOffset;
     }
+    // The block has more than `RESTART_INTERVAL` entries between two restarts.
     throw new DecodeError('block run');
   }
 
@@ -138,9 +144,9 @@ export class Block {
   #skipPrefix(start: number, key: Uint8Array, length: number): number {
     let offset = start;
     for (let skipped = 0; offset !== this.#restartsAt; skipped++) {
-      if (skipped === LINEAR_SKIPS_MAX) offset = this.#skipRestarts(offset, key, length);
+      if (skipped === LINEAR_SKIPS_MAX) offset = this.#lastRestartWithPrefix(offset, key, length);
       this.#decode(offset);
-      if (length === 0 || !this.#startsWith(key, length)) break;
+      if (length === 0 || !this.#decodedKeyStartsWith(key, length)) break;
       offset = this.#nextOffset;
     }
     return offset;
@@ -161,14 +167,15 @@ export class Block {
    * Returns the offset of the last restart from `start` on whose key begins with `key[0, length)`,
    * or `start` if there is none.
    */
-  #skipRestarts(start: number, key: Uint8Array, length: number): number {
+  #lastRestartWithPrefix(start: number, key: Uint8Array, length: number): number {
+    // The offset up to which all entries can be skipped.
     let skipped = start;
     for (let restart = this.#restartsBefore(start); restart < this.#restartCount; restart++) {
       const offset = this.#restartOffset(restart);
       if (offset < skipped) throw new DecodeError('block restarts do not ascend');
       this.#decode(offset);
       if (this.#sharedLength !== 0) throw new DecodeError('block restart');
-      if (!this.#startsWith(key, length)) break;
+      if (!this.#decodedKeyStartsWith(key, length)) break;
       skipped = offset;
     }
     return skipped;
@@ -224,7 +231,7 @@ export class Block {
   }
 
   /** Whether the entry that `#seek(key)` has found has exactly this key. */
-  #matches(key: Uint8Array): boolean {
+  #decodedKeyEquals(key: Uint8Array): boolean {
     if (this.#sharedLength + this.#suffixLength !== key.length) return false;
     const sharedLength = this.#sharedLength;
     for (let i = 0; i < this.#suffixLength; i++) {
@@ -237,7 +244,7 @@ export class Block {
    * Whether the decoded entry begins with the first `length` bytes of `key`. Only the suffix is
    * compared: the caller must know that the bytes shared with the previous entry match `key`.
    */
-  #startsWith(key: Uint8Array, length: number): boolean {
+  #decodedKeyStartsWith(key: Uint8Array, length: number): boolean {
     const sharedLength = this.#sharedLength;
     if (sharedLength + this.#suffixLength < length) return false;
     // Compare backwards, because adjacent keys tend to share a prefix.
@@ -287,7 +294,7 @@ export class Block {
     }
   }
 
-  #value(): Placed {
+  #decodedValue(): Placed {
     if (this.#valueLength < 0) return TOMBSTONE;
     const start = this.#suffixAt + this.#suffixLength;
     if (this.#isSeparated) return readReference(this.bytes, start, this.#valueLength);
@@ -301,15 +308,16 @@ export class Block {
   #decode(offset: number): void {
     this.#nextOffset = offset;
     this.#sharedLength = this.#readVarint();
-    const unshared = this.#readVarint();
-    this.#isSeparated = unshared >= SEPARATED;
-    this.#suffixLength = unshared % SEPARATED;
+    const flaggedSuffixLength = this.#readVarint();
+    this.#isSeparated = flaggedSuffixLength >= SEPARATED;
+    this.#suffixLength = flaggedSuffixLength % SEPARATED;
     this.#valueLength = this.#readVarint() - 1;
     this.#suffixAt = this.#nextOffset;
     this.#nextOffset += this.#suffixLength + Math.max(0, this.#valueLength);
     if (this.#nextOffset > this.#restartsAt) throw new DecodeError('block entry');
   }
 
+  /** Reads the varint at `#nextOffset`, and advances that offset. */
   #readVarint(): number {
     let value = 0;
     for (let shift = 0; shift < 35; shift += 7) {

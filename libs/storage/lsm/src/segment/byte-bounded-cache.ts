@@ -124,6 +124,7 @@ export class ByteBoundedCache<Value> {
     this.#transientBytes += bytes;
   }
 
+  /** Stops counting an entry as transient, when it is promoted or removed. */
   #endTransient(key: number, entry: Entry<Value>): void {
     if (!entry.isTransient) return;
     entry.isTransient = false;
@@ -131,6 +132,10 @@ export class ByteBoundedCache<Value> {
     this.#transientBytes -= entry.bytes;
   }
 
+  /**
+   * Evicts entries until `bytes` more fit. A used entry gets its second chance by being reinserted
+   * at the end of the map, where this same loop may reach it again.
+   */
   #makeRoom(bytes: number): void {
     for (const [key, entry] of this.#entries) {
       if (this.#bytes + bytes <= this.#bytesMax) return;

@@ -24,7 +24,10 @@ import type { SegmentSource } from './segment-store.ts';
 import type { ValueFiles } from './value-files.ts';
 import { corruptionOf, verifiedBytes } from './verified-bytes.ts';
 
-/** Within these limits, every block of every segment has a unique cache key. */
+/**
+ * A block's cache key is `segment id * BLOCKS_MAX + block number`. Within these limits, the keys
+ * are unique safe integers.
+ */
 const BLOCKS_MAX = 2 ** 22;
 const SEGMENTS_MAX = 2 ** 31;
 const PART_NAMES = { index: 'index', filter: 'filter', properties: 'properties' } as const;
@@ -38,6 +41,10 @@ export interface SegmentCaches {
    * segments refer to) uses the smaller `BlockSeparators`.
    */
   readonly indexes: ByteBoundedCache<SegmentIndex | BlockSeparators>;
+  /**
+   * The readers of the open value files, by id. Each reader registers itself with `opened`, and
+   * unregisters with `closed`.
+   */
   readonly values: ValueFiles;
 }
 
@@ -94,15 +101,17 @@ export class SegmentReader implements Layer {
 
   /** Returns false only if the segment has no key with this filter prefix. */
   mayContain(prefix: PrefixHash): boolean {
-    return this.#index().filter.mayContain(prefix);
+    return this.#indexAndFilter().filter.mayContain(prefix);
   }
 
   find(key: Uint8Array): Stored | undefined {
     const block = this.#blockOf(key);
     if (block === undefined) return undefined;
     try {
-      const placed = this.block(block).find(key);
-      return placed instanceof SeparatedValue ? this.valueOf(key, placed) : placed;
+      const valueOrReference = this.block(block).find(key);
+      return valueOrReference instanceof SeparatedValue
+        ? this.valueOf(key, valueOrReference)
+        : valueOrReference;
     } catch (error) {
       throw this.toCorruptionError(error, `block ${block}`);
     }
@@ -113,7 +122,7 @@ export class SegmentReader implements Layer {
    * same first `prefixLength` bytes.
    */
   first(from: Uint8Array, prefixLength: number): Stored | undefined {
-    const { index } = this.#index();
+    const { index } = this.#indexAndFilter();
     const block = index.blockAtOrAfter(from);
     if (block === index.blocks) return undefined;
     try {
@@ -134,14 +143,14 @@ export class SegmentReader implements Layer {
   }
 
   descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
-    const { index } = this.#index();
+    const { index } = this.#indexAndFilter();
     const block = before === undefined ? index.blocks - 1 : index.blockBelow(before);
     return new SegmentCursor(this, entry, true, block, before);
   }
 
   /** The first block that has a key at or after `key`. */
   blockFrom(key: Uint8Array): number {
-    return this.#index().index.blockAtOrAfter(key);
+    return this.#indexAndFilter().index.blockAtOrAfter(key);
   }
 
   /** Also evicts the segment's cached data, which would otherwise stay until the caches are full. */
@@ -149,6 +158,7 @@ export class SegmentReader implements Layer {
     const { values, indexes, blocks } = this.#caches;
     values.closed(this);
     indexes.remove(this.metadata.id);
+    // The blocks have consecutive cache keys: pass the first key and their count.
     blocks.remove(this.metadata.id * BLOCKS_MAX, this.metadata.blocks);
     this.#source.close();
   }
@@ -186,20 +196,20 @@ export class SegmentReader implements Layer {
 
   /** The only block that may have `key`. */
   #blockOf(key: Uint8Array): number | undefined {
-    const cached = this.#cachedIndex();
+    const cached = this.#getOrLoadIndex();
     if (cached instanceof BlockSeparators) return cached.blockOf(key);
     const { index } = cached;
     const block = index.blockAtOrAfter(key);
     return block < index.blocks && index.covers(block, key) ? block : undefined;
   }
 
-  #index(): SegmentIndex {
-    const cached = this.#cachedIndex();
+  #indexAndFilter(): SegmentIndex {
+    const cached = this.#getOrLoadIndex();
     assert(!(cached instanceof BlockSeparators), 'a value file must only be read by key');
     return cached;
   }
 
-  #cachedIndex(): SegmentIndex | BlockSeparators {
+  #getOrLoadIndex(): SegmentIndex | BlockSeparators {
     const { id, level, blocks } = this.#metadata;
     const { indexes } = this.#caches;
     const cached = indexes.get(id);
@@ -257,7 +267,7 @@ export class SegmentReader implements Layer {
   }
 }
 
-/** Moves from block to block. */
+/** Iterates over a segment, with a cursor on one of its blocks at a time. */
 class SegmentCursor implements Cursor {
   readonly entry: CursorEntry;
   readonly #segment: SegmentReader;

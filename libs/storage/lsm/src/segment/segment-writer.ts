@@ -73,17 +73,17 @@ export class SegmentWriter {
   readonly #options: SegmentOptions;
   readonly #history: HistoryRules | undefined;
   readonly #sink: SegmentSink;
-  readonly #writer = new BlockWriter();
+  readonly #blockWriter = new BlockWriter();
   readonly #filter = new BloomFilterBuilder();
   readonly #blocks: IndexedBlock[] = [];
-  #blockBytes = 0;
+  #finishedBlockBytes = 0;
   #indexedKeyBytes = 0;
   #entries = 0;
   #tombstones = 0;
   #historyBytes = 0;
   #newestRevision = 0;
   /** The referenced bytes, by value file id. */
-  readonly #valueBytes = new Map<number, number>();
+  readonly #bytesByValueFile = new Map<number, number>();
   #lastKeyLength = 0;
   /** The length of the last prefix that was added to the filter. */
   #lastPrefixLength = 0;
@@ -101,7 +101,7 @@ export class SegmentWriter {
 
   /** Size of the finished blocks as they are stored. */
   get storedBytes(): number {
-    return this.#sink.storedBytes ?? this.#blockBytes;
+    return this.#sink.storedBytes ?? this.#finishedBlockBytes;
   }
 
   /** About the size of the block index and the filter so far. The filter takes about a byte for each entry. */
@@ -111,12 +111,14 @@ export class SegmentWriter {
 
   /** Length of the whole prefix that the key has in common with the last one. */
   sharedPrefixLength({ key, keyLength }: PlacedEntry): number {
-    return this.#writer.sharedPrefixLength(key, keyLength);
+    return this.#blockWriter.sharedPrefixLength(key, keyLength);
   }
 
   /**
-   * Whether the entry about to be appended is an older version of the previous entry's key.
-   * Versions are adjacent, newest first. `versions.begins` is the first byte of all version keys.
+   * Whether the entry about to be appended is an older version of the previous entry's key. The
+   * stored key of a version ends with its revision, so two versions of one key differ only in their
+   * last `REVISION_BYTES`. Versions are adjacent, newest first. `versions.begins` is the first byte
+   * of all version keys.
    */
   isOlderVersion({ key, keyLength }: PlacedEntry, shared: number): boolean {
     return (
@@ -133,7 +135,7 @@ export class SegmentWriter {
    * entry completed a block.
    */
   append(entry: PlacedEntry, shared: number, filterPrefix: number): boolean {
-    const writer = this.#writer;
+    const writer = this.#blockWriter;
     const before = writer.byteLength;
     writer.append(entry, shared);
     const valueBytes = this.#countValue(entry);
@@ -154,7 +156,7 @@ export class SegmentWriter {
 
   /** There must be at least one entry. */
   finish(): SegmentProperties {
-    if (this.#writer.entryCount > 0) this.#closeBlock();
+    if (this.#blockWriter.entryCount > 0) this.#closeBlock();
     const options = this.#options;
     const blocks = this.#blocks;
     const properties: SegmentProperties = {
@@ -171,8 +173,8 @@ export class SegmentWriter {
       lastKey: (blocks[blocks.length - 1] as IndexedBlock).lastKey,
       historyBytes: this.#historyBytes,
       newestRevision: Math.min(this.#newestRevision, Number.MAX_SAFE_INTEGER),
-      rawBytes: this.#options.formatVersion >= 2 ? this.#blockBytes : 0,
-      values: [...this.#valueBytes].map(([file, bytes]) => ({ file, bytes })),
+      rawBytes: this.#options.formatVersion >= 2 ? this.#finishedBlockBytes : 0,
+      values: [...this.#bytesByValueFile].map(([file, bytes]) => ({ file, bytes })),
     };
     this.#writePart(SegmentPart.index, encodeBlockIndex(blocks));
     this.#writePart(SegmentPart.filter, this.#filter.finish());
@@ -191,7 +193,7 @@ export class SegmentWriter {
     const { file, length } = isValueFile
       ? { file: this.#options.id, length: entry.valueLength }
       : readReference(entry.bytes, entry.valueAt, entry.valueLength);
-    this.#valueBytes.set(file, (this.#valueBytes.get(file) ?? 0) + length);
+    this.#bytesByValueFile.set(file, (this.#bytesByValueFile.get(file) ?? 0) + length);
     return length;
   }
 
@@ -208,25 +210,29 @@ export class SegmentWriter {
   }
 
   /**
-   * The versions of a key follow each other, so their common prefix is added to the filter only
-   * once.
+   * Adds the first `prefixLength` bytes of the key to the filter, unless they are empty or equal to the
+   * prefix that was added last. The versions of a key follow each other, so their common prefix is
+   * added only once.
    */
-  #addToFilter(key: Uint8Array, shared: number, prefix: number): void {
+  #addToFilter(key: Uint8Array, shared: number, prefixLength: number): void {
     if (shared < this.#lastPrefixShared) this.#lastPrefixShared = shared;
-    if (prefix === 0 || (prefix === this.#lastPrefixLength && prefix <= this.#lastPrefixShared))
+    if (
+      prefixLength === 0 ||
+      (prefixLength === this.#lastPrefixLength && prefixLength <= this.#lastPrefixShared)
+    )
       return;
-    this.#filter.add(hashPrefix(key, prefix));
-    this.#lastPrefixLength = prefix;
-    this.#lastPrefixShared = prefix;
+    this.#filter.add(hashPrefix(key, prefixLength));
+    this.#lastPrefixLength = prefixLength;
+    this.#lastPrefixShared = prefixLength;
   }
 
   #closeBlock(): void {
-    const writer = this.#writer;
+    const writer = this.#blockWriter;
     const { entryCount, firstKey, lastKey } = writer;
     const bytes = writer.finish();
     const number = this.#blocks.length;
     this.#blocks.push({ bytes: bytes.length, entries: entryCount, firstKey, lastKey });
-    this.#blockBytes += bytes.length;
+    this.#finishedBlockBytes += bytes.length;
     this.#indexedKeyBytes += firstKey.length + lastKey.length;
     this.#sink.addBlock(number, bytes, segmentChecksum(this.#options.id, number, bytes));
   }

@@ -26,6 +26,10 @@ export interface SegmentSinks {
 
 export class ValueSeparator {
   readonly #options: SegmentOptions;
+  /**
+   * Undefined if all values stay in the segment. They always do in segment format 1, which has no
+   * value files.
+   */
   readonly #valueOptions: ValueOptions | undefined;
   readonly #sinks: SegmentSinks;
   readonly #reference = new Uint8Array(REFERENCE_BYTES);

@@ -36,8 +36,8 @@ export class Levels {
     const levels = Array.from({ length: LEVELS_MAX }, (): SegmentReader[] => []);
     const valueFiles: SegmentReader[] = [];
     for (const segment of segments) {
-      const { level: number } = segment.metadata;
-      const level = number === VALUE_LEVEL ? valueFiles : levels[number];
+      const { level: levelNumber } = segment.metadata;
+      const level = levelNumber === VALUE_LEVEL ? valueFiles : levels[levelNumber];
       assert(level !== undefined, 'a segment must be on a level that exists');
       level.push(segment);
     }
@@ -107,6 +107,7 @@ export interface CursorBounds extends MergeBounds {
 
 /** Moves through a run. It opens no block of a segment that is outside the bounds. */
 export class RunCursor implements Cursor {
+  /** The current entry. The cursor of each segment writes into this same object. */
   readonly entry = new CursorEntry();
   readonly #run: Run;
   readonly #bounds: CursorBounds;
@@ -147,7 +148,10 @@ export class RunCursor implements Cursor {
     this.#open(end ?? from);
   }
 
-  /** Opens the segment at the current index, or the next one that can have a key. */
+  /**
+   * Opens the segment at the current index, or the next one that can have a key within the bounds.
+   * If there is none, this cursor is `done`.
+   */
   #open(from: Uint8Array): void {
     const { to, reverse, prefix } = this.#bounds;
     this.#cursor = undefined;

@@ -64,6 +64,8 @@ export class LiveSegments {
     this.#state = recovered;
     this.#levels = new Levels(readers);
     this.#nextId = 1 + Math.max(0, ...readers.map(({ metadata }) => metadata.id));
+    // The callback closes and deletes segments once the manifest no longer lists them and nothing
+    // holds them (invariant 2).
     this.#holds = new SegmentHolds((unheldSegments) => {
       for (const segment of unheldSegments) segment.close();
       const files = unheldSegments.map(({ metadata }) => metadata);

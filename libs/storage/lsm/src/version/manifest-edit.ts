@@ -47,7 +47,7 @@ export function applyEdit(state: ManifestState, edit: ManifestEdit): ManifestSta
 export function inManifestOrder(segments: readonly SegmentMetadata[]): readonly SegmentMetadata[] {
   return segments.toSorted((a, b) => {
     if (a.level !== b.level) return a.level - b.level;
-    return isRun(a.level) ? compareBytes(a.firstKey, b.firstKey) : a.id - b.id;
+    return isSortedRun(a.level) ? compareBytes(a.firstKey, b.firstKey) : a.id - b.id;
   });
 }
 
@@ -82,7 +82,7 @@ export function manifestFault(state: AnyState): string | undefined {
 }
 
 /** Whether the segments of a level are in key order and do not overlap. */
-function isRun(level: number): boolean {
+function isSortedRun(level: number): boolean {
   return level > 0 && level <= LEVEL_MAX;
 }
 
@@ -92,6 +92,6 @@ function isRun(level: number): boolean {
  */
 function follows(last: SegmentProperties, next: SegmentProperties, format: 2 | 3): boolean {
   if (next.level !== last.level) return next.level > last.level;
-  if (isRun(next.level)) return compareBytes(last.lastKey, next.firstKey) < 0;
+  if (isSortedRun(next.level)) return compareBytes(last.lastKey, next.firstKey) < 0;
   return next.id > last.id && (format === 3 || next.position.index > last.position.index);
 }

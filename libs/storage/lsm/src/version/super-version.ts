@@ -141,6 +141,7 @@ function firstIn(
 ): Stored | undefined {
   const { firstKey, lastKey } = segment.metadata;
   if (compareBytes(lastKey, from) < 0) return undefined;
+  // Skip a segment that begins after all keys with the prefix.
   if (compareBytes(firstKey, from) > 0 && !sharesPrefix(firstKey, from, prefixLength)) {
     return undefined;
   }
