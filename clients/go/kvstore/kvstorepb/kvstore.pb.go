@@ -1745,8 +1745,9 @@ type ListRequest struct {
 	Consistency Consistency `protobuf:"varint,11,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
 	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,12,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
-	// A separator, such as /, that groups keys like folders. Keys that contain it after `prefix` are returned as common
-	// prefixes in `prefixes`, instead of as entries.
+	// A separator, such as /, that groups keys like folders. A key that contains it after `prefix` is
+	// not returned as an entry: its folder, such as users/ for users/ada, is listed once in
+	// `prefixes`.
 	Delimiter string `protobuf:"bytes,13,opt,name=delimiter,proto3" json:"delimiter,omitempty"`
 	// Returns only the first key and every Nth key after it, to split the range into parts of N keys. Requires
 	// `keys_only`. Default (0): all keys.
@@ -1894,7 +1895,8 @@ type ListResponse struct {
 	// The store revision at which the data was read.
 	Revision uint64  `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	Count    *uint64 `protobuf:"varint,4,opt,name=count,proto3,oneof" json:"count,omitempty"`
-	// The distinct common prefixes of the keys grouped by `delimiter`. Each ends with the delimiter.
+	// The folders that `delimiter` groups keys into, such as users/ for the key users/ada. Each ends
+	// with the delimiter, and its keys are not returned as entries.
 	Prefixes []string `protobuf:"bytes,5,rep,name=prefixes,proto3" json:"prefixes,omitempty"`
 }
 
@@ -3052,8 +3054,8 @@ type WatchRequest struct {
 	Start string `protobuf:"bytes,4,opt,name=start,proto3" json:"start,omitempty"`
 	// Exclusive upper bound of the key range to watch, instead of a prefix.
 	End string `protobuf:"bytes,5,opt,name=end,proto3" json:"end,omitempty"`
-	// Delivers the changes after this revision. To resume, pass the last `revision` received; 0 starts at the first
-	// change ever made. Default: only new changes.
+	// The store revision after which changes are delivered. To resume, pass the last `revision`
+	// received; 0 starts at the first change ever made. Default: only new changes.
 	FromRevision *uint64 `protobuf:"varint,6,opt,name=from_revision,json=fromRevision,proto3,oneof" json:"from_revision,omitempty"`
 	// If true, each event includes the entry as it was before the change. Default: false.
 	Previous bool `protobuf:"varint,7,opt,name=previous,proto3" json:"previous,omitempty"`
@@ -3069,9 +3071,11 @@ type WatchRequest struct {
 	// The values that the leading index fields must equal, as text; write numbers as in JSON. Default: all indexed keys
 	// match.
 	Eq []string `protobuf:"bytes,11,rep,name=eq,proto3" json:"eq,omitempty"`
-	// Inclusive lower bound for the first index field that `eq` does not cover. Default: no bound.
+	// Inclusive lower bound for the index field after those matched by `eq`, or for the first field
+	// if `eq` is omitted. Default: no bound.
 	From string `protobuf:"bytes,12,opt,name=from,proto3" json:"from,omitempty"`
-	// Exclusive upper bound for the first index field that `eq` does not cover. Default: no bound.
+	// Exclusive upper bound for the index field after those matched by `eq`, or for the first field
+	// if `eq` is omitted. Default: no bound.
 	To string `protobuf:"bytes,13,opt,name=to,proto3" json:"to,omitempty"`
 	// The id of a lease that the gateway keeps alive while the watch is open. The watch fails with LEASE_NOT_FOUND if the
 	// lease has expired or was revoked.
@@ -3301,7 +3305,8 @@ type SnapshotPage struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Whether this is the first page of the snapshot. If so, discard the keys received earlier.
+	// Whether this is the first page of the snapshot. If so, discard the keys received earlier from
+	// this watch: the snapshot replaces them.
 	First bool `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
 	// Whether this is the last page of the snapshot.
 	Last bool `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
@@ -5842,7 +5847,8 @@ type LockGetResponse struct {
 
 	Name  string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Value []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
-	// The holder's fencing token: the `create_revision` of the lock's key.
+	// The holder's fencing token: a number that is higher for each new holder of the lock, so that
+	// writes from a former holder can be rejected. It is the `create_revision` of the lock's key.
 	Revision uint64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	Lease    uint64 `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"`
 }
@@ -6305,9 +6311,11 @@ type IndexQueryRequest struct {
 	// The values that the leading index fields must equal, as text; write numbers as in JSON. Default: all indexed keys
 	// match.
 	Eq []string `protobuf:"bytes,3,rep,name=eq,proto3" json:"eq,omitempty"`
-	// Inclusive lower bound for the first index field that `eq` does not cover. Default: no bound.
+	// Inclusive lower bound for the index field after those matched by `eq`, or for the first field
+	// if `eq` is omitted. Default: no bound.
 	From string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
-	// Exclusive upper bound for the first index field that `eq` does not cover. Default: no bound.
+	// Exclusive upper bound for the index field after those matched by `eq`, or for the first field
+	// if `eq` is omitted. Default: no bound.
 	To string `protobuf:"bytes,5,opt,name=to,proto3" json:"to,omitempty"`
 	// The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB.
 	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -6322,8 +6330,8 @@ type IndexQueryRequest struct {
 	Consistency Consistency `protobuf:"varint,11,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
 	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,12,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
-	// Matches only keys with this prefix. The caller then needs permissions only for the prefix. Default: all indexed
-	// keys.
+	// The prefix that matching keys must have. If set, the caller needs permissions only for keys
+	// with this prefix, instead of for all keys of the index. Default: all indexed keys.
 	Prefix string `protobuf:"bytes,13,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	// If true, returns the total number of matching keys instead of entries. Default: false.
 	CountOnly bool `protobuf:"varint,14,opt,name=count_only,json=countOnly,proto3" json:"count_only,omitempty"`
@@ -6542,7 +6550,8 @@ type TraverseRequest struct {
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	// The name of the index of edges. Its first field must hold the source node of each edge.
 	Index string `protobuf:"bytes,2,opt,name=index,proto3" json:"index,omitempty"`
-	// The nodes to start from, 1 to 1,000, as text. Write numbers as in JSON.
+	// The names of the graph nodes to start from: 1 to 1,000 values of the index's first field. Pass
+	// a number as a string, such as `"42"`.
 	Start []string `protobuf:"bytes,3,rep,name=start,proto3" json:"start,omitempty"`
 	// The field that holds the target node of an edge: a JSON pointer to a string such as "/to", or "number:/to" or
 	// "tag:to". "each:/to" follows all elements of an array.
@@ -6558,7 +6567,8 @@ type TraverseRequest struct {
 	Consistency Consistency `protobuf:"varint,9,opt,name=consistency,proto3,enum=kvstore.v1.Consistency" json:"consistency,omitempty"`
 	// The read waits until the store has reached this revision. Default (0): no wait.
 	MinRevision uint64 `protobuf:"varint,10,opt,name=min_revision,json=minRevision,proto3" json:"min_revision,omitempty"`
-	// Follows only edges whose keys have this prefix. The caller then needs permissions only for the prefix. Default: all
+	// The prefix that an edge's key must have for the edge to be followed. If set, the caller needs
+	// permissions only for keys with this prefix, instead of for all keys of the index. Default: all
 	// indexed keys.
 	Prefix string `protobuf:"bytes,11,opt,name=prefix,proto3" json:"prefix,omitempty"`
 }
@@ -6755,20 +6765,26 @@ type TraverseResponse struct {
 	Nodes []*GraphNode `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// Whether the traversal stopped at a limit, so that more nodes may be reachable.
 	Truncated bool `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"`
-	// The limit that stopped the traversal: "depth", "limit" (node count), "size" (of the response) or "time". Unset if
-	// it was not truncated.
+	// The limit that stopped the traversal: `depth` (the maximum depth), `limit` (the maximum number
+	// of nodes), `size` (3.5 MiB of node names and edge keys) or `time` (three quarters of the
+	// request timeout). Unset if it was not truncated.
 	TruncatedBy *string `protobuf:"bytes,3,opt,name=truncated_by,json=truncatedBy,proto3,oneof" json:"truncated_by,omitempty"`
 	// The number of edges examined.
 	Edges uint64 `protobuf:"varint,4,opt,name=edges,proto3" json:"edges,omitempty"`
-	// The number of edges skipped because their `follow` field holds no target node.
+	// The number of edges that were not followed because no target node could be read from the field
+	// named by `follow`, for example because it is missing or has the wrong type.
 	SkippedEdges uint64 `protobuf:"varint,5,opt,name=skipped_edges,json=skippedEdges,proto3" json:"skipped_edges,omitempty"`
-	// A warning that explains why nodes may be missing. It names the first skipped edge, and the keys that the index
-	// leaves out.
+	// A warning that the result may be missing nodes, or unset if there is no warning. It reports
+	// edges skipped because the field named by `follow` holds no valid target (for example, it is
+	// missing or has the wrong type), and names the first such edge. It also reports when the index
+	// leaves out, or may leave out, edges that lack an indexed field.
 	Warning *string `protobuf:"bytes,6,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	// The store revision at which the data was read.
 	Revision uint64 `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"`
-	// The number of keys currently missing from the index, and so never followed, because they lack an indexed field.
-	// Unset if `prefix` selects only part of the index, or if the index was built below feature level 22.
+	// The number of keys that the index currently leaves out because they lack an indexed field. They
+	// are never followed as edges, so a count above 0 means that the result may be missing nodes.
+	// Unset if the count is unknown: `prefix` selects only part of the index, or the index was built
+	// before the cluster was upgraded from KVStore 0.2.0 (remove it and add it again to get a count).
 	LeftOutKeys *uint64 `protobuf:"varint,8,opt,name=left_out_keys,json=leftOutKeys,proto3,oneof" json:"left_out_keys,omitempty"`
 }
 
@@ -7167,8 +7183,8 @@ type UsageRequest struct {
 	Limit uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	// The store revision to read at, for a historical read. Default (0): the current revision.
 	Revision uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
-	// If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
-	// DEADLINE_EXCEEDED.
+	// Whether a scan that is about to time out returns a partial result, with a `next_cursor` to
+	// continue from. Default: false, so the scan fails with DEADLINE_EXCEEDED.
 	Paged bool `protobuf:"varint,6,opt,name=paged,proto3" json:"paged,omitempty"`
 	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor      string      `protobuf:"bytes,7,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -7445,8 +7461,8 @@ type AggregateRequest struct {
 	GroupBy string `protobuf:"bytes,4,opt,name=group_by,json=groupBy,proto3" json:"group_by,omitempty"`
 	// The store revision to read at, for a historical read. Default (0): the current revision.
 	Revision uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
-	// If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
-	// DEADLINE_EXCEEDED.
+	// Whether a scan that is about to time out returns a partial result, with a `next_cursor` to
+	// continue from. Default: false, so the scan fails with DEADLINE_EXCEEDED.
 	Paged bool `protobuf:"varint,6,opt,name=paged,proto3" json:"paged,omitempty"`
 	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor      string      `protobuf:"bytes,7,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -7741,8 +7757,16 @@ type SkippedKeys struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The reason why the keys were skipped: not_json, too_deep, duplicate_member, large, compressed, no_field,
-	// not_a_number or no_group.
+	// The reason why the keys were left out of the aggregate:
+	//   - `not_json`: the value is not valid JSON.
+	//   - `too_deep`: the value is nested more than 64 levels deep.
+	//   - `duplicate_member`: an object in the value has the same member name twice.
+	//   - `large`: the value exceeds 320 KiB.
+	//   - `compressed`: the value is stored with a content encoding, such as gzip.
+	//   - `no_field`: the field to aggregate is missing or null.
+	//   - `not_a_number`: the field to aggregate is not a number, or is beyond the range of a float.
+	//   - `no_group`: the field to group by is missing, or is not a boolean, an exact integer or a
+	//     string of up to 256 characters.
 	Reason   string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	Keys     uint64 `protobuf:"varint,2,opt,name=keys,proto3" json:"keys,omitempty"`
 	FirstKey string `protobuf:"bytes,3,opt,name=first_key,json=firstKey,proto3" json:"first_key,omitempty"`
@@ -7867,7 +7891,7 @@ type HotKeysResponse struct {
 	Gateway string `protobuf:"bytes,1,opt,name=gateway,proto3" json:"gateway,omitempty"`
 	// The length of the measurement window, in seconds.
 	Seconds uint32 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	// The most accessed keys, in descending order. Includes only keys that the caller may list.
+	// The most accessed keys, busiest first. Includes only keys that the caller may list.
 	Keys []*HotKey `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
 }
 
@@ -8004,8 +8028,8 @@ type SeriesAppendRequest struct {
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	// The name of the time series: 1 to 256 bytes. The first append creates the series.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// The samples to append, in any order. A sample replaces an earlier one with the same time, unless it sets
-	// `keep_others`.
+	// The samples to append, in any order. A sample replaces a previously appended one with the same
+	// timestamp, unless it sets `keep_others`.
 	Samples []*SampleInput `protobuf:"bytes,3,rep,name=samples,proto3" json:"samples,omitempty"`
 	// The time to keep these samples, in seconds from now. Default (0): they do not expire.
 	RetentionSeconds int64  `protobuf:"varint,4,opt,name=retention_seconds,json=retentionSeconds,proto3" json:"retention_seconds,omitempty"`
@@ -8640,7 +8664,9 @@ type Schema struct {
 	Version uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
 	// The oldest version of the schema that is still stored.
 	OldestVersion uint32 `protobuf:"varint,4,opt,name=oldest_version,json=oldestVersion,proto3" json:"oldest_version,omitempty"`
-	// The compatibility rule for changes to the schema: `backward`, `forward`, `full` or `none`.
+	// The compatibility rule for changes to the schema: `backward` (the new schema must accept the
+	// values that the previous one allows), `forward` (the previous schema must accept the values
+	// that the new one allows), `full` (both) or `none` (no check).
 	Compatibility string `protobuf:"bytes,5,opt,name=compatibility,proto3" json:"compatibility,omitempty"`
 	// The JSON Schema, as JSON text. Unset in the results of SchemaList.
 	Schema *string `protobuf:"bytes,6,opt,name=schema,proto3,oneof" json:"schema,omitempty"`
@@ -8739,7 +8765,8 @@ type SchemaViolation struct {
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// The key prefix of the violated schema.
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// The version of the violated schema, or 0 for a proposed schema.
+	// The version of the violated schema, or 0 for a proposed schema that was only passed in for
+	// checking.
 	Version uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
 	// A JSON pointer to the invalid part of the value. Empty means the whole value.
 	Pointer string `protobuf:"bytes,4,opt,name=pointer,proto3" json:"pointer,omitempty"`
@@ -8824,8 +8851,10 @@ type SchemaSetRequest struct {
 	Prefix string `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	// The JSON Schema (2020-12 or draft 7), as JSON text.
 	Schema string `protobuf:"bytes,3,opt,name=schema,proto3" json:"schema,omitempty"`
-	// The compatibility rule for this and later changes: `backward`, `forward`, `full` or `none`. Default: the current
-	// rule, or `backward` for a new schema.
+	// The compatibility rule for this and later changes to the schema: `backward` (the new schema
+	// must accept the values that the previous one allows), `forward` (the previous schema must
+	// accept the values that the new one allows), `full` (both) or `none` (no check). Default: the
+	// current rule, or `backward` for a new schema.
 	Compatibility string `protobuf:"bytes,4,opt,name=compatibility,proto3" json:"compatibility,omitempty"`
 	// Sets the schema only if this is its current version. 0 requires that no schema exists. Default: no check.
 	IfVersion *uint32 `protobuf:"varint,5,opt,name=if_version,json=ifVersion,proto3,oneof" json:"if_version,omitempty"`
@@ -13192,11 +13221,15 @@ type Capacity struct {
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	// The measured resource: `storage` (bytes of disk space) or `requests` (requests per second).
 	Resource string `protobuf:"bytes,2,opt,name=resource,proto3" json:"resource,omitempty"`
-	// The highest alert level that the usage has reached: `ok`, `warning` or `critical`.
+	// The alert level of the current usage: `ok` (below the warning threshold), `warning` (that
+	// threshold is reached) or `critical` (the critical threshold is reached).
 	Level string `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`
-	// The current usage: bytes for `storage`, requests per second for `requests`.
+	// The current usage of the resource. For `storage`, the bytes used on the node's disk, by any
+	// program. For `requests`, the reads and writes per second in the last minute.
 	Used uint64 `protobuf:"varint,4,opt,name=used,proto3" json:"used,omitempty"`
-	// The capacity of the node: bytes for `storage`, requests per second for `requests`.
+	// The capacity of the resource. For `storage`, the size of the node's disk in bytes. For
+	// `requests`, the configured estimate of the requests per second that the node can serve, which
+	// is not a rate limit.
 	Limit           uint64 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	UsedPercent     uint32 `protobuf:"varint,6,opt,name=used_percent,json=usedPercent,proto3" json:"used_percent,omitempty"`
 	WarningPercent  uint32 `protobuf:"varint,7,opt,name=warning_percent,json=warningPercent,proto3" json:"warning_percent,omitempty"`
@@ -18036,8 +18069,9 @@ type WhoAmIResponse struct {
 	// authentication.
 	Principal string   `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
 	Roles     []string `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
-	// The permissions of the caller's roles, with claim placeholders replaced by their values. Empty if
-	// `everything_allowed` is true.
+	// The permissions of the caller's roles, such as `kvstore:write:users/ann/*`. Placeholders for
+	// login claims, such as `sub`, are replaced by the caller's values. Empty if `everything_allowed`
+	// is true.
 	Permissions []string `protobuf:"bytes,3,rep,name=permissions,proto3" json:"permissions,omitempty"`
 	// Whether the caller has full access, because it sent the store's token or the store requires no authentication.
 	EverythingAllowed bool `protobuf:"varint,4,opt,name=everything_allowed,json=everythingAllowed,proto3" json:"everything_allowed,omitempty"`
@@ -18045,7 +18079,10 @@ type WhoAmIResponse struct {
 	NamespacePrefix *string `protobuf:"bytes,5,opt,name=namespace_prefix,json=namespacePrefix,proto3,oneof" json:"namespace_prefix,omitempty"`
 	// The namespaces in which at least one of the caller's roles applies. Empty means all namespaces.
 	Namespaces []string `protobuf:"bytes,6,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
-	// The value substituted for the `sub` (subject) claim in permissions. Unset if the caller has no usable subject.
+	// The caller's subject, which replaces the `sub` placeholder in permissions to give each person
+	// their own keys. It is the `sub` claim of a JWT, or the login method and name, such as
+	// `password~ann`. Unset if the caller has no subject that permissions can use, as with a guest or
+	// the store's token.
 	Sub *string `protobuf:"bytes,7,opt,name=sub,proto3,oneof" json:"sub,omitempty"`
 	// Whether the request has no credentials and was given the guest roles.
 	Guest bool `protobuf:"varint,8,opt,name=guest,proto3" json:"guest,omitempty"`

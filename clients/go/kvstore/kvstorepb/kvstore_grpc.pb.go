@@ -116,8 +116,9 @@ type KVStoreClient interface {
 	// Deletes up to 1,000 keys. Each key succeeds or fails independently, and has its own result.
 	// Example: {"keys": ["example/ada"]}
 	BatchDelete(ctx context.Context, in *BatchDeleteRequest, opts ...grpc.CallOption) (*BatchDeleteResponse, error)
-	// Runs several operations atomically, in one revision. Either pass `operations`, where an unmet condition fails the
-	// transaction with CONDITION_FAILED, or pass `compare` to choose between the `success` and `failure` operations.
+	// Runs several operations atomically, in one revision. With `operations`, an unmet condition
+	// fails the whole transaction with CONDITION_FAILED. With `compare` instead, the `success`
+	// operations run if all comparisons are true, and the `failure` operations otherwise.
 	// Example: {"operations": [
 	//
 	//	{"type": "put", "key": "example/order", "value": "paid", "conditions": [{"if_exists": false}]},
@@ -1348,8 +1349,9 @@ type KVStoreServer interface {
 	// Deletes up to 1,000 keys. Each key succeeds or fails independently, and has its own result.
 	// Example: {"keys": ["example/ada"]}
 	BatchDelete(context.Context, *BatchDeleteRequest) (*BatchDeleteResponse, error)
-	// Runs several operations atomically, in one revision. Either pass `operations`, where an unmet condition fails the
-	// transaction with CONDITION_FAILED, or pass `compare` to choose between the `success` and `failure` operations.
+	// Runs several operations atomically, in one revision. With `operations`, an unmet condition
+	// fails the whole transaction with CONDITION_FAILED. With `compare` instead, the `success`
+	// operations run if all comparisons are true, and the `failure` operations otherwise.
 	// Example: {"operations": [
 	//
 	//	{"type": "put", "key": "example/order", "value": "paid", "conditions": [{"if_exists": false}]},

@@ -31,7 +31,8 @@ type Variables = Readonly<Record<string, unknown>>;
 export const JsonScalar = new GraphQLScalarType<JsonInput, unknown>({
   name: 'JSON',
   description:
-    'Any JSON value. Numbers keep their full precision. An input rejects `json: null` unless it also sets `text` or `value`.',
+    'Any JSON value. Numbers keep their full precision. In an input, `json: null` alone is ' +
+    'rejected: to store a JSON null, use `text: "null"` with the content type application/json.',
   serialize: (value) => value,
   parseValue: (value) => inputOf(storedJson(value)),
   parseLiteral(node, variables) {

@@ -9,7 +9,10 @@ extend type Query {
     namespace: String
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt
   ): [Entry]
 }
@@ -83,7 +86,10 @@ input BatchEntryInput {
 type BatchPutPayload {
   "One result for each entry, in request order."
   results: [BatchPutResult!]!
-  "The highest store revision that any operation of the batch saw."
+  """
+  The highest store revision among the results of the batch. The store at this revision includes
+  every change that the batch reported as successful.
+  """
   revision: BigInt
 }
 
@@ -136,7 +142,10 @@ input BatchDeleteInput {
 type BatchDeletePayload {
   "One result for each key, in request order."
   results: [BatchDeleteResult!]!
-  "The highest store revision that any operation of the batch saw."
+  """
+  The highest store revision among the results of the batch. The store at this revision includes
+  every change that the batch reported as successful.
+  """
   revision: BigInt
 }
 

@@ -11,8 +11,9 @@ enum Consistency {
   "The read sees every write that was acknowledged before it started."
   LINEARIZABLE
   """
-  The read is linearizable as long as the nodes' clocks run at the same rate. A gateway in the
-  leader's process does not need to confirm leadership while the Raft leader's lease is valid.
+  The read sees every write that was acknowledged before it started, provided that the nodes' clocks
+  run at the same rate. It can be faster than LINEARIZABLE, because a leader that recently heard
+  from a majority may answer without asking the other nodes.
   """
   LEASE
   "The read sees the store at \`minRevision\` or later. Requires \`minRevision\`."
@@ -50,7 +51,8 @@ value, content type, version, creation time or creation revision.
 type Entry implements Node {
   """
   The id of the entry, for normalised caches. All reads of a key's current state return the same id.
-  A past version (from \`history\`, \`revision\` or \`previous\`) has its own id.
+  A past version (from \`history\`, a read at a given \`revision\`, or an event's \`previous\`) has
+  its own id.
   """
   id: ID!
   "The namespace that the key is in."
@@ -63,8 +65,9 @@ type Entry implements Node {
   text: String
   ${JSON_FIELD}
   """
-  The size in bytes of a value that was omitted because it exceeds 320 KiB; \`value\` and \`text\`
-  are then null. Read the value with the \`key\` query or GET /api/v1/keys/{key}.
+  The size of the value in bytes, set only if the value was too large to include: \`value\`,
+  \`text\` and \`json\` are then null. Listings, batches, transactions and events omit values above
+  320 KiB. Read the value with the \`key\` query or GET /api/v1/keys/{key}.
   """
   omittedBytes: BigInt
   "The media type stored with the value; application/octet-stream if the write set none."
@@ -82,7 +85,10 @@ type Entry implements Node {
   version: BigInt
   "The revision of the store in which the key was created."
   createRevision: BigInt
-  "The revision of the last write to the key. Revisions are never reused, so this field is safe to use in conditions."
+  """
+  The store revision of the last write to the key. Unlike \`version\`, it does not restart when the
+  key is deleted and recreated, so a condition on it detects every change.
+  """
   modRevision: BigInt!
   "The time when the key was created."
   createdAt: DateTime
@@ -98,7 +104,7 @@ type Entry implements Node {
 
 "The reason why a key was removed."
 enum Removal {
-  "The key was deleted."
+  "The key was deleted or, in a watch with \`index\`, no longer matches the query."
   DELETE
   "The key expired."
   EXPIRE
@@ -106,8 +112,8 @@ enum Removal {
 
 """
 Preconditions on a key. If one is not met, nothing is written and the mutation fails with
-CONDITION_FAILED. A null or missing condition is skipped, so use non-null variables, as in
-\`$version: BigInt!\`.
+CONDITION_FAILED. A condition whose variable is null or missing is not checked, so declare such
+variables non-null, as in \`$version: BigInt!\`.
 """
 input ConditionsInput {
   "If true, the key must exist. If false, it must not exist."
@@ -217,7 +223,10 @@ type Query {
     revision: BigInt
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt
   ): Entry
   "Fetches an entry by its id. Returns null if the key does not exist. If the id belongs to a past version, that version is returned."

@@ -136,7 +136,10 @@ type Lock {
   ): JSON
   "The value stored by the lock holder, as base64-encoded bytes."
   value: Bytes!
-  "The holder's fencing token: the \`createRevision\` of the lock's key."
+  """
+  The holder's fencing token: a number that is higher for each new holder of the lock, so that
+  writes from a former holder can be rejected. It is the \`createRevision\` of the lock's key.
+  """
   revision: BigInt!
   "The id of the lease that holds the lock. The lock is released when the lease expires."
   lease: BigInt
@@ -165,8 +168,9 @@ type LockAcquirePayload {
   "The name of the lock, which is also the key that stores it."
   name: String!
   """
-  The fencing token. In each transaction that the lock guards, compare the token with the
-  \`createRevision\` of the lock's key.
+  The fencing token: a number that is higher for each new holder of the lock. To write only while
+  you still hold the lock, use a transaction that checks that the \`createRevision\` of the lock's
+  key equals this token.
   """
   revision: BigInt!
 }

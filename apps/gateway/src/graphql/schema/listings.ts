@@ -10,13 +10,15 @@ extend type Query {
     "Exclusive upper bound of the key range. Can be combined with \`prefix\`."
     end: String
     """
-    A separator, such as /, that groups keys like folders. Keys that contain it after \`prefix\` are
-    returned as common prefixes in \`prefixes\`, instead of as entries.
+    A separator, such as /, that groups keys like folders. A key that contains it after \`prefix\`
+    is not returned as an entry: its folder, such as users/ for users/ada, is listed once in
+    \`prefixes\`.
     """
     delimiter: String
     """
-    If set to N, returns every Nth key, starting with the first. Useful for splitting a range. The query
-    may then select only keys, versions and revisions.
+    The sampling interval: N returns the first key and every Nth key after it, which is useful for
+    splitting a range. The only entry fields that may then be selected are \`id\`, \`namespace\`,
+    \`key\`, \`version\` and \`modRevision\`.
     """
     every: Int
     "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
@@ -27,8 +29,9 @@ extend type Query {
     """
     after: String
     """
-    If true, each page is read at the current revision instead of the first page's. Use it with a
-    normalised cache, so that mutations and events update every row. Default: false.
+    Whether to read each page at the current revision, instead of at the revision of the first page.
+    Set it if you use a normalised cache, so that mutations and events update the cached entries of
+    every page. Default: false.
     """
     present: Boolean
     "If true, lists keys in descending order. Default: false."
@@ -39,7 +42,10 @@ extend type Query {
     revision: BigInt
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt
   ): EntryConnection
   "Lists the versions of one key, newest first, including its deletions and expirations."
@@ -57,19 +63,28 @@ extend type Query {
     namespace: String
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt
   ): EntryConnection
   "Lists the namespaces that contain at least one key."
   namespaces(
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt
   ): [Namespace!]
 }
 
-"A page of entries, as a Relay connection. Values are not read if the query selects only keys, versions and revisions."
+"""
+A page of entries, as a Relay connection. The \`keys\` query avoids reading stored values if it
+selects no entry fields other than \`id\`, \`namespace\`, \`key\`, \`version\` and \`modRevision\`.
+"""
 type EntryConnection {
   "The entries with their cursors."
   edges: [EntryEdge!]!
@@ -79,13 +94,16 @@ type EntryConnection {
   pageInfo: PageInfo!
   "The number of matching keys across all pages. Requires a scan of all matching keys. Null for \`history\`."
   totalCount: BigInt
-  "The distinct common prefixes of the keys grouped by \`delimiter\`. Each ends with the delimiter."
+  """
+  The folders that \`delimiter\` groups keys into, such as users/ for the key users/ada. Each ends
+  with the delimiter, and its keys are not returned as entries.
+  """
   prefixes: [String!]!
   "The store revision at which the data was read."
   revision: BigInt
   """
-  The oldest revision still retained. The history includes the version that was current at that
-  revision. Set only for \`history\`.
+  The oldest store revision that can still be read. The key's history goes back to the version that
+  was current at that revision. Set only by the \`history\` query.
   """
   oldest: BigInt
 }

@@ -6,12 +6,18 @@ extend type Query {
 }
 
 extend type Mutation {
-  "Sets the history retention policy. The cluster automatically compacts history beyond its limits."
+  """
+  Sets the history retention policy. The cluster automatically discards history that exceeds the
+  policy's age or revision limit.
+  """
   setRetention(
     "The new history retention policy."
     input: SetRetentionInput!
   ): Retention!
-  "Discards the history before a revision immediately, in all namespaces. The last two minutes are always kept."
+  """
+  Discards the history before a revision immediately, in all namespaces. The last two minutes of
+  history are always kept.
+  """
   compact(
     "The revision before which history is discarded."
     input: CompactInput!

@@ -19,7 +19,10 @@ type ClusterStatus {
   gateways: [GatewayStatus!]!
   "The status of the NATS server, or null if the cluster runs without one."
   nats: NatsStatus
-  "The features that are disabled because the NATS server is too old or absent."
+  """
+  The names of the features that are disabled because the NATS server is too old. The single item
+  \`nats\` means that the gateway runs without a NATS server.
+  """
   featuresOff: [String!]!
   "The software version of the gateway that served this request."
   version: String!
@@ -35,11 +38,21 @@ type Capacity {
   node: String!
   "The measured resource: \`storage\` (bytes of disk space) or \`requests\` (requests per second)."
   resource: String!
-  "The highest alert level that the usage has reached: \`ok\`, \`warning\` or \`critical\`."
+  """
+  The alert level of the current usage: \`ok\` (below the warning threshold), \`warning\` (that
+  threshold is reached) or \`critical\` (the critical threshold is reached).
+  """
   level: String!
-  "The current usage: bytes for \`storage\`, requests per second for \`requests\`."
+  """
+  The current usage of the resource. For \`storage\`, the bytes used on the node's disk, by any
+  program. For \`requests\`, the reads and writes per second in the last minute.
+  """
   used: BigInt!
-  "The capacity of the node: bytes for \`storage\`, requests per second for \`requests\`."
+  """
+  The capacity of the resource. For \`storage\`, the size of the node's disk in bytes. For
+  \`requests\`, the configured estimate of the requests per second that the node can serve, which is
+  not a rate limit.
+  """
   limit: BigInt!
   "The current usage, as a percentage of \`limit\`."
   usedPercent: Int!
@@ -97,7 +110,13 @@ type MemberStatus {
   matchIndex: BigInt
   "Whether the member keeps up with replication."
   healthy: Boolean!
-  "The reason why the member's consensus service is unhealthy, if known, such as \`disk-stalled\`."
+  """
+  The reason why the member's consensus service is unhealthy: \`disk-stalled\` (a test write has
+  hung for 5 seconds), \`disk-failing\` (I/O error or read-only file system), \`disk-full\`,
+  \`directory-missing\` (the data directory was removed or moved), \`directory-replaced\` (another
+  directory took its place) or \`stuck\` (it is behind and makes no progress). Null if no fault is
+  known.
+  """
   fault: String
   "The host name of the machine that runs the member's consensus service."
   host: String
@@ -125,7 +144,13 @@ type StorageStatus {
   durableIndex: BigInt!
   "Whether the storage replica can serve requests."
   healthy: Boolean!
-  "The reason why the storage replica is unhealthy, if known, such as \`disk-stalled\`."
+  """
+  The reason why the storage replica is unhealthy: \`disk-stalled\` (a test write has hung for 5
+  seconds), \`disk-failing\` (I/O error or read-only file system), \`disk-full\`,
+  \`directory-missing\` (the data directory was removed or moved), \`directory-replaced\` (another
+  directory took its place) or \`stuck\` (it is behind and makes no progress). Null if no fault is
+  known.
+  """
   fault: String
   "The host name of the machine that runs the storage replica."
   host: String

@@ -2,9 +2,9 @@
 export const TRANSACTIONS = `
 extend type Mutation {
   """
-  Runs several operations atomically, in one revision. Either pass \`operations\`, where an unmet
-  condition fails the transaction with CONDITION_FAILED, or pass \`compare\` to choose between the
-  \`success\` and \`failure\` operations.
+  Runs several operations atomically, in one revision. With \`operations\`, an unmet condition fails
+  the whole transaction with CONDITION_FAILED. With \`compare\` instead, the \`success\` operations
+  run if all comparisons are true, and the \`failure\` operations otherwise.
   """
   transaction(
     "The transaction to run: at most 512 operations, and at most 352 KiB excluding their values."
@@ -16,7 +16,11 @@ extend type Mutation {
 input TransactionInput {
   "The namespace of the keys. Default: \`default\`."
   namespace: String
-  "The operations to run if all of their conditions are met. Each key may be written at most once."
+  """
+  The operations to run atomically, as an alternative to \`compare\`. If any of their conditions is
+  not met, none runs and the transaction fails with CONDITION_FAILED. Each key may be written at
+  most once.
+  """
   operations: [OperationInput!]
   """
   The comparisons to evaluate. If all are true, the \`success\` operations run; otherwise the
@@ -71,8 +75,8 @@ input OperationInput {
   "The id of a lease that a PUT attaches the key to, instead of a time to live. The key expires with the lease."
   lease: BigInt
   """
-  The increment for an ADD; may be negative. Null or missing counts as 0, so to catch omissions, declare
-  its variable non-null.
+  The amount that an ADD adds to the key's value; may be negative. A null or missing amount adds 0,
+  so if you pass a variable, declare it non-null.
   """
   by: BigInt
   "Preconditions on the key. If one is not met, the whole transaction fails. Cannot be combined with \`compare\`."
@@ -81,8 +85,8 @@ input OperationInput {
 
 """
 Preconditions on a key. If one is not met, nothing is written and the mutation fails with
-CONDITION_FAILED. A null or missing condition is skipped, so use non-null variables, as in
-\`$version: BigInt!\`.
+CONDITION_FAILED. A condition whose variable is null or missing is not checked, so declare such
+variables non-null, as in \`$version: BigInt!\`.
 """
 input OperationConditionsInput {
   "If true, the key must exist. If false, it must not exist."
@@ -93,7 +97,10 @@ input OperationConditionsInput {
   modRevision: BigInt
   "The value that the key must have, as text."
   text: String
-  "The value that the key must have, as JSON. It is serialised as in \`put\` and compared byte for byte."
+  """
+  The value that the key must have, as JSON. It is serialised without white space and compared with
+  the stored bytes, so the order of members matters.
+  """
   json: JSON
   "The value that the key must have, as base64-encoded bytes."
   value: Bytes
@@ -114,7 +121,10 @@ input CompareInput {
   number: BigInt
   "The text to compare with, if the target is VALUE."
   text: String
-  "The JSON to compare with, if the target is VALUE. It is serialised as in \`put\` and compared byte for byte."
+  """
+  The JSON to compare with, if the target is VALUE. It is serialised without white space and
+  compared with the stored bytes, so the order of members matters.
+  """
   json: JSON
   "The bytes to compare with, if the target is VALUE."
   value: Bytes
@@ -122,7 +132,10 @@ input CompareInput {
 
 "The property of the key to compare."
 enum CompareTarget {
-  "The version of the key: the number of writes since its creation."
+  """
+  The version of the key: 1 at creation, incremented by every write, and 0 if the key does not
+  exist.
+  """
   VERSION
   "The revision in which the key was created."
   CREATE_REVISION

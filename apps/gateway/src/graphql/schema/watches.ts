@@ -18,14 +18,14 @@ type Subscription {
     "Exclusive upper bound of the key range to watch, instead of a prefix."
     end: String
     """
-    Delivers the changes after this revision. To resume, pass the last \`revision\` received; 0
-    starts at the first change ever made. Default: only new changes.
+    The store revision after which changes are delivered. To resume, pass the last \`revision\`
+    received; 0 starts at the first change ever made. Default: only new changes.
     """
     fromRevision: BigInt
     """
-    If true, the watch first sends a snapshot of the current keys, and then their changes. A
-    \`fromRevision\` above 0 skips that snapshot. If compaction has removed changes that the watch
-    still needs, it sends a new snapshot instead of failing. Default: false.
+    Whether the watch first sends a snapshot of the existing keys, and then their changes. Resuming
+    with a \`fromRevision\` above 0 skips the snapshot. If changes that the watch still needs have
+    been discarded from history, it sends a new snapshot instead of failing. Default: false.
     """
     current: Boolean
     "If true, each event includes the entry as it was before the change. Default: false."
@@ -35,13 +35,20 @@ type Subscription {
     "The name of an index, which turns the watch into a live query. A PUT event is sent when a key starts to match or a matching key changes, and a DELETE event when a key stops matching. Can be combined with \`prefix\`."
     index: String
     """
-    The values that the leading index fields must equal, as text. If omitted, all indexed keys
-    match. A variable without a value also counts as omitted, so declare yours as non-null.
+    The values that the index's fields must equal, in order from the first field. Pass a number as a
+    string, such as \`"42"\`. If \`eq\` is omitted or its variable has no value, all indexed keys
+    match, so declare the variable non-null.
     """
     eq: [String!]
-    "Inclusive lower bound for the first index field that \`eq\` does not cover. Default: no bound."
+    """
+    Inclusive lower bound for the index field after those matched by \`eq\`, or for the first field
+    if \`eq\` is omitted. Default: no bound.
+    """
     from: String
-    "Exclusive upper bound for the first index field that \`eq\` does not cover. Default: no bound."
+    """
+    Exclusive upper bound for the index field after those matched by \`eq\`, or for the first field
+    if \`eq\` is omitted. Default: no bound.
+    """
     to: String
     """
     The id of a lease that the gateway keeps alive while the subscription is open. The subscription
@@ -56,8 +63,8 @@ type Subscription {
 "The changes that one revision made to the watched keys."
 type Change {
   """
-  All changes up to this revision have been delivered. Pass it as \`fromRevision\` to resume. During
-  a snapshot it is 0 until the last page.
+  The store revision up to which all changes have been delivered. Pass it as \`fromRevision\` to
+  resume the watch. It is 0 on every page of a snapshot except the last.
   """
   revision: BigInt!
   """
@@ -66,15 +73,22 @@ type Change {
   """
   events: [KeyEvent!]!
   """
-  Set if this message is a page of a snapshot; null for ordinary changes. A snapshot delivers the
-  current keys as PUT events, in key or index order.
+  The position of this message in a snapshot, or null for ordinary changes. A snapshot, requested
+  with \`current: true\`, delivers the existing keys as PUT events, in key or index order.
   """
   snapshot: SnapshotPage
 }
 
-"Marks the first and last page of a snapshot, the listing of existing keys that a watch with \`current: true\` sends. All pages are read at the same revision, and later changes are delivered only after the last page."
+"""
+The position of a page in a snapshot. A snapshot is the listing of existing keys that a watch with
+\`current: true\` sends. All pages are read at the same revision, and later changes are delivered
+only after the last page.
+"""
 type SnapshotPage {
-  "Whether this is the first page of the snapshot. If so, discard the keys received earlier."
+  """
+  Whether this is the first page of the snapshot. If so, discard the keys received earlier from this
+  watch: the snapshot replaces them.
+  """
   first: Boolean!
   "Whether this is the last page of the snapshot."
   last: Boolean!
@@ -94,8 +108,9 @@ type KeyEvent {
   text: String
   ${JSON_FIELD}
   """
-  The size in bytes of a value that was omitted because it exceeds 320 KiB; \`value\` and \`text\`
-  are then null. Read the value with the \`key\` query or GET /api/v1/keys/{key}.
+  The size of the value in bytes, set only if the value was too large to include: \`value\`,
+  \`text\` and \`json\` are then null. Listings, batches, transactions and events omit values above
+  320 KiB. Read the value with the \`key\` query or GET /api/v1/keys/{key}.
   """
   omittedBytes: BigInt
   "The media type stored with the value; application/octet-stream if the write set none."
@@ -120,7 +135,10 @@ type KeyEvent {
   previous: Entry
   "An opaque sort key, set on PUT events when watching an index. For index order, sort by this field, then by \`key\`."
   order: String
-  "When watching an index, true on a DELETE event if the key still exists but no longer matches the query."
+  """
+  Whether the key still exists but no longer matches the watched index query. True only on DELETE
+  events of a watch with \`index\`.
+  """
   left: Boolean!
 }
 
@@ -128,7 +146,7 @@ type KeyEvent {
 enum KeyEventType {
   "The key was created or updated."
   PUT
-  "The key was deleted."
+  "The key was deleted or, in a watch with \`index\`, no longer matches the query."
   DELETE
   "The key expired."
   EXPIRE

@@ -8,21 +8,33 @@ extend type Query {
 "The identity and permissions of the client that sent the request."
 type Caller {
   """
-  The caller's name in the audit log: a username, \`jwt:NAME\`, \`ldap:NAME\`, \`token\`,
-  \`(guest)\`, or \`anonymous\` in a store without authentication.
+  The caller's name in the audit log: a username, \`jwt:NAME\` (JWT login), \`ldap:NAME\` (LDAP
+  login), \`token\` (the store's token), \`(guest)\` (no credentials), or \`anonymous\` (a store
+  without authentication).
   """
   principal: String!
-  "The value substituted for the \`sub\` (subject) claim in permissions. Null if the caller has no usable subject."
+  """
+  The caller's subject, which replaces the \`sub\` placeholder in permissions to give each person
+  their own keys. It is the \`sub\` claim of a JWT, or the login method and name, such as
+  \`password~ann\`. Null if the caller has no subject that permissions can use, as with a guest or
+  the store's token.
+  """
   sub: String
   "Whether the request has no credentials and was given the guest roles."
   guest: Boolean!
   "The names of the caller's roles."
   roles: [String!]!
-  "The permissions of the caller's roles, with claim placeholders replaced by their values."
+  """
+  The permissions of the caller's roles, such as \`kvstore:write:users/ann/*\`. Placeholders for
+  login claims, such as \`sub\`, are replaced by the caller's values.
+  """
   permissions: [String!]!
   "Whether the caller has full access, because it sent the store's token or the store requires no authentication."
   everythingAllowed: Boolean!
-  "The key prefix that the roles are restricted to, if any."
+  """
+  The key prefix that the caller's roles are restricted to, if any. It is a prefix of keys, not of
+  namespace names.
+  """
   namespacePrefix: String
   "The namespaces in which at least one of the caller's roles applies. Empty means all namespaces."
   namespaces: [String!]!

@@ -225,8 +225,9 @@ export interface ListRequest {
   /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
   /**
-   * A separator, such as /, that groups keys like folders. Keys that contain it after `prefix` are returned as common
-   * prefixes in `prefixes`, instead of as entries.
+   * A separator, such as /, that groups keys like folders. A key that contains it after `prefix` is
+   * not returned as an entry: its folder, such as users/ for users/ada, is listed once in
+   * `prefixes`.
    */
   readonly delimiter: string;
   /**
@@ -243,7 +244,10 @@ export interface ListResponse {
   /** The store revision at which the data was read. */
   readonly revision: number;
   readonly count: number | undefined;
-  /** The distinct common prefixes of the keys grouped by `delimiter`. Each ends with the delimiter. */
+  /**
+   * The folders that `delimiter` groups keys into, such as users/ for the key users/ada. Each ends
+   * with the delimiter, and its keys are not returned as entries.
+   */
   readonly prefixes: readonly string[];
 }
 
@@ -394,8 +398,8 @@ export interface WatchRequest {
   /** Exclusive upper bound of the key range to watch, instead of a prefix. */
   readonly end: string;
   /**
-   * Delivers the changes after this revision. To resume, pass the last `revision` received; 0 starts at the first
-   * change ever made. Default: only new changes.
+   * The store revision after which changes are delivered. To resume, pass the last `revision`
+   * received; 0 starts at the first change ever made. Default: only new changes.
    */
   readonly from_revision: number | undefined;
   /** If true, each event includes the entry as it was before the change. Default: false. */
@@ -420,9 +424,15 @@ export interface WatchRequest {
    * match.
    */
   readonly eq: readonly string[];
-  /** Inclusive lower bound for the first index field that `eq` does not cover. Default: no bound. */
+  /**
+   * Inclusive lower bound for the index field after those matched by `eq`, or for the first field
+   * if `eq` is omitted. Default: no bound.
+   */
   readonly from: string;
-  /** Exclusive upper bound for the first index field that `eq` does not cover. Default: no bound. */
+  /**
+   * Exclusive upper bound for the index field after those matched by `eq`, or for the first field
+   * if `eq` is omitted. Default: no bound.
+   */
   readonly to: string;
   /**
    * The id of a lease that the gateway keeps alive while the watch is open. The watch fails with LEASE_NOT_FOUND if the
@@ -473,7 +483,10 @@ export interface Change {
 
 /** The position of a page in a snapshot. All its pages show one revision, and no change comes between them. */
 export interface SnapshotPage {
-  /** Whether this is the first page of the snapshot. If so, discard the keys received earlier. */
+  /**
+   * Whether this is the first page of the snapshot. If so, discard the keys received earlier from
+   * this watch: the snapshot replaces them.
+   */
   readonly first: boolean;
   /** Whether this is the last page of the snapshot. */
   readonly last: boolean;
@@ -801,7 +814,10 @@ export interface LockGetRequest {
 export interface LockGetResponse {
   readonly name: string;
   readonly value: Uint8Array;
-  /** The holder's fencing token: the `create_revision` of the lock's key. */
+  /**
+   * The holder's fencing token: a number that is higher for each new holder of the lock, so that
+   * writes from a former holder can be rejected. It is the `create_revision` of the lock's key.
+   */
   readonly revision: number;
   readonly lease: number;
 }
@@ -874,9 +890,15 @@ export interface IndexQueryRequest {
    * match.
    */
   readonly eq: readonly string[];
-  /** Inclusive lower bound for the first index field that `eq` does not cover. Default: no bound. */
+  /**
+   * Inclusive lower bound for the index field after those matched by `eq`, or for the first field
+   * if `eq` is omitted. Default: no bound.
+   */
   readonly from: string;
-  /** Exclusive upper bound for the first index field that `eq` does not cover. Default: no bound. */
+  /**
+   * Exclusive upper bound for the index field after those matched by `eq`, or for the first field
+   * if `eq` is omitted. Default: no bound.
+   */
   readonly to: string;
   /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB. */
   readonly limit: number;
@@ -892,8 +914,8 @@ export interface IndexQueryRequest {
   /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
   /**
-   * Matches only keys with this prefix. The caller then needs permissions only for the prefix. Default: all indexed
-   * keys.
+   * The prefix that matching keys must have. If set, the caller needs permissions only for keys
+   * with this prefix, instead of for all keys of the index. Default: all indexed keys.
    */
   readonly prefix: string;
   /** If true, returns the total number of matching keys instead of entries. Default: false. */
@@ -915,7 +937,10 @@ export interface TraverseRequest {
   readonly namespace: string;
   /** The name of the index of edges. Its first field must hold the source node of each edge. */
   readonly index: string;
-  /** The nodes to start from, 1 to 1,000, as text. Write numbers as in JSON. */
+  /**
+   * The names of the graph nodes to start from: 1 to 1,000 values of the index's first field. Pass
+   * a number as a string, such as `"42"`.
+   */
   readonly start: readonly string[];
   /**
    * The field that holds the target node of an edge: a JSON pointer to a string such as "/to", or "number:/to" or
@@ -934,7 +959,8 @@ export interface TraverseRequest {
   /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
   /**
-   * Follows only edges whose keys have this prefix. The caller then needs permissions only for the prefix. Default: all
+   * The prefix that an edge's key must have for the edge to be followed. If set, the caller needs
+   * permissions only for keys with this prefix, instead of for all keys of the index. Default: all
    * indexed keys.
    */
   readonly prefix: string;
@@ -956,24 +982,32 @@ export interface TraverseResponse {
   /** Whether the traversal stopped at a limit, so that more nodes may be reachable. */
   readonly truncated: boolean;
   /**
-   * The limit that stopped the traversal: "depth", "limit" (node count), "size" (of the response) or "time". Unset if
-   * it was not truncated.
+   * The limit that stopped the traversal: `depth` (the maximum depth), `limit` (the maximum number
+   * of nodes), `size` (3.5 MiB of node names and edge keys) or `time` (three quarters of the
+   * request timeout). Unset if it was not truncated.
    */
   readonly truncated_by: string | undefined;
   /** The number of edges examined. */
   readonly edges: number;
-  /** The number of edges skipped because their `follow` field holds no target node. */
+  /**
+   * The number of edges that were not followed because no target node could be read from the field
+   * named by `follow`, for example because it is missing or has the wrong type.
+   */
   readonly skipped_edges: number;
   /**
-   * A warning that explains why nodes may be missing. It names the first skipped edge, and the keys that the index
-   * leaves out.
+   * A warning that the result may be missing nodes, or unset if there is no warning. It reports
+   * edges skipped because the field named by `follow` holds no valid target (for example, it is
+   * missing or has the wrong type), and names the first such edge. It also reports when the index
+   * leaves out, or may leave out, edges that lack an indexed field.
    */
   readonly warning: string | undefined;
   /** The store revision at which the data was read. */
   readonly revision: number;
   /**
-   * The number of keys currently missing from the index, and so never followed, because they lack an indexed field.
-   * Unset if `prefix` selects only part of the index, or if the index was built below feature level 22.
+   * The number of keys that the index currently leaves out because they lack an indexed field. They
+   * are never followed as edges, so a count above 0 means that the result may be missing nodes.
+   * Unset if the count is unknown: `prefix` selects only part of the index, or the index was built
+   * before the cluster was upgraded from KVStore 0.2.0 (remove it and add it again to get a count).
    */
   readonly left_out_keys: number | undefined;
 }
@@ -1019,8 +1053,8 @@ export interface UsageRequest {
   /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
   /**
-   * If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
-   * DEADLINE_EXCEEDED.
+   * Whether a scan that is about to time out returns a partial result, with a `next_cursor` to
+   * continue from. Default: false, so the scan fails with DEADLINE_EXCEEDED.
    */
   readonly paged: boolean;
   /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
@@ -1071,8 +1105,8 @@ export interface AggregateRequest {
   /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
   /**
-   * If true, a scan that is about to time out returns a partial result with `next_cursor`. By default it fails with
-   * DEADLINE_EXCEEDED.
+   * Whether a scan that is about to time out returns a partial result, with a `next_cursor` to
+   * continue from. Default: false, so the scan fails with DEADLINE_EXCEEDED.
    */
   readonly paged: boolean;
   /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
@@ -1093,8 +1127,16 @@ export interface AggregateGroup {
 
 export interface SkippedKeys {
   /**
-   * The reason why the keys were skipped: not_json, too_deep, duplicate_member, large, compressed, no_field,
-   * not_a_number or no_group.
+   * The reason why the keys were left out of the aggregate:
+   * - `not_json`: the value is not valid JSON.
+   * - `too_deep`: the value is nested more than 64 levels deep.
+   * - `duplicate_member`: an object in the value has the same member name twice.
+   * - `large`: the value exceeds 320 KiB.
+   * - `compressed`: the value is stored with a content encoding, such as gzip.
+   * - `no_field`: the field to aggregate is missing or null.
+   * - `not_a_number`: the field to aggregate is not a number, or is beyond the range of a float.
+   * - `no_group`: the field to group by is missing, or is not a boolean, an exact integer or a
+   * string of up to 256 characters.
    */
   readonly reason: string;
   readonly keys: number;
@@ -1135,7 +1177,7 @@ export interface HotKeysResponse {
   readonly gateway: string;
   /** The length of the measurement window, in seconds. */
   readonly seconds: number;
-  /** The most accessed keys, in descending order. Includes only keys that the caller may list. */
+  /** The most accessed keys, busiest first. Includes only keys that the caller may list. */
   readonly keys: readonly HotKey[];
 }
 
@@ -1152,8 +1194,8 @@ export interface SeriesAppendRequest {
   /** The name of the time series: 1 to 256 bytes. The first append creates the series. */
   readonly name: string;
   /**
-   * The samples to append, in any order. A sample replaces an earlier one with the same time, unless it sets
-   * `keep_others`.
+   * The samples to append, in any order. A sample replaces a previously appended one with the same
+   * timestamp, unless it sets `keep_others`.
    */
   readonly samples: readonly SampleInput[];
   /** The time to keep these samples, in seconds from now. Default (0): they do not expire. */
@@ -1251,7 +1293,11 @@ export interface Schema {
   readonly version: number;
   /** The oldest version of the schema that is still stored. */
   readonly oldest_version: number;
-  /** The compatibility rule for changes to the schema: `backward`, `forward`, `full` or `none`. */
+  /**
+   * The compatibility rule for changes to the schema: `backward` (the new schema must accept the
+   * values that the previous one allows), `forward` (the previous schema must accept the values
+   * that the new one allows), `full` (both) or `none` (no check).
+   */
   readonly compatibility: string;
   /** The JSON Schema, as JSON text. Unset in the results of SchemaList. */
   readonly schema: string | undefined;
@@ -1267,7 +1313,10 @@ export interface SchemaViolation {
   readonly key: string;
   /** The key prefix of the violated schema. */
   readonly prefix: string;
-  /** The version of the violated schema, or 0 for a proposed schema. */
+  /**
+   * The version of the violated schema, or 0 for a proposed schema that was only passed in for
+   * checking.
+   */
   readonly version: number;
   /** A JSON pointer to the invalid part of the value. Empty means the whole value. */
   readonly pointer: string;
@@ -1282,8 +1331,10 @@ export interface SchemaSetRequest {
   /** The JSON Schema (2020-12 or draft 7), as JSON text. */
   readonly schema: string;
   /**
-   * The compatibility rule for this and later changes: `backward`, `forward`, `full` or `none`. Default: the current
-   * rule, or `backward` for a new schema.
+   * The compatibility rule for this and later changes to the schema: `backward` (the new schema
+   * must accept the values that the previous one allows), `forward` (the previous schema must
+   * accept the values that the new one allows), `full` (both) or `none` (no check). Default: the
+   * current rule, or `backward` for a new schema.
    */
   readonly compatibility: string;
   /** Sets the schema only if this is its current version. 0 requires that no schema exists. Default: no check. */
@@ -1896,11 +1947,21 @@ export interface Capacity {
   readonly node: string;
   /** The measured resource: `storage` (bytes of disk space) or `requests` (requests per second). */
   readonly resource: string;
-  /** The highest alert level that the usage has reached: `ok`, `warning` or `critical`. */
+  /**
+   * The alert level of the current usage: `ok` (below the warning threshold), `warning` (that
+   * threshold is reached) or `critical` (the critical threshold is reached).
+   */
   readonly level: string;
-  /** The current usage: bytes for `storage`, requests per second for `requests`. */
+  /**
+   * The current usage of the resource. For `storage`, the bytes used on the node's disk, by any
+   * program. For `requests`, the reads and writes per second in the last minute.
+   */
   readonly used: number;
-  /** The capacity of the node: bytes for `storage`, requests per second for `requests`. */
+  /**
+   * The capacity of the resource. For `storage`, the size of the node's disk in bytes. For
+   * `requests`, the configured estimate of the requests per second that the node can serve, which
+   * is not a rate limit.
+   */
   readonly limit: number;
   readonly used_percent: number;
   readonly warning_percent: number;
@@ -2598,8 +2659,9 @@ export interface WhoAmIResponse {
   readonly principal: string;
   readonly roles: readonly string[];
   /**
-   * The permissions of the caller's roles, with claim placeholders replaced by their values. Empty if
-   * `everything_allowed` is true.
+   * The permissions of the caller's roles, such as `kvstore:write:users/ann/*`. Placeholders for
+   * login claims, such as `sub`, are replaced by the caller's values. Empty if `everything_allowed`
+   * is true.
    */
   readonly permissions: readonly string[];
   /** Whether the caller has full access, because it sent the store's token or the store requires no authentication. */
@@ -2608,7 +2670,12 @@ export interface WhoAmIResponse {
   readonly namespace_prefix: string | undefined;
   /** The namespaces in which at least one of the caller's roles applies. Empty means all namespaces. */
   readonly namespaces: readonly string[];
-  /** The value substituted for the `sub` (subject) claim in permissions. Unset if the caller has no usable subject. */
+  /**
+   * The caller's subject, which replaces the `sub` placeholder in permissions to give each person
+   * their own keys. It is the `sub` claim of a JWT, or the login method and name, such as
+   * `password~ann`. Unset if the caller has no subject that permissions can use, as with a guest or
+   * the store's token.
+   */
   readonly sub: string | undefined;
   /** Whether the request has no credentials and was given the guest roles. */
   readonly guest: boolean;

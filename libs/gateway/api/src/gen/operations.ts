@@ -1773,8 +1773,9 @@ export const operations = {
     reply: BatchDeleteResponse,
   } as Operation<messages.BatchDeleteRequest, messages.BatchDeleteResponse>,
   /**
-   * Runs several operations atomically, in one revision. Either pass `operations`, where an unmet condition fails the
-   * transaction with CONDITION_FAILED, or pass `compare` to choose between the `success` and `failure` operations.
+   * Runs several operations atomically, in one revision. With `operations`, an unmet condition
+   * fails the whole transaction with CONDITION_FAILED. With `compare` instead, the `success`
+   * operations run if all comparisons are true, and the `failure` operations otherwise.
    */
   Transaction: {
     name: 'Transaction',

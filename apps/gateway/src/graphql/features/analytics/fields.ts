@@ -7,21 +7,27 @@ const SCAN_ARGUMENTS = `
     "The store revision to read at, for a historical read. Default: the current revision."
     revision: BigInt
     """
-    If true, a scan that is about to time out returns a partial result with \`nextCursor\`. By
-    default it fails with DEADLINE_EXCEEDED.
+    Whether a scan that is about to time out returns a partial result, with a \`nextCursor\` to
+    continue from. Default: false, so the scan fails with DEADLINE_EXCEEDED.
     """
     paged: Boolean
     "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
     cursor: String
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt`;
 
 const PAGE_FIELDS = `
   "The store revision at which the data was read."
   revision: BigInt!
-  "The cursor that continues a \`paged\` scan, or null if the scan is complete. Combine all pages to get the totals."
+  """
+  The cursor to pass as \`cursor\` to continue a \`paged\` scan, or null if the scan is complete.
+  Each page covers only the keys scanned for it, so combine all pages to get the totals.
+  """
   nextCursor: String`;
 
 const AGGREGATE_FIELDS = `
@@ -40,14 +46,15 @@ extend type Query {
   usage(${SCAN_ARGUMENTS}
     "The separator that groups keys into folders, such as /. Default: each key is its own group."
     delimiter: String
-    "The maximum number of groups to return, up to 1,000. Default: 100."
+    "The maximum number of groups (folders or single keys) to return, up to 1,000. Default: 100."
     limit: Int
   ): Usage!
   "Computes the count, sum, minimum and maximum of a numeric field in JSON values. All keys are read at the same revision."
   aggregate(${SCAN_ARGUMENTS}
     """
-    A JSON pointer to the number to aggregate, such as /price. If omitted, the whole value is the
-    number, unless \`groupBy\` is set, in which case the values are only counted.
+    A JSON pointer to the number to aggregate in each value, such as /price. With neither \`field\`
+    nor \`groupBy\`, each value must itself be a number. With only \`groupBy\`, the values are just
+    counted.
     """
     field: String
     """
@@ -104,8 +111,16 @@ type AggregateGroup {
 "A summary of the keys that the \`aggregate\` query skipped for the same reason."
 type SkippedKeys {
   """
-  The reason why the keys were skipped: not_json, too_deep, duplicate_member, large, compressed,
-  no_field, not_a_number or no_group.
+  The reason why the keys were left out of the aggregate:
+  - \`not_json\`: the value is not valid JSON.
+  - \`too_deep\`: the value is nested more than 64 levels deep.
+  - \`duplicate_member\`: an object in the value has the same member name twice.
+  - \`large\`: the value exceeds 320 KiB.
+  - \`compressed\`: the value is stored with a content encoding, such as gzip.
+  - \`no_field\`: the field to aggregate is missing or null.
+  - \`not_a_number\`: the field to aggregate is not a number, or is beyond the range of a float.
+  - \`no_group\`: the field to group by is missing, or is not a boolean, an exact integer or a
+    string of up to 256 characters.
   """
   reason: String!
   "The number of keys skipped for this reason."
@@ -120,7 +135,7 @@ type HotKeys {
   gateway: String!
   "The length of the measurement window, in seconds."
   seconds: Int!
-  "The most accessed keys, in descending order. Includes only keys that the caller may list."
+  "The most accessed keys, busiest first. Includes only keys that the caller may list."
   keys: [HotKey!]!
 }
 
@@ -128,7 +143,7 @@ type HotKeys {
 type HotKey {
   "The namespace of the key."
   namespace: String!
-  "The accessed key, which may not exist."
+  "The key that was accessed. It does not necessarily exist in the store."
   key: String!
   "The number of reads of the key, including those in batches and transactions."
   reads: BigInt!

@@ -5,20 +5,30 @@ extend type Query {
   traverse(
     "The name of the index. Each indexed key is an edge, and the first index field is its source node."
     index: String!
-    "The nodes to start from, 1 to 1,000, as text. Write numbers as in JSON."
+    """
+    The names of the graph nodes to start from: 1 to 1,000 values of the index's first field. Pass a
+    number as a string, such as \`"42"\`.
+    """
     start: [String!]!
     """
-    The field that holds the target node of an edge, such as \`/to\`, \`number:/to\`, \`tag:to\`, or
-    \`each:/to\` for an array.
+    The field that holds the target node of an edge: a JSON pointer such as \`/to\` for a string in
+    the edge's value, \`number:/to\` for a number, \`each:/to\` for an array of targets, or
+    \`tag:to\` for the key's tag named \`to\`.
     """
     follow: String!
     "The maximum number of edges to follow from a start node, up to 5. Default: 5."
     depth: Int
     "The maximum number of nodes to return, up to 10,000. Default: 100."
     first: Int
-    "Follows only edges whose second and subsequent index fields equal these values. Default: all edges."
+    """
+    The values that an edge must have in the index's second and third fields, in that order, to be
+    followed. One value filters only by the second field. Default: all edges.
+    """
     eq: [String!]
-    "Follows only edges whose keys have this prefix. The caller then needs permissions only for the prefix."
+    """
+    The prefix that an edge's key must have for the edge to be followed. If set, the caller needs
+    permissions only for keys with this prefix, instead of for all keys of the index.
+    """
     prefix: String
     "The namespace of the index. Default: \`default\`."
     namespace: String = "default"
@@ -26,7 +36,10 @@ extend type Query {
     revision: BigInt
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt
   ): Traversal!
 }
@@ -38,22 +51,30 @@ type Traversal {
   "Whether the traversal stopped at a limit. If true, more nodes may be reachable."
   truncated: Boolean!
   """
-  The limit that stopped the traversal: \`depth\`, \`limit\` (node count), \`size\` or \`time\`.
-  Null if it was not truncated.
+  The limit that stopped the traversal: \`depth\` (the maximum depth), \`limit\` (the maximum number
+  of nodes), \`size\` (3.5 MiB of node names and edge keys) or \`time\` (three quarters of the
+  request timeout). Null if it was not truncated.
   """
   truncatedBy: String
   "The number of edges examined."
   edges: BigInt!
-  "The number of edges skipped because their \`follow\` field holds no target node."
+  """
+  The number of edges that were not followed because no target node could be read from the field
+  named by \`follow\`, for example because it is missing or has the wrong type.
+  """
   skippedEdges: BigInt!
   """
-  The number of keys currently missing from the index because an indexed field is absent. Null if
-  \`prefix\` selects only part of the index, or if the index was built below feature level 22.
+  The number of keys that the index currently leaves out because they lack an indexed field. They
+  are never followed as edges, so a count above 0 means that the result may be missing nodes. Null
+  if the count is unknown: \`prefix\` selects only part of the index, or the index was built before
+  the cluster was upgraded from KVStore 0.2.0 (remove it and add it again to get a count).
   """
   leftOutKeys: BigInt
   """
-  A warning that explains why nodes may be missing. It names the first skipped edge, and the keys
-  that the index leaves out.
+  A warning that the result may be missing nodes, or null if there is no warning. It reports edges
+  skipped because the field named by \`follow\` holds no valid target (for example, it is missing or
+  has the wrong type), and names the first such edge. It also reports when the index leaves out, or
+  may leave out, edges that lack an indexed field.
   """
   warning: String
   "The store revision at which the data was read."

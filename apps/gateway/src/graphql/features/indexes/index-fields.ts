@@ -9,15 +9,25 @@ extend type Query {
     "The name of the index."
     name: String!
     """
-    The values that the leading index fields must equal, as text; write numbers as in JSON. If
-    omitted, all indexed keys match. To look up a single entry, use \`findOne\`.
+    The values that the index's fields must equal, in order from the first field. Pass a number as a
+    string, such as \`"42"\`. If omitted, all indexed keys match. To look up a single entry, use
+    \`findOne\`.
     """
     eq: [String!]
-    "Inclusive lower bound for the first index field that \`eq\` does not cover. Default: no bound."
+    """
+    Inclusive lower bound for the index field after those matched by \`eq\`, or for the first field
+    if \`eq\` is omitted. Default: no bound.
+    """
     from: String
-    "Exclusive upper bound for the first index field that \`eq\` does not cover. Default: no bound."
+    """
+    Exclusive upper bound for the index field after those matched by \`eq\`, or for the first field
+    if \`eq\` is omitted. Default: no bound.
+    """
     to: String
-    "Matches only keys with this prefix. The caller then needs permissions only for the prefix."
+    """
+    The prefix that matching keys must have. If set, the caller needs permissions only for keys with
+    this prefix, instead of for all keys of the index.
+    """
     prefix: String
     "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
     first: Int = 100
@@ -27,8 +37,9 @@ extend type Query {
     """
     after: String
     """
-    If true, each page is read at the current revision instead of the first page's. Use it with a
-    normalised cache, so that mutations and events update every row. Default: false.
+    Whether to read each page at the current revision, instead of at the revision of the first page.
+    Set it if you use a normalised cache, so that mutations and events update the cached entries of
+    every page. Default: false.
     """
     present: Boolean
     "If true, returns keys in descending index order. Default: false."
@@ -39,7 +50,10 @@ extend type Query {
     revision: BigInt
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt
   ): IndexPage
   """
@@ -49,15 +63,24 @@ extend type Query {
   findOne(
     "The name of the index."
     index: String!
-    "The values that the leading index fields must equal, as text; write numbers as in JSON. At least one is required."
+    """
+    The values that the index's fields must equal, in order from the first field. Pass a number as a
+    string, such as \`"42"\`. At least one value is required.
+    """
     eq: [String!]!
-    "Matches only keys with this prefix. The caller then needs permissions only for the prefix."
+    """
+    The prefix that matching keys must have. If set, the caller needs permissions only for keys with
+    this prefix, instead of for all keys of the index.
+    """
     prefix: String
     "The namespace of the index. Default: \`default\`."
     namespace: String
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt
   ): Entry
 }

@@ -61,7 +61,7 @@ extend type Mutation {
   ): SchemaDeleted!
 }
 
-"A version of the JSON Schema of a prefix."
+"One version of the JSON Schema that values under a key prefix must match."
 type ValueSchema {
   "The namespace of the schema."
   namespace: String!
@@ -71,7 +71,11 @@ type ValueSchema {
   version: Int!
   "The oldest version of the schema that is still stored."
   oldestVersion: Int!
-  "The compatibility rule for changes to the schema: \`backward\`, \`forward\`, \`full\` or \`none\`."
+  """
+  The compatibility rule for changes to the schema: \`backward\` (the new schema must accept the
+  values that the previous one allows), \`forward\` (the previous schema must accept the values that
+  the new one allows), \`full\` (both) or \`none\` (no check).
+  """
   compatibility: String!
   "The JSON Schema, as JSON text. Null in the results of the \`schemas\` query."
   schema: String
@@ -88,7 +92,10 @@ type SchemaViolation {
   key: String!
   "The key prefix of the violated schema."
   prefix: String!
-  "The version of the violated schema, or 0 for a proposed schema."
+  """
+  The version of the violated schema, or 0 for a proposed schema that was only passed in for
+  checking.
+  """
   version: Int!
   "A JSON pointer to the invalid part of the value. Empty means the whole value."
   pointer: String!
@@ -131,8 +138,10 @@ input SchemaSetInput {
   "The JSON Schema (2020-12 or draft 7), as JSON text."
   schema: String!
   """
-  The compatibility rule for this and later changes: \`backward\`, \`forward\`, \`full\` or
-  \`none\`. Default: the current rule, or \`backward\` for a new schema.
+  The compatibility rule for this and later changes to the schema: \`backward\` (the new schema must
+  accept the values that the previous one allows), \`forward\` (the previous schema must accept the
+  values that the new one allows), \`full\` (both) or \`none\` (no check). Default: the current
+  rule, or \`backward\` for a new schema.
   """
   compatibility: String
   "Sets the schema only if this is its current version. 0 requires that no schema exists."

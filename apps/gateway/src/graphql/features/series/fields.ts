@@ -28,7 +28,10 @@ extend type Query {
     revision: BigInt
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency
-    "The read waits until the store has reached this revision. Required with SESSION consistency."
+    """
+    The store revision that the read must at least see, such as that of your last write. The read
+    waits until the store has reached it. Required with SESSION consistency.
+    """
     minRevision: BigInt
   ): SeriesPage!
 }
@@ -101,8 +104,8 @@ input SeriesAppendInput {
   "The name of the time series. The first append creates the series."
   name: String!
   """
-  The samples to append, in any order. A sample replaces an earlier one with the same time, unless
-  it sets \`keepOthers\`.
+  The samples to append, in any order. A sample replaces a previously appended one with the same
+  timestamp, unless it sets \`keepOthers\`.
   """
   samples: [SampleInput!]!
   "How long to keep these samples, in seconds from now. Default: they do not expire."
@@ -137,7 +140,10 @@ input SeriesDeleteInput {
 
 "The result of \`seriesDelete\`."
 type SeriesDeleted {
-  "The number of deleted samples, including overwritten samples that were still stored."
+  """
+  The number of deleted samples. It can exceed the number that a read returned, because it includes
+  samples that had been replaced at the same timestamp but were still stored.
+  """
   deleted: BigInt!
   "The store revision at which the deletion was complete."
   revision: BigInt!
