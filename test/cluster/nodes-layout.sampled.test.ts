@@ -57,8 +57,13 @@ longTest()(
     const expected = sections
       .filter((section) => !section.startsWith('Backup'))
       .flatMap((section) => [...section.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name))
-      // These metrics exist only with TLS, or with a witness.
-      .filter((name) => !/^kvstore_(tls|gateway_failover)_/.test(name ?? ''));
+      // These metrics exist only with TLS, a witness, gateway threads or several nats-servers.
+      .filter(
+        (name) =>
+          !/^kvstore_(tls_|gateway_failover_|gateway_thread_connections|nats_server_failing)/.test(
+            name ?? '',
+          ),
+      );
     expect(expected.length).toBeGreaterThan(100);
     let page = '';
     let served: (string | undefined)[] = [];
