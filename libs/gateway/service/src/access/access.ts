@@ -96,7 +96,8 @@ export class Access implements AccessView {
     this.#wantedRevision = Math.max(this.#wantedRevision, revision);
     if (this.revision >= revision) return Promise.resolve();
     this.#reading ??= this.#catchUp().finally(() => (this.#reading = undefined));
-    return this.#reading;
+    // Check again: the running catch-up may have ended just before it could see this revision.
+    return this.#reading.then(() => (this.#stopped ? undefined : this.waitForRevision(revision)));
   }
 
   async loadRevisionOnAllThreads(revision: number): Promise<void> {
