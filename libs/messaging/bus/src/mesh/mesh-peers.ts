@@ -31,7 +31,8 @@ export class MeshPeers {
   readonly #visitsUntilMs = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   #members: ReadonlySet<string> | undefined;
-  #triesReported = false;
+  /** The processes for which `nextEndpoint` has last returned the alternative address. */
+  readonly #lastDialledAtAlternative = new Set<string>();
   /** This process's address, as last reported by another one. */
   ownReportedEndpoint: LinkEndpoint | undefined;
 
@@ -83,8 +84,9 @@ export class MeshPeers {
   nextEndpoint(name: string): LinkEndpoint | undefined {
     const reported = this.#alternativeEndpoints.get(name);
     if (reported === undefined) return this.#endpoints.get(name);
-    this.#triesReported = !this.#triesReported;
-    return this.#triesReported ? reported : this.#endpoints.get(name);
+    if (this.#lastDialledAtAlternative.delete(name)) return this.#endpoints.get(name);
+    this.#lastDialledAtAlternative.add(name);
+    return reported;
   }
 
   /**
