@@ -30,8 +30,9 @@ extend type Query {
     after: String
     """
     Whether to read each page at the current revision, instead of at the revision of the first page.
-    Set it if you use a normalised cache, so that mutations and events update the cached entries of
-    every page. Default: false.
+    Set it if you use a normalised cache. Otherwise a key that has changed since the first page is
+    returned as a past version with a different id, which mutations and events do not update in the
+    cache. Default: false.
     """
     present: Boolean
     "If true, lists keys in descending order. Default: false."
