@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { releasedPackage } from '../../releases/fixtures.ts';
 import {
@@ -139,7 +140,13 @@ test(
     const script = `if(process.env.KVSTORE_NODE_ID==='node-3')process.env.KVSTORE_ENCRYPTION_KEY_FILE=${JSON.stringify(other)}`;
     // The cluster first starts without keys, because new members with different keys would refuse
     // each other.
-    await (await started(['--layout', 'nodes'], {})).stop();
+    const plain = await started(['--layout', 'nodes'], {});
+    // Large values need a raised feature level, which the sessions of stopped gateways would delay.
+    await eventually(
+      'the feature level has risen',
+      async () => (await plain.status()).feature_level === FEATURE_LEVEL,
+    );
+    await plain.stop();
     const cluster = await started(['--layout', 'nodes'], {
       KVSTORE_ENCRYPTION_KEY_FILE: key,
       NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(script).replaceAll("'", '%27')}`,
