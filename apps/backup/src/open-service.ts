@@ -101,18 +101,18 @@ export async function openService(
 ): Promise<OpenedService> {
   const { lanes, frames, subjects, nodes, clock, timers, clusterId, version, log } = context;
   const target = await openMonitoredTarget(settings.target, 'mount.json', context);
-  const copy = settings.copy && {
+  const copyDestination = settings.copy && {
     target: await openMonitoredTarget(settings.copy.target, 'copy-mount.json', context),
     retention: settings.copy.retention,
   };
   const clusterTag = clusterTagOf(clusterId);
   const feed = new ClusterFeed({ lanes, frames, subjects, clock, nodes, clusterTag });
   context.shutdown.add('backup feed', async () => feed.close());
-  const marked = (): ClusterFeed['mark'] => feed.mark;
+  const latestMark = (): ClusterFeed['mark'] => feed.mark;
   const { pulls, storages } = feed;
   // Backups are scheduled and dated by the cluster's log time, not by this machine's `clock`.
   const { logClock } = context.client;
-  const shared = { pulls, marked, clock: logClock, timers };
+  const feedAndTime = { pulls, marked: latestMark, clock: logClock, timers };
   const { sampleRate, schedule, retention } = settings;
   const jobs = new Jobs(logClock);
   const reporting = {
@@ -121,7 +121,7 @@ export async function openService(
     onFatal: context.onFatal,
   };
   const service: BackupService = new BackupService({
-    ...shared,
+    ...feedAndTime,
     ...reporting,
     target,
     clusterId,
@@ -132,7 +132,7 @@ export async function openService(
     location: `${hostname()}:${context.dataPath}`,
     confirmedCommit: () => confirmedCommit(context.client),
     maker: new BackupMaker({
-      ...shared,
+      ...feedAndTime,
       bus: lanes.data,
       frames,
       subjects,
@@ -155,7 +155,7 @@ export async function openService(
     // The retention clock needs the service to list backups. It gets a function, because the
     // service is still being constructed.
     retentionClock: startRetentionClock(context, () => service),
-    copy,
+    copy: copyDestination,
     verify:
       sampleRate === undefined
         ? undefined
@@ -199,8 +199,8 @@ async function openMonitoredTarget(
 }
 
 /**
- * Starts the clock by which backups age. Forward jumps of the time are left out, so that they do
- * not expire backups early.
+ * Starts the clock that measures the age of backups. That clock ignores forward jumps of the time,
+ * so that they do not expire backups early.
  */
 function startRetentionClock(
   { client, dataPath, timers, log, shutdown, onFatal }: ServiceContext,
@@ -227,13 +227,13 @@ function startRetentionClock(
  * before its term.
  */
 async function confirmedCommit(client: ServiceContext['client']): Promise<number | undefined> {
-  const read = await client.get(PROBE_READ, STATUS_TIMEOUT_MS);
-  if (isFailure(read)) return undefined;
-  const members = (await client.status(STATUS_TIMEOUT_MS)).flatMap(
+  const probeResult = await client.get(PROBE_READ, STATUS_TIMEOUT_MS);
+  if (isFailure(probeResult)) return undefined;
+  const consensusStatuses = (await client.status(STATUS_TIMEOUT_MS)).flatMap(
     ({ consensus }) => consensus ?? [],
   );
-  if (!members.some(({ role }) => role === 'leader')) return undefined;
-  return Math.max(...members.map(({ commitIndex }) => commitIndex));
+  if (!consensusStatuses.some(({ role }) => role === 'leader')) return undefined;
+  return Math.max(...consensusStatuses.map(({ commitIndex }) => commitIndex));
 }
 
 /**

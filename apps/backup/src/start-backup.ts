@@ -55,16 +55,16 @@ const POLL_INTERVAL_MS = 250;
  * The entry point of a separate backup process: joins the cluster, runs `serveBackup`, and restarts
  * if the store is replaced.
  */
-export async function startBackup(start: ServiceStart): Promise<void> {
-  const { config, log, shutdown } = start;
-  const connection = await joinCluster(start, {
+export async function startBackup(context: ServiceStart): Promise<void> {
+  const { config, log, shutdown } = context;
+  const connection = await joinCluster(context, {
     group: GROUP,
     role: ROLE,
     name: config.backupName,
   });
   const { lanes, metrics, subjects } = connection;
   const nodes = initialNodes(config);
-  const clusterTag = await serveBackup(start, {
+  const clusterTag = await serveBackup(context, {
     connection,
     outside: lanes.control,
     nodes,
@@ -75,7 +75,7 @@ export async function startBackup(start: ServiceStart): Promise<void> {
         cluster: config.cluster,
         group: GROUP,
         frames,
-        keyring: start.keyring,
+        keyring: context.keyring,
       }),
     opened: () => serveMetrics(metrics, config, shutdown),
   });
@@ -117,9 +117,9 @@ interface BackupOptions {
 }
 
 /** Runs the service in its own process, or in a thread of a node. Resolves with the tag of its cluster. Throws `StartError`. */
-export async function serveBackup(start: ServiceStart, options: BackupOptions): Promise<number> {
-  const { config, log, shutdown } = start;
-  const { connection, outside, nodes, dataPath } = options;
+export async function serveBackup(context: ServiceStart, options: BackupOptions): Promise<number> {
+  const { config, log, shutdown } = context;
+  const { connection, outside: externalBus, nodes, dataPath } = options;
   const settings = backupSettings(config);
   if (settings === undefined) {
     throw new StartError(
@@ -140,7 +140,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   const onFatal = stopOn(log);
   const shared = { clock: systemClock, timers: systemTimers, random: systemRandom(), onFatal };
   const clusterId =
-    options.clusterId ?? (await clusterIdFrom(connection, frames, nodes, options.clusterTag));
+    options.clusterId ?? (await pollClusterId(connection, frames, nodes, options.clusterTag));
   const clusterTag = clusterTagOf(clusterId);
   const client = new ClusterClient(DEFINITION_KINDS, {
     ...shared,
@@ -171,7 +171,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
       cluster: config.cluster,
       clusterId,
       lanes,
-      keyring: start.keyring,
+      keyring: context.keyring,
       dataPath,
     });
   const services = { [ROLE]: { name, frames } };
@@ -186,7 +186,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   await options.opened(service);
   // Fail if another process has this name. The check comes after the app has started, so that two
   // processes that start together can find each other.
-  await claimName(outside, frames, subjects, self);
+  await claimName(externalBus, frames, subjects, self);
   client.start();
   shutdown.add('client', async () => client.stop());
   service.start();
@@ -205,24 +205,25 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
  * (the leader's periodic announcements).
  *
  * If the cluster was founded again under the same name, a leftover member of the old cluster may
- * still answer with the old id. `ownTag`, if given, says which cluster is the right one. Otherwise
+ * still answer with the old id. `expectedClusterTag`, if given, says which cluster is the right one. Otherwise
  * this function first waits up to `MARK_LISTEN_MS` for a mark, and prefers the cluster whose leader
  * sent that mark.
  */
-async function clusterIdFrom(
+async function pollClusterId(
   { lanes, subjects }: Pick<BackupOptions['connection'], 'lanes' | 'subjects'>,
   frames: FrameCodec,
   founders: readonly NodeId[],
-  ownTag: number | undefined,
+  expectedClusterTag: number | undefined,
 ): Promise<string> {
-  const choice = new ClusterChoice({ diskTag: () => ownTag }, systemClock);
+  const clusterChoice = new ClusterChoice({ diskTag: () => expectedClusterTag }, systemClock);
   const listenDeadlineMs = systemClock.monotonicMs() + MARK_LISTEN_MS;
   const isDoneListening = (): boolean =>
-    (ownTag ?? choice.tag) !== undefined || systemClock.monotonicMs() >= listenDeadlineMs;
+    (expectedClusterTag ?? clusterChoice.tag) !== undefined ||
+    systemClock.monotonicMs() >= listenDeadlineMs;
   let nodes = founders;
-  const marks = lanes.control.subscribe(subjects.mark, ({ payload }) => {
+  const markSubscription = lanes.control.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark !== undefined && choice.receiveMark(mark) !== 'foreign') nodes = mark.members;
+    if (mark !== undefined && clusterChoice.receiveMark(mark) !== 'foreign') nodes = mark.members;
   });
   try {
     for (let attempt = 0; ; attempt++) {
@@ -236,11 +237,11 @@ async function clusterIdFrom(
         STATUS_TIMEOUT_MS,
       );
       const id = status?.clusterId;
-      if (id !== undefined && isDoneListening() && choice.acceptsCluster(clusterTagOf(id)))
+      if (id !== undefined && isDoneListening() && clusterChoice.acceptsCluster(clusterTagOf(id)))
         return id;
       await new Promise((done) => setTimeout(done, POLL_INTERVAL_MS));
     }
   } finally {
-    marks.unsubscribe();
+    markSubscription.unsubscribe();
   }
 }

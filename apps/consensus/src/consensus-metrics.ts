@@ -201,19 +201,19 @@ function observeDurations(
   labels: Labels,
 ): () => ConsensusUsage {
   const durationRecorder = (name: string, help: string) => {
-    const all = metrics.histogram(
+    const scrapedHistogram = metrics.histogram(
       `kvstore_raft_${name}_seconds`,
       help,
       LATENCY_BUCKETS_SECONDS,
       labels,
     );
-    const recent = new MinuteHistogram();
+    const minuteHistogram = new MinuteHistogram();
     return {
       record: (seconds: number): void => {
-        all.record(seconds);
-        recent.record(seconds * 1_000, performance.now());
+        scrapedHistogram.record(seconds);
+        minuteHistogram.record(seconds * 1_000, performance.now());
       },
-      p99Us: () => recent.lastMinute(performance.now()).quantileUs(0.99),
+      p99Us: () => minuteHistogram.lastMinute(performance.now()).quantileUs(0.99),
     };
   };
   const syncs = durationRecorder(
@@ -227,16 +227,16 @@ function observeDurations(
   sequencer.log.onSynced = syncs.record;
   sequencer.commits.onCommitted = commits.record;
   const latencies = () => ({ commitP99Us: commits.p99Us(), syncP99Us: syncs.p99Us() });
-  const hour = new HourHistory(Date.now(), latencies);
-  // The window samples the counter periodically. Its timer also drives `hour`, which keeps the
+  const hourHistory = new HourHistory(Date.now(), latencies);
+  // The window samples the counter periodically. Its timer also drives `hourHistory`, which keeps the
   // latencies of each minute of the last hour.
-  const window = new MinuteWindow(
+  const minuteWindow = new MinuteWindow(
     () => ({ electionsWon: sequencer.counters.electionsWon }),
-    () => hour.tick(Date.now()),
+    () => hourHistory.tick(Date.now()),
   );
   return () => {
-    // `of.electionsWon` is the number of elections won during the last minute.
-    const { of, process } = window.growth();
-    return { process, ...of, ...latencies(), minutes: hour.minutes };
+    // The growth of `electionsWon` is the number of elections won during the last minute.
+    const { of: counterGrowth, process } = minuteWindow.growth();
+    return { process, ...counterGrowth, ...latencies(), minutes: hourHistory.minutes };
   };
 }

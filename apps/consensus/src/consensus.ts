@@ -67,13 +67,16 @@ const PINNED_FILES = ['hard-state', 'log/durable-mark'];
  * and handles its requests.
  */
 export class Consensus {
-  /** Set once the sequencer's metrics are registered. */
+  /** Returns the usage figures for status reports. Undefined until the sequencer's metrics are registered. */
   usage: (() => ConsensusUsage) | undefined;
-  /** Encryption at rest of the log and its archive. */
+  /**
+   * The component that manages the encryption at rest of the log and its archive. It runs in the
+   * background from `createSequencer` until `close`.
+   */
   readonly sealedData: LogEncryption;
   /**
-   * Reports the state of `sealedData`, and runs reseals, which bring that data under the current
-   * master key.
+   * Reports the encryption state of the log and its archive, and runs reseals, which bring them
+   * under the current master key.
    */
   readonly encryption: DataEncryption;
   readonly warnings = () => processWarnings(this.#logger, this.#context.keyring);
@@ -84,14 +87,17 @@ export class Consensus {
   onFeatureLevel: ((level: number) => void) | undefined;
   /** Lists the traffic that this process sends over the network without encryption. */
   plainTraffic: (() => readonly string[]) | undefined;
-  /** Called for each frame of a member of another store. */
+  /**
+   * Called for each frame from a member of another store: a separately founded cluster with the
+   * same name.
+   */
   onOtherStore: ((sender: string) => void) | undefined;
   /**
    * True until another member has answered at startup. Until then, this member's master key has not
    * been checked against the cluster's.
    */
   isAskingMembers = true;
-  /** Set until this member belongs to a cluster. */
+  /** The progress of founding or joining a cluster. Undefined once this member belongs to one. */
   founding: FoundingStatus | undefined;
   /** The nodes with which this node would found a new cluster if it lost its disk. */
   foundsWith: readonly string[] | undefined;
@@ -112,7 +118,7 @@ export class Consensus {
   readonly #logger: KvLogger;
   #sequencer: Sequencer | undefined;
   /** The pending log line about a lost majority, which is delayed while the other members are asked. */
-  #pendingLossNotice: Promise<void> = Promise.resolve();
+  #pendingMajorityLostNotice: Promise<void> = Promise.resolve();
 
   private constructor(
     context: NodeContext,
@@ -187,7 +193,7 @@ export class Consensus {
   async answerStart(start: DiskStart): Promise<StartMark | undefined> {
     const { clusterId } = this.#context.directory.identity;
     if (start.clusterId === clusterId) return answerStart(this.#stores.starts, start);
-    // The caller belongs to another cluster, which the sequencer reports. If the sequencer does not
+    // The caller belongs to another store, which the sequencer reports. If the sequencer does not
     // exist yet, the report is left to a later request of that caller.
     if (clusterId !== undefined) this.#sequencer?.reportForeign(start.node);
     return undefined;
@@ -201,10 +207,11 @@ export class Consensus {
   #logNotice(notice: SequencerNotice): void {
     const log = (): void => logSequencerNotice(this.#logger, notice, this.#context);
     if (notice.kind === 'majority-lost' && this.isRemoved !== undefined) {
-      this.#pendingLossNotice = this.isRemoved().then((isRemoved) =>
+      this.#pendingMajorityLostNotice = this.isRemoved().then((isRemoved) =>
         isRemoved ? undefined : log(),
       );
-    } else if (notice.kind === 'majority-back') this.#pendingLossNotice.then(log).catch(crash);
+    } else if (notice.kind === 'majority-back')
+      this.#pendingMajorityLostNotice.then(log).catch(crash);
     else log();
   }
 
@@ -279,11 +286,11 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
   const isAlone = nodes.every((other) => other === node);
   const directory = `consensus/${group}`;
   const label = `${cluster}/${group}/${node}`;
-  const shared = { disk, label, timers, mustExist: established };
+  const commonOptions = { disk, label, timers, mustExist: established };
   try {
-    const hardStates = await openHardState({ ...shared, directory });
+    const hardStates = await openHardState({ ...commonOptions, directory });
     const log = await openSegmentedLog({
-      ...shared,
+      ...commonOptions,
       keyring: context.keyring,
       directory: `${directory}/log`,
       onTornTail: (lastIndex) => hardStates.recordTornTail(lastIndex),
@@ -294,7 +301,7 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
     // Record the start only after the log has opened, so that a start rejected for a wrong key is
     // not recorded.
     const newToken = (): string => randomBytes(TOKEN_BYTES).toString('hex');
-    const starts = await openStarts({ ...shared, directory, incarnation, newToken });
+    const starts = await openStarts({ ...commonOptions, directory, incarnation, newToken });
     if (log.recovered.damage !== undefined) {
       logger.event('error', log.recovered.damage, {
         consequence:
@@ -305,17 +312,19 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
     for (const file of PINNED_FILES) {
       await context.directoryCheck?.pin(join(context.dataPath, directory, file));
     }
-    const hold = await openBackupHold(disk, directory);
+    const savedHold = await openBackupHold(disk, directory);
     // The backup hold keeps log entries until a backup service has archived them. `wasHeld` is
     // undefined if no hold state was ever saved, and the sequencer then assumes that a backup
-    // service may exist. Replace undefined with false where no hold can be needed:
-    //   - The log is empty.
-    //   - This is a single node without NATS, and it has no `backup` folder. A backup service of
-    //     such a node would have created that folder.
-    const mayHaveService =
+    // service may exist. That caution is needed only if the log has entries and a backup service is
+    // possible. Otherwise undefined is replaced with false.
+    //
+    // On a single node without NATS, a backup service would have created the `backup` folder.
+    const mayHaveBackupService =
       !isAlone || context.hasNats === true || existsSync(`${context.dataPath}/backup`);
-    const mayBeHeld = log.recovered.last.index > 0 && mayHaveService;
-    const backupHold = mayBeHeld ? hold : { ...hold, wasHeld: hold.wasHeld ?? false };
+    const mayBeHeld = log.recovered.last.index > 0 && mayHaveBackupService;
+    const backupHold = mayBeHeld
+      ? savedHold
+      : { ...savedHold, wasHeld: savedHold.wasHeld ?? false };
     return { log, hardStates, starts, backupHold };
   } catch (error) {
     if (!(error instanceof LogError)) throw error;

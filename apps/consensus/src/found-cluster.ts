@@ -57,8 +57,11 @@ export interface FoundingOptions {
 const REPLY_TIMEOUT_MS = 500;
 const POLL_MS = 100;
 /** How often a waiting member logs why it waits, if the reason has changed. */
-const NOTICE_MS = 10_000;
-/** With `wait_for_init`, waiting is normal at first: Compose and Helm start the other nodes, and then run `kvstore init`. */
+const NOTICE_INTERVAL_MS = 10_000;
+/**
+ * The delay of the first notice with `wait_for_init`, where waiting is normal at first: Compose and
+ * Helm start the other nodes, and then run `kvstore init`.
+ */
 const INIT_NOTICE_MS = 60_000;
 /**
  * How long founders wait for known nodes that are not founders. The wait is limited, because those
@@ -76,19 +79,22 @@ const INIT_VALID_MS = 2_000;
  * this member does not have the cluster's master key.
  */
 export async function foundCluster(options: FoundingOptions): Promise<string> {
-  const { known } = options;
+  const { known: knownNodes } = options;
   const { directory, node, nodes, clock } = options.context;
   const { identity } = directory;
   const expectsInit = options.waitsForInit && identity.clusterId === undefined;
-  let noticeAtMs = clock.monotonicMs() + (expectsInit ? INIT_NOTICE_MS : NOTICE_MS);
+  let noticeAtMs = clock.monotonicMs() + (expectsInit ? INIT_NOTICE_MS : NOTICE_INTERVAL_MS);
   let loggedKind: string | undefined;
   if (expectsInit)
     options.log.event('info', `${node} has no data: it waits to found or join a store`);
-  // Until this time, founding needs answers from all `known` nodes. Afterwards it needs only those
-  // of `nodes`, the initial members.
+  // Until this time, founding needs answers from all known nodes. Afterwards it needs only those of
+  // `nodes`, the initial members.
   let requireAllUntilMs = options.waitsForInit ? Infinity : clock.monotonicMs() + PEERS_WAIT_MS;
   for (;;) {
-    const decision = await decide(options, clock.monotonicMs() < requireAllUntilMs ? known : nodes);
+    const decision = await decide(
+      options,
+      clock.monotonicMs() < requireAllUntilMs ? knownNodes : nodes,
+    );
     // The answers were enough for a decision, for example because a node has reported an existing
     // cluster. From now on, founding always needs answers from all known nodes, so that this member
     // does not found a second cluster if that node later stops answering.
@@ -115,7 +121,7 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
     // Log the reason for waiting when it changes. A reason that is normal at startup is logged only
     // once a notice is due.
     const isNoticeDue = clock.monotonicMs() >= noticeAtMs;
-    if (isNoticeDue) noticeAtMs += NOTICE_MS;
+    if (isNoticeDue) noticeAtMs += NOTICE_INTERVAL_MS;
     const isNormalAtStartup = decision.kind === 'wait' || decision.kind === 'needs-init';
     if (decision.kind !== loggedKind && (isNoticeDue || !isNormalAtStartup)) {
       loggedKind = decision.kind;
@@ -127,22 +133,22 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
 
 /**
  * Runs one round of questions to the other nodes, unless the data directory alone settles the
- * decision. `required` lists the nodes that must answer before a cluster is founded.
+ * decision. `requiredNodes` lists the nodes that must answer before a cluster is founded.
  */
 async function decide(
   options: FoundingOptions,
-  required: readonly NodeId[],
+  requiredNodes: readonly NodeId[],
 ): Promise<Founding | RejoinDecision> {
   const { directory, node, nodes } = options.context;
   const { identity } = directory;
   if (identity.clusterId === undefined) {
-    const asked = new Set([...options.known, ...(options.heard?.nodes ?? [])]);
-    const answers = await askOthers(options, [...asked]);
+    const nodesToAsk = new Set([...options.known, ...(options.heard?.nodes ?? [])]);
+    const answers = await askOthers(options, [...nodesToAsk]);
     // Throw unless this member's master key can read what the other nodes encrypt.
     await requireKeysOf(answers, options.context);
     const init = runningInitId(options);
     const mayFound = !options.waitsForInit || init !== undefined;
-    const decision = decideFounding(node, identity.disk, nodes, answers, required, mayFound);
+    const decision = decideFounding(node, identity.disk, nodes, answers, requiredNodes, mayFound);
     if (decision.kind === 'found') options.consensus.foundedBy = init;
     return decision;
   }
@@ -179,9 +185,9 @@ async function askOthers(
   return answers;
 }
 
-type Undecided = Exclude<Founding | RejoinDecision, { kind: 'found' | 'admitted' | 'ours' }>;
+type WaitingDecision = Exclude<Founding | RejoinDecision, { kind: 'found' | 'admitted' | 'ours' }>;
 
-function statusOf(decision: Undecided): FoundingStatus {
+function statusOf(decision: WaitingDecision): FoundingStatus {
   if (decision.kind === 'wait') return { missing: decision.missing };
   if (decision.kind === 'needs-init') return { missing: [] };
   return { missing: [], clusterAt: decision.reporter };
@@ -190,7 +196,7 @@ function statusOf(decision: Undecided): FoundingStatus {
 function logDecision(
   log: EventLog,
   node: NodeId,
-  decision: Undecided,
+  decision: WaitingDecision,
   founders: readonly string[],
 ): void {
   switch (decision.kind) {

@@ -51,7 +51,10 @@ export interface EncryptedArchive {
 }
 
 export class LogEncryption implements SealedData {
-  /** Set if the log is archived and there is a keyring. */
+  /**
+   * The archive's encryption keys, and a way to wake its archiver. Undefined unless the log is
+   * archived and there is a keyring.
+   */
   archive: EncryptedArchive | undefined;
   /**
    * Whether a reseal may remove entries that no backup service has archived
@@ -60,10 +63,10 @@ export class LogEncryption implements SealedData {
   discardsUnarchived = false;
   readonly #context: NodeContext;
   readonly #log: SegmentedLog;
-  #frames: FrameCodec | undefined;
+  #frameCodec: FrameCodec | undefined;
   #sequencer: Sequencer | undefined;
   /** The highest feature level that a storage has reported, or 0 if none has answered. */
-  #level = 0;
+  #featureLevel = 0;
   #timer: Timer | undefined;
   #stopped = false;
 
@@ -96,7 +99,7 @@ export class LogEncryption implements SealedData {
 
   start(sequencer: Sequencer): void {
     this.#sequencer = sequencer;
-    if (this.#context.keyring !== undefined) this.#pollLevel();
+    if (this.#context.keyring !== undefined) this.#pollFeatureLevel();
   }
 
   stop(): void {
@@ -106,8 +109,8 @@ export class LogEncryption implements SealedData {
 
   /** Whether the archive must be encrypted. Undefined means that archiving must pause (invariant 3). */
   get encryptsArchive(): boolean | undefined {
-    if (this.#level >= ENCRYPTION_LEVEL) return true;
-    return this.#level === 0 || this.#log.isEncrypting ? undefined : false;
+    if (this.#featureLevel >= ENCRYPTION_LEVEL) return true;
+    return this.#featureLevel === 0 || this.#log.isEncrypting ? undefined : false;
   }
 
   usage(): SealedUsage {
@@ -152,13 +155,13 @@ export class LogEncryption implements SealedData {
   async #resealStep(): Promise<string | undefined> {
     const sequencer = this.#sequencer;
     if (sequencer === undefined) return 'this node is not a member yet';
-    if (this.#level === 0) {
+    if (this.#featureLevel === 0) {
       return this.#context.hasNats === true
         ? 'no storage answers; nats-servers need the permissions of this version'
         : 'no storage answers';
     }
-    if (this.#level < ENCRYPTION_LEVEL) {
-      return `the cluster has feature level ${this.#level}: all of its processes must be running this version`;
+    if (this.#featureLevel < ENCRYPTION_LEVEL) {
+      return `the cluster has feature level ${this.#featureLevel}: all of its processes must be running this version`;
     }
     this.archive?.wake();
     if (this.discardsUnarchived) sequencer.releaseBackupHold();
@@ -185,11 +188,11 @@ export class LogEncryption implements SealedData {
     // obstacle to report.
     if (sequencer.awaitsBackup(staleUpTo)) return archiveObstacle ?? NOT_ARCHIVED;
     if (blockingReader === undefined) return `the storages have not flushed entry ${staleUpTo}`;
-    const who =
+    const readerName =
       blockingReader.node === undefined
         ? blockingReader.kind
         : `${blockingReader.kind} of ${blockingReader.node}`;
-    return archiveObstacle ?? `the ${who} still needs entry ${blockingReader.needs}`;
+    return archiveObstacle ?? `the ${readerName} still needs entry ${blockingReader.needs}`;
   }
 
   async #startEncrypting(): Promise<void> {
@@ -201,9 +204,9 @@ export class LogEncryption implements SealedData {
     await this.#log.encrypt();
   }
 
-  #pollLevel(): void {
+  #pollFeatureLevel(): void {
     this.#timer = this.#context.timers.after(POLL_MS, () => {
-      this.#learnLevel()
+      this.#learnFeatureLevel()
         .catch((error: unknown) => {
           // A retryable error is not fatal: on a full disk, marking the directory may fail, and the
           // next poll retries.
@@ -211,13 +214,13 @@ export class LogEncryption implements SealedData {
           if (!isTransient && !this.#stopped) this.#context.onFatal(error);
         })
         .then(() => {
-          if (this.#level < ENCRYPTION_LEVEL && !this.#stopped) this.#pollLevel();
+          if (this.#featureLevel < ENCRYPTION_LEVEL && !this.#stopped) this.#pollFeatureLevel();
         })
         .catch(crash);
     });
   }
 
-  async #learnLevel(): Promise<void> {
+  async #learnFeatureLevel(): Promise<void> {
     const { voters = [] } = this.#sequencer?.configuration ?? {};
     const nodes = [...new Set([this.#context.node, ...voters])];
     const answers = await Promise.all(
@@ -225,9 +228,9 @@ export class LogEncryption implements SealedData {
     );
     // 0 stands for no answer. A storage that answers without a level counts as the lowest level, 1.
     const levels = answers.map((status) => (status === undefined ? 0 : (status.featureLevel ?? 1)));
-    const level = Math.max(this.#level, ...levels);
+    const level = Math.max(this.#featureLevel, ...levels);
     if (level >= ENCRYPTION_LEVEL && !this.#stopped) await this.#startEncrypting();
-    this.#level = level;
+    this.#featureLevel = level;
   }
 
   #requestStatus<Answer>(
@@ -237,8 +240,8 @@ export class LogEncryption implements SealedData {
   ): Promise<Answer | undefined> {
     const { cluster, group, secret, node: name, incarnation, lanes } = this.#context;
     const sender = { role: SenderRole.consensus, name, incarnation };
-    this.#frames ??= new FrameCodec({ cluster, group, secret, sender });
+    this.#frameCodec ??= new FrameCodec({ cluster, group, secret, sender });
     const subject = new Subjects(cluster, group).control(role, node, ControlOperation.status);
-    return askControl<Answer>(lanes.control, this.#frames, subject, request, REPLY_TIMEOUT_MS);
+    return askControl<Answer>(lanes.control, this.#frameCodec, subject, request, REPLY_TIMEOUT_MS);
   }
 }

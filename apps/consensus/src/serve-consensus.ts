@@ -41,7 +41,7 @@ const ROLE = 'consensus';
  * that. A copy made since the last start would go unnoticed, so a running member renews the record
  * at this interval. Any copy older than the interval is then detected.
  */
-const RENEW_MS = 10 * 60_000;
+const START_RENEWAL_MS = 10 * 60_000;
 
 export interface ConsensusOptions {
   /** The connection to the other processes. */
@@ -50,9 +50,12 @@ export interface ConsensusOptions {
   readonly nats?: NatsLanes | undefined;
   /** The data and control buses, which also reach the other services in this process. */
   readonly lanes: Lanes;
-  /** Set if there are gateways in this process. */
+  /**
+   * The shared memory from which gateways in this process get the commit index for `lease` reads.
+   * Absent if there are no such gateways.
+   */
   readonly leaseBoard?: LeaseBoard;
-  /** Set if there is a storage in this process. */
+  /** The routes to the local storage and to remote ones. Absent if there is no storage in this process. */
   readonly storageLanes?: StorageLanes;
   /** Starts serving control requests. The returned server is closed at shutdown. */
   readonly serveControl: (
@@ -66,7 +69,15 @@ export interface ConsensusOptions {
 /** Runs the consensus in its own process, or in a thread of a node. */
 export async function serveConsensus(
   start: ServiceStart,
-  { connection, nats, lanes, leaseBoard, storageLanes, serveControl, opened }: ConsensusOptions,
+  {
+    connection,
+    nats,
+    lanes,
+    leaseBoard,
+    storageLanes,
+    serveControl,
+    opened: onOpened,
+  }: ConsensusOptions,
 ): Promise<Sequencer> {
   const { config, memory, log, shutdown } = start;
   const nodes = initialNodes(config);
@@ -86,7 +97,7 @@ export async function serveConsensus(
     shutdown,
   });
   // Imported lazily, so that the NATS client is not loaded without nats-servers.
-  const archive = nats && (await import('./archive.ts'));
+  const archiveModule = nats && (await import('./archive.ts'));
   const frames = connection.frames(member.incarnation);
   // Tracks the peers whose direct links are unencrypted, because they run an older version.
   const plainLinks = connection.plainLinks ?? (await PlainLinks.open(config.dataDir, name));
@@ -134,7 +145,7 @@ export async function serveConsensus(
   const { self } = control;
   const codecs = [frames];
   monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
-  await opened?.();
+  await onOpened?.();
 
   await claimName(connection.lanes.control, frames, subjects, self);
   const peerOptions = { bus, frames, subjects, self, log };
@@ -144,31 +155,33 @@ export async function serveConsensus(
   const { clusterId: storedClusterId, yieldedTo } = context.directory.identity;
   if (yieldedTo !== undefined) {
     logYielded(log, name, yieldedTo);
-    // This member once founded a store by mistake, and gave it up in favour of an older cluster. It
+    // This member once founded a store by mistake, and gave it up in favour of an older one. It
     // must never take part again. Block instead of exiting, so that it still answers status
     // requests.
     await new Promise<never>(() => undefined);
   }
   // On NATS there is no `peers` list. So a node without a cluster collects node names from bus
   // traffic, in order to ask those nodes whether a cluster exists.
-  const heard =
+  const heardNodes =
     nats && storedClusterId === undefined
       ? new HeardNodes({ ...peerOptions, node: name })
       : undefined;
   // A sole founder has no other founders to ask, and would found a cluster at once. So it first
   // listens for the marks of an existing cluster.
-  if (heard !== undefined && nodes.every((each) => each === name)) await pause(MARK_LISTEN_MS);
-  const known = [...new Set([...nodes, ...(nats ? (heard?.nodes ?? []) : peerNodes(config))])];
+  if (heardNodes !== undefined && nodes.every((each) => each === name)) await pause(MARK_LISTEN_MS);
+  const knownNodes = [
+    ...new Set([...nodes, ...(nats ? (heardNodes?.nodes ?? []) : peerNodes(config))]),
+  ];
   // Found a cluster or join one, unless this disk already belongs to a cluster.
   const clusterId = await foundCluster({
     ...peerOptions,
     context,
-    known,
-    heard,
+    known: knownNodes,
+    heard: heardNodes,
     waitsForInit,
     consensus,
   });
-  heard?.stop();
+  heardNodes?.stop();
   // This alarm is raised if a second store with the same name is detected.
   const alarm = OtherStoreAlarm.of(metrics, log);
   consensus.alarm = alarm;
@@ -183,7 +196,7 @@ export async function serveConsensus(
     process: self.process,
   };
   // Announce this start, and wait until half of the other voters have answered. Their answers show
-  // whether this data directory is an older copy (see `RENEW_MS`).
+  // whether this data directory is an older copy (see `START_RENEWAL_MS`).
   await takePart({
     ...startOptions,
     configuration: lastConfigurationOf(logStore.recovered, foundersOf(context)),
@@ -202,20 +215,26 @@ export async function serveConsensus(
   codecs.push(sequencer.frames);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   consensus.encryption.registerMetrics(metrics);
-  const writers = [() => sequencer.log.spaceError];
+  const spaceErrorSources = [() => sequencer.log.spaceError];
   const { dataPath: path, probe } = context;
-  monitorDisk({ path, probe, writers, metrics, log, shutdown });
-  const { cut } = sequencer.log.recovered;
-  if (cut !== undefined) logTornTail(log, cut);
+  monitorDisk({ path, probe, writers: spaceErrorSources, metrics, log, shutdown });
+  const { cut: tornTail } = sequencer.log.recovered;
+  if (tornTail !== undefined) logTornTail(log, tornTail);
   // The sequencer is stopped only once: at shutdown, or earlier if `OtherStoreMonitor` finds that
   // this store was founded by mistake.
   let stopping: Promise<void> | undefined;
-  const stop = (): Promise<void> => (stopping ??= sequencer.stop());
-  const otherStores = new OtherStoreMonitor({ ...peerOptions, context, sequencer, stop, alarm });
+  const stopSequencer = (): Promise<void> => (stopping ??= sequencer.stop());
+  const otherStores = new OtherStoreMonitor({
+    ...peerOptions,
+    context,
+    sequencer,
+    stop: stopSequencer,
+    alarm,
+  });
   consensus.onOtherStore = (sender) => otherStores.onForeignFrame(sender);
   await sequencer.start(clusterId);
-  shutdown.add(ROLE, stop);
-  const renewTimer = context.timers.every(RENEW_MS, () => {
+  shutdown.add(ROLE, stopSequencer);
+  const renewTimer = context.timers.every(START_RENEWAL_MS, () => {
     renewStart(startOptions, sequencer.configuration).catch(context.onFatal);
   });
   shutdown.add('starts', async () => renewTimer.cancel());
@@ -223,13 +242,13 @@ export async function serveConsensus(
     ...peerOptions,
     sequencer,
     node: name,
-    nodes: known,
+    nodes: knownNodes,
     shutdown,
   });
   const { eventLogSize } = config;
   if (nats !== undefined) {
     const archiveOptions = { sequencer, context, frames, lanes: nats, eventLogSize };
-    archive?.startArchiver({
+    archiveModule?.startArchiver({
       ...archiveOptions,
       encryption: consensus.sealedData,
       metrics,

@@ -143,16 +143,16 @@ function LogOut({ session, onLogOut }: { session: Session; onLogOut: () => void 
 }
 
 function UnsavedDrafts({ session }: { session: Session }) {
-  const { all } = useDrafts(session);
-  const others = othersWithDrafts(session);
-  if (all.length + others.length === 0) return null;
+  const { all: ownDrafts } = useDrafts(session);
+  const otherUsers = othersWithDrafts(session);
+  if (ownDrafts.length + otherUsers.length === 0) return null;
   return (
     <p class="unsaved">
       <Badge level="warning">Not saved:</Badge>
-      {all.map(({ namespace, key }) => (
+      {ownDrafts.map(({ namespace, key }) => (
         <KeyLink namespace={namespace} name={key} />
       ))}
-      {others.map((user) => (
+      {otherUsers.map((user) => (
         <span>changes by {user}, who can log in again to save them</span>
       ))}
     </p>
@@ -167,10 +167,10 @@ interface ViewFrameProps {
 }
 
 /** Renders a view. If the URL selected the view (`isAsked`), its heading gets the keyboard focus. */
-function ViewFrame({ view, session, query, isAsked }: ViewFrameProps) {
+function ViewFrame({ view, session, query, isAsked: isSelectedByUrl }: ViewFrameProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
-    if (isAsked) heading.current?.focus();
+    if (isSelectedByUrl) heading.current?.focus();
   }, []);
   return (
     <>
@@ -208,9 +208,9 @@ function Login({ onSession }: { onSession: (session: Session) => void }) {
 function useHash(): string {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {
-    const follow = (): void => setHash(location.hash);
-    addEventListener('hashchange', follow);
-    return () => removeEventListener('hashchange', follow);
+    const onHashChange = (): void => setHash(location.hash);
+    addEventListener('hashchange', onHashChange);
+    return () => removeEventListener('hashchange', onHashChange);
   }, []);
   return hash;
 }

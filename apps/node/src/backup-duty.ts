@@ -3,9 +3,9 @@
  * starts the service if no member is running it. A node that is removed from the cluster stops its
  * service.
  *
- * A node that cannot use its destination is the last choice, and hands the service over to a node
- * that can. Until the handover its service writes nothing, but holds back log compaction and
- * reports why the destination is unusable.
+ * A node that cannot use its destination is "blocked". Such a node is the last choice, and hands
+ * the service over to a node that can. Until the handover its service writes nothing, but holds
+ * back log compaction and reports why the destination is unusable.
  *
  * This is not a consensus protocol: after a partition two services may run briefly, until the node
  * whose name sorts later steps down. Meanwhile the archive stays intact, because a service must
@@ -66,7 +66,7 @@ const RETRY_MS = 60_000;
  * How long a node with an unusable destination waits before handing over. The wait lets the other
  * nodes recheck their destinations, which avoids a useless handover if the outage affects them too.
  */
-const BLOCKED_MS = 45_000;
+const HANDOVER_DELAY_MS = 45_000;
 /**
  * The minimum time between two handovers by one node. A node may pass its destination check and
  * still fail to make backups, so the service could otherwise bounce between nodes.
@@ -122,7 +122,7 @@ export class BackupDuty {
    */
   async #stopServiceIfNeeded({
     node: otherRunner,
-    isRunning,
+    isRunning: isRunningElsewhere,
     standby,
     hasCheckedStandby,
   }: OtherNodes): Promise<void> {
@@ -135,7 +135,7 @@ export class BackupDuty {
       });
     } else if (!cluster.members().includes(node)) {
       log.event('warn', 'this node is not a member any more, and stops its backup service', {
-        ...(!isRunning && standby.length === 0 && { consequence: 'no backups are made' }),
+        ...(!isRunningElsewhere && standby.length === 0 && { consequence: 'no backups are made' }),
         nodes: standby,
       });
     } else if (otherRunner !== undefined && otherRunner < node) {
@@ -152,10 +152,11 @@ export class BackupDuty {
   }
 
   get #shouldHandOver(): boolean {
-    const { node, named, clock } = this.#options;
-    if (named === node || this.#blockedSinceMs === undefined) return false;
+    const { node, named: designatedNode, clock } = this.#options;
+    if (designatedNode === node || this.#blockedSinceMs === undefined) return false;
     return (
-      clock.monotonicMs() >= Math.max(this.#blockedSinceMs + BLOCKED_MS, this.#earliestHandoverMs)
+      clock.monotonicMs() >=
+      Math.max(this.#blockedSinceMs + HANDOVER_DELAY_MS, this.#earliestHandoverMs)
     );
   }
 
@@ -166,16 +167,16 @@ export class BackupDuty {
    * belongs to the second group if `isBlocked` returns true.
    */
   #startDelayMs({ standby, troubles = [] }: BackupDuties): number {
-    const { node, named, isBlocked } = this.#options;
-    if (named === node) return 0;
+    const { node, named: designatedNode, isBlocked } = this.#options;
+    if (designatedNode === node) return 0;
     if (!isBlocked()) return standby.filter((other) => other < node).length * STAGGER_MS;
     const rank = troubles.filter((other) => other.node < node).length;
     return (standby.length > 0 ? RETRY_MS : 0) + rank * STAGGER_MS;
   }
 
   #shouldStart(others: BackupDuties): boolean {
-    const { node: otherRunner, isRunning } = others;
-    const { node, named, cluster, clock, log } = this.#options;
+    const { node: otherRunner, isRunning: isRunningElsewhere } = others;
+    const { node, named: designatedNode, cluster, clock, log } = this.#options;
     const isMember = (name?: string): boolean => cluster.members().some((each) => each === name);
     if (otherRunner !== undefined && otherRunner !== this.#lastRunner && isMember(node)) {
       log.event('info', 'another node makes the backups, and this one stands by', {
@@ -183,8 +184,8 @@ export class BackupDuty {
       });
       this.#lastRunner = otherRunner;
     }
-    const isReservedForOtherNode = named !== node && isMember(named);
-    if (isRunning || isReservedForOtherNode || !isMember(node) || !cluster.isReady()) {
+    const isReservedForOtherNode = designatedNode !== node && isMember(designatedNode);
+    if (isRunningElsewhere || isReservedForOtherNode || !isMember(node) || !cluster.isReady()) {
       this.#vacantSinceMs = undefined;
       return false;
     }

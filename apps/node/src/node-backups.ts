@@ -32,7 +32,7 @@ export interface NodeBackupsOptions {
   readonly start: ServiceStart;
   readonly context: NodeContext;
   readonly client: ClusterClient;
-  /** Reaches the other processes, and not this one. */
+  /** The bus to the other processes. Its messages do not reach this process. */
   readonly outside: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
@@ -57,13 +57,13 @@ const STARTING_REVIEW_MS = 250;
  */
 const SILENT_REVIEWS_MAX = 10;
 
-const SILENT_SERVICE: DestinationTrouble = {
+const SILENT_SERVICE_TROUBLE: DestinationTrouble = {
   code: 'UNAVAILABLE',
   message: 'its backup service does not answer',
   remedy: 'Check the disks of that node, and read its log.',
   blocksBackups: true,
 };
-const FAULTY_DISK: DestinationTrouble = {
+const FAULTY_DISK_TROUBLE: DestinationTrouble = {
   code: 'SCRATCH_FAILED',
   message: 'its data directory, which the backup service needs, does not work',
   remedy: '`kvstore member list` shows the fault.',
@@ -90,8 +90,8 @@ export class NodeBackups {
 
   /** Starts the periodic reviews, if this node has a backup destination. They stop at shutdown. */
   start(): void {
-    const { start, context, client, outside, frames } = this.#options;
-    const { config, log, shutdown } = start;
+    const { start: serviceStart, context, client, outside: externalBus, frames } = this.#options;
+    const { config, log, shutdown } = serviceStart;
     if (!hasBackups(config)) return;
     // The latest answers of the other members. `duty.review()` updates them through
     // `fetchOtherNodes`.
@@ -103,29 +103,30 @@ export class NodeBackups {
       clock: context.clock,
       cluster: { members: () => client.memberNames, isReady: () => client.notReady === undefined },
       fetchOtherNodes: async () => (others = await this.#queryMembers()),
-      isBlocked: () => isBlocking(this.#trouble),
+      isBlocked: () => isBlocking(this.#currentTrouble),
       startService: () => {
-        const host = { nodes: client.memberNames, clusterId: undefined, outside };
+        const host = { nodes: client.memberNames, clusterId: undefined, outside: externalBus };
         // With `mayEnd`, the process keeps running when the backup thread ends.
-        this.#thread = new BackupThread(start, { ...context, ...host, mayEnd: true });
+        this.#thread = new BackupThread(serviceStart, { ...context, ...host, mayEnd: true });
         this.#thread.begin().catch(crash);
         return this.#thread;
       },
     });
     this.#duty = duty;
-    const standby = new BackupStandby({
+    const standbyChecker = new BackupStandby({
       ...this.#options,
       onResult: (result) => this.#onStandbyChecked(result),
     });
     this.#standbyMetrics.gauge(
       'kvstore_backup_archive_failing',
       '1 while this standby node cannot use one of its backup destinations.',
-      () => (this.#trouble === undefined ? undefined : Number(this.#trouble !== 'none')),
+      () =>
+        this.#currentTrouble === undefined ? undefined : Number(this.#currentTrouble !== 'none'),
       { role: 'standby' },
     );
-    const subscription = outside.subscribe(this.#subjectOf(context.node), (message) => {
+    const subscription = externalBus.subscribe(this.#subjectOf(context.node), (message) => {
       if (!frames.receive(message.payload, FrameKind.controlRequest, decodeControl)) return;
-      const answer: DutyAnswer = { isRunning: duty.isRunning, trouble: this.#trouble };
+      const answer: DutyAnswer = { isRunning: duty.isRunning, trouble: this.#currentTrouble };
       message.respond(frames.seal(FrameKind.controlReply, term(0), encodeControl(answer)));
     });
     let isStopped = false;
@@ -133,7 +134,7 @@ export class NodeBackups {
       isStopped = true;
       await duty.stop();
       subscription.unsubscribe();
-      await standby.close();
+      await standbyChecker.close();
     });
     // Runs one review, and schedules the next. `duty` first starts or stops the service. Then a
     // running service is asked for its health, or a standby checks its destinations.
@@ -141,16 +142,16 @@ export class NodeBackups {
       await duty.review();
       await this.#pollServiceHealth();
       if (!duty.isRunning && client.notReady === undefined && !isStopped) {
-        // A standby checks its destinations periodically. Force that check to include a test write
-        // if this node has a problem, or if the node that runs the service (`others.node`) has one.
+        // A standby checks its destinations periodically. Make the check include a test write if
+        // this node has a problem, or if the node that runs the service (`others.node`) has one.
         const isRunnerFailing =
           others?.troubles?.some(({ node }) => node === others?.node) === true;
-        standby
-          .checkIfDue(isRunnerFailing || typeof this.#trouble === 'object')
+        standbyChecker
+          .checkIfDue(isRunnerFailing || typeof this.#currentTrouble === 'object')
           .catch(context.onFatal);
       }
-      const ms = client.notReady === undefined ? REVIEW_INTERVAL_MS : STARTING_REVIEW_MS;
-      await pause(ms, undefined, { ref: false });
+      const intervalMs = client.notReady === undefined ? REVIEW_INTERVAL_MS : STARTING_REVIEW_MS;
+      await pause(intervalMs, undefined, { ref: false });
       if (!isStopped) review().catch(context.onFatal);
     };
     review().catch(context.onFatal);
@@ -160,7 +161,7 @@ export class NodeBackups {
   async families(): Promise<readonly MetricFamily[]> {
     if (this.#duty?.isRunning !== true) return this.#standbyMetrics.families();
     const families = (await this.#thread?.families()) ?? [];
-    return families.length === 0 && isBlocking(this.#trouble)
+    return families.length === 0 && isBlocking(this.#currentTrouble)
       ? this.#standbyMetrics.families()
       : families;
   }
@@ -168,14 +169,16 @@ export class NodeBackups {
   /** Returns which member runs the service, which members stand by, and their problems. */
   duties(): Promise<BackupDuties> {
     return this.#queryMembers(
-      this.#duty && { isRunning: this.#duty.isRunning, trouble: this.#trouble },
+      this.#duty && { isRunning: this.#duty.isRunning, trouble: this.#currentTrouble },
     );
   }
 
-  get #trouble(): DutyAnswer['trouble'] {
+  get #currentTrouble(): DutyAnswer['trouble'] {
     // `probe` checks that this node's data directory works.
-    if (this.#options.context.probe?.fault !== undefined) return FAULTY_DISK;
-    return this.#silentReviews >= SILENT_REVIEWS_MAX ? SILENT_SERVICE : this.#reportedTrouble;
+    if (this.#options.context.probe?.fault !== undefined) return FAULTY_DISK_TROUBLE;
+    return this.#silentReviews >= SILENT_REVIEWS_MAX
+      ? SILENT_SERVICE_TROUBLE
+      : this.#reportedTrouble;
   }
 
   async #pollServiceHealth(): Promise<void> {
@@ -204,37 +207,44 @@ export class NodeBackups {
   }
 
   /**
-   * Asks the other members for their backup state. `own` is this node's state, which is included in
+   * Asks the other members for their backup state. `ownAnswer` is this node's state, which is included in
    * the result if given.
    */
-  async #queryMembers(own?: DutyAnswer): Promise<OtherNodes> {
-    const { start, context, client, outside, frames, subjects } = this.#options;
+  async #queryMembers(ownAnswer?: DutyAnswer): Promise<OtherNodes> {
+    const {
+      start: serviceStart,
+      context,
+      client,
+      outside: externalBus,
+      frames,
+      subjects,
+    } = this.#options;
     const nodes = client.memberNames.toSorted();
     const ask = async (node: NodeId): Promise<DutyAnswer | undefined> =>
       node === context.node
-        ? own
-        : askControl<DutyAnswer>(outside, frames, this.#subjectOf(node), {}, REPLY_TIMEOUT_MS);
+        ? ownAnswer
+        : askControl<DutyAnswer>(externalBus, frames, this.#subjectOf(node), {}, REPLY_TIMEOUT_MS);
     // Also ping the backup service directly, because a node of version 0.1 may run the service
     // without answering the query above.
-    const service = subjects.control(
+    const serviceSubject = subjects.control(
       SenderRole.backup,
-      start.config.backupName,
+      serviceStart.config.backupName,
       ControlOperation.hello,
     );
     const [hello, answers] = await Promise.all([
-      requestHello(outside, frames, service, context.node, REPLY_TIMEOUT_MS),
+      requestHello(externalBus, frames, serviceSubject, context.node, REPLY_TIMEOUT_MS),
       Promise.all(nodes.map(ask)),
     ]);
-    const node = nodes.find((_, at) => answers[at]?.isRunning === true);
+    const node = nodes.find((_, index) => answers[index]?.isRunning === true);
     return {
       isRunning: node !== undefined || hello !== undefined,
       node,
-      standby: nodes.filter((_, at) => isUsableStandby(answers[at])),
+      standby: nodes.filter((_, index) => isUsableStandby(answers[index])),
       hasCheckedStandby: answers.some(
         (each) => isUsableStandby(each) && each?.trouble !== undefined,
       ),
-      troubles: nodes.flatMap((name, at) => {
-        const trouble = answers[at]?.trouble;
+      troubles: nodes.flatMap((name, index) => {
+        const trouble = answers[index]?.trouble;
         return typeof trouble === 'object' ? { ...trouble, node: name } : [];
       }),
     };

@@ -51,11 +51,11 @@ const NO_STORE =
  * metrics. Once the bus is connected, claims this node's names and starts serving. Becoming a
  * member continues in the background.
  *
- * Resolves when all parts run. Throws `StartError`. `program` is the entry point of the consensus thread.
+ * Resolves when all parts run. Throws `StartError`. `consensusEntryPoint` is the entry point of the consensus thread.
  */
 export async function startNode(
   start: ServiceStart<FeatureConfig>,
-  program: URL,
+  consensusEntryPoint: URL,
 ): Promise<Addresses> {
   const { config, memory, log, shutdown } = start;
   const { cluster, gatewayName } = config;
@@ -63,7 +63,9 @@ export async function startNode(
   const subjects = new Subjects(cluster, GROUP);
   const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
   // Start the consensus thread first, so that it loads in parallel with this thread.
-  const consensus = new ConsensusProcess(program, start, (subject) => subjects.isShared(subject));
+  const consensus = new ConsensusProcess(consensusEntryPoint, start, (subject) =>
+    subjects.isShared(subject),
+  );
   // The `outside` lanes skip this thread's subscribers. They are used to detect another process
   // that runs under this node's name.
   const { lanes, outside } = consensus;
@@ -87,9 +89,9 @@ export async function startNode(
   // The time serves as the gateway's incarnation, because a stateless gateway cannot count its
   // starts. The storage has its own, `context.incarnation`.
   const incarnation = Date.now();
-  const framesOf = (role: SenderRole, incarnation: number): FrameCodec =>
+  const frameCodecFor = (role: SenderRole, incarnation: number): FrameCodec =>
     new FrameCodec({ cluster, group: GROUP, secret, sender: { role, name: node, incarnation } });
-  const storageFrames = framesOf(SenderRole.storage, context.incarnation);
+  const storageFrames = frameCodecFor(SenderRole.storage, context.incarnation);
   // With `peers`, nodes connect directly and run the backup service themselves. Otherwise they use
   // NATS, and backup is a separate process.
   const hasPeers = config.peers !== undefined;
@@ -135,14 +137,14 @@ export async function startNode(
     client,
     subjects,
     outside: outside.control,
-    frames: framesOf(SenderRole.backup, incarnation),
+    frames: frameCodecFor(SenderRole.backup, incarnation),
   });
   const replica = gateway.http.get<Replica>(REPLICA);
   if (config.waitForInit === 'true') {
     // A store exists once the disk or the client knows a cluster id (`clusterTag`). The client may
     // know it first, because a gateway can serve from other nodes before its own node is a member.
-    const isWaiting = () => (context.directory.clusterTag ?? client.clusterTag) === undefined;
-    health.addReadiness('store', () => (isWaiting() ? NO_STORE : undefined));
+    const hasNoStore = () => (context.directory.clusterTag ?? client.clusterTag) === undefined;
+    health.addReadiness('store', () => (hasNoStore() ? NO_STORE : undefined));
   }
   await gateway.listen();
   observeStorage(metrics, replica, GROUP);
@@ -151,9 +153,9 @@ export async function startNode(
   // only drops pods that are not ready.
   const whyNotMember = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
   health.setCatchUpCheck(async () => (await catchUp.whyNotCaughtUp()) ?? whyNotMember());
-  const writers = [() => replica.status().flushError];
+  const writeErrorSources = [() => replica.status().flushError];
   const { dataPath: path, probe } = context;
-  monitorDisk({ path, probe, writers, metrics, health, log, shutdown });
+  monitorDisk({ path, probe, writers: writeErrorSources, metrics, health, log, shutdown });
   const codecs = [replica.frames, storageFrames];
   monitorFrames({ codecs, metrics, part: 'storage', labels: { group: GROUP }, log, shutdown });
   const metricSource = {
@@ -189,13 +191,10 @@ export async function startNode(
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');
   }
   if (isLaunchedByStart(process.env) || lost !== undefined) {
-    // `calledHere` lists the other node names that members have tried to reach at this node's
-    // address.
-    const calledHere = async () => (await consensus.nodes())?.calledHere ?? [];
+    // Lists the other node names that members have tried to reach at this node's address.
+    const namesDialedHere = async () => (await consensus.nodes())?.calledHere ?? [];
     becomeMember(client, node, log)
-      .then((membership) =>
-        replaceMember({ client, node, lost, membership, namesDialedHere: calledHere, log }),
-      )
+      .then((membership) => replaceMember({ client, node, lost, membership, namesDialedHere, log }))
       .catch(context.onFatal);
   }
   if (config.join !== undefined && hasPeers) {

@@ -34,7 +34,7 @@ import { type Roster, type Slot, withNewNode, withSlot } from './roster.ts';
 export type Action =
   | { readonly kind: 'record'; readonly roster: Roster; readonly change: string }
   | { readonly kind: 'scale'; readonly replicas: number; readonly resourceVersion: string }
-  /** `ifRefused` is the roster to store if the cluster permanently refuses the node's name. */
+  /** `ifRefused` is the roster to record if the cluster permanently refuses the node's name. */
   | { readonly kind: 'add'; readonly node: string; readonly ifRefused: Roster }
   | { readonly kind: 'remove' | 'transfer'; readonly node: string }
   | { readonly kind: 'evict-pod'; readonly target: ObjectState; readonly node: string }
@@ -58,7 +58,7 @@ interface Cluster {
   readonly replicas: readonly Replica[];
 }
 
-export function nextStep({ spec, roster, workload, store }: Observation): Step {
+export function nextStep({ spec, roster, workload, store: membership }: Observation): Step {
   const podsNeeded = roster.slots.filter(({ phase }) => phase !== 'retiring').length;
   const scale: Step = {
     kind: 'scale',
@@ -68,9 +68,9 @@ export function nextStep({ spec, roster, workload, store }: Observation): Step {
   // Scale up even if the cluster does not answer (invariant 3). Scaling down comes further below,
   // after the membership has been checked.
   if (workload.replicas < podsNeeded) return scale;
-  // `store` is the membership that the cluster reports, or a `wait` step if that is not available.
-  if (store.kind === 'wait') return store;
-  const { clusterId, leader, members } = store;
+  // If the cluster's membership is not available, the observation holds a `wait` step in its place.
+  if (membership.kind === 'wait') return membership;
+  const { clusterId, leader, members } = membership;
   if (clusterId !== (roster.clusterId ?? clusterId)) {
     return waiting(
       'OtherCluster',
@@ -85,7 +85,7 @@ export function nextStep({ spec, roster, workload, store }: Observation): Step {
     );
   }
   if (roster.clusterId === undefined)
-    return record({ ...roster, clusterId }, `the cluster is ${clusterId}`);
+    return recordStep({ ...roster, clusterId }, `the cluster is ${clusterId}`);
   if (workload.replicas > podsNeeded) return scale;
   if (!workload.isSynced) return waiting('Progressing', 'Waiting for the StatefulSet controller.');
 
@@ -217,7 +217,7 @@ function retire(cluster: Cluster, replica: Replica): Step {
   if (pod || claim?.isDeleting) return waitForPod(cluster, replica, 'release its claim');
   if (claim) return { kind: 'delete-claim', target: claim };
   // Called without a slot, `withSlot` removes the slot at `ordinal`.
-  return record(withSlot(cluster.roster, ordinal), `${slot.node} is gone`);
+  return recordStep(withSlot(cluster.roster, ordinal), `${slot.node} is gone`);
 }
 
 /**
@@ -287,25 +287,26 @@ function beforeDisruption(cluster: Cluster, replica: Replica): Step | undefined 
   // A member that is down needs no precautions. A running learner does, because it may become a
   // voter at any moment.
   if (!replica.member?.isUp) return undefined;
-  const blocked = waitForOthers(cluster, replica);
-  if (blocked !== undefined) return blocked;
+  const waitStep = waitForOthers(cluster, replica);
+  if (waitStep !== undefined) return waitStep;
   // A repair can leave several changes in progress. The first leaving replica goes first, so that
   // two operator instances never disrupt different nodes at once.
-  const first = replicas.find(({ slot }) => slot.phase === 'leaving') ?? replica;
-  if (first !== replica && isHealthy(replica)) return waitForPod(cluster, first, 'leave');
+  const firstLeaving = replicas.find(({ slot }) => slot.phase === 'leaving') ?? replica;
+  if (firstLeaving !== replica && isHealthy(replica))
+    return waitForPod(cluster, firstLeaving, 'leave');
   const successor = replicas.find((other) => other !== replica);
   if (replica.slot.node !== leader || successor === undefined) return undefined;
   return { kind: 'transfer', node: successor.slot.node };
 }
 
 function waitForOthers(cluster: Cluster, except?: Replica): Waiting | undefined {
-  const behind = cluster.replicas.find((each) => each !== except && !isHealthy(each));
-  if (behind === undefined) return undefined;
-  if (behind.member?.isUp !== false)
-    return waitForPod(cluster, behind, 'catch up and be available');
+  const unhealthy = cluster.replicas.find((each) => each !== except && !isHealthy(each));
+  if (unhealthy === undefined) return undefined;
+  if (unhealthy.member?.isUp !== false)
+    return waitForPod(cluster, unhealthy, 'catch up and be available');
   return waiting(
     'Degraded',
-    `${nameOf(cluster, behind)} is down. If it does not come back, check that pod. If its data is lost, add the node to spec.replace.`,
+    `${nameOf(cluster, unhealthy)} is down. If it does not come back, check that pod. If its data is lost, add the node to spec.replace.`,
   );
 }
 
@@ -332,16 +333,19 @@ function needsReplacement({ spec }: Cluster, { slot, claim, member }: Replica): 
 
 function assignNode({ spec, roster }: Cluster, ordinal: number, phase: Slot['phase']): Step {
   const next = withNewNode(roster, ordinal, phase);
-  return record(next, `pod ${spec.statefulSet}-${ordinal} will run ${next.slots[ordinal]?.node}`);
+  return recordStep(
+    next,
+    `pod ${spec.statefulSet}-${ordinal} will run ${next.slots[ordinal]?.node}`,
+  );
 }
 
 function updateSlot(cluster: Cluster, replica: Replica, change: Partial<Slot>): Step {
   const roster = withSlot(cluster.roster, replica.ordinal, { ...replica.slot, ...change });
   const what = change.phase ? `enters the phase ${change.phase}` : `has the claim ${change.claim}`;
-  return record(roster, `${nameOf(cluster, replica)} ${what}`);
+  return recordStep(roster, `${nameOf(cluster, replica)} ${what}`);
 }
 
-function record(roster: Roster, change: string): Step {
+function recordStep(roster: Roster, change: string): Step {
   return { kind: 'record', roster, change };
 }
 

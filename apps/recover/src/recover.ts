@@ -31,7 +31,7 @@ import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
  */
 export async function recover(options: RecoverOptions, move?: Move): Promise<string> {
   const { dataDir, from, isMember, isConfirmed } = options;
-  const release = lockAll(dataDir);
+  const releaseLocks = lockAll(dataDir);
   try {
     // An earlier run was interrupted after building the new data. Only moving it into place
     // remains.
@@ -44,27 +44,27 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
     if (isConfirmed && !isMember && options.isInCompose === true && isComposeMember(survivor)) {
       throw memberFlagRequiredError(composeCommand(survivor.node, flagsOf(options)));
     }
-    const root = join(dataDir, UNFINISHED);
-    rmSync(root, { recursive: true, force: true });
+    const buildDir = join(dataDir, UNFINISHED);
+    rmSync(buildDir, { recursive: true, force: true });
     try {
-      const findings = await build(root, survivor, options);
+      const findings = await build(buildDir, survivor, options);
       if (!isConfirmed) return findingsText(options, findings);
       const { cluster, node } = survivor;
       // A cluster member keeps one `identity.json` for consensus and another for storage.
-      if (isMember) await splitIdentity(root);
-      copyOwnership(join(dataDir, survivor.folder), root);
+      if (isMember) await splitIdentity(buildDir);
+      copyOwnership(join(dataDir, survivor.folder), buildDir);
       const folder = isMember ? node : STANDALONE;
       const note = { cluster, node, cluster_id: findings.newClusterId, folder };
       return (
         findingsText(options, findings) + doneText(dataDir, await putInPlace(dataDir, note, move))
       );
     } finally {
-      rmSync(root, { recursive: true, force: true });
+      rmSync(buildDir, { recursive: true, force: true });
     }
   } catch (error) {
     throw explainError(error, dataDir);
   } finally {
-    release();
+    releaseLocks();
   }
 }
 
@@ -73,56 +73,63 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
  * of the log to the storage, and founds a new cluster at the resulting position.
  */
 async function build(
-  root: string,
+  buildDir: string,
   survivor: Survivor,
   { dataDir, withoutLog, isOlderCopy, keyring }: RecoverOptions,
 ): Promise<Found> {
   const { folder, cluster, node, founders } = survivor;
-  const path = join(dataDir, folder);
+  const survivorDir = join(dataDir, folder);
   const label = `${cluster}/g0/${node}`;
   let log: LogStore | undefined;
   try {
-    mkdirSync(root, { mode: 0o700 });
-    copyStorage(path, root);
+    mkdirSync(buildDir, { mode: 0o700 });
+    copyStorage(survivorDir, buildDir);
     if (survivor.hasLog && !withoutLog) {
-      log = await openCopiedLog(path, root, folder, label, keyring);
+      log = await openCopiedLog(survivorDir, buildDir, folder, label, keyring);
     }
     const findings = await withCopiedStore(
-      { root, label, folder: path, keyring },
+      { root: buildDir, label, folder: survivorDir, keyring },
       async (store) => {
         const machine = new StateMachine(store, APPLY_FEATURES);
-        const stored = { revision: machine.revision, logTime: machine.logTime };
-        // `rest` describes the replay of the entries that the storage had not applied yet. It is
-        // undefined without a log.
-        const rest = log && (await applyRemainingLog(log, store, machine));
-        if (store.applied.index === 0) throw neverServed(path);
+        const beforeReplay = { revision: machine.revision, logTime: machine.logTime };
+        // Replay the entries that the storage had not applied yet, if there is a log.
+        const replay = log && (await applyRemainingLog(log, store, machine));
+        if (store.applied.index === 0) throw neverServedError(survivorDir);
         const end = { revision: machine.revision, logTime: machine.logTime };
         const voters = log === undefined ? founders : votersOf(log, survivor);
-        const others = voters.filter((other) => other !== node).toSorted();
-        // `isWhole` means that no write can be missing: the data is current, the log was replayed,
-        // and this node was the only voter. The voters are known for certain only if the data
-        // directory records `founders`, the nodes that founded the cluster.
-        const isWhole =
-          !isOlderCopy && rest !== undefined && others.length === 0 && founders.length > 0;
+        const otherVoters = voters.filter((other) => other !== node).toSorted();
+        // No write can be missing if the data is current, the log was replayed, and this node was
+        // the only voter. The voters are known for certain only if the data directory records
+        // `founders`, the nodes that founded the cluster.
+        const hasAllWrites =
+          !isOlderCopy && replay !== undefined && otherVoters.length === 0 && founders.length > 0;
         // Skip revisions and ids that the lost writes may have used, because clients may still hold
         // them.
-        if (!isWhole) skipLostRevisions(store, machine);
+        if (!hasAllWrites) skipLostRevisions(store, machine);
         const { applied: position } = store;
-        return { survivor, stored, rest, ...end, position, others, isWhole };
+        return {
+          survivor,
+          stored: beforeReplay,
+          rest: replay,
+          ...end,
+          position,
+          others: otherVoters,
+          isWhole: hasAllWrites,
+        };
       },
     );
     await log?.close();
     // Remove the copy of the old log, which was needed only for the replay.
-    rmSync(join(root, folder), { recursive: true, force: true });
-    const { position, logTime, rest } = findings;
-    const end = { position, logTime, epoch: rest?.epoch ?? 0 };
-    const newClusterId = await foundCluster(root, survivor, end, keyring);
+    rmSync(join(buildDir, folder), { recursive: true, force: true });
+    const { position, logTime, rest: replay } = findings;
+    const end = { position, logTime, epoch: replay?.epoch ?? 0 };
+    const newClusterId = await foundCluster(buildDir, survivor, end, keyring);
     for (const directory of ['storage/g0/segments', 'storage/g0', 'storage', 'consensus', '']) {
-      await new NodeDisk(root).syncDirectory(directory);
+      await new NodeDisk(buildDir).syncDirectory(directory);
     }
     return { ...findings, newClusterId };
   } catch (error) {
-    throw explainError(error, path);
+    throw explainError(error, survivorDir);
   } finally {
     await log?.close();
   }
@@ -133,15 +140,15 @@ async function build(
  * path, so that users recognize the path in errors.
  */
 async function openCopiedLog(
-  path: string,
-  root: string,
+  survivorDir: string,
+  buildDir: string,
   folder: string,
   label: string,
   keyring: Keyring | undefined,
 ): Promise<LogStore> {
-  copyLog(join(path, 'consensus/g0/log'), join(root, folder, 'consensus/g0/log'));
+  copyLog(join(survivorDir, 'consensus/g0/log'), join(buildDir, folder, 'consensus/g0/log'));
   return openSegmentedLog({
-    disk: new NodeDisk(root),
+    disk: new NodeDisk(buildDir),
     directory: `${folder}/consensus/g0/log`,
     label,
     timers: systemTimers,
@@ -155,22 +162,22 @@ function votersOf({ recovered }: LogStore, { founders }: Survivor): readonly str
   return [...new Set([...voters, ...outgoing])];
 }
 
-function neverServed(path: string): StartError {
+function neverServedError(survivorDir: string): StartError {
   return new StartError(
     'DATA_DIR_DAMAGED',
-    `${path} contains no log entries: this node never served`,
+    `${survivorDir} contains no log entries: this node never served`,
     'Use the data of another node.',
   );
 }
 
 function lockAll(dataDir: string): () => void {
   const locks: { release(): void }[] = [];
-  const release = (): void => locks.forEach((lock) => lock.release());
+  const releaseLocks = (): void => locks.forEach((lock) => lock.release());
   try {
-    for (const path of lockedFolders(dataDir)) locks.push(acquireDirectoryLock(path));
-    return release;
+    for (const survivorDir of lockedFolders(dataDir)) locks.push(acquireDirectoryLock(survivorDir));
+    return releaseLocks;
   } catch (error) {
-    release();
+    releaseLocks();
     throw explainError(error, dataDir);
   }
 }

@@ -26,7 +26,7 @@ interface Invitation {
 
 export type Joining = Pick<ServiceStart, 'config' | 'log' | 'keyring'>;
 
-const ROUTE = '/api/v1/admin/invitations';
+const INVITATION_ROUTE = '/api/v1/admin/invitations';
 const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
 const FIRST_ANSWER_TIMEOUT_MS = 60_000;
 /**
@@ -36,7 +36,7 @@ const FIRST_ANSWER_TIMEOUT_MS = 60_000;
  */
 const INVITATION_TIMEOUT_MS = 180_000;
 const PAUSE_MS = 500;
-/** The statuses that are retried: no answer, unavailable and timed out. */
+/** The statuses that are retried: no answer (0), unavailable and timed out. */
 const RETRYABLE_STATUSES = new Set([0, 503, 504]);
 const UNAUTHENTICATED = 401;
 const WARN_AFTER_MS = 3_000;
@@ -54,17 +54,17 @@ interface JoinPending {
 
 /** Asks the gateways in turn, for a limited time. Throws `StartError`. */
 export async function acceptInvitation(
-  start: Joining,
+  joining: Joining,
   addresses: readonly string[],
 ): Promise<void> {
-  const { config, log } = start;
+  const { config, log } = joining;
   log.event('info', `asking ${addresses.join(', ')} to let this node in`);
   const beganMs = performance.now();
   let firstAnswerAtMs: number | undefined;
   const warnedAddresses = new Set<string>();
   for (;;) {
     for (const address of addresses) {
-      const pending = await tryToJoin(start, address, () => ownEndpoint(config));
+      const pending = await tryToJoin(joining, address, () => ownEndpoint(config));
       if (pending === undefined) return;
       const nowMs = performance.now();
       if (!pending.isSilent) firstAnswerAtMs ??= nowMs;
@@ -74,11 +74,11 @@ export async function acceptInvitation(
           remedy: 'start that node, with --host and an address that this machine reaches',
         });
       }
-      const untilMs =
+      const deadlineMs =
         firstAnswerAtMs === undefined
           ? beganMs + FIRST_ANSWER_TIMEOUT_MS
           : firstAnswerAtMs + INVITATION_TIMEOUT_MS;
-      if (nowMs > untilMs) {
+      if (nowMs > deadlineMs) {
         throw joinRefusedError(
           address,
           pending.problem,
@@ -91,19 +91,20 @@ export async function acceptInvitation(
 }
 
 /**
- * Makes one attempt to join. Resolves with undefined when the node has joined. `linkEndpoint`
- * chooses its link address. Throws `StartError` if another attempt would not help.
+ * Makes one attempt to join. Resolves with undefined when the node has joined. `chooseOwnEndpoint`
+ * chooses the address at which other nodes reach this one. Throws `StartError` if another attempt
+ * would not help.
  */
 export async function tryToJoin(
   { config, keyring }: Joining,
   address: string,
-  linkEndpoint: () => Promise<LinkEndpoint>,
+  chooseOwnEndpoint: () => Promise<LinkEndpoint>,
 ): Promise<JoinPending | undefined> {
   const dataDir = resolve(config.dataDir);
-  await refuseOtherKey(config, address, keyring);
+  await checkSameMasterKey(config, address, keyring);
   // The gateway encrypts the cluster secret with this one-time public key.
   const receiver = secretReceiver();
-  const { status, body, problem } = await askGateway(config, new URL(ROUTE, address), {
+  const { status, body, problem } = await askGateway(config, new URL(INVITATION_ROUTE, address), {
     public_key: receiver.publicKey,
   });
   if (RETRYABLE_STATUSES.has(status)) return { isSilent: status === 0, problem };
@@ -120,14 +121,15 @@ export async function tryToJoin(
       if (endpoint === undefined) throw joinRefusedError(address, 'its response is malformed');
       // The inviting node may list itself with a wildcard host. Use the host at which it was just
       // reached instead.
-      const via = name === inviter ? withoutBrackets(new URL(address).hostname) : endpoint.host;
-      return [name, { ...endpoint, host: reachableHost(endpoint.host, via) }] as const;
+      const fallbackHost =
+        name === inviter ? withoutBrackets(new URL(address).hostname) : endpoint.host;
+      return [name, { ...endpoint, host: reachableHost(endpoint.host, fallbackHost) }] as const;
     }),
   );
-  endpoints.set(node, await linkEndpoint());
+  endpoints.set(node, await chooseOwnEndpoint());
   // Repeat the check of `checkJoin`, because a restore may have put data into the directory during
   // the request.
-  refuseOtherData(dataDir);
+  refuseExistingData(dataDir);
   mkdirSync(join(dataDir, node), { recursive: true, mode: 0o700 });
   if (config.clusterSecret === undefined) {
     writeFileSync(join(dataDir, 'cluster-secret'), secret, { mode: 0o600, flush: true });
@@ -140,7 +142,7 @@ export async function tryToJoin(
 /** Throws `StartError` if the local data or configuration rules out joining. */
 export function checkJoin(config: Config): void {
   if (config.join === undefined) return;
-  refuseOtherData(resolve(config.dataDir));
+  refuseExistingData(resolve(config.dataDir));
   for (const address of config.join) refuseLoopback(config, address);
 }
 
@@ -148,7 +150,7 @@ export function checkJoin(config: Config): void {
  * Throws `StartError` if the directory belongs to a standalone store, or to a local cluster run by
  * the supervisor.
  */
-function refuseOtherData(dataDir: string): void {
+function refuseExistingData(dataDir: string): void {
   const markerPaths = [join(dataDir, STANDALONE, 'identity.json'), join(dataDir, 'cluster')];
   if (!markerPaths.some((path) => existsSync(path))) return;
   throw new StartError(
@@ -178,7 +180,7 @@ function refuseLoopback({ linkHost, host }: Config, address: string): void {
  * uses up a node name, and accepting one writes files. The check is skipped if the gateway does not
  * answer, because consensus repeats it later.
  */
-async function refuseOtherKey(
+async function checkSameMasterKey(
   config: Config,
   address: string,
   keyring: Joining['keyring'],

@@ -81,9 +81,9 @@ export async function startStandalone(
     );
   }
   // An empty node may really be a cluster member that has lost its disk. The other members would
-  // then keep dialing this address, and `standalone.calls` listens for them. If one dials, the
-  // guard keeps the empty store from serving.
-  const guard = standalone.calls && new NewStoreGuard(start, standalone.calls);
+  // then keep dialing this address, and `standalone.calls` listens for those connections. If one
+  // arrives, the guard keeps the empty store from serving.
+  const newStoreGuard = standalone.calls && new NewStoreGuard(start, standalone.calls);
   const context = await openNode(start);
   const metrics = new MetricRegistry();
   observeProcess(metrics, log, { node: context.node });
@@ -92,12 +92,18 @@ export async function startStandalone(
   // the same ones.
   let ports: Ports | undefined;
   // Opening the gateway also opens consensus and storage, as modules of its Nest application.
-  // `threads` are the additional gateway threads, if there are any.
-  const { gateway, client, health, allMetrics, hasTls, threads } = await openGateway(start, {
+  const {
+    gateway,
+    client,
+    health,
+    allMetrics,
+    hasTls,
+    threads: gatewayThreads,
+  } = await openGateway(start, {
     cluster: { ...context, gateway: GATEWAY, home: context.node, isAlone: true },
     identity: {
       nats: () => null,
-      ...(backups && { backups: () => backupDutiesOf(context.node, backups) }),
+      ...(backups && { backups: () => backupStatusOf(context.node, backups) }),
       ...(canRestart && { invite: createJoinHandler(config, shutdown, () => ports) }),
     },
     metrics,
@@ -117,23 +123,22 @@ export async function startStandalone(
   const replica = gateway.http.get<Replica>(REPLICA);
   const sequencer = consensus.createSequencer();
   const isNew = sequencer.log.recovered.last.index === 0;
-  await threads?.connect();
+  await gatewayThreads?.connect();
   await startServices(context, { sequencer, replica, client }, log, shutdown);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   consensus.encryption.registerMetrics(metrics);
   observeStorage(metrics, replica, GROUP);
-  // For each part that writes to the disk, a function that returns its current write error.
-  const writers = [() => sequencer.log.spaceError, () => replica.status().flushError];
+  const writeErrorGetters = [() => sequencer.log.spaceError, () => replica.status().flushError];
   const { dataPath: path, probe } = context;
-  monitorDisk({ path, probe, writers, metrics, health, log, shutdown });
+  monitorDisk({ path, probe, writers: writeErrorGetters, metrics, health, log, shutdown });
   for (const [part, { frames }] of Object.entries({ consensus: sequencer, storage: replica })) {
     monitorFrames({ codecs: [frames], metrics, part, labels: { group: GROUP }, log, shutdown });
   }
   // The alarm reports traffic from another store with the same cluster name.
-  const alarm = OtherStoreAlarm.of(metrics, log);
-  consensus.alarm = alarm;
-  guard?.watchForCalls(() => useOf(sequencer, replica), alarm);
-  await guard?.untilSafeToServe();
+  const otherStoreAlarm = OtherStoreAlarm.of(metrics, log);
+  consensus.alarm = otherStoreAlarm;
+  newStoreGuard?.watchForCalls(() => storeUseOf(sequencer, replica), otherStoreAlarm);
+  await newStoreGuard?.untilSafeToServe();
   // Set up an edge mirror before the ports open, so that it never accepts a write.
   if (config.follow !== undefined) {
     await untilReady(client);
@@ -156,7 +161,7 @@ export async function startStandalone(
     metrics: metricsPort,
   };
   // Wait until the node is ready, but for at most `READY_WAIT_MS`.
-  await Promise.race([untilReady(client, threads), warnIfNotReady(client, log)]);
+  await Promise.race([untilReady(client, gatewayThreads), warnIfNotReady(client, log)]);
   // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
   // level until a request needs a higher one. Two cases raise it now: a new store, which has
   // nothing to roll back, and an encrypted store, which needs the new level at once.
@@ -166,7 +171,7 @@ export async function startStandalone(
   return addressesOf(config, gateway, metricsPort, hasTls);
 }
 
-async function backupDutiesOf(node: string, backups: BackupThread) {
+async function backupStatusOf(node: string, backups: BackupThread) {
   // The answer is a problem with the backup destination, or 'none', or undefined if the backup
   // thread does not answer in time.
   const trouble = await backups.trouble();
@@ -196,8 +201,8 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
   const { directory } = context;
   const { disk, clusterId, founders } = directory.identity;
   if (clusterId === undefined || founders === undefined) {
-    const self = { [node]: disk };
-    await directory.found(clusterId ?? clusterIdOf(self), self);
+    const soleFounder = { [node]: disk };
+    await directory.found(clusterId ?? clusterIdOf(soleFounder), soleFounder);
   }
   return context;
 }
@@ -206,7 +211,7 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
  * Whether the store has been used. 'replaying' means that it looks unused so far, but the storage
  * has not applied the whole recovered log yet.
  */
-function useOf(sequencer: Sequencer, replica: Replica): StoreUse {
+function storeUseOf(sequencer: Sequencer, replica: Replica): StoreUse {
   const status = replica.status();
   if (!isUnusedStore(status)) return 'used';
   return status.appliedIndex < sequencer.log.recovered.last.index ? 'replaying' : 'unused';
@@ -273,8 +278,8 @@ async function startServices(
   log: KvLogger,
   shutdown: Shutdown,
 ): Promise<void> {
-  const { base, cut, last } = sequencer.log.recovered;
-  if (cut !== undefined) logTornTail(log, cut);
+  const { base, cut: tornTail, last } = sequencer.log.recovered;
+  if (tornTail !== undefined) logTornTail(log, tornTail);
   const { appliedIndex } = replica.status();
   if (appliedIndex > last.index) {
     throw new StartError(
@@ -314,9 +319,9 @@ async function startServices(
 /** Resolves when writes can be acknowledged, without a time limit. */
 async function untilReady(
   client: ClusterClient,
-  threads?: Pick<ClusterClient, 'notReady'>,
+  gatewayThreads?: Pick<ClusterClient, 'notReady'>,
 ): Promise<void> {
-  while ((client.notReady ?? threads?.notReady) !== undefined) await pause(READY_POLL_MS);
+  while ((client.notReady ?? gatewayThreads?.notReady) !== undefined) await pause(READY_POLL_MS);
 }
 
 /**

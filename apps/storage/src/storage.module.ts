@@ -36,7 +36,7 @@ import { StorageController } from './storage.controller.ts';
 import { DISK_FAULT, MEMORY_STATUS, REPLICA, STORAGE_SELF, WARNINGS } from './storage-tokens.ts';
 import { UnfinishedEntries } from './unfinished-entries.ts';
 
-const OPENED = Symbol('OpenedReplica');
+const OPENED_REPLICA = Symbol('OpenedReplica');
 const NEWER_VERSION_REMEDY =
   'Run the newer version, or run this version on a copy of the data from before the upgrade.';
 
@@ -64,13 +64,17 @@ export class StorageModule {
       module: StorageModule,
       controllers: [StorageController],
       providers: [
-        { provide: OPENED, useFactory: () => openReplica(context, options, log) },
-        { provide: REPLICA, inject: [OPENED], useFactory: ({ replica }: OpenedReplica) => replica },
+        { provide: OPENED_REPLICA, useFactory: () => openReplica(context, options, log) },
+        {
+          provide: REPLICA,
+          inject: [OPENED_REPLICA],
+          useFactory: ({ replica }: OpenedReplica) => replica,
+        },
         {
           provide: DataEncryption,
-          inject: [OPENED],
-          useFactory({ sealed }: OpenedReplica) {
-            const encryption = new DataEncryption('storage', context.keyring, sealed, log);
+          inject: [OPENED_REPLICA],
+          useFactory({ sealed: encryptedFiles }: OpenedReplica) {
+            const encryption = new DataEncryption('storage', context.keyring, encryptedFiles, log);
             encryption.registerMetrics(options.metrics);
             return encryption;
           },
@@ -91,9 +95,9 @@ export class StorageModule {
           provide: MEMORY_STATUS,
           inject: [REPLICA],
           useFactory(replica: Replica) {
-            const read = () => memoryStatus(options.memory, replica.storeStatistics);
-            observeMemory(options.metrics, read, { group: context.group });
-            return read;
+            const readMemoryStatus = () => memoryStatus(options.memory, replica.storeStatistics);
+            observeMemory(options.metrics, readMemoryStatus, { group: context.group });
+            return readMemoryStatus;
           },
         },
         { provide: DISK_FAULT, useValue: () => context.probe?.fault },
@@ -164,7 +168,7 @@ async function openReplica(
     // Detects a log entry at which this storage crashes repeatedly, and logs it at startup.
     const entryMonitor = new UnfinishedEntries(join(dataPath, 'storage'), memory.limitBytes, log);
     entryMonitor.reportCrashes(node, store.durable.index);
-    const open = (): Replica =>
+    const createReplica = (): Replica =>
       new Replica({
         features: APPLY_FEATURES,
         ...context,
@@ -181,12 +185,12 @@ async function openReplica(
         },
         ...(archive && { archive }),
       });
-    replica = await openOrSetAside(open, store, nodes.length > 1);
+    replica = await openOrSetAside(createReplica, store, nodes.length > 1);
     lockOutFirstRelease(context, replica);
-    const manifest = join(dataPath, 'storage', group, 'manifest.db');
+    const manifestPath = join(dataPath, 'storage', group, 'manifest.db');
     // From now on, the check of the data directory reports a fault if the manifest is missing while
     // the replica is readable.
-    context.directoryCheck?.require(manifest, () => replica?.isReadable === true);
+    context.directoryCheck?.require(manifestPath, () => replica?.isReadable === true);
     // `leftoversOf` lists the folders of old data that have been set aside, for example by a
     // rebuild.
     return { replica, sealed: new SealedStore(store, keyring, () => leftoversOf(context)) };
@@ -231,19 +235,19 @@ function requireCodec(name: keyof typeof Compression): void {
 
 /**
  * Creates the replica, which reads its state and may find damage that opening the store did not. If
- * `setsAside` is true, damaged data is moved aside, and the replica starts empty.
+ * `maySetAside` is true, damaged data is moved aside, and the replica starts empty.
  */
 async function openOrSetAside(
-  open: () => Replica,
+  createReplica: () => Replica,
   store: ReplicaStore,
-  setsAside: boolean,
+  maySetAside: boolean,
 ): Promise<Replica> {
   try {
-    return open();
+    return createReplica();
   } catch (error) {
-    if (!setsAside || !(error instanceof Error) || !store.isDamage(error)) throw error;
+    if (!maySetAside || !(error instanceof Error) || !store.isDamage(error)) throw error;
     await store.setAside(error);
-    return open();
+    return createReplica();
   }
 }
 

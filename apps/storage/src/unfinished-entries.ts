@@ -17,7 +17,7 @@ import { isCount, sizeText } from '@kvstore/std';
 const FILE = 'unfinished-entries.json';
 const FORMAT = 1;
 /** A single crash may be a coincidence, such as a power cut. */
-const CRASHES_MIN = 2;
+const REPORTED_CRASHES_MIN = 2;
 /**
  * The estimated bytes of memory per byte of work. An entry's changes are in memory three times: in
  * a memtable, in the file being built from that memtable, and as garbage. The factor is 4 instead
@@ -43,17 +43,17 @@ export class UnfinishedEntries implements EntryMonitor {
   /** The work at which an entry counts as heavy, and `onHeavyWork` is called. */
   readonly threshold: number;
   readonly #path: string;
-  readonly #memoryBytes: number;
+  readonly #memoryLimitBytes: number;
   readonly #log: EventLog;
   readonly #entries: Map<number, Unfinished>;
-  /** The entry that is being applied, and whether this attempt is counted yet. */
+  /** The log index of the entry that is being applied. */
   #currentIndex = 0;
   #isAttemptCounted = false;
 
   constructor(directory: string, memoryBytes: number, log: EventLog) {
     this.threshold = workLimitFor(memoryBytes) / 2;
     this.#path = join(directory, FILE);
-    this.#memoryBytes = memoryBytes;
+    this.#memoryLimitBytes = memoryBytes;
     this.#log = log;
     this.#entries = new Map(load(this.#path).map((entry) => [entry.index, entry]));
   }
@@ -61,12 +61,14 @@ export class UnfinishedEntries implements EntryMonitor {
   /** Called at startup. Logs the last entry at which the storage has crashed repeatedly. */
   reportCrashes(node: string, durableIndex: number): void {
     this.onDurable(durableIndex);
-    const entry = [...this.#entries.values()].findLast(({ attempts }) => attempts >= CRASHES_MIN);
+    const entry = [...this.#entries.values()].findLast(
+      ({ attempts }) => attempts >= REPORTED_CRASHES_MIN,
+    );
     if (entry === undefined) return;
     const { index, attempts } = entry;
     this.#log.event('error', `${node} has died ${attempts} times at log entry ${index}`, {
       index,
-      ...diagnosisOf(entry, this.#memoryBytes),
+      ...diagnosisOf(entry, this.#memoryLimitBytes),
       consequence: 'no entry is skipped, so this start applies it again; the data is intact',
     });
   }
@@ -79,8 +81,8 @@ export class UnfinishedEntries implements EntryMonitor {
   beforeApply(index: number): boolean {
     this.#currentIndex = index;
     this.#isAttemptCounted = false;
-    const earlier = this.#entries.get(index);
-    return earlier !== undefined && earlier.error === undefined;
+    const existingRecord = this.#entries.get(index);
+    return existingRecord !== undefined && existingRecord.error === undefined;
   }
 
   onHeavyWork(work: number): void {
@@ -98,19 +100,19 @@ export class UnfinishedEntries implements EntryMonitor {
       this.#entries.delete(entry.index);
       // Log the success only if `reportCrashes` has logged the crashes. `attempts` includes the successful
       // one.
-      if (entry.attempts <= CRASHES_MIN) continue;
+      if (entry.attempts <= REPORTED_CRASHES_MIN) continue;
       this.#log.event('info', `log entry ${entry.index} is applied and on disk now`);
     }
     if (finished.length > 0) this.#save();
   }
 
   #record(work: number, error: string | undefined): void {
-    const earlier = this.#entries.get(this.#currentIndex);
+    const existingRecord = this.#entries.get(this.#currentIndex);
     this.#entries.set(this.#currentIndex, {
       index: this.#currentIndex,
-      attempts: (earlier?.attempts ?? 0) + (this.#isAttemptCounted ? 0 : 1),
-      work: Math.max(work, earlier?.work ?? 0),
-      memoryBytes: this.#memoryBytes,
+      attempts: (existingRecord?.attempts ?? 0) + (this.#isAttemptCounted ? 0 : 1),
+      work: Math.max(work, existingRecord?.work ?? 0),
+      memoryBytes: this.#memoryLimitBytes,
       error,
     });
     this.#isAttemptCounted = true;
@@ -131,10 +133,10 @@ export class UnfinishedEntries implements EntryMonitor {
 }
 
 /**
- * Returns the cause and the remedy for the log message. `presentBytes` is the memory limit of the
+ * Returns the cause and the remedy for the log message. `currentLimitBytes` is the memory limit of the
  * current process.
  */
-function diagnosisOf({ work, memoryBytes, error }: Unfinished, presentBytes: number) {
+function diagnosisOf({ work, memoryBytes, error }: Unfinished, currentLimitBytes: number) {
   // The entry threw without ever being reported as heavy, so memory is not the cause.
   if (error !== undefined && work === 0) {
     return {
@@ -146,13 +148,13 @@ function diagnosisOf({ work, memoryBytes, error }: Unfinished, presentBytes: num
   // Advise the memory of the failed attempt plus the entry's estimated need, but at least twice the
   // memory of that attempt.
   const neededBytes = memoryBytes + Math.max(memoryBytes, MEMORY_PER_WORK * work);
-  const mib = Math.ceil(neededBytes / MIB / ADVICE_STEP_MIB) * ADVICE_STEP_MIB;
+  const advisedMib = Math.ceil(neededBytes / MIB / ADVICE_STEP_MIB) * ADVICE_STEP_MIB;
   return {
     cause: `the entry causes about ${sizeText(work)} of work, and the process had ${sizeText(memoryBytes)} of memory: ${error ?? 'it was probably killed for lack of memory'}`,
     remedy:
-      presentBytes >= neededBytes
+      currentLimitBytes >= neededBytes
         ? 'none: this start has enough memory'
-        : `start it once with ${mib} MiB of memory, in its container or unit and in memory_limit if that is set`,
+        : `start it once with ${advisedMib} MiB of memory, in its container or unit and in memory_limit if that is set`,
   };
 }
 

@@ -16,9 +16,9 @@ export function logSequencerNotice(
       log.event('debug', 'this member leads', { term: notice.term });
       return;
     case 'leader-changed': {
-      const { leader, before, term } = notice;
-      const after = before === undefined ? '' : ` after ${before}`;
-      log.event('info', `${leader} leads${after}`, { term });
+      const { leader, before: previousLeader, term } = notice;
+      const predecessorText = previousLeader === undefined ? '' : ` after ${previousLeader}`;
+      log.event('info', `${leader} leads${predecessorText}`, { term });
       return;
     }
     case 'members-changed':
@@ -35,8 +35,8 @@ export function logSequencerNotice(
       });
       return;
     case 'majority-back': {
-      const { back, leader, lostMs } = notice;
-      const who = back.length === 0 ? leader : back.join(', ');
+      const { back: returnedMembers, leader, lostMs } = notice;
+      const who = returnedMembers.length === 0 ? leader : returnedMembers.join(', ');
       const seconds = Math.round(lostMs / 1_000);
       log.event('info', `the majority is back after ${seconds} s, with ${who}`, { node: leader });
       return;
@@ -73,17 +73,17 @@ export function logSequencerNotice(
       });
       return;
     case 'leadership-goes': {
-      const { to, inMs, priority, own } = notice;
+      const { to, inMs, priority, own: ownPriority } = notice;
       const seconds = Math.ceil(inMs / 1_000);
       log.event('info', `leadership goes to ${to} in ${seconds} s, if it keeps up until then`, {
-        cause: `its priority is ${priority}, and this leader's is ${own}`,
+        cause: `its priority is ${priority}, and this leader's is ${ownPriority}`,
       });
       return;
     }
     case 'held-back': {
-      const { node, by, priority, own } = notice;
-      log.event('warn', `leadership does not go to ${node}: ${LEADERSHIP_OBSTACLES[by]}`, {
-        cause: `its priority is ${priority}, and this leader's is ${own}`,
+      const { node, by: obstacle, priority, own: ownPriority } = notice;
+      log.event('warn', `leadership does not go to ${node}: ${LEADERSHIP_OBSTACLES[obstacle]}`, {
+        cause: `its priority is ${priority}, and this leader's is ${ownPriority}`,
       });
       return;
     }

@@ -29,19 +29,19 @@ const ENCRYPTION_POLL_MS = 10_000;
  */
 const CALL_OPTIONS = { timeout: '2s', retry: false } as const;
 const [BLUE, ORANGE, RED] = ['#2f81f7', '#db8b1f', '#e5484d'];
-const RATES = [
+const REQUEST_RATE_LINES = [
   { label: 'requests', colour: BLUE },
   { label: 'errors', colour: RED },
 ];
-const LATENCIES = [
+const REQUEST_LATENCY_LINES = [
   { label: 'p50', colour: BLUE },
   { label: 'p99', colour: ORANGE },
 ];
-const TRAFFIC = [
+const TRAFFIC_LINES = [
   { label: 'writes', colour: BLUE },
   { label: 'reads', colour: ORANGE },
 ];
-const WRITE_LATENCIES = [
+const WRITE_LATENCY_LINES = [
   { label: 'commit', colour: BLUE },
   { label: 'slowest fsync', colour: ORANGE },
 ];
@@ -178,27 +178,27 @@ function MinutePlots({ metrics, span }: { metrics: Metrics; span: Span }) {
   const [from, until] = span;
   const minutes = (metrics.minutes ?? [])
     .map((minute) => ({ ...minute, second: Date.parse(minute.at ?? '') / 1_000 }))
-    .filter(({ second }) => second + 60 > from && second <= until);
+    .filter(({ second: startSecond }) => startSecond + 60 > from && startSecond <= until);
   if (minutes.length === 0) return <p>The nodes have no metrics for this time range.</p>;
-  const times = minutes.map(({ second }) => Math.max(second, from));
+  const times = minutes.map(({ second: startSecond }) => Math.max(startSecond, from));
   const zoom = (chosen: Span): void => showRange(rangeOf(chosen));
-  const line = (name: 'writes' | 'reads' | 'commit_p99_us' | 'fsync_p99_us', scale: number) =>
+  const valuesOf = (name: 'writes' | 'reads' | 'commit_p99_us' | 'fsync_p99_us', scale: number) =>
     minutes.map(({ [name]: value }) => (typeof value === 'number' ? value * scale : null));
   return (
     <div class="halves">
       <Plot
         title="Cluster: operations per second"
-        lines={TRAFFIC}
+        lines={TRAFFIC_LINES}
         span={span}
         onZoom={zoom}
-        data={[times, line('writes', 1 / 60), line('reads', 1 / 60)]}
+        data={[times, valuesOf('writes', 1 / 60), valuesOf('reads', 1 / 60)]}
       />
       <Plot
         title="Cluster: p99 write latency in ms"
-        lines={WRITE_LATENCIES}
+        lines={WRITE_LATENCY_LINES}
         span={span}
         onZoom={zoom}
-        data={[times, line('commit_p99_us', 1e-3), line('fsync_p99_us', 1e-3)]}
+        data={[times, valuesOf('commit_p99_us', 1e-3), valuesOf('fsync_p99_us', 1e-3)]}
       />
     </div>
   );
@@ -206,20 +206,20 @@ function MinutePlots({ metrics, span }: { metrics: Metrics; span: Span }) {
 
 function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics: Metrics }) {
   const times = seconds.map(({ at = '' }) => Date.parse(at) / 1_000);
-  const line = (name: 'count' | 'errors' | 'p50_us' | 'p99_us', scale = 1) =>
+  const valuesOf = (name: 'count' | 'errors' | 'p50_us' | 'p99_us', scale = 1) =>
     seconds.map(({ [name]: value }) => (typeof value === 'number' ? value * scale : null));
   return (
     <>
       <div class="halves">
         <Plot
           title={`${gateway}, last minute: requests per second`}
-          lines={RATES}
-          data={[times, line('count'), line('errors')]}
+          lines={REQUEST_RATE_LINES}
+          data={[times, valuesOf('count'), valuesOf('errors')]}
         />
         <Plot
           title={`${gateway}, last minute: latency in ms`}
-          lines={LATENCIES}
-          data={[times, line('p50_us', 1e-3), line('p99_us', 1e-3)]}
+          lines={REQUEST_LATENCY_LINES}
+          data={[times, valuesOf('p50_us', 1e-3), valuesOf('p99_us', 1e-3)]}
         />
       </div>
       <Table
@@ -242,15 +242,18 @@ function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics:
 }
 
 function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
-  const amount = ({ resource }: Capacity, of: number | undefined) =>
+  const formatAmount = ({ resource }: Capacity, of: number | undefined) =>
     resource === 'storage' ? bytes(of) : count(of)?.concat('/s');
   const thresholdForecast = (
     row: Capacity,
-    share: number | undefined,
+    thresholdPercent: number | undefined,
     days: number | undefined,
   ) => {
-    if (typeof days === 'number') return `${share} % ${days === 0 ? 'now' : `in ${days} days`}`;
-    return row.growth ? `${share} % not within ${row.horizon_days} days` : `${share} %`;
+    if (typeof days === 'number')
+      return `${thresholdPercent} % ${days === 0 ? 'now' : `in ${days} days`}`;
+    return row.growth
+      ? `${thresholdPercent} % not within ${row.horizon_days} days`
+      : `${thresholdPercent} %`;
   };
   return (
     <Table
@@ -261,10 +264,13 @@ function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
       columns={[
         ['Node', ({ node }) => node],
         ['Resource', ({ resource }) => resource],
-        ['#Used', (row) => `${amount(row, row.used)} of ${amount(row, row.limit)}`],
+        ['#Used', (row) => `${formatAmount(row, row.used)} of ${formatAmount(row, row.limit)}`],
         ['Share', (row) => <Meter of={row} />],
         ['Growth', ({ growth }) => growth ?? 'not known yet'],
-        ['#Projected', (row) => amount(row, row.projected)?.concat(` in ${row.horizon_days} days`)],
+        [
+          '#Projected',
+          (row) => formatAmount(row, row.projected)?.concat(` in ${row.horizon_days} days`),
+        ],
         ['Warning', (row) => thresholdForecast(row, row.warning_percent, row.warning_in_days)],
         ['Critical', (row) => thresholdForecast(row, row.critical_percent, row.critical_in_days)],
       ]}

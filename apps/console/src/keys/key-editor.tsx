@@ -31,10 +31,14 @@ export function KeyEditor(props: KeyProps) {
   const { session, place } = props;
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => heading.current?.focus(), []);
-  // A draft holds unsaved edits of this key. If there is one, editing resumes from the entry that
-  // the draft was made from, and the key is not read again.
+  // A draft holds unsaved edits of the key that `place` names. If there is one, editing resumes
+  // from the entry that the draft was made from, and the key is not read again.
   const draft = useDrafts(session).at(place);
-  const { value, error, reload } = useLoaded(
+  const {
+    value: loaded,
+    error,
+    reload,
+  } = useLoaded(
     () => Promise.all([draft ? { entry: draft.opened } : read(session, place), loadEditor()]),
     [],
   );
@@ -45,7 +49,7 @@ export function KeyEditor(props: KeyProps) {
       </h2>
       <Problem of={error} />
       {error !== undefined && <button onClick={reload}>Retry</button>}
-      {value && <Editor {...props} first={value[0]} module={value[1]} />}
+      {loaded && <Editor {...props} first={loaded[0]} module={loaded[1]} />}
     </section>
   );
 }
@@ -103,7 +107,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
         onConfirm: editing.save,
       });
   };
-  const replace = ([file]: readonly File[]): void =>
+  const replaceWithFile = ([file]: readonly File[]): void =>
     file &&
     confirmThen('replace', `Replace the value with ${file.name}?`, () => editing.upload(file));
   const restore = ({ revision }: Entry): void =>
@@ -171,7 +175,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
               Download
             </button>
           )}
-          {mayWrite && <FileButton label="Replace with file" onFiles={replace} />}
+          {mayWrite && <FileButton label="Replace with file" onFiles={replaceWithFile} />}
           {mayWrite && base && (
             <button
               type="button"
@@ -217,10 +221,10 @@ function Conflict({ with: theirs, text }: { with: Entry | undefined; text: strin
 }
 
 /**
- * Summarizes the entry's metadata. With `hasFields`, omits the content type and tags, because the
+ * Summarizes the entry's metadata. With `isFormShown`, omits the content type and tags, because the
  * form shows them.
  */
-function metadataLine(entry: Entry, hasFields: boolean): string {
+function metadataLine(entry: Entry, isFormShown: boolean): string {
   const { version, revision, size, updatedAt, expiresAt, lease, contentType, tags } = entry;
   return [
     `version ${version}, revision ${revision}`,
@@ -228,7 +232,7 @@ function metadataLine(entry: Entry, hasFields: boolean): string {
     `written ${time(updatedAt)}`,
     expiresAt && `expires ${time(expiresAt)}`,
     lease && `lease ${lease}`,
-    ...(hasFields ? [] : [contentType, ...Object.entries(tags).map((tag) => tag.join('='))]),
+    ...(isFormShown ? [] : [contentType, ...Object.entries(tags).map((tag) => tag.join('='))]),
   ]
     .filter(Boolean)
     .join(' · ');

@@ -26,7 +26,12 @@ const ICONS = {
   file: 'M3.5 1.5h6l3 3v10h-9zM9.5 1.5v3h3',
 };
 
-export function KeyList({ session, address, parts, changes }: KeyListProps) {
+export function KeyList({
+  session,
+  address,
+  parts: allowedPrefixes,
+  changes: writeCount,
+}: KeyListProps) {
   const { kv } = session;
   /**
    * The stack of pages that the user has paged to, each identified by its first key or folder name.
@@ -35,20 +40,20 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
   const [pageStarts, setPageStarts] = useState<readonly string[]>([]);
   const listing = useLoaded(
     async () =>
-      parts.length > 0
-        ? { folders: parts, entries: [], hasDetails: false, next: undefined }
+      allowedPrefixes.length > 0
+        ? { folders: allowedPrefixes, entries: [], hasDetails: false, next: undefined }
         : pageOf(kv, address, pageStarts.at(-1) ?? ''),
-    [kv, pageStarts, changes, JSON.stringify(parts)],
+    [kv, pageStarts, writeCount, JSON.stringify(allowedPrefixes)],
   );
   const counts = useCounts(kv.namespace(address.namespace), listing.value?.folders);
   const { selected, select, toggle } = useSelection(listing.value?.entries ?? []);
   useEffect(() => select([]), [pageStarts]);
-  const list = useRef<HTMLDivElement>(null);
+  const listElement = useRef<HTMLDivElement>(null);
   // Scroll when another key is opened, and when the listing first appears.
-  useEffect(() => scrollToOpenKey(list.current), [address.key, listing.value === undefined]);
+  useEffect(() => scrollToOpenKey(listElement.current), [address.key, listing.value === undefined]);
   if (listing.error !== undefined) return <Problem of={listing.error} />;
   if (listing.value === undefined) return <p class="faint">Loading.</p>;
-  const { folders, entries, hasDetails, next } = listing.value;
+  const { folders, entries, hasDetails, next: nextPageStart } = listing.value;
   const parent = folderOf(address.prefix, address.separator);
   const isAllSelected = selected.length === entries.length;
   const onDeleted = (): void => {
@@ -78,7 +83,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
       {folders.length + entries.length === 0 ? (
         <p class="faint">No keys here.</p>
       ) : (
-        <div class="keys" ref={list} key={pageStarts.at(-1)}>
+        <div class="keys" ref={listElement} key={pageStarts.at(-1)}>
           <table>
             <thead>
               <tr>
@@ -138,14 +143,16 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
         {pageStarts.length > 0 && (
           <button onClick={() => setPageStarts(pageStarts.slice(0, -1))}>Previous page</button>
         )}
-        {next !== undefined && (
+        {nextPageStart !== undefined && (
           <button
-            onClick={() => next !== pageStarts.at(-1) && setPageStarts([...pageStarts, next])}
+            onClick={() =>
+              nextPageStart !== pageStarts.at(-1) && setPageStarts([...pageStarts, nextPageStart])
+            }
           >
             Next page
           </button>
         )}
-        {(pageStarts.length > 0 || next) && (
+        {(pageStarts.length > 0 || nextPageStart) && (
           <span class="faint">Page {count(pageStarts.length + 1)}</span>
         )}
       </p>
@@ -154,12 +161,12 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
 }
 
 /** Why not `scrollIntoView`: it would scroll the page, too. */
-function scrollToOpenKey(list: HTMLElement | null): void {
-  const row = list?.querySelector('[aria-current=true]')?.closest('tr');
-  if (!list || !row) return;
-  const top = row.offsetTop - list.scrollTop;
-  const isVisible = top >= 0 && top + row.offsetHeight <= list.clientHeight;
-  if (!isVisible) list.scrollTop = row.offsetTop - list.clientHeight / 2;
+function scrollToOpenKey(listElement: HTMLElement | null): void {
+  const row = listElement?.querySelector('[aria-current=true]')?.closest('tr');
+  if (!listElement || !row) return;
+  const top = row.offsetTop - listElement.scrollTop;
+  const isVisible = top >= 0 && top + row.offsetHeight <= listElement.clientHeight;
+  if (!isVisible) listElement.scrollTop = row.offsetTop - listElement.clientHeight / 2;
 }
 
 function Details({ of: { size, contentType, lease, expiresAt } }: { of: Entry }) {
@@ -188,12 +195,12 @@ function useCounts(kv: KvClient, folders: readonly string[] | undefined) {
     const { signal } = controller;
     const countAll = async (): Promise<void> => {
       for (const folder of folders ?? []) {
-        const keys = await kv.count(folder, { signal, timeout: '60s' }).then(
+        const countLabel = await kv.count(folder, { signal, timeout: '60s' }).then(
           (amount) => plural(amount, 'key'),
           () => 'unknown',
         );
         if (signal.aborted) return;
-        setCounts((before) => new Map(before).set(folder, keys));
+        setCounts((before) => new Map(before).set(folder, countLabel));
       }
     };
     countAll().catch(reportError);

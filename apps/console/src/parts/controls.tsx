@@ -14,6 +14,7 @@ export function Problem({ of }: { of: unknown }) {
   );
 }
 
+/** Shows an action's notice, and its error if it failed. */
 export function Outcome({ of }: { of: Action }) {
   return (
     <>
@@ -62,8 +63,8 @@ interface FieldProps {
 }
 
 export function Field({ label, choices, onText, ...input }: FieldProps) {
-  const list = choices && `${input.name}-choices`;
-  const inputAttributes: object = { ...input, list };
+  const datalistId = choices && `${input.name}-choices`;
+  const inputAttributes: object = { ...input, list: datalistId };
   return (
     <label>
       {label}
@@ -74,7 +75,7 @@ export function Field({ label, choices, onText, ...input }: FieldProps) {
         onInput={({ currentTarget }) => onText?.(currentTarget.value)}
       />
       {choices && (
-        <datalist id={list}>
+        <datalist id={datalistId}>
           {choices.map((each) => (
             <option value={each} />
           ))}
@@ -260,10 +261,11 @@ export interface TableProps<Row> {
   readonly rows: readonly Row[] | undefined;
   readonly idOf: (row: Row) => string | number | undefined;
   /**
-   * A title that begins with `#` marks a numeric column. The `Actions` column stays in view on a
-   * phone. A `false` element is skipped, which allows conditional columns.
+   * A column title that begins with `#` marks a numeric column. The `Actions` column stays in view
+   * on a phone. A `false` element is skipped, which allows conditional columns.
    */
   readonly columns: readonly (Column<Row> | false)[];
+  /** The content to show if there are no rows. */
   readonly empty?: ComponentChildren;
   /**
    * Whether the last refresh failed. Stale rows lose their colours, so that outdated data does not
@@ -286,7 +288,7 @@ export function Table<Row>({
   wraps,
   children,
 }: TableProps<Row>) {
-  const shown = columns.filter((each) => each !== false);
+  const visibleColumns = columns.filter((each) => each !== false);
   const classOf = (name: string) =>
     name === 'Actions' ? 'actions' : name.startsWith('#') ? 'number' : undefined;
   return (
@@ -299,7 +301,7 @@ export function Table<Row>({
           <table class={wraps ? 'wraps' : undefined}>
             <thead>
               <tr>
-                {shown.map(([name]) => (
+                {visibleColumns.map(([name]) => (
                   <th class={classOf(name)}>{name.replace('#', '')}</th>
                 ))}
               </tr>
@@ -307,7 +309,7 @@ export function Table<Row>({
             <tbody>
               {rows.map((row) => (
                 <tr key={idOf(row)}>
-                  {shown.map(([name, cell]) => (
+                  {visibleColumns.map(([name, cell]) => (
                     <td class={classOf(name)} data-title={name.replace('#', '')}>
                       {cell(row) ?? '–'}
                     </td>

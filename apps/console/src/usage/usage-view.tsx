@@ -12,35 +12,33 @@ import { firstRange, may } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { tilesOf } from './treemap.ts';
 
-const GROUPS = 20;
+const GROUPS_MAX = 20;
 const HOT_KEYS_POLL_MS = 2_000;
 
-const usageLink = (address: Parameters<typeof linkTo>[0]): string =>
-  linkTo(address).replace('#keys', '#usage');
+const usageLink = (folderAddress: Parameters<typeof linkTo>[0]): string =>
+  linkTo(folderAddress).replace('#keys', '#usage');
 
 export function UsageView({
-  session: { kv, standing },
+  session: { kv, standing: permissions },
   query,
 }: {
   session: Session;
   query: string;
 }) {
-  // `address` is the selected folder. `standing` is the reply of `WhoAmI`, which says what the user
-  // may access.
-  const address = addressOf(query, firstRange(standing));
-  const { namespace, prefix, separator } = address;
+  const folderAddress = addressOf(query, firstRange(permissions));
+  const { namespace, prefix, separator } = folderAddress;
   // The count is part of the section's `key`. Raising it remounts `Sizes`, which measures the same
   // folder again.
   const [refreshCount, setRefreshCount] = useState(0);
   const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
   const measure = (fields: Readonly<Record<string, string>>): void => {
     const link = usageLink({ ...fields, namespace: fields['namespace'] || 'default' });
-    if (link === usageLink(address)) setRefreshCount(refreshCount + 1);
+    if (link === usageLink(folderAddress)) setRefreshCount(refreshCount + 1);
     location.hash = link;
   };
   return (
     <>
-      <section key={`${refreshCount} ${usageLink(address)}`}>
+      <section key={`${refreshCount} ${usageLink(folderAddress)}`}>
         <Form onSubmit={measure}>
           <Field
             label="Namespace"
@@ -58,15 +56,15 @@ export function UsageView({
           <button>Measure</button>
         </Form>
         <p class="path key" role="navigation" aria-label="Folders">
-          {['', ...foldersOf(address)].map((folder, at, all) => (
+          {['', ...foldersOf(folderAddress)].map((folder, depth, all) => (
             <a href={usageLink({ namespace, separator, prefix: folder })}>
-              {folder.slice(all[at - 1]?.length) || namespace}
+              {folder.slice(all[depth - 1]?.length) || namespace}
             </a>
           ))}
         </p>
-        <Sizes kv={kv} address={address} />
+        <Sizes kv={kv} address={folderAddress} />
       </section>
-      {may(standing, 'cluster:read') && <HotKeys kv={kv} />}
+      {may(permissions, 'cluster:read') && <HotKeys kv={kv} />}
     </>
   );
 }
@@ -79,9 +77,9 @@ function Sizes({
   address: Address;
 }) {
   // A scan can take long, so abort it when the user leaves the view.
-  const scan = useMemo(() => new AbortController(), []);
-  useEffect(() => () => scan.abort(), []);
-  const options = { delimiter: separator, limit: GROUPS, signal: scan.signal };
+  const scanAborter = useMemo(() => new AbortController(), []);
+  useEffect(() => () => scanAborter.abort(), []);
+  const options = { delimiter: separator, limit: GROUPS_MAX, signal: scanAborter.signal };
   const { value: usage, error } = useLoaded(
     () => kv.namespace(namespace).usage(prefix, options),
     [],
@@ -158,7 +156,8 @@ const hueOf = (index: number): string => String((212 + 137.5 * index) % 360);
 
 /** Sums the groups beyond the limit into one unnamed group. */
 function othersOf(usage: Usage): Usage['groups'] {
-  const rest = (of: 'keys' | 'bytes') => usage.groups.reduce((sum, it) => sum - it[of], usage[of]);
+  const rest = (field: 'keys' | 'bytes') =>
+    usage.groups.reduce((sum, it) => sum - it[field], usage[field]);
   const others = { name: '', folder: false, keys: rest('keys'), bytes: rest('bytes') };
   return others.keys > 0 ? [others] : [];
 }
@@ -167,10 +166,9 @@ function HotKeys({ kv }: { kv: KvClient }) {
   const hot = useLoaded(() => kv.call('HotKeys', {}, { timeout: '3s' }), [kv], HOT_KEYS_POLL_MS);
   const { keys, gateway, seconds } = hot.value ?? {};
   const maxAccesses = (keys?.[0]?.reads ?? 0) + (keys?.[0]?.writes ?? 0);
-  // Draws a bar relative to the hottest key, which is first in the list. `level` is a CSS class,
-  // used here only for its colour.
-  const bar = (level: string, amount = 0) => (
-    <i class={level} style={{ width: `${(100 * amount) / maxAccesses}%` }} />
+  // Draws a bar relative to the hottest key, which is first in the list.
+  const bar = (colourClass: string, amount = 0) => (
+    <i class={colourClass} style={{ width: `${(100 * amount) / maxAccesses}%` }} />
   );
   return (
     <>

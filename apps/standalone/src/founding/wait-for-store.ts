@@ -24,24 +24,24 @@ import { hasSeveralStores, survey, type NodeSurvey, type WaitingNode } from './s
 /** Answers `kvstore init`, and frees the HTTP port. To be called once the new store is durable. */
 export type OnFounded = () => Promise<void>;
 
-const PAUSE_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /**
  * Resolves with undefined when the node has joined a cluster. Resolves with a callback when
- * `kvstore init` has told it to create a store. `calls` detects whether a cluster is trying to
+ * `kvstore init` has told it to create a store. `callDetector` detects whether a cluster is trying to
  * reach one of its members at this address. Throws `StartError`.
  */
 export function waitForStore(
-  start: ServiceStart,
-  calls: ClusterCalls | undefined,
+  startContext: ServiceStart,
+  callDetector: ClusterCalls | undefined,
 ): Promise<OnFounded | undefined> {
-  return new StoreWait(start, calls).run();
+  return new StoreWait(startContext, callDetector).run();
 }
 
 class StoreWait {
-  readonly #start: ServiceStart;
+  readonly #startContext: ServiceStart;
   /** Detects "calls": connection attempts by a cluster that expects one of its members at this address. */
-  readonly #calls: ClusterCalls | undefined;
+  readonly #callDetector: ClusterCalls | undefined;
   /** Detects data that a restore or a copy puts into the directory during the wait. */
   readonly #lateData: LateData;
   readonly #processId = randomUUID();
@@ -51,11 +51,11 @@ class StoreWait {
    * The answer to `kvstore init`. Resolves when the caller reports through `OnFounded` that the
    * store is durable.
    */
-  readonly #founded = Promise.withResolvers<InitResult>();
+  readonly #initAnswer = Promise.withResolvers<InitResult>();
   /** The `kvstore init` in progress. It stays set once it has succeeded. */
-  #init: Promise<InitResult> | undefined;
+  #runningInit: Promise<InitResult> | undefined;
   /** The latest answers of the nodes that are listed in the option `join`. */
-  #nodes: readonly NodeSurvey[] = [];
+  #surveyedNodes: readonly NodeSurvey[] = [];
   #joinProblem: string | undefined;
   /**
    * The number of nodes that `kvstore init` found waiting, including this one. Undefined if there
@@ -63,30 +63,30 @@ class StoreWait {
    */
   #waitingNodeCount: number | undefined;
 
-  constructor(start: ServiceStart, calls: ClusterCalls | undefined) {
-    this.#start = start;
-    this.#calls = calls;
-    this.#lateData = new LateData(resolve(start.config.dataDir));
+  constructor(startContext: ServiceStart, callDetector: ClusterCalls | undefined) {
+    this.#startContext = startContext;
+    this.#callDetector = callDetector;
+    this.#lateData = new LateData(resolve(startContext.config.dataDir));
   }
 
   async run(): Promise<OnFounded | undefined> {
-    const server = await WaitingServer.open(this.#start, {
+    const server = await WaitingServer.open(this.#startContext, {
       refusal: () => this.#refusal(),
-      init: () => (this.#init ??= this.#runInit()),
+      init: () => (this.#runningInit ??= this.#runInit()),
     });
     let loggedRemedy: string | undefined;
     for (;;) {
       if (await this.#tryToJoinAnyStore()) {
-        await Promise.all([server.close(), this.#calls?.close()]);
+        await Promise.all([server.close(), this.#callDetector?.close()]);
         return undefined;
       }
       // Pause before the next poll, and leave the loop as soon as `kvstore init` is approved.
-      if (await Promise.race([this.#initApproved.promise, pause(PAUSE_MS, false)])) break;
+      if (await Promise.race([this.#initApproved.promise, pause(POLL_INTERVAL_MS, false)])) break;
       const { cause, remedy } = this.#waitingReason(this.#lateData.check());
       // Log only when the remedy changes. The cause can change at every poll, because it names the
       // member that called last.
       if (remedy !== loggedRemedy) {
-        this.#start.log.event('warn', 'this node has no store, and serves nothing', {
+        this.#startContext.log.event('warn', 'this node has no store, and serves nothing', {
           cause,
           remedy,
         });
@@ -94,7 +94,7 @@ class StoreWait {
       loggedRemedy = remedy;
     }
     return () => {
-      this.#founded.resolve({
+      this.#initAnswer.resolve({
         kind: 'initialized',
         founded: true,
         members: this.#waitingNodeCount,
@@ -109,13 +109,13 @@ class StoreWait {
    * the directory, or while `kvstore init` is in progress.
    */
   async #tryToJoinAnyStore(): Promise<boolean> {
-    const { config } = this.#start;
-    const linkEndpoint = async () => this.#calls?.endpoint ?? ownEndpoint(config);
-    this.#nodes = await survey(config);
-    if (hasSeveralStores(this.#nodes) || this.#lateData.check() !== undefined) return false;
-    for (const { kind, address } of this.#nodes) {
-      if (kind !== 'store' || this.#init !== undefined) continue;
-      const joinRefusal = await tryToJoin(this.#start, address, linkEndpoint);
+    const { config } = this.#startContext;
+    const linkEndpoint = async () => this.#callDetector?.endpoint ?? ownEndpoint(config);
+    this.#surveyedNodes = await survey(config);
+    if (hasSeveralStores(this.#surveyedNodes) || this.#lateData.check() !== undefined) return false;
+    for (const { kind, address } of this.#surveyedNodes) {
+      if (kind !== 'store' || this.#runningInit !== undefined) continue;
+      const joinRefusal = await tryToJoin(this.#startContext, address, linkEndpoint);
       if (joinRefusal === undefined) return true;
       this.#joinProblem = `${address} does not let it in yet: ${joinRefusal.problem}`;
     }
@@ -127,26 +127,28 @@ class StoreWait {
     // `found` means that this node is to found (create) the store.
     if (decision === 'found') {
       this.#initApproved.resolve(true);
-      return this.#founded.promise;
+      return this.#initAnswer.promise;
     }
-    this.#init = undefined;
+    this.#runningInit = undefined;
     return decision === 'exists' ? { kind: 'initialized', founded: false } : decision;
   }
 
   async #decideInit(): Promise<ReturnType<typeof decideInit>> {
     try {
-      const nodes = await survey(this.#start.config);
-      const waiting = nodes.flatMap((each) => (each.kind === 'waiting' ? each.node.process : []));
+      const nodes = await survey(this.#startContext.config);
+      const waitingProcessIds = nodes.flatMap((each) =>
+        each.kind === 'waiting' ? each.node.process : [],
+      );
       // Count distinct processes, because `join` may list this node too.
-      const { size } = new Set([this.#processId, ...waiting]);
+      const { size } = new Set([this.#processId, ...waitingProcessIds]);
       this.#waitingNodeCount = size > 1 ? size : undefined;
       return decideInit({
         process: this.#processId,
         nodes,
-        isCalled: this.#calls?.recent !== undefined,
+        isCalled: this.#callDetector?.recent !== undefined,
         // `listenMs` is how much longer this node must listen before it can rule out calls from a
         // cluster.
-        isListening: (this.#calls?.listenMs ?? 0) > 0,
+        isListening: (this.#callDetector?.listenMs ?? 0) > 0,
         lateData: this.#lateData.check(),
       });
     } catch (error) {
@@ -160,7 +162,7 @@ class StoreWait {
    * this node's state to other nodes that poll it.
    */
   #refusal(): Failure {
-    const founding = this.#init !== undefined;
+    const founding = this.#runningInit !== undefined;
     // Skip the check while founding, because the new files are then this node's own.
     const lateData = founding ? undefined : this.#lateData.check();
     const { cause, remedy } = this.#waitingReason(lateData);
@@ -178,8 +180,8 @@ class StoreWait {
    * is returned.
    */
   #waitingReason(lateData: Reason | undefined): Reason {
-    const { join, waitForInit } = this.#start.config;
-    const hasStore = this.#nodes.some(({ kind }) => kind === 'store');
+    const { join, waitForInit } = this.#startContext.config;
+    const hasStore = this.#surveyedNodes.some(({ kind }) => kind === 'store');
     if (lateData !== undefined && hasStore) {
       return {
         cause: `${lateData.cause}, and the nodes listed in join may have another store`,
@@ -188,7 +190,7 @@ class StoreWait {
       };
     }
     if (lateData !== undefined) return lateData;
-    if (hasSeveralStores(this.#nodes)) {
+    if (hasSeveralStores(this.#surveyedNodes)) {
       const remedy = 'keep the data of both, and stop the store that was started by mistake';
       return { cause: 'the nodes listed in join belong to different stores', remedy };
     }
@@ -198,12 +200,12 @@ class StoreWait {
         'none while a majority of the members runs; otherwise start them, or run kvstore recover on a node with data if the disks of the majority are lost';
       return { cause, remedy };
     }
-    const call = this.#calls?.recent;
+    const call = this.#callDetector?.recent;
     if (call !== undefined)
       return { cause: describeCall(call), remedy: this.#howToRejoin(call.to) };
-    const elsewhere = dataElsewhere(this.#nodes);
+    const elsewhere = dataElsewhere(this.#surveyedNodes);
     if (elsewhere !== undefined) return elsewhere;
-    const silent = this.#nodes.filter(({ kind }) => kind === 'silent');
+    const silent = this.#surveyedNodes.filter(({ kind }) => kind === 'silent');
     if (silent.length > 0) {
       const addresses = silent.map(({ address }) => address).join(', ');
       const remedy = `start ${addresses}; for a new cluster, then run kvstore init once`;
@@ -222,7 +224,7 @@ class StoreWait {
   }
 
   #howToRejoin(member: string): string {
-    const address = `http://${hostPort('MEMBER', this.#start.config.httpPort)}`;
+    const address = `http://${hostPort('MEMBER', this.#startContext.config.httpPort)}`;
     return `restore its data directory, or start it with --join ${address} --replace-member ${member}, where MEMBER is the host of a running member`;
   }
 }
