@@ -14,18 +14,18 @@ import { escapeControls, notice } from './terminal.ts';
 
 /**
  * Runs a client command, such as `get` or `member add`, directly. Everything else goes to
- * `dispatch`: the commands that run a service (`services`), `completion`, and a group such as
- * `member` without a valid subcommand.
+ * `dispatch`: the commands that run a service, `completion`, and a group such as `member` without a
+ * valid subcommand.
  */
 export async function runCommandLine(
-  line: readonly string[],
-  services: readonly Command[],
+  argv: readonly string[],
+  serviceCommands: readonly Command[],
 ): Promise<void> {
   exitOnOutputError(({ message }) => {
     const error = new CommandError(`cannot write to standard output: ${message}`);
-    reportError(error, undefined, wantsJson(line));
+    reportError(error, undefined, wantsJson(argv));
   });
-  const [options, commandWords] = leadingOptions(line);
+  const [options, commandWords] = leadingOptions(argv);
   // Rewrite `kvstore help get` as `kvstore get --help`.
   const words =
     commandWords[0] === 'help' && commandWords.length > 1
@@ -33,15 +33,15 @@ export async function runCommandLine(
       : commandWords;
   const command = clientCommandOf(words);
   try {
-    refuseInvalidUtf8(line);
+    refuseInvalidUtf8(argv);
     if (command !== undefined) {
       const rest = words.slice(command.name.split(' ').length);
       return await runClientCommand(command, [...options, ...rest]);
     }
     const [option] = options;
-    // `own` is set if the command runs a service, or is `completion`. Such commands do not take the
-    // client options that may precede a command, such as `--endpoints`.
-    const own = [...services.map(({ name }) => name), 'completion'].find(
+    // The commands that run a service, and `completion`, have their own options. They do not take
+    // the client options that may precede a command, such as `--endpoints`.
+    const own = [...serviceCommands.map(({ name }) => name), 'completion'].find(
       (each) => each === words[0],
     );
     if (option !== undefined && own !== undefined) {
@@ -49,35 +49,39 @@ export async function runCommandLine(
         `${option} is not an option of ${own}: kvstore ${own} --help lists its options`,
       );
     }
-    await dispatch(words, [...services, ...otherCommands(services)], {
+    await dispatch(words, [...serviceCommands, ...groupAndCompletionCommands(serviceCommands)], {
       out: (text) => process.stdout.write(text),
       notice: (text) => process.stderr.write(text),
       fail: () => (process.exitCode = ExitCode.usage),
     });
   } catch (error) {
-    reportError(error, command?.name, wantsJson(line));
+    reportError(error, command?.name, wantsJson(argv));
   }
 }
 
 /** Splits off the options before the command, as in `kvstore --endpoints a get k`. */
-function leadingOptions(line: readonly string[]): readonly [readonly string[], readonly string[]] {
+function leadingOptions(argv: readonly string[]): readonly [readonly string[], readonly string[]] {
   let at = 0;
   for (;;) {
-    const word = line[at] ?? '';
+    const word = argv[at] ?? '';
     const isOption = Object.entries(SESSION_OPTIONS).some(
       ([name, { short }]) => word.split('=')[0] === `--${name}` || word === `-${short}`,
     );
-    if (!isOption) return [line.slice(0, at), line.slice(at)];
+    if (!isOption) return [argv.slice(0, at), argv.slice(at)];
     // Each of these options takes a value: after `=`, or as the next word.
     at += word.includes('=') ? 1 : 2;
   }
 }
 
 /** Returns `completion`, and one command per group, such as `member`, that lists the group's subcommands. */
-function otherCommands(services: readonly Command[]): readonly Command[] {
+function groupAndCompletionCommands(serviceCommands: readonly Command[]): readonly Command[] {
   const all = allClientCommands();
   const groups = Map.groupBy(all, ({ name }) => name.split(' ')[0] as string);
-  const names = [...services.map(({ name }) => name), ...all.map(({ name }) => name), 'completion'];
+  const names = [
+    ...serviceCommands.map(({ name }) => name),
+    ...all.map(({ name }) => name),
+    'completion',
+  ];
   return [
     ...[...groups].map(([name, commands]): Command => ({
       name,
@@ -98,7 +102,7 @@ const SEE_ALSO: Readonly<Record<string, string>> = {
 function showGroup(
   group: string,
   commands: readonly ClientCommand[],
-  [verb]: readonly string[],
+  [subcommand]: readonly string[],
 ): void {
   const width = Math.max(...commands.map(({ name, usage }) => name.length + usage.length)) + 3;
   const lines = commands.map((command) => {
@@ -106,13 +110,15 @@ function showGroup(
     return `  kvstore ${usage.padEnd(width)}${summaryOf(command)}\n`;
   });
   const list = lines.join('') + (group in SEE_ALSO ? `\n${SEE_ALSO[group]}` : '');
-  if (verb === '--help' || verb === '-h') {
+  if (subcommand === '--help' || subcommand === '-h') {
     const usage = `Usage: kvstore ${group} SUBCOMMAND [options]`;
     const more = `kvstore ${group} SUBCOMMAND --help lists its options.`;
     return void process.stdout.write(`${usage}\n\n${list}\n${more}\n`);
   }
   const cause =
-    verb === undefined ? `${group} needs a subcommand` : `there is no command ${group} ${verb}`;
+    subcommand === undefined
+      ? `${group} needs a subcommand`
+      : `there is no command ${group} ${subcommand}`;
   notice(`${cause}. Choose one of these:`);
   process.stderr.write(list);
   process.exitCode = ExitCode.usage;
@@ -122,9 +128,9 @@ function showGroup(
  * Looks for `--output json` in the raw words, because an error may occur before they are parsed.
  * Words after `--` are not options.
  */
-function wantsJson(line: readonly string[]): boolean {
-  const end = line.indexOf('--');
-  const own = end === -1 ? line : line.slice(0, end);
+function wantsJson(argv: readonly string[]): boolean {
+  const end = argv.indexOf('--');
+  const own = end === -1 ? argv : argv.slice(0, end);
   return own.some(
     (word, i) =>
       /^(-o|--output)=json$/.test(word) || (/^(-o|--output)$/.test(word) && own[i + 1] === 'json'),
@@ -132,7 +138,7 @@ function wantsJson(line: readonly string[]): boolean {
 }
 
 /** The error that a plain HTTP request gets from a TLS port. */
-const RESET = /from http:.*ECONNRESET/;
+const PLAIN_HTTP_RESET = /from http:.*ECONNRESET/;
 
 function reportError(error: unknown, command: string | undefined, isJson: boolean): void {
   const exitCode = exitCodeOf(error);
@@ -157,7 +163,7 @@ function reportError(error: unknown, command: string | undefined, isJson: boolea
       // Give this hint only if no gateway has answered. An error from a gateway has a request id,
       // and names the cause itself.
       error.requestId === undefined &&
-      `--endpoints or KVSTORE_ENDPOINTS name the gateways${RESET.test(error.message) ? ', with https:// where the store has TLS' : ''}`,
+      `--endpoints or KVSTORE_ENDPOINTS name the gateways${PLAIN_HTTP_RESET.test(error.message) ? ', with https:// where the store has TLS' : ''}`,
     KvError.is(error, 'ROUTE_NOT_FOUND') &&
       'The store may be older than this command: `kvstore status` shows its version',
     KvError.is(error, 'UNAUTHENTICATED') &&

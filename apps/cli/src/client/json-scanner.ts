@@ -37,7 +37,7 @@ export class JsonScanner {
    * Whether the scanner is inside a member named `json`. In an API request, that member holds a
    * value to store. Its numbers are sent with all their digits, so they need no check for rounding.
    */
-  #isExact = false;
+  #isInJsonMember = false;
   /** The index of the next character to read. */
   at = 0;
 
@@ -83,29 +83,29 @@ export class JsonScanner {
 
   #scanObject(depth: number): void {
     const names = new Set<string>();
-    const wasExact = this.#isExact;
+    const wasInJsonMember = this.#isInJsonMember;
     for (const _ of this.#elements('}')) {
       this.peek();
       const start = this.at;
       const name = this.#readMemberName();
       if (names.has(name)) throw new JsonError(start, `${quoted(name)} is given twice`);
       if (this.#refusesLoss) names.add(name);
-      this.#isExact = wasExact || name === 'json';
+      this.#isInJsonMember = wasInJsonMember || name === 'json';
       this.value(depth + 1);
-      this.#isExact = wasExact;
+      this.#isInJsonMember = wasInJsonMember;
     }
   }
 
   /** Starts at the opening bracket, and yields before each element. */
-  *#elements(close: string): Generator<void> {
+  *#elements(closingBracket: string): Generator<void> {
     this.at++;
-    if (this.#accept(close)) return;
+    if (this.#consumeIf(closingBracket)) return;
     do yield;
-    while (this.#accept(','));
-    if (!this.#accept(close)) throw new JsonError(this.at);
+    while (this.#consumeIf(','));
+    if (!this.#consumeIf(closingBracket)) throw new JsonError(this.at);
   }
 
-  #accept(char: string): boolean {
+  #consumeIf(char: string): boolean {
     if (this.peek() !== char) return false;
     this.at++;
     return true;
@@ -114,7 +114,7 @@ export class JsonScanner {
   #readMemberName(): string {
     if (this.peek() !== '"') throw new JsonError(this.at);
     const name = JSON.parse(this.value()) as string;
-    if (!this.#accept(':')) throw new JsonError(this.at);
+    if (!this.#consumeIf(':')) throw new JsonError(this.at);
     return name;
   }
 
@@ -132,7 +132,7 @@ export class JsonScanner {
   #scanScalar(): void {
     const start = this.at;
     this.at = endOfMatch(SCALAR, this.#text, start);
-    if (!this.#refusesLoss || this.#isExact) return;
+    if (!this.#refusesLoss || this.#isInJsonMember) return;
     const source = this.#text.slice(start, this.at);
     if (this.#keepsIntegers && /^-?\d+$/.test(source)) return;
     if (isRounded(source)) throw new JsonError(start, `${quoted(source)} would be rounded`);

@@ -18,11 +18,11 @@ export class Output {
   #widths: number[] = [];
   #columns: readonly string[] = [];
 
-  constructor(form = 'table') {
-    if (form !== 'json' && form !== 'table') {
-      throw new UsageError(`-o must be json or table, not ${JSON.stringify(form)}`);
+  constructor(format = 'table') {
+    if (format !== 'json' && format !== 'table') {
+      throw new UsageError(`-o must be json or table, not ${JSON.stringify(format)}`);
     }
-    this.isJson = form === 'json';
+    this.isJson = format === 'json';
   }
 
   /** Prints a value. On a terminal, adds a trailing line feed (byte 10) if the value has none. */
@@ -99,22 +99,24 @@ export class Output {
   }
 
   /**
-   * Prints keys, each followed by `end`. A pipe gets them unescaped, with a warning if a key
+   * Prints keys, each followed by `separator`. A pipe gets them unescaped, with a warning if a key
    * contains the separator.
    */
-  async keys(keys: AsyncIterable<string>, end: '\n' | '\0'): Promise<void> {
+  async keys(keys: AsyncIterable<string>, separator: '\n' | '\0'): Promise<void> {
     const { isTTY } = process.stdout;
     let hasWarned = false;
     for await (const part of batchesOf(keys)) {
-      const ambiguousKey = isTTY || hasWarned ? undefined : part.find((key) => key.includes(end));
+      const ambiguousKey =
+        isTTY || hasWarned ? undefined : part.find((key) => key.includes(separator));
       if (ambiguousKey !== undefined) {
         hasWarned = true;
-        const [what, remedy] = end === '\n' ? ['line break', '-0 or -o json'] : ['NUL', '-o json'];
+        const [what, remedy] =
+          separator === '\n' ? ['line break', '-0 or -o json'] : ['NUL', '-o json'];
         notice(
           `the key ${JSON.stringify(ambiguousKey)} contains a ${what} and reads as several keys: use ${remedy} in scripts`,
         );
       }
-      await this.write((isTTY ? part.map(escapeControls) : part).join(end) + end);
+      await this.write((isTTY ? part.map(escapeControls) : part).join(separator) + separator);
     }
   }
 
@@ -122,10 +124,10 @@ export class Output {
   async document(reply: Row): Promise<void> {
     if (this.isJson) return this.json(reply);
     const flat = flattened(reply);
-    const plain = Object.entries(flat).filter(([, value]) => !isTable(value));
-    const width = Math.max(...plain.map(([name]) => name.length));
+    const plainFields = Object.entries(flat).filter(([, value]) => !isTable(value));
+    const width = Math.max(...plainFields.map(([name]) => name.length));
     await this.write(
-      plain
+      plainFields
         .map(([name, value]) => `${escapeControls(name).padEnd(width)}  ${cellOf(value)}\n`)
         .join(''),
     );

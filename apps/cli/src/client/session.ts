@@ -57,9 +57,9 @@ export class Session {
   readonly #endpoints: readonly string[];
   readonly #options: KvClientOptions;
 
-  constructor(given: Arguments, security: Security, webSocket: typeof WebSocket | undefined) {
-    const endpoints = endpointsOf(given);
-    const timeout = given.text('timeout');
+  constructor(args: Arguments, security: Security, webSocket: typeof WebSocket | undefined) {
+    const endpoints = endpointsOf(args);
+    const timeout = args.text('timeout');
     if (timeout !== undefined) checkTimeout(timeout);
     const { promise, reject } = Promise.withResolvers<never>();
     promise.catch(() => undefined);
@@ -67,9 +67,9 @@ export class Session {
     // With an explicit timeout, do not fail fast, because the store may still be starting.
     const baseFetch = httpFetch(security);
     const fetch = timeout === undefined ? failFast(baseFetch, endpoints.length, reject) : baseFetch;
-    this.output = new Output(given.text('output'));
-    this.namespace = given.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || 'default');
-    const token = tokenSource(given);
+    this.output = new Output(args.text('output'));
+    this.namespace = args.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || 'default');
+    const token = tokenSource(args);
     this.#endpoints = endpoints;
     this.#options = {
       fetch,
@@ -82,9 +82,9 @@ export class Session {
   }
 
   /**
-   * Throws if the endpoints belong to different stores. `kv` checks that on any call, so this
-   * method makes a trivial one, and ignores all other errors. Only commands that bypass `kv` need
-   * it.
+   * Throws if the endpoints belong to different stores. `kv` makes that check on every call, so
+   * this method sends a trivial call and ignores its other errors. Only commands that bypass `kv`
+   * need this method.
    */
   async refuseUnrelatedEndpoints(): Promise<void> {
     if (this.#endpoints.length === 1) return;
@@ -103,10 +103,11 @@ export class Session {
   }
 }
 
-function endpointsOf(given: Arguments): readonly string[] {
-  const named = given.text('endpoints') ?? (process.env['KVSTORE_ENDPOINTS'] || DEFAULT_ENDPOINT);
-  const endpoints = named.split(',').map((address) => address.trim());
-  if (endpoints.includes('')) throw new UsageError(`"${named}" has an empty address`);
+function endpointsOf(args: Arguments): readonly string[] {
+  const addressList =
+    args.text('endpoints') ?? (process.env['KVSTORE_ENDPOINTS'] || DEFAULT_ENDPOINT);
+  const endpoints = addressList.split(',').map((address) => address.trim());
+  if (endpoints.includes('')) throw new UsageError(`"${addressList}" has an empty address`);
   return endpoints;
 }
 
@@ -114,12 +115,12 @@ function endpointsOf(given: Arguments): readonly string[] {
  * Rejects credential options that would have no effect. Environment variables are not checked,
  * because they are shared by many commands and stores.
  */
-export function refuseUnusedCredentials(given: Arguments): void {
-  if (given.has('password-file') && !given.has('user') && !process.env['KVSTORE_USER']) {
+export function refuseUnusedCredentials(args: Arguments): void {
+  if (args.has('password-file') && !args.has('user') && !process.env['KVSTORE_USER']) {
     throw new UsageError('--password-file needs a user: add --user, or set KVSTORE_USER');
   }
-  const tlsOption = Object.keys(SECURITY_OPTIONS).find((name) => given.has(name));
-  if (tlsOption !== undefined && !endpointsOf(given).some((address) => /^https:/i.test(address))) {
+  const tlsOption = Object.keys(SECURITY_OPTIONS).find((name) => args.has(name));
+  if (tlsOption !== undefined && !endpointsOf(args).some((address) => /^https:/i.test(address))) {
     throw new UsageError(
       `--${tlsOption} has no effect without TLS: name the gateways with https:// in --endpoints or KVSTORE_ENDPOINTS`,
     );
@@ -145,7 +146,7 @@ const BAD_CERTIFICATE = /^(CERT_|ERR_TLS_CERT_)/;
  * unless any has ever answered. `endpoints` is the number of addresses.
  */
 function failFast(fetch: Fetch, endpoints: number, giveUp: (reason: CommandError) => void): Fetch {
-  const failed = new Map<string, NodeJS.ErrnoException>();
+  const errorsByOrigin = new Map<string, NodeJS.ErrnoException>();
   let hasAnswered = false;
   return async (url, request) => {
     try {
@@ -157,17 +158,18 @@ function failFast(fetch: Fetch, endpoints: number, giveUp: (reason: CommandError
       const isPermanent = [NO_SERVER, UNKNOWN_AUTHORITY, BAD_CERTIFICATE].some((codes) =>
         codes.test(error.code ?? ''),
       );
-      if (isPermanent) failed.set(new URL(url).origin, error);
-      if (!hasAnswered && failed.size >= endpoints) giveUp(noServerError([...failed]));
+      if (isPermanent) errorsByOrigin.set(new URL(url).origin, error);
+      if (!hasAnswered && errorsByOrigin.size >= endpoints)
+        giveUp(noServerError([...errorsByOrigin]));
       throw thrown;
     }
   };
 }
 
 function noServerError(
-  failed: readonly (readonly [string, NodeJS.ErrnoException])[],
+  errorsByOrigin: readonly (readonly [string, NodeJS.ErrnoException])[],
 ): CommandError {
-  const certificateFailure = failed.find(([, { code = '' }]) => !NO_SERVER.test(code));
+  const certificateFailure = errorsByOrigin.find(([, { code = '' }]) => !NO_SERVER.test(code));
   if (certificateFailure !== undefined) {
     const [where, { code = '', message }] = certificateFailure;
     const remedy = UNKNOWN_AUTHORITY.test(code)
@@ -176,7 +178,7 @@ function noServerError(
     const text = `the certificate of ${where} is refused: ${message.replace(/[.]$/, '')}${remedy}`;
     return new CommandError(text, ExitCode.noServer, 'UNAVAILABLE');
   }
-  const where = failed.map(([origin, { code }]) => `${origin} (${code})`).join(', ');
+  const where = errorsByOrigin.map(([origin, { code }]) => `${origin} (${code})`).join(', ');
   return new CommandError(
     `no server answers at ${where}: name a running node with --endpoints or KVSTORE_ENDPOINTS; if you have none, run \`kvstore start\``,
     ExitCode.noServer,

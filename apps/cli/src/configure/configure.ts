@@ -74,101 +74,106 @@ A cluster on NATS:
 `;
 
 /** Declares an option that takes a value. `{}` declares a flag. */
-const VALUE = { value: 'VALUE' };
+const TAKES_VALUE = { value: 'VALUE' };
 const NATS_OPTIONS: Options = {
-  layout: VALUE,
-  backup: VALUE,
+  layout: TAKES_VALUE,
+  backup: TAKES_VALUE,
   token: {},
   tls: {},
-  'nats-port': VALUE,
-  'route-port': VALUE,
+  'nats-port': TAKES_VALUE,
+  'route-port': TAKES_VALUE,
 };
 /** The options are described in `HELP`. */
 const OPTIONS: Options = {
-  to: VALUE,
-  cluster: VALUE,
-  without: { ...VALUE, isRepeatable: true },
+  to: TAKES_VALUE,
+  cluster: TAKES_VALUE,
+  without: { ...TAKES_VALUE, isRepeatable: true },
   secure: {},
-  ...Object.fromEntries(STORAGE_OPTIONS.map((name) => [name, VALUE])),
+  ...Object.fromEntries(STORAGE_OPTIONS.map((name) => [name, TAKES_VALUE])),
   ...NATS_OPTIONS,
 };
 
 /** Returns the text to print. Throws `UsageError` and `CommandError`. */
-export function configure(words: readonly string[]): string {
-  if (asksForHelp(words, OPTIONS)) return HELP;
-  const given = readArguments(words, OPTIONS);
-  const outputDir = given.text('to') ?? 'machines';
+export function configure(argv: readonly string[]): string {
+  if (asksForHelp(argv, OPTIONS)) return HELP;
+  const args = readArguments(argv, OPTIONS);
+  const outputDir = args.text('to') ?? 'machines';
   const previous = readPreviousRun(outputDir);
   // On the first run, `--secure` chooses a cluster without NATS. Later runs keep the kind of
   // cluster that the folder already has.
   if (previous !== undefined && 'secure' in previous)
-    return configureSecure(given, outputDir, previous);
-  if (!given.has('secure')) return configureOnNats(given, outputDir, previous);
-  if (previous === undefined) return configureSecure(given, outputDir);
+    return configureSecure(args, outputDir, previous);
+  if (!args.has('secure')) return configureOnNats(args, outputDir, previous);
+  if (previous === undefined) return configureSecure(args, outputDir);
   throw new UsageError(
     `${outputDir} has the files of a cluster on NATS: choose another folder with --to`,
   );
 }
 
-function configureSecure(given: Arguments, outputDir: string, previous?: SecurePlan): string {
-  const misplacedOption = given.options.find((name) => name in NATS_OPTIONS);
+function configureSecure(args: Arguments, outputDir: string, previous?: SecurePlan): string {
+  const misplacedOption = args.options.find((name) => name in NATS_OPTIONS);
   if (misplacedOption !== undefined) {
     throw new UsageError(
       `--${misplacedOption} is for a cluster on NATS, not for --secure: remove the option`,
     );
   }
-  const plan = planOf(given, clusterNameOf(given, outputDir, previous?.cluster), previous);
+  const plan = planOf(args, clusterNameOf(args, outputDir, previous?.cluster), previous);
   return writeFolders(outputDir, plan, previous === undefined);
 }
 
-function configureOnNats(given: Arguments, outputDir: string, previous?: Machines): string {
-  const misplacedOption = STORAGE_OPTIONS.find((name) => given.has(name));
+function configureOnNats(args: Arguments, outputDir: string, previous?: Machines): string {
+  const misplacedOption = STORAGE_OPTIONS.find((name) => args.has(name));
   if (misplacedOption !== undefined) throw new UsageError(`--${misplacedOption} needs --secure`);
-  if (previous === undefined && given.words.length === 0) {
+  if (previous === undefined && args.words.length === 0) {
     throw new UsageError(
       'list the initial nodes of the cluster, as in `kvstore configure node-1=10.0.0.1 node-2=10.0.0.2 node-3=10.0.0.3`',
     );
   }
   const { natsPort, routePort } = previous ?? { natsPort: 4222, routePort: 6222 };
-  const [newLayout, backup] = [given.text('layout'), given.text('backup')];
-  const empty = { founders: [], nodes: {}, gateways: {}, gone: [] };
-  // `placed` applies the `NAME=ADDRESS` arguments, after the machines of `--without` are dropped.
-  const machines = placed(
+  const [newLayout, backup] = [args.text('layout'), args.text('backup')];
+  const emptyPlan = { founders: [], nodes: {}, gateways: {}, gone: [] };
+  // `placed` adds the machines of the positional `NAME=ADDRESS` arguments, after those of
+  // `--without` are dropped.
+  const natsPlan = placed(
     withoutMachines(
       {
-        ...(previous ?? empty),
-        cluster: clusterNameOf(given, outputDir, previous?.cluster),
-        natsPort: portOf(given.text('nats-port'), natsPort),
-        routePort: portOf(given.text('route-port'), routePort),
+        ...(previous ?? emptyPlan),
+        cluster: clusterNameOf(args, outputDir, previous?.cluster),
+        natsPort: portOf(args.text('nats-port'), natsPort),
+        routePort: portOf(args.text('route-port'), routePort),
         ...(newLayout !== undefined && { layout: layoutOf(newLayout) }),
         ...(backup !== undefined && { backup }),
-        ...(given.has('token') && { token: true }),
-        ...(given.has('tls') && { tls: true }),
+        ...(args.has('token') && { token: true }),
+        ...(args.has('tls') && { tls: true }),
       },
-      given.all('without'),
+      args.all('without'),
     ),
-    given.words,
+    args.words,
   );
-  const { layout = 'services' } = machines;
+  const { layout = 'services' } = natsPlan;
   return (
-    writeMachineFolders(outputDir, machines) +
+    writeMachineFolders(outputDir, natsPlan) +
     layoutNote(previous && (previous.layout ?? 'services'), layout)
   );
 }
 
-function clusterNameOf(given: Arguments, outputDir: string, cluster: string | undefined): string {
-  const named = given.text('cluster') ?? cluster ?? 'kvstore';
-  if (cluster !== undefined && named !== cluster) {
+function clusterNameOf(
+  args: Arguments,
+  outputDir: string,
+  previousName: string | undefined,
+): string {
+  const clusterName = args.text('cluster') ?? previousName ?? 'kvstore';
+  if (previousName !== undefined && clusterName !== previousName) {
     throw new UsageError(
-      `${outputDir} has the files of the cluster ${cluster}: choose another folder with --to`,
+      `${outputDir} has the files of the cluster ${previousName}: choose another folder with --to`,
     );
   }
-  if (!isSubjectToken(named)) {
+  if (!isSubjectToken(clusterName)) {
     throw new UsageError(
-      `a cluster cannot be called "${named}": use lower-case letters, digits and -`,
+      `a cluster cannot be called "${clusterName}": use lower-case letters, digits and -`,
     );
   }
-  return named;
+  return clusterName;
 }
 
 function layoutOf(value: string): Layout {
@@ -199,25 +204,25 @@ function readPreviousRun(outputDir: string): Machines | SecurePlan | undefined {
  * Writes the files of a cluster on NATS, and returns one line to print for each machine. `secret`
  * reads a secret from its file, or generates and stores it if the file is missing.
  */
-function writeMachineFolders(outputDir: string, machines: Machines): string {
-  const secrets = join(outputDir, 'secrets');
-  const clusterSecret = secret(join(secrets, 'cluster-secret'));
+function writeMachineFolders(outputDir: string, natsPlan: Machines): string {
+  const secretsDir = join(outputDir, 'secrets');
+  const clusterSecret = secret(join(secretsDir, 'cluster-secret'));
   // A second secret that processes also accept, while the cluster secret is being rotated. The file
   // is empty otherwise.
-  const secondSecret = contentOf(join(secrets, 'cluster-secret-also'));
-  if (secondSecret === undefined) replace(join(secrets, 'cluster-secret-also'), '');
-  const password = (user: string): string => secret(join(secrets, 'nats', user));
-  const token = machines.token === true ? secret(join(secrets, 'auth-token')) : undefined;
-  const all = machinesOf(machines);
+  const secondSecret = contentOf(join(secretsDir, 'cluster-secret-also'));
+  if (secondSecret === undefined) replace(join(secretsDir, 'cluster-secret-also'), '');
+  const passwordOf = (user: string): string => secret(join(secretsDir, 'nats', user));
+  const token = natsPlan.token === true ? secret(join(secretsDir, 'auth-token')) : undefined;
+  const machineList = machinesOf(natsPlan);
   const authority =
-    machines.tls === true ? openAuthority(join(secrets, 'tls'), machines.cluster) : undefined;
+    natsPlan.tls === true ? openAuthority(join(secretsDir, 'tls'), natsPlan.cluster) : undefined;
   if (authority !== undefined) {
     const { cert, key } = authority.issue({ name: 'admin', hosts: [] });
-    replace(join(secrets, 'tls/client.crt'), cert);
-    replace(join(secrets, 'tls/client.key'), key);
+    replace(join(secretsDir, 'tls/client.crt'), cert);
+    replace(join(secretsDir, 'tls/client.key'), key);
   }
-  for (const machine of all) {
-    const machineFiles = filesOf(machine, machines, { password });
+  for (const machine of machineList) {
+    const machineFiles = filesOf(machine, natsPlan, { password: passwordOf });
     const files = [
       ...machineFiles,
       ['cluster-secret', clusterSecret] as const,
@@ -231,8 +236,8 @@ function writeMachineFolders(outputDir: string, machines: Machines): string {
     for (const name of filesOfOtherLayout(machineFiles))
       remove(join(outputDir, machine.address, name));
   }
-  replace(join(outputDir, 'cluster.json'), `${JSON.stringify(machines, undefined, 2)}\n`);
-  return all
+  replace(join(outputDir, 'cluster.json'), `${JSON.stringify(natsPlan, undefined, 2)}\n`);
+  return machineList
     .map(({ address, node, gateway, backup }) => {
       const names = [node, gateway, backup].filter((name) => name !== undefined);
       return `${join(outputDir, address)}  ${names.join(', ')}\n`;

@@ -10,7 +10,7 @@ import {
 import { hostPort } from '@kvstore/std';
 import { type Machine, type Machines, machinesOf } from './machines.ts';
 
-const GROUP = 'g0';
+const RAFT_GROUP = 'g0';
 /** The user for routes, which are the connections among the nats-servers. */
 const ROUTE_USER = 'route';
 /**
@@ -35,7 +35,10 @@ export const TLS_FILES = { ca: 'ca.crt', cert: 'tls.crt', key: 'tls.key' } as co
 
 type Process = Pick<BusIdentity, 'role' | 'name' | 'gateway'>;
 
-/** Returns the contents of a machine's files, by file name. */
+/**
+ * Returns the contents of a machine's files, by file name. `machines` describes the whole cluster:
+ * its nodes, layout and ports.
+ */
 export function filesOf(
   machine: Machine,
   machines: Machines,
@@ -44,7 +47,7 @@ export function filesOf(
   const files = new Map<string, string>();
   for (const process of processesOf(machine, machines)) {
     const command = COMMANDS[process.role];
-    files.set(`${command}.yaml`, optionsOf(process, machine, machines));
+    files.set(`${command}.yaml`, optionsYamlOf(process, machine, machines));
     files.set(`${command}.password`, secrets.password(natsUserName(process)));
   }
   const { node } = machine;
@@ -100,7 +103,7 @@ const METRICS_PORTS = {
 /** The port on which a node's consensus receives messages from the other nodes. */
 const LINK_PORT = 4300;
 
-function optionsOf(process: Process, { address }: Machine, machines: Machines): string {
+function optionsYamlOf(process: Process, { address }: Machine, machines: Machines): string {
   const { cluster, nodes, natsPort } = machines;
   const { role, name } = process;
   const isGateway = role === SenderRole.gateway || role === 'node';
@@ -173,7 +176,7 @@ function natsConfigOf(node: string, machines: Machines, secrets: Secrets): strin
       .map((process) => ({
         ...process,
         cluster,
-        group: GROUP,
+        group: RAFT_GROUP,
         password: quote(secrets.password(natsUserName(process))),
       })),
     fileStoreBytes: FILE_STORE_BYTES,

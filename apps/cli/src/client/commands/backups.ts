@@ -1,7 +1,7 @@
 /**
  * Backup commands. The service works asynchronously, so they poll for the result.
  *
- * The service's status (`Backups`) describes the primary destination, and its field `copy` the
+ * The service's status describes the primary destination. The status's field `copy` describes the
  * second destination, if there is one. A `trouble` is an error with its remedy.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -22,14 +22,14 @@ const UNKNOWN_FAILURE = {
   remedy: 'Retry the command',
 };
 
-async function fetchBackups({ kv }: Session) {
+async function fetchStatus({ kv }: Session) {
   const { backups: { backups: entries = [], ...state } = {} } = await kv.call('BackupList', {});
   return { entries, ...state };
 }
 
-type Backups = Awaited<ReturnType<typeof fetchBackups>>;
-type Entry = Backups['entries'][number];
-type Destination = ReturnType<typeof destinationsOf>[number];
+type ServiceStatus = Awaited<ReturnType<typeof fetchStatus>>;
+type BackupEntry = ServiceStatus['entries'][number];
+type DestinationHealth = ReturnType<typeof healthOfDestinations>[number];
 type Period = Readonly<Record<'destination' | 'from' | 'to' | 'backup', string>> & {
   readonly state: 'restorable' | 'gap';
 };
@@ -42,7 +42,7 @@ const list: ClientCommand = {
     ranges: { text: 'lists the restorable time ranges and their gaps instead of the backups' },
   },
   async run(session, given) {
-    const backups = await fetchBackups(session);
+    const backups = await fetchStatus(session);
     if (given.has('ranges')) return listRanges(session, backups);
     const { entries, running, trouble, restore, copy } = backups;
     await session.output.rows(entries.map(rowOf));
@@ -51,7 +51,8 @@ const list: ClientCommand = {
       process.stderr.write(`running: ${running.job}, since ${running.since}${progress}\n`);
     }
     if (copy) process.stderr.write(`copy: ${formatCopy(copy)}\n`);
-    for (const each of destinationsOf(backups)) process.stderr.write(`${formatHealth(each)}\n`);
+    for (const each of healthOfDestinations(backups))
+      process.stderr.write(`${formatHealth(each)}\n`);
     for (const each of periodsOf(backups)) process.stderr.write(`${formatPeriod(each)}\n`);
     if (trouble) notice(`${trouble.message}. ${trouble.remedy}`);
     if (copy?.trouble) notice(`copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`);
@@ -64,11 +65,11 @@ const backupNow: ClientCommand = {
   operations: ['Backup'],
   summary: 'Makes a backup of the cluster, and waits for it',
   async run(session) {
-    let before = await fetchBackups(session);
+    let before = await fetchStatus(session);
     // Wait for a backup that is already running, because it may not include the latest writes.
     while (before.running?.job === 'backup') {
       await sleep(POLL_MS);
-      before = await fetchBackups(session);
+      before = await fetchStatus(session);
     }
     if (before.entries.length === 0 && before.trouble?.code === 'TARGET_UNREACHABLE') {
       // The existing backups could not be listed, so give up. The new backup is recognised by an id
@@ -76,10 +77,10 @@ const backupNow: ClientCommand = {
       // one.
       throw errorOf(before.trouble);
     }
-    const known = new Set(before.entries.map(({ id }) => id));
+    const knownIds = new Set(before.entries.map(({ id }) => id));
     await session.kv.call('Backup', {});
     const made = await pollUntilDone(session, (entries) =>
-      entries.find(({ id }) => !known.has(id)),
+      entries.find(({ id }) => !knownIds.has(id)),
     );
     await session.output.rows([rowOf(made)]);
   },
@@ -93,14 +94,14 @@ const verify: ClientCommand = {
     'Proves that the latest state can be restored from each destination, or verifies one backup',
   async run(session, { words: [id] }) {
     if (id === undefined) return verifyAll(session);
-    const { entries: before, health } = await fetchBackups(session);
+    const { entries: before, health } = await fetchStatus(session);
     const previouslyVerifiedAt = before.find((each) => each.id === id)?.verified_at;
     await session.kv.call('BackupVerify', { id });
     const verified = await pollUntilDone(
       session,
       (entries) =>
         entries.find((each) => each.id === id && each.verified_at !== previouslyVerifiedAt),
-      (after) => repairSince(health, after),
+      (after) => damageRepairedSince(health, after),
     );
     await session.output.rows([rowOf(verified)]);
     if (verified.verified_files_only === true) {
@@ -117,9 +118,9 @@ export const backupCommands: readonly ClientCommand[] = [list, backupNow, verify
  * Prints the restorable time ranges. Fails if the ranges of a destination are unknown, because
  * empty output would suggest that it has none.
  */
-async function listRanges({ output }: Session, backups: Backups): Promise<void> {
+async function listRanges({ output }: Session, backups: ServiceStatus): Promise<void> {
   await output.rows(periodsOf(backups));
-  for (const each of destinationsOf(backups)) if (each.trouble) notice(formatHealth(each));
+  for (const each of healthOfDestinations(backups)) if (each.trouble) notice(formatHealth(each));
   for (const each of [backups, backups.copy]) {
     if (each?.restorable && !each.restorable.ranges?.length)
       notice(`${each.target}: nothing can be restored`);
@@ -139,7 +140,7 @@ async function listRanges({ output }: Session, backups: Backups): Promise<void> 
  * The restorable time ranges of each destination. Each range is followed by the gap that begins at
  * its end, if there is one.
  */
-function periodsOf(backups: Backups): Period[] {
+function periodsOf(backups: ServiceStatus): Period[] {
   return [backups, backups.copy].flatMap((each) => {
     const { ranges = [], gaps = [] } = each?.restorable ?? {};
     const destination = each?.target ?? '';
@@ -165,7 +166,7 @@ function formatPeriod({ destination, state, from, to, backup }: Period): string 
  * has just been verified and is restorable.
  */
 async function verifyAll(session: Session): Promise<void> {
-  const before = destinationsOf(await fetchBackups(session));
+  const before = healthOfDestinations(await fetchStatus(session));
   if (before.length === 0) {
     throw new CommandError(
       'the backup service does not verify its destinations. Set backup_verify to true, and upgrade the service if it is older than this command',
@@ -174,12 +175,12 @@ async function verifyAll(session: Session): Promise<void> {
     );
   }
   await session.kv.call('BackupVerifyAll', {});
-  let backups: Backups;
+  let backups: ServiceStatus;
   do {
     await sleep(POLL_MS);
-    backups = await fetchBackups(session);
+    backups = await fetchStatus(session);
   } while (backups.verifying_all);
-  const destinations = destinationsOf(backups);
+  const destinations = healthOfDestinations(backups);
   await session.output.rows(
     destinations.map(({ target, state, restorable_to = '', backup = '' }) => ({
       destination: target,
@@ -209,7 +210,10 @@ async function verifyAll(session: Session): Promise<void> {
  * failed verification starts a repair, and the repair clears the verification's error. If that
  * happens between two polls, the repair is the only sign of the failure.
  */
-function repairSince(before: Backups['health'], after: Backups['health']): Backups['trouble'] {
+function damageRepairedSince(
+  before: ServiceStatus['health'],
+  after: ServiceStatus['health'],
+): ServiceStatus['trouble'] {
   if (!after?.repaired || after.repaired_at === before?.repaired_at) return undefined;
   const remedy =
     'A new backup was made. Verify the damaged backup again to see whether it was repaired, too.';
@@ -220,13 +224,13 @@ function repairSince(before: Backups['health'], after: Backups['health']): Backu
  * Returns the verification results (`health`) of each destination. A destination that the service
  * does not verify is left out.
  */
-function destinationsOf(backups: Backups) {
+function healthOfDestinations(backups: ServiceStatus) {
   return [backups, backups.copy].flatMap((each) =>
     each?.health ? [{ target: each.target, ...each.health }] : [],
   );
 }
 
-function formatHealth({ target, restorable_to: time, backup, trouble }: Destination): string {
+function formatHealth({ target, restorable_to: time, backup, trouble }: DestinationHealth): string {
   const point = time ? `restorable up to ${time}, from ${backup}` : 'nothing is proven restorable';
   if (!trouble) return `${target}: ${point}`;
   return `${target}: FAILING: ${trouble.message}. At the last check: ${point}. ${trouble.remedy}`;
@@ -238,11 +242,11 @@ function formatHealth({ target, restorable_to: time, backup, trouble }: Destinat
  */
 async function pollUntilDone(
   session: Session,
-  find: (entries: readonly Entry[]) => Entry | undefined,
-  explain: (health: Backups['health']) => Backups['trouble'] = () => undefined,
-): Promise<Entry> {
+  find: (entries: readonly BackupEntry[]) => BackupEntry | undefined,
+  explain: (health: ServiceStatus['health']) => ServiceStatus['trouble'] = () => undefined,
+): Promise<BackupEntry> {
   for (let idlePolls = 0; ;) {
-    const { entries, running, trouble, health } = await fetchBackups(session);
+    const { entries, running, trouble, health } = await fetchStatus(session);
     const done = find(entries);
     if (done !== undefined) return done;
     if (!running && trouble) throw errorOf(trouble);
@@ -254,12 +258,16 @@ async function pollUntilDone(
   }
 }
 
-function formatCopy({ target, newest, lag_ms: lagMs = 0 }: NonNullable<Backups['copy']>): string {
+function formatCopy({
+  target,
+  newest,
+  lag_ms: lagMs = 0,
+}: NonNullable<ServiceStatus['copy']>): string {
   if (!newest) return `${target}, no backup is known there yet`;
   return `${target}, newest backup ${newest}, ${Math.round(lagMs / 1_000)} s behind`;
 }
 
-function errorOf({ code, message, remedy }: NonNullable<Backups['trouble']>): CommandError {
+function errorOf({ code, message, remedy }: NonNullable<ServiceStatus['trouble']>): CommandError {
   return new CommandError(`${message}. ${remedy}`, ExitCode.failed, code);
 }
 
@@ -272,7 +280,7 @@ function rowOf({
   verified_at,
   verified_files_only,
   damaged,
-}: Entry): Row {
+}: BackupEntry): Row {
   return {
     id,
     time,

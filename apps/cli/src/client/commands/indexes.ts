@@ -40,7 +40,7 @@ const add: ClientCommand = {
     };
     const { index = {} } = given.has('no-wait')
       ? await kv.call('IndexAdd', { name, ...settings })
-      : await build(session, name, settings);
+      : await addAndAwaitBuild(session, name, settings);
     // `detail` explains why the index has failed.
     if (index.detail) throw new CommandError(index.detail, ExitCode.unmet, 'CONDITION_FAILED');
     await show(session, [index]);
@@ -165,7 +165,7 @@ const query: ClientCommand = {
 
 export const indexCommands: readonly ClientCommand[] = [add, list, get, query, watch];
 
-async function build(
+async function addAndAwaitBuild(
   { kv }: Session,
   name: string,
   settings: IndexOptions,

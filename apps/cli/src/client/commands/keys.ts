@@ -69,8 +69,10 @@ const get: ClientCommand = {
       // Two kinds of value cannot be printed straight from the reply: a large value, which the
       // reply omits, and a compressed value, which must be decoded. `plainParts` streams both
       // kinds.
-      const isPlain = first.hasValue && first.contentEncoding === undefined;
-      await (isPlain ? output.value(first.bytes()) : output.valueInParts(plainParts(first)));
+      const isPrintableAsIs = first.hasValue && first.contentEncoding === undefined;
+      await (isPrintableAsIs
+        ? output.value(first.bytes())
+        : output.valueInParts(plainParts(first)));
     } else await output.rows(found.map((entry) => rowOf(entry, output)));
     const absent = given.words.filter((_key, i) => entries[i] === undefined);
     if (absent.length > 0) throw keyNotFoundError(absent);
@@ -159,8 +161,8 @@ const put: ClientCommand = {
       );
     }
     // The writes are independent, so print those that succeeded before throwing the first failure.
-    const done = written.filter((each) => each.status === 'fulfilled');
-    await output.rows(done.map(({ value }) => value));
+    const succeeded = written.filter((each) => each.status === 'fulfilled');
+    await output.rows(succeeded.map(({ value }) => value));
     for (const each of written) if (each.status === 'rejected') throw each.reason;
   },
 };
@@ -184,13 +186,13 @@ async function warnOfNewType(
   const options = { revision: written.revision - 1, omitLarge: true, retry: false };
   const replaced = await kv.get(key, options).catch(() => undefined);
   if (replaced === undefined) return false;
-  const [before, now] = [replaced.contentType, type].map((each) =>
+  const [oldType, newType] = [replaced.contentType, type].map((each) =>
     each.split(';')[0]?.trim().toLowerCase(),
   );
-  if (before === now) return false;
-  const flag = before === JSON_TYPE ? '--json' : `--content-type ${before}`;
+  if (oldType === newType) return false;
+  const flag = oldType === JSON_TYPE ? '--json' : `--content-type ${oldType}`;
   notice(
-    `warning: the type of ${key} changed from ${before} to ${now}. To keep the old type, write the value again with ${flag}`,
+    `warning: the type of ${key} changed from ${oldType} to ${newType}. To keep the old type, write the value again with ${flag}`,
   );
   return true;
 }

@@ -12,7 +12,7 @@ import { changesFrom } from './mirror-export.ts';
 type Mirror = NonNullable<ReplyOf<'MirrorStatus'>['mirror']>;
 
 const POLL_MS = 250;
-/** The fields that a table leaves out. */
+/** The status fields that are left out when the output format is a table. */
 const HIDDEN_FIELDS = new Set([
   'detail',
   'plan',
@@ -27,7 +27,7 @@ const status: ClientCommand = {
   name: 'mirror status',
   usage: '',
   operations: ['MirrorStatus'],
-  run: async (session) => show(session, await session.kv.call('MirrorStatus', {})),
+  run: async (session) => printMirror(session, await session.kv.call('MirrorStatus', {})),
 };
 
 const follow: ClientCommand = {
@@ -43,23 +43,23 @@ const follow: ClientCommand = {
       text: "on a demoted store: only list the users and definitions that differ from the peer's",
     },
   },
-  async run(session, given) {
-    const isDryRun = given.has('dry-run');
-    if (isDryRun && given.has('wait')) throw new UsageError('--wait has no effect with --dry-run');
+  async run(session, args) {
+    const isDryRun = args.has('dry-run');
+    if (isDryRun && args.has('wait')) throw new UsageError('--wait has no effect with --dry-run');
     let reply = await session.kv
       .call('MirrorFollow', {
-        discard: given.has('discard'),
+        discard: args.has('discard'),
         ...(isDryRun && { dry_run: true }),
       })
       .catch(explainOldGateway);
     // A mirror reports `age_ms`, the age of its data, only once it has copied all keys.
-    while (given.has('wait') && reply.mirror?.state && typeof reply.mirror.age_ms !== 'number') {
+    while (args.has('wait') && reply.mirror?.state && typeof reply.mirror.age_ms !== 'number') {
       const { state, detail } = reply.mirror;
       if (state === 'failing') throw new CommandError(`${detail} The mirror retries automatically`);
       await sleep(POLL_MS);
       reply = await session.kv.call('MirrorStatus', {}).catch(explainLostLogin);
     }
-    await show(session, reply);
+    await printMirror(session, reply);
   },
 };
 
@@ -75,16 +75,16 @@ const promote: ClientCommand = {
     'skip-sinks': { text: 'do not wait for sinks: those with a backlog need a resync afterwards' },
     'dry-run': { text: 'change nothing, and report what would be waited for or lost' },
   },
-  async run(session, given) {
+  async run(session, args) {
     const request = {
-      force: given.has('force'),
-      incomplete: given.has('incomplete'),
+      force: args.has('force'),
+      incomplete: args.has('incomplete'),
       // Send these fields only if given, because a gateway of an earlier release rejects them.
-      ...(given.has('skip-sinks') && { skip_sinks: true }),
-      ...(given.has('dry-run') && { dry_run: true }),
+      ...(args.has('skip-sinks') && { skip_sinks: true }),
+      ...(args.has('dry-run') && { dry_run: true }),
     };
     const call = () => session.kv.call('MirrorPromote', request).catch(explainOldGateway);
-    await show(session, await retryDuringIndexBuilds(call));
+    await printMirror(session, await retryDuringIndexBuilds(call));
   },
 };
 
@@ -93,9 +93,9 @@ const demote: ClientCommand = {
   usage: '',
   operations: ['MirrorDemote'],
   options: { 'if-cluster': { value: 'ID', text: 'only if mirror status shows this cluster' } },
-  async run(session, given) {
-    const request = { if_cluster: given.text('if-cluster') ?? '' };
-    await show(session, await session.kv.call('MirrorDemote', request));
+  async run(session, args) {
+    const request = { if_cluster: args.text('if-cluster') ?? '' };
+    await printMirror(session, await session.kv.call('MirrorDemote', request));
   },
 };
 
@@ -114,8 +114,8 @@ const exportWrites: ClientCommand = {
       text: 'first revision to export; default: lost_from of mirror status',
     },
   },
-  async run(session, given) {
-    if (given.has('namespace')) {
+  async run(session, args) {
+    if (args.has('namespace')) {
       throw new UsageError('--namespace has no effect: mirror export covers all namespaces');
     }
     const { mirror = {} } = await session.kv.call('MirrorStatus', {});
@@ -124,7 +124,7 @@ const exportWrites: ClientCommand = {
         `the role of this store is ${mirror.role}: run this command on the former primary, after \`kvstore mirror demote\``,
       );
     }
-    const from = given.number('from', 1) ?? mirror.lost_from;
+    const from = args.number('from', 1) ?? mirror.lost_from;
     if (typeof from !== 'number') notice('all writes of this store were copied');
     else await session.output.jsonLines(changesFrom(session.kv, from), (change) => change);
     await reportDifferingSettings(session);
@@ -199,15 +199,21 @@ function explainLostLogin(error: unknown): never {
   );
 }
 
-/** Prints the mirror's status. For a dry run, the reply has a `plan`, which a table shows instead. */
-async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'>): Promise<void> {
+/**
+ * Prints the mirror's status. The reply of a dry run also has a `plan`. If the output format is a
+ * table, that plan is printed instead of the status.
+ */
+async function printMirror(
+  { output }: Session,
+  { mirror = {} }: ReplyOf<'MirrorStatus'>,
+): Promise<void> {
   const { detail, plan } = mirror;
-  const shown = plan
+  const tableFields = plan
     ? {
         waits_for: plan.waits_for?.join(' ') || 'nothing',
         would_lose: plan.would_lose?.join(' ') || 'nothing',
       }
     : Object.fromEntries(Object.entries(mirror).filter(([name]) => !HIDDEN_FIELDS.has(name)));
-  await output.document(output.isJson ? { ...mirror } : shown);
+  await output.document(output.isJson ? { ...mirror } : tableFields);
   if (detail) notice(detail);
 }

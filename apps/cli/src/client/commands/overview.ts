@@ -48,11 +48,11 @@ const memberList: ClientCommand = {
   details: 'With -o json, healthy refers only to the consensus service of a member.',
   async run({ kv, output }) {
     const { members: list = {} } = await kv.call('MemberList', {});
-    const { warning, ...listed } = list;
+    const { warning, ...listWithoutWarning } = list;
     const members = output.isJson
       ? list.members
       : memberRows(list.members ?? [], await kv.call('Status', {}));
-    await output.document({ ...listed, members });
+    await output.document({ ...listWithoutWarning, members });
     if (warning) notice(warning);
   },
 };
@@ -106,13 +106,13 @@ export function statusRow(reply: Status): Row {
       log_index: each.log?.last_index,
       applied_index: each.storage?.applied_index,
       keys: each.storage?.keys,
-      data: size(each.storage?.bytes),
+      data: formatSize(each.storage?.bytes),
       machine: machineOf(each),
       health: healthOf(each),
     })),
     capacity: byNode(reply.capacity).map((each) => {
       const { node, resource, level, used, limit, used_percent, warning_in_days } = each;
-      const format = resource === 'storage' ? size : rate;
+      const format = resource === 'storage' ? formatSize : formatRate;
       return {
         node,
         resource,
@@ -126,9 +126,9 @@ export function statusRow(reply: Status): Row {
     ...(reply.tuning?.length && {
       tuning: byNode(reply.tuning).map((each) => ({
         node: each.node,
-        pool: size(each.pool_bytes),
-        block_cache: size(each.block_cache_bytes),
-        writes: size(each.write_bytes),
+        pool: formatSize(each.pool_bytes),
+        block_cache: formatSize(each.block_cache_bytes),
+        writes: formatSize(each.write_bytes),
       })),
     }),
     ...(reply.active?.length && { active_active: reply.active.map(activeRow) }),
@@ -153,7 +153,7 @@ function metricsRow({ gateway, at, operations = [], nodes }: ReplyOf<'Metrics'>)
       reads: each.reads,
       cache_hit_percent: each.cache_hit_percent,
       cpu_percent: each.cpu_percent,
-      memory: size(each.memory_bytes),
+      memory: formatSize(each.memory_bytes),
     })),
   };
 }
@@ -197,10 +197,10 @@ function byNode<Item extends { readonly node?: string | undefined }>(
   );
 }
 
-function size(bytes: Amount): string | undefined {
+function formatSize(bytes: Amount): string | undefined {
   return typeof bytes === 'number' ? sizeText(bytes) : undefined;
 }
 
-function rate(requests: Amount): string | undefined {
+function formatRate(requests: Amount): string | undefined {
   return typeof requests === 'number' ? `${requests}/s` : undefined;
 }

@@ -38,7 +38,9 @@ const env: ClientCommand = {
     } catch (error) {
       // If the program was not found, the cause may be a key that has replaced PATH. That cannot be
       // the cause for a program name with a slash, which is not looked up in PATH.
-      const pathEntry = entries.find(({ key }) => variableOf(key.slice(prefix.length)) === 'PATH');
+      const pathEntry = entries.find(
+        ({ key }) => variableNameOf(key.slice(prefix.length)) === 'PATH',
+      );
       const isMissing = error instanceof CommandError && error.exitCode === ExitCode.noProgram;
       if (!isMissing || pathEntry === undefined || program[0]?.includes('/')) throw error;
       throw new CommandError(
@@ -61,21 +63,21 @@ export function warningsOf(prefix: string, entries: readonly Entry[]): readonly 
     return [`there are no keys below ${JSON.stringify(prefix)}, so no variables are set`];
   }
   const warnings: string[] = [];
-  const nameless = suffixes.find((suffix) => variableOf(suffix) === '');
+  const nameless = suffixes.find((suffix) => variableNameOf(suffix) === '');
   if (nameless !== undefined) {
     warnings.push(`${prefix}${nameless} is left out: it does not map to a variable name`);
   }
   const hasFolder = suffixes.some((suffix) => suffix.startsWith('/'));
   // A neighbour is a key that probably matches by accident: the prefix `app` is meant for
   // `app/url`, but also matches `apple`. If any key lies in the folder `app/`, every key outside it
-  // is a neighbour. Otherwise only keys that continue with a letter or digit are. A prefix that
-  // ends with a separator gets no warning.
+  // is a neighbour. Otherwise a key is a neighbour only if a letter or digit follows the prefix. A
+  // prefix that ends with a separator gets no warning.
   const neighbour = suffixes.find((suffix) =>
     (hasFolder ? /^[^/]/ : /^[\p{L}\p{N}]/u).test(suffix),
   );
   if (neighbour !== undefined && /[\p{L}\p{N}]$/u.test(prefix)) {
     warnings.push(
-      `the prefix ${prefix} also matches ${prefix}${neighbour}, which becomes ${variableOf(neighbour)}: write ${prefix}/ for that folder alone`,
+      `the prefix ${prefix} also matches ${prefix}${neighbour}, which becomes ${variableNameOf(neighbour)}: write ${prefix}/ for that folder alone`,
     );
   }
   return warnings;
@@ -91,11 +93,11 @@ export async function variablesOf(
   const keyByVariable = new Map<string, string>();
   const variables: Record<string, string> = {};
   for (const entry of entries) {
-    const name = variableOf(entry.key.slice(prefix.length));
+    const name = variableNameOf(entry.key.slice(prefix.length));
     if (name === '') continue;
-    const other = keyByVariable.get(name);
-    if (other !== undefined) {
-      throw new CommandError(`${other} and ${entry.key} would both be the variable ${name}`);
+    const otherKey = keyByVariable.get(name);
+    if (otherKey !== undefined) {
+      throw new CommandError(`${otherKey} and ${entry.key} would both be the variable ${name}`);
     }
     keyByVariable.set(name, entry.key);
     if (!entry.hasValue) {
@@ -116,7 +118,7 @@ export async function variablesOf(
   return variables;
 }
 
-function variableOf(suffix: string): string {
+function variableNameOf(suffix: string): string {
   const name = suffix
     .replace(/^[^\p{L}\p{N}_]+/u, '')
     .toUpperCase()
@@ -135,7 +137,7 @@ export function decodeValue(bytes: Uint8Array): string | undefined {
 }
 
 const DEFAULT_LOCK_TTL = '15s';
-const GRACE_MS = 5_000;
+const DEFAULT_GRACE_MS = 5_000;
 
 const LOCK_OPTIONS: Options = {
   wait: {
@@ -164,17 +166,17 @@ const lock: ClientCommand = {
   summary: 'Runs a program while holding a lock',
   details: `One program at a time holds the lock, across all machines. When the lock is lost, for example because the store is unreachable for too long or the lock key is deleted, the program and its descendants get SIGTERM, then SIGKILL, and the exit code is ${ExitCode.lockLost}; otherwise it is the exit code of the program. After a signal, the lock is held until all descendants have exited. KVSTORE_LOCK is the fencing revision, which grows with each holder: the guarded resource can refuse earlier holders.`,
   options: LOCK_OPTIONS,
-  async run({ kv }, given) {
-    const { words, program } = given;
+  async run({ kv }, args) {
+    const { words, program } = args;
     const [name = ''] = words;
-    const [wait, value] = [given.text('wait'), given.text('value')];
-    const ttl = secondsOf(given.text('ttl') ?? DEFAULT_LOCK_TTL, '--ttl');
-    const graceMs = graceOf(given, ttl);
+    const [wait, value] = [args.text('wait'), args.text('value')];
+    const ttl = secondsOf(args.text('ttl') ?? DEFAULT_LOCK_TTL, '--ttl');
+    const graceMs = graceMsOf(args, ttl);
     const waitMs = wait === undefined ? undefined : millisecondsOf(durationOf(wait));
     const notALockMessage = `${name} is an ordinary key, not a lock: delete it, or choose another name`;
     if (waitMs !== 0 && (await isOrdinaryKey(kv, name)))
       notice(`waiting, because ${notALockMessage}`);
-    const held = await kv
+    const heldLock = await kv
       .lock(name, {
         ttl,
         // Treat the lock as lost one grace period before its lease can expire, so that the program
@@ -193,14 +195,14 @@ const lock: ClientCommand = {
           'CONDITION_FAILED',
         );
       });
-    const env = { KVSTORE_LOCK: String(held.revision) };
+    const env = { KVSTORE_LOCK: String(heldLock.revision) };
     try {
       const { exitCode } = await runProgram(program, {
         env,
-        guard: { lost: held.signal, graceMs },
+        guard: { lost: heldLock.signal, graceMs },
       });
-      if (held.signal.aborted) {
-        const { message } = held.signal.reason as Error;
+      if (heldLock.signal.aborted) {
+        const { message } = heldLock.signal.reason as Error;
         throw new CommandError(
           `the lock ${name} was lost: ${message}`,
           ExitCode.lockLost,
@@ -210,7 +212,7 @@ const lock: ClientCommand = {
       process.exitCode = exitCode;
     } finally {
       // If the release fails, the lease expires anyway.
-      await held.lease.release({ timeout: '2s' }).catch(() => undefined);
+      await heldLock.lease.release({ timeout: '2s' }).catch(() => undefined);
     }
   },
 };
@@ -219,10 +221,11 @@ const lock: ClientCommand = {
  * Returns the delay between SIGTERM and SIGKILL in milliseconds. The delay may be at most half of
  * the lock's time to live, which leaves the other half for renewing the lease.
  */
-function graceOf(given: Arguments, ttlSeconds: number): number {
+function graceMsOf(args: Arguments, ttlSeconds: number): number {
   const ttlMs = ttlSeconds * 1_000;
-  const grace = given.text('grace');
-  if (grace === undefined) return GRACE_MS <= ttlMs / 2 ? GRACE_MS : Math.floor(ttlMs / 3);
+  const grace = args.text('grace');
+  if (grace === undefined)
+    return DEFAULT_GRACE_MS <= ttlMs / 2 ? DEFAULT_GRACE_MS : Math.floor(ttlMs / 3);
   const graceMs = millisecondsOf(durationOf(grace));
   if (graceMs <= ttlMs / 2) return graceMs;
   throw new UsageError(

@@ -41,9 +41,9 @@ export const restore: ClientCommand = {
     'no-wait': { text: 'returns once the restore has started', excludes: ['progress'] },
     progress: { text: 'reports progress, even without a terminal' },
   },
-  async run(session, given) {
+  async run(session, args) {
     const { restore: initialState } = await session.kv
-      .call('Restore', requestOf(given))
+      .call('Restore', requestOf(args))
       .catch(rethrowRefusal);
     if (initialState === undefined)
       throw new CommandError(
@@ -51,9 +51,9 @@ export const restore: ClientCommand = {
         ExitCode.failed,
         'INTERNAL',
       );
-    const state = given.has('no-wait')
+    const state = args.has('no-wait')
       ? initialState
-      : await waitForRestore(session, initialState, new Progress('', given.has('progress')));
+      : await waitForRestore(session, initialState, new Progress('', args.has('progress')));
     for (const warning of state.warnings ?? []) warn(warning);
     if (session.output.isJson) return session.output.json(state);
     await session.output.write(
@@ -77,25 +77,25 @@ function rethrowRefusal(error: unknown): never {
   throw restoreError((error as KvError).message, reason);
 }
 
-function requestOf(given: Arguments) {
-  const prefix = given.text('prefix') ?? '';
+function requestOf(args: Arguments) {
+  const prefix = args.text('prefix') ?? '';
   const environmentNamespace = process.env['KVSTORE_NAMESPACE'] ?? '';
   // KVSTORE_NAMESPACE is used only together with --prefix. Otherwise a variable left in the
   // environment would silently reduce a full restore to one namespace.
   const defaultNamespace = prefix === '' ? '' : environmentNamespace;
-  if (environmentNamespace !== defaultNamespace && !given.has('namespace')) {
+  if (environmentNamespace !== defaultNamespace && !args.has('namespace')) {
     warn(
       'all namespaces are restored, regardless of KVSTORE_NAMESPACE: use --namespace to restore only one',
     );
   }
   return {
-    time: given.text('time') ?? '',
-    revision: given.number('revision', 1) ?? 0,
-    backup: given.text('backup') ?? '',
-    only_namespace: given.text('namespace') ?? defaultNamespace,
+    time: args.text('time') ?? '',
+    revision: args.number('revision', 1) ?? 0,
+    backup: args.text('backup') ?? '',
+    only_namespace: args.text('namespace') ?? defaultNamespace,
     prefix,
-    from: given.text('from') ?? '',
-    replace: given.has('replace'),
+    from: args.text('from') ?? '',
+    replace: args.has('replace'),
   };
 }
 
@@ -124,8 +124,8 @@ async function waitForRestore(
     if (state.phase === 'done' || state.phase === 'failed') break;
     if (phase.name !== state.phase) phase = { name: state.phase ?? '', sinceMs: performance.now() };
     const timeLeftText = timeLeft(state, performance.now() - phase.sinceMs);
-    const shown = state;
-    progress.report(() => `${formatProgress(shown)}${timeLeftText}`);
+    const polledState = state;
+    progress.report(() => `${formatProgress(polledState)}${timeLeftText}`);
     await sleep(POLL_MS);
     try {
       state = (await kv.call('BackupList', pollRequest)).backups?.restore ?? {};
@@ -137,7 +137,11 @@ async function waitForRestore(
   }
   progress.end();
   if (state.phase === 'done') return state;
-  const { message = '', remedy = '', code = '' } = (await withKeyName(kv, state)).trouble ?? {};
+  const {
+    message = '',
+    remedy = '',
+    code = '',
+  } = (await withFailedKeyNamed(kv, state)).trouble ?? {};
   throw restoreError(`${message}. ${remedy}`, code);
 }
 
@@ -146,10 +150,10 @@ async function waitForRestore(
  * (`trouble`). A poll by ticket does not reveal that key, so this function asks again with the
  * user's own credentials. Returns `state` unchanged if that fails.
  */
-async function withKeyName(kv: Session['kv'], state: State): Promise<State> {
+async function withFailedKeyNamed(kv: Session['kv'], state: State): Promise<State> {
   try {
-    const shown = (await kv.call('BackupList', {})).backups?.restore;
-    return shown !== undefined && shown.since === state.since ? shown : state;
+    const polledState = (await kv.call('BackupList', {})).backups?.restore;
+    return polledState !== undefined && polledState.since === state.since ? polledState : state;
   } catch (error) {
     if (error instanceof KvError) return state;
     throw error;
@@ -167,8 +171,8 @@ const UNITS: Readonly<Record<string, string>> = {
  */
 export function formatProgress({ phase = '', done = 0, of }: State): string {
   if (of === undefined) return phase;
-  const [now, all] = [done, of].map((number) => number.toLocaleString('en'));
-  return `${phase}, ${now} of ${all} ${UNITS[phase] ?? 'keys'}`;
+  const [doneText, totalText] = [done, of].map((number) => number.toLocaleString('en'));
+  return `${phase}, ${doneText} of ${totalText} ${UNITS[phase] ?? 'keys'}`;
 }
 
 function timeLeft({ done = 0, of = 0 }: State, elapsedMs: number): string {
@@ -198,7 +202,7 @@ function resultLines(state: State): readonly string[] {
   ];
 }
 
-const SETTINGS = {
+const SETTING_LABELS = {
   users: 'Users',
   roles: 'Roles',
   limits: 'Limits',
@@ -218,12 +222,14 @@ const OUTCOMES: Readonly<Record<string, string>> = {
 /** Returns one line for each group of settings with the same outcome. */
 function settingsLines({ settings }: State): readonly string[] {
   if (settings === undefined) return [];
-  const names = (Object.keys(SETTINGS) as (keyof typeof SETTINGS)[]).filter(
+  const names = (Object.keys(SETTING_LABELS) as (keyof typeof SETTING_LABELS)[]).filter(
     (name) => settings[name],
   );
   return [...Map.groupBy(names, (name) => settings[name] ?? '')].map(([outcome, group]) => {
-    const what = group.map((name, i) => (i === 0 ? SETTINGS[name] : SETTINGS[name].toLowerCase()));
-    return `${what.join(', ')}: ${OUTCOMES[outcome] ?? outcome}.`;
+    const labels = group.map((name, i) =>
+      i === 0 ? SETTING_LABELS[name] : SETTING_LABELS[name].toLowerCase(),
+    );
+    return `${labels.join(', ')}: ${OUTCOMES[outcome] ?? outcome}.`;
   });
 }
 

@@ -29,11 +29,11 @@ import { durationOf, secondsOf } from '../session.ts';
 
 const TIME_HELP =
   'A time is milliseconds since 1970, or ISO 8601 with a zone: 2026-12-27T12:00:00Z.';
-const RETENTION = {
+const RETENTION_OPTION = {
   value: 'DURATION',
   text: 'how long the samples are kept, counted from now; default: forever',
 };
-const RANGE = {
+const RANGE_OPTIONS = {
   from: { value: 'TIME', text: 'from this time on' },
   to: { value: 'TIME', text: 'before this time' },
 };
@@ -64,14 +64,14 @@ const append: ClientCommand = {
   details: TIME_HELP,
   options: {
     time: { value: 'TIME', text: 'time of the sample; default: now' },
-    retention: RETENTION,
+    retention: RETENTION_OPTION,
     ...TIME_OPTIONS,
   },
-  async run({ kv, output }, given) {
-    const [name = '', value = ''] = given.words;
-    const [time] = parseTimes(given, ['time'], notice);
+  async run({ kv, output }, args) {
+    const [name = '', value = ''] = args.words;
+    const [time] = parseTimes(args, ['time'], notice);
     const sample = { value: sampleValue(value), ...(time && { time }) };
-    await output.document(await kv.series(name).append([sample], parseRetention(given)));
+    await output.document(await kv.series(name).append([sample], parseRetention(args)));
   },
 };
 
@@ -82,7 +82,7 @@ const importFile: ClientCommand = {
   summary: 'Appends the samples of a file to a time series',
   details: `FILE, or - for standard input, is CSV with a column of times and a column of values, or JSON records such as those of series get -o json. The separator, decimal mark, encoding and header of CSV are detected. The whole file is checked first. ${TIME_HELP}`,
   options: {
-    retention: RETENTION,
+    retention: RETENTION_OPTION,
     'dry-run': {
       text: 'checks the file and shows its first samples, without contacting the store',
     },
@@ -112,30 +112,30 @@ const importFile: ClientCommand = {
     ...TIME_OPTIONS,
     ...CSV_OPTIONS,
   },
-  async run({ kv, output }, given) {
-    const [, file = ''] = given.words;
-    const retention = parseRetention(given);
-    const options = sampleOptionsOf(given);
+  async run({ kv, output }, args) {
+    const [, file = ''] = args.words;
+    const retention = parseRetention(args);
+    const options = sampleOptionsOf(args);
     const fileName = file === '-' ? 'standard input' : file;
-    if (given.has('dry-run')) {
-      return withSource(file, (source) => showFirst(appendsIn(source, fileName, options), output));
+    if (args.has('dry-run')) {
+      return withSource(file, (source) => showDryRun(appendsIn(source, fileName, options), output));
     }
-    let done = { samples: 0, revision: 0 };
+    let imported = { samples: 0, revision: 0 };
     await withSource(file, async (source) => {
-      for await (const { series, samples: part } of appendsIn(source, fileName, options)) {
+      for await (const { series, samples: parsedSamples } of appendsIn(source, fileName, options)) {
         // The client warns about numeric times that look like seconds. The file reader has already
         // given that warning, so pass `Date` objects.
-        const samples = part.map(({ time, value }) => ({ time: new Date(time), value }));
+        const samples = parsedSamples.map(({ time, value }) => ({ time: new Date(time), value }));
         const { revision } = await kv.series(series).append(samples, retention);
-        done = { samples: done.samples + samples.length, revision };
+        imported = { samples: imported.samples + samples.length, revision };
       }
     }).catch((error: unknown) => {
-      if (done.samples === 0) throw error;
+      if (imported.samples === 0) throw error;
       throw new CommandError(
-        `only ${done.samples} samples were appended, and it is safe to run the command again: ${causeOf(error)}`,
+        `only ${imported.samples} samples were appended, and it is safe to run the command again: ${causeOf(error)}`,
       );
     });
-    await output.document(done);
+    await output.document(imported);
   },
 };
 
@@ -146,7 +146,7 @@ const get: ClientCommand = {
   summary: 'Prints the samples of a time series, or buckets of them',
   details: TIME_HELP,
   options: {
-    ...RANGE,
+    ...RANGE_OPTIONS,
     since: { value: 'DURATION', text: 'starts this long before now', excludes: ['from'] },
     step: { value: 'DURATION', text: 'the length of a bucket' },
     aggregate: {
@@ -158,20 +158,20 @@ const get: ClientCommand = {
     limit: { value: 'N', text: 'maximum number of samples or buckets' },
     ...TIME_OPTIONS,
   },
-  async run({ kv, output }, given) {
-    const [since, step] = [given.text('since'), given.text('step')];
-    const start = since && Math.max(0, Date.now() - millisecondsOf(durationOf(since)));
-    const [from, to] = parseTimes(given, ['from', 'to'], notice);
+  async run({ kv, output }, args) {
+    const [since, step] = [args.text('since'), args.text('step')];
+    const fromBySince = since && Math.max(0, Date.now() - millisecondsOf(durationOf(since)));
+    const [from, to] = parseTimes(args, ['from', 'to'], notice);
     const options = {
-      from: start ?? from,
+      from: fromBySince ?? from,
       to,
       step: step && `${millisecondsOf(durationOf(step))}ms`,
-      aggregate: given.text('aggregate'),
-      reverse: given.has('reverse'),
-      limit: given.number('limit', 1),
-      revision: given.number('revision', 1),
+      aggregate: args.text('aggregate'),
+      reverse: args.has('reverse'),
+      limit: args.number('limit', 1),
+      revision: args.number('revision', 1),
     };
-    const samples = kv.series(given.words[0] ?? '').read(options as SeriesReadOptions);
+    const samples = kv.series(args.words[0] ?? '').read(options as SeriesReadOptions);
     await output.stream(samples, ({ time, value }: Sample) => ({
       time: new Date(time).toISOString(),
       value,
@@ -197,12 +197,12 @@ const remove: ClientCommand = {
   operations: ['SeriesDelete'],
   summary: 'Deletes all samples of a time series, or those in a range of time',
   details: TIME_HELP,
-  options: { ...RANGE, ...TIME_OPTIONS },
-  async run({ kv, output }, given) {
-    const series = kv.series(given.words[0] ?? '');
+  options: { ...RANGE_OPTIONS, ...TIME_OPTIONS },
+  async run({ kv, output }, args) {
+    const series = kv.series(args.words[0] ?? '');
     // A time with a doubtful unit is an error here, not a warning, because it could delete the
     // wrong samples.
-    const [from, to] = parseTimes(given, ['from', 'to'], refuse);
+    const [from, to] = parseTimes(args, ['from', 'to'], refuse);
     if (from === undefined && to === undefined)
       await output.document({ existed: await series.delete() });
     else
@@ -213,7 +213,7 @@ const remove: ClientCommand = {
 export const seriesCommands: readonly ClientCommand[] = [append, importFile, get, list, remove];
 
 /** The dry run of `series import`: prints the first `SHOWN_MAX` samples, and counts all of them. */
-async function showFirst(appends: AsyncIterable<Append>, output: Output): Promise<void> {
+async function showDryRun(appends: AsyncIterable<Append>, output: Output): Promise<void> {
   const shown: Row[] = [];
   const names = new Set<string>();
   let count = 0;
@@ -229,51 +229,51 @@ async function showFirst(appends: AsyncIterable<Append>, output: Output): Promis
 }
 
 /**
- * Parses the values of the named options as times, with undefined for an absent option. `onWarning`
+ * Parses the values of the named options as times, with undefined for an absent option. `onDoubtfulUnit`
  * is called if a numeric time does not look like milliseconds.
  */
 function parseTimes(
-  given: Arguments,
+  args: Arguments,
   options: readonly string[],
-  onWarning: (message: string) => void,
+  onDoubtfulUnit: (message: string) => void,
 ): readonly (Date | undefined)[] {
-  const reader = new TimeReader(timeOptionsOf(given));
+  const reader = new TimeReader(timeOptionsOf(args));
   const times = options.map((option) => {
-    const text = given.text(option);
+    const text = args.text(option);
     return text === undefined ? undefined : new Date(reader.read(text, `--${option}`));
   });
-  // `unusedOptionWarning` is the error message for a time option that had no effect.
+  // A time option that had no effect is an error here.
   if (reader.unusedOptionWarning !== undefined) refuse(reader.unusedOptionWarning);
   // `doubt` is the warning about a numeric time that does not look like milliseconds.
-  if (reader.doubt !== undefined) onWarning(reader.doubt);
+  if (reader.doubt !== undefined) onDoubtfulUnit(reader.doubt);
   if (reader.hasTruncated) notice('times are truncated to whole milliseconds');
   return times;
 }
 
-function timeOptionsOf(given: Arguments): TimeOptions {
-  const zone = given.text('time-zone');
+function timeOptionsOf(args: Arguments): TimeOptions {
+  const zone = args.text('time-zone');
   return {
-    unit: choiceOf(given, 'time-unit', TIME_UNITS),
+    unit: choiceOf(args, 'time-unit', TIME_UNITS),
     zone: zone === undefined ? undefined : new TimeZone(zone),
-    dateOrder: choiceOf(given, 'date-order', DATE_ORDERS),
-    repeatedHour: choiceOf(given, 'repeated-hour', OCCURRENCES),
+    dateOrder: choiceOf(args, 'date-order', DATE_ORDERS),
+    repeatedHour: choiceOf(args, 'repeated-hour', OCCURRENCES),
   };
 }
 
-function sampleOptionsOf(given: Arguments): SampleOptions {
+function sampleOptionsOf(args: Arguments): SampleOptions {
   return {
-    ...csvOptionsOf(given),
-    ...timeOptionsOf(given),
-    timeColumn: given.text('time-column'),
-    valueColumn: given.text('value-column'),
-    series: given.words[0] ?? '',
-    seriesColumns: given.text('series-column')?.split(','),
-    where: given.all('where').map(filterOf),
-    ignoresLabels: given.has('ignore-labels'),
-    valueUnit: given.text('unit'),
-    missing: given.all('missing'),
-    skipsEmpty: given.has('skip-empty'),
-    keepsLast: given.has('keep-last'),
+    ...csvOptionsOf(args),
+    ...timeOptionsOf(args),
+    timeColumn: args.text('time-column'),
+    valueColumn: args.text('value-column'),
+    series: args.words[0] ?? '',
+    seriesColumns: args.text('series-column')?.split(','),
+    where: args.all('where').map(filterOf),
+    ignoresLabels: args.has('ignore-labels'),
+    valueUnit: args.text('unit'),
+    missing: args.all('missing'),
+    skipsEmpty: args.has('skip-empty'),
+    keepsLast: args.has('keep-last'),
   };
 }
 
@@ -296,8 +296,8 @@ function refuse(message: string): never {
   throw new UsageError(message);
 }
 
-function parseRetention(given: Arguments): AppendOptions {
-  const text = given.text('retention');
+function parseRetention(args: Arguments): AppendOptions {
+  const text = args.text('retention');
   if (text === undefined) return {};
   const retention = secondsOf(text, '--retention');
   if (retention === 0)

@@ -19,17 +19,17 @@ import { Progress } from '../progress.ts';
 import { StoreClock } from '../store-clock.ts';
 
 /** Receives the imported records: either the writer or a dry run. */
-interface Destination {
+interface RecordReceiver {
   add(record: Imported): Promise<void> | void;
   flush?(): Promise<void>;
 }
 
-const PROGRESS = {
+const PROGRESS_OPTION = {
   progress: { text: 'reports progress, even without a terminal' },
 } as const;
 
 const CLOCK_TOLERANCE_MS = 60_000;
-const CLOCK_AHEAD =
+const CLOCK_AHEAD_NOTICE =
   'the clock of this machine is ahead of the store, so the exported times to live are too short: correct the clock, and export again';
 
 const exportKeys: ClientCommand = {
@@ -39,15 +39,15 @@ const exportKeys: ClientCommand = {
   summary: 'Prints keys with their values and metadata, as JSON lines for import',
   details:
     "All keys are read at one revision. Each time to live is the remaining time, measured by the store's clock. Keys with a lease are left out, because they expire with the client that holds the lease.",
-  options: { ...PROGRESS, revision: { value: 'N', text: 'as of this revision' } },
+  options: { ...PROGRESS_OPTION, revision: { value: 'N', text: 'as of this revision' } },
   printsTables: false,
   wordsAllowedEmpty: () => ['PREFIX'],
-  async run({ kv, output }, given) {
-    const [prefix = ''] = given.words;
+  async run({ kv, output }, args) {
+    const [prefix = ''] = args.words;
     // The 1 is the minimum. Without the option, the revision is undefined.
-    const revision = given.number('revision', 1);
-    const progress = new Progress('keys', given.has('progress'));
-    let leased = 0;
+    const revision = args.number('revision', 1);
+    const progress = new Progress('keys', args.has('progress'));
+    let leasedCount = 0;
     const clock = new StoreClock(kv);
     let hasExpiredKey = false;
     const readOptions = revision === undefined ? {} : { revision };
@@ -65,7 +65,7 @@ const exportKeys: ClientCommand = {
       for await (const entry of kv.list(prefix, readOptions)) {
         progress.add(1);
         if (entry.lease !== undefined) {
-          leased++;
+          leasedCount++;
           continue;
         }
         if (entry.key.includes('\uFFFD')) await checkKeyIsUtf8(entry.key);
@@ -76,11 +76,11 @@ const exportKeys: ClientCommand = {
     };
     await output.jsonLines(exportLines(), (line) => line);
     progress.end();
-    if (leased > 0) notice(`left out ${leased} keys with a lease`);
+    if (leasedCount > 0) notice(`left out ${leasedCount} keys with a lease`);
     // `isLocal` means that this machine's clock had to stand in for the store's. The store lists no
     // expired keys at its current revision, so if one looks expired here, this machine's clock is
     // ahead.
-    if (hasExpiredKey && clock.isLocal && revision === undefined) notice(CLOCK_AHEAD);
+    if (hasExpiredKey && clock.isLocal && revision === undefined) notice(CLOCK_AHEAD_NOTICE);
   },
 };
 
@@ -147,7 +147,7 @@ const importKeys: ClientCommand = {
     'An interrupted import is safe to repeat: keys are written again with the same values. Keys that had a lease are left out. The command prints how many keys were written, how many already existed (with --if-absent), and how many had a lease.',
   ].join('\n'),
   options: {
-    ...PROGRESS,
+    ...PROGRESS_OPTION,
     prefix: { value: 'TEXT', text: 'text to prepend to each key' },
     'if-absent': { text: 'leaves existing keys unchanged' },
     'dry-run': { text: 'checks the file and shows its first keys, without contacting the store' },
@@ -159,28 +159,29 @@ const importKeys: ClientCommand = {
     },
     ...CSV_RECORD_OPTIONS,
   },
-  async run({ kv, output, namespace }, given) {
-    const [path = ''] = given.words;
-    const records = recordOptionsOf(given);
-    const format = choiceOf(given, 'format', FORMATS);
-    const clock = new StoreClock(given.has('dry-run') ? undefined : kv);
+  async run({ kv, output, namespace }, args) {
+    const [path = ''] = args.words;
+    // The options for an import by `--key-column`, or undefined if the file is a dump of keys.
+    const records = recordOptionsOf(args);
+    const format = choiceOf(args, 'format', FORMATS);
+    const clock = new StoreClock(args.has('dry-run') ? undefined : kv);
     const target = {
       clock,
-      prefix: given.text('prefix') ?? '',
+      prefix: args.text('prefix') ?? '',
       namespace,
-      isNamespaceGiven: given.has('namespace') || Boolean(process.env['KVSTORE_NAMESPACE']),
+      isNamespaceGiven: args.has('namespace') || Boolean(process.env['KVSTORE_NAMESPACE']),
     };
-    const readInto = (destination: Destination): Promise<void> =>
+    const readInto = (receiver: RecordReceiver): Promise<void> =>
       records === undefined
-        ? addFromDump(path, format, target, destination)
-        : addByKeyColumn(path, records, target, destination);
-    if (given.has('dry-run')) {
+        ? addFromDump(path, format, target, receiver)
+        : addByKeyColumn(path, records, target, receiver);
+    if (args.has('dry-run')) {
       const dryRun = new DryRun();
       await readInto(dryRun);
       return dryRun.report(output);
     }
-    const progress = new Progress('keys written', given.has('progress'));
-    const writer = new ImportWriter(kv, given.has('if-absent'), progress, clock);
+    const progress = new Progress('keys written', args.has('progress'));
+    const writer = new ImportWriter(kv, args.has('if-absent'), progress, clock);
     try {
       await readInto(writer);
       await writer.flush();
@@ -191,13 +192,13 @@ const importKeys: ClientCommand = {
     } finally {
       progress.end();
     }
-    const { existed, leased, expired } = writer;
-    if (progress.count + existed + leased + expired === 0)
+    const { existed, leased: leasedCount, expired } = writer;
+    if (progress.count + existed + leasedCount + expired === 0)
       notice(`${path === '-' ? 'standard input' : path} has no keys`);
     const clockNote = clock.isLocal ? ', by the clock of this machine' : '';
     if (expired > 0)
       notice(`left out ${expired} keys that have expired since the file was made${clockNote}`);
-    await output.rows([{ written: progress.count, existed, leased }]);
+    await output.rows([{ written: progress.count, existed, leased: leasedCount }]);
   },
 };
 
@@ -205,7 +206,7 @@ async function addFromDump(
   path: string,
   format: Format | undefined,
   target: Target,
-  writer: Destination,
+  writer: RecordReceiver,
 ): Promise<void> {
   const isNamedEnv = /[.]env([.][\w-]+)*$/.test(path);
   // Unlike a pipe, a file can be read twice. Validate all of it before the first write.
@@ -227,7 +228,7 @@ function addByKeyColumn(
   path: string,
   options: RecordOptions,
   target: Target,
-  writer: Destination,
+  writer: RecordReceiver,
 ): Promise<void> {
   return withSource(path, async (source) => {
     const records = await keyedRecords(source, options);
@@ -241,31 +242,31 @@ function addByKeyColumn(
  * Returns the options for importing CSV rows or JSON objects by `--key-column`. Without that
  * option, returns undefined: the file then lists keys with their values.
  */
-function recordOptionsOf(given: Arguments): RecordOptions | undefined {
-  const keyColumn = given.text('key-column');
-  const csvOption = Object.keys(CSV_RECORD_OPTIONS).find((option) => given.has(option));
+function recordOptionsOf(args: Arguments): RecordOptions | undefined {
+  const keyColumn = args.text('key-column');
+  const csvOption = Object.keys(CSV_RECORD_OPTIONS).find((option) => args.has(option));
   if (keyColumn === undefined) {
     if (csvOption !== undefined) throw new UsageError(`--${csvOption} needs --key-column`);
-    if (given.text('format') === 'csv')
+    if (args.text('format') === 'csv')
       throw new UsageError('CSV needs --key-column in place of --format');
     return undefined;
   }
   return {
-    ...csvOptionsOf(given),
+    ...csvOptionsOf(args),
     keyColumn,
     csvOption,
-    columns: given.text('columns')?.split(','),
-    textColumns: given.all('text-columns').flatMap((names) => names.split(',')),
-    numberColumns: given.all('number-columns').flatMap((names) => names.split(',')),
-    header: headerOf(given),
-    firstColumn: given.text('first-column'),
-    missing: given.all('missing'),
-    units: given.all('unit'),
+    columns: args.text('columns')?.split(','),
+    textColumns: args.all('text-columns').flatMap((names) => names.split(',')),
+    numberColumns: args.all('number-columns').flatMap((names) => names.split(',')),
+    header: headerOf(args),
+    firstColumn: args.text('first-column'),
+    missing: args.all('missing'),
+    units: args.all('unit'),
   };
 }
 
-function headerOf(given: Arguments): readonly string[] | undefined {
-  const names = given
+function headerOf(args: Arguments): readonly string[] | undefined {
+  const names = args
     .text('header')
     ?.split(',')
     .map((name) => name.trim());

@@ -43,7 +43,7 @@ const setLimit: ClientCommand = {
   },
 };
 
-const set: ClientCommand = {
+const setUser: ClientCommand = {
   name: 'user set',
   usage: 'USERNAME',
   operations: ['UserSet'],
@@ -127,7 +127,7 @@ async function readPasswordFromStdin(): Promise<string> {
   }
 }
 
-const remove: ClientCommand = {
+const deleteUser: ClientCommand = {
   name: 'user delete',
   usage: 'USERNAME',
   operations: ['UserDelete'],
@@ -138,7 +138,7 @@ const remove: ClientCommand = {
   },
 };
 
-const list: ClientCommand = {
+const listUsers: ClientCommand = {
   name: 'user list',
   usage: '',
   operations: ['UserList'],
@@ -148,7 +148,7 @@ const list: ClientCommand = {
   },
 };
 
-const roles: ClientCommand = {
+const listRoles: ClientCommand = {
   name: 'role list',
   usage: '',
   operations: ['RoleList'],
@@ -173,4 +173,11 @@ const setRole: ClientCommand = {
   },
 };
 
-export const userCommands: readonly ClientCommand[] = [set, remove, list, roles, setRole, setLimit];
+export const userCommands: readonly ClientCommand[] = [
+  setUser,
+  deleteUser,
+  listUsers,
+  listRoles,
+  setRole,
+  setLimit,
+];

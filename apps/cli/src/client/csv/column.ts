@@ -48,7 +48,7 @@ const UNIT_SIGN = /[\p{Sc}%°\s]/u;
 const NULL_MARKER = /^(?:NULL|null|NA|#N\/A|\\N)$/;
 const ESCAPE = /\\[nrt\\']/;
 /** The longest text that may be a marker for a missing value, such as `unavailable`. */
-const MARKER_CHARS_MAX = 30;
+const MISSING_MARKER_CHARS_MAX = 30;
 
 export class Column {
   readonly name: string;
@@ -68,15 +68,14 @@ export class Column {
    * Such a cell suggests that the program that wrote the file does not quote text.
    */
   #hasUnquotedText = false;
-  #firstText: Example | undefined;
-  #firstEscape: Example | undefined;
-  #firstNull: Example | undefined;
+  #firstNonNumber: Example | undefined;
+  #firstWithEscape: Example | undefined;
+  #firstNullMarker: Example | undefined;
   /** The first number that may stand for a missing value, such as -999. */
   #firstSentinel: Example | undefined;
-  #firstRounded: Example | undefined;
-  #firstComma: Example | undefined;
-  /** The first cell that is quoted although it does not need quotes. */
-  #firstQuoted: Example | undefined;
+  #firstRoundedId: Example | undefined;
+  #firstWithComma: Example | undefined;
+  #firstNeedlesslyQuoted: Example | undefined;
 
   constructor(header: Row, index: number, type: ColumnType | undefined, options: CellOptions) {
     this.name = header.cells[index] ?? '';
@@ -101,20 +100,21 @@ export class Column {
     const cell = withoutUnit(rawCell, this.#unit);
     this.decimals.observeCell(cell, line);
     if (!isQuoted) this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
-    else if (cell === rawCell && this.#needsNoQuotes(cell)) this.#firstQuoted ??= { cell, line };
-    if (!isQuoted && ESCAPE.test(cell)) this.#firstEscape ??= { cell, line };
+    else if (cell === rawCell && this.#needsNoQuotes(cell))
+      this.#firstNeedlesslyQuoted ??= { cell, line };
+    if (!isQuoted && ESCAPE.test(cell)) this.#firstWithEscape ??= { cell, line };
     if (this.#isTypeGiven) return;
-    if (cell === rawCell && cell.includes(',')) this.#firstComma ??= { cell, line };
+    if (cell === rawCell && cell.includes(',')) this.#firstWithComma ??= { cell, line };
     if (isUnmarkedSentinel(cell, this.#options.missing)) this.#firstSentinel ??= { cell, line };
-    if (isRoundedCode(cell)) this.#firstRounded ??= { cell, line };
-    if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNull ??= { cell, line };
+    if (isRoundedCode(cell)) this.#firstRoundedId ??= { cell, line };
+    if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNullMarker ??= { cell, line };
     // `cell` differs from `rawCell` only if a unit was stripped, and such a cell counts as a
     // number.
     const type = cell === rawCell ? typeOf(cell) : 'number';
     // The first cell sets the type. A later cell of another type makes the column text.
     this.#type = (this.#type ?? type) === type ? type : 'text';
     this.#hasNumbers ||= isNumber(cell) || (UNIT_SIGN.test(cell) && unitOf(cell) !== undefined);
-    if (type !== 'number') this.#firstText ??= { cell, line };
+    if (type !== 'number') this.#firstNonNumber ??= { cell, line };
   }
 
   /** The name or the position by which an option can refer to this column. */
@@ -124,14 +124,14 @@ export class Column {
 
   /** A warning that explains why the column's numbers are stored as text, or undefined. */
   get textWarning(): string | undefined {
-    if (!this.#hasNumbers || this.#firstText === undefined) return undefined;
-    const remedy = this.#remedyFor(this.#firstText.cell);
-    return `the column ${quoted(this.name)} is stored as text, because of ${describeCell(this.#firstText)}: ${remedy}, or confirm text with ${formatOption('text-columns', this.reference)}`;
+    if (!this.#hasNumbers || this.#firstNonNumber === undefined) return undefined;
+    const remedy = this.#remedyFor(this.#firstNonNumber.cell);
+    return `the column ${quoted(this.name)} is stored as text, because of ${describeCell(this.#firstNonNumber)}: ${remedy}, or confirm text with ${formatOption('text-columns', this.reference)}`;
   }
 
   get nullWarning(): string | undefined {
-    if (this.#firstNull === undefined || this.#hasNumbers) return undefined;
-    return `${describeCell(this.#firstNull)} is stored as text: ${this.#remedyFor(this.#firstNull.cell)}, or confirm text with ${formatOption('text-columns', this.reference)}`;
+    if (this.#firstNullMarker === undefined || this.#hasNumbers) return undefined;
+    return `${describeCell(this.#firstNullMarker)} is stored as text: ${this.#remedyFor(this.#firstNullMarker.cell)}, or confirm text with ${formatOption('text-columns', this.reference)}`;
   }
 
   get sentinelWarning(): string | undefined {
@@ -140,8 +140,8 @@ export class Column {
   }
 
   get roundingWarning(): string | undefined {
-    if (this.#firstRounded === undefined) return undefined;
-    return `${describeCell(this.#firstRounded)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.reference)}`;
+    if (this.#firstRoundedId === undefined) return undefined;
+    return `${describeCell(this.#firstRoundedId)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.reference)}`;
   }
 
   get decimalWarning(): string | undefined {
@@ -156,11 +156,11 @@ export class Column {
   get quoteWarning(): string | undefined {
     const { separator, quote } = this.#options;
     if (separator !== '\t' || quote !== undefined || !this.#hasUnquotedText) return undefined;
-    if (this.#firstEscape !== undefined) {
-      return `${describeCell(this.#firstEscape)} is stored with its backslashes: --quote escapes decodes them, and --quote double confirms it`;
+    if (this.#firstWithEscape !== undefined) {
+      return `${describeCell(this.#firstWithEscape)} is stored with its backslashes: --quote escapes decodes them, and --quote double confirms it`;
     }
-    if (this.#firstQuoted === undefined) return undefined;
-    return `${describeCell(this.#firstQuoted)} is stored without its quotes: --quote none keeps them, and --quote double confirms it`;
+    if (this.#firstNeedlesslyQuoted === undefined) return undefined;
+    return `${describeCell(this.#firstNeedlesslyQuoted)} is stored without its quotes: --quote none keeps them, and --quote double confirms it`;
   }
 
   /**
@@ -169,29 +169,29 @@ export class Column {
    */
   describeQuotedCell(type: ColumnType): string | undefined {
     if (this.#isTypeGiven || this.#type !== type) return undefined;
-    return this.#firstQuoted && describeCell(this.#firstQuoted);
+    return this.#firstNeedlesslyQuoted && describeCell(this.#firstNeedlesslyQuoted);
   }
 
   /**
    * Checks a column that was detected as numbers with decimal commas, because a cell such as `1,2`
    * may really be a list.
    *
-   * `withPoints` is another column of the file that uses decimal points, if there is one. The file
+   * `columnWithDecimalPoints` is another column of the file that uses decimal points, if there is one. The file
    * would then mix two decimal marks, so this method throws `Unreadable`. Without such a column,
    * the method returns a warning if the file's separator is also a comma.
    */
-  checkCommas(withPoints: Column | undefined): string | undefined {
-    if (this.#firstComma === undefined || !this.hasDecimalMark('comma')) return undefined;
-    if (withPoints === undefined && this.#options.separator !== ',') return undefined;
-    const { cell, line } = this.#firstComma;
+  checkCommas(columnWithDecimalPoints: Column | undefined): string | undefined {
+    if (this.#firstWithComma === undefined || !this.hasDecimalMark('comma')) return undefined;
+    if (columnWithDecimalPoints === undefined && this.#options.separator !== ',') return undefined;
+    const { cell, line } = this.#firstWithComma;
     const remedy = `add ${formatOption('text-columns', this.reference)} or ${formatOption('number-columns', this.reference)}`;
-    if (withPoints !== undefined) {
+    if (columnWithDecimalPoints !== undefined) {
       throw new Unreadable(
         `line ${line}`,
-        `${quoted(cell)} may be a list, because ${quoted(withPoints.name)} has decimal points: ${remedy}`,
+        `${quoted(cell)} may be a list, because ${quoted(columnWithDecimalPoints.name)} has decimal points: ${remedy}`,
       );
     }
-    return `${describeCell(this.#firstComma)} is read as a number with a decimal comma, but may be a list: ${remedy}`;
+    return `${describeCell(this.#firstWithComma)} is read as a number with a decimal comma, but may be a list: ${remedy}`;
   }
 
   hasDecimalMark(mark: Decimal): boolean {
@@ -202,7 +202,8 @@ export class Column {
   toJsonMember(row: Row): string | undefined {
     const cell = this.#cellOf(row);
     if (cell === '' || this.#isMissingNumber(cell)) return undefined;
-    if (this.name !== '') return `${JSON.stringify(this.name)}:${this.#json(cell, row.line)}`;
+    if (this.name !== '')
+      return `${JSON.stringify(this.name)}:${this.#toJsonValue(cell, row.line)}`;
     throw new Unreadable(
       `line ${row.line}`,
       `column ${this.index + 1} has no name: choose the others with --columns, or name all with --skip-lines ${this.#header.line} --header A,B`,
@@ -227,7 +228,7 @@ export class Column {
     return !cell.includes(this.#options.separator) && !/["\r\n]|^\s|\s$/.test(cell);
   }
 
-  #json(cell: string, line: number): string {
+  #toJsonValue(cell: string, line: number): string {
     if (this.#type === 'boolean') return cell.toLowerCase();
     if (this.#type !== 'number') return JSON.stringify(cell);
     const decimal = this.decimals.result();
@@ -261,8 +262,9 @@ export function remedyForText(cell: string, unitInUse: string | undefined): stri
       : `convert it to ${quoted(unitInUse)}`;
   }
   // A short text without control characters or the digits 1 to 9 may stand for a missing value.
-  const isMarker = cell.length <= MARKER_CHARS_MAX && !/[1-9\p{Cc}]/u.test(cell) && !isNumber(cell);
-  return isMarker ? `leave out such values with ${formatOption('missing', cell)}` : undefined;
+  const mayMeanMissing =
+    cell.length <= MISSING_MARKER_CHARS_MAX && !/[1-9\p{Cc}]/u.test(cell) && !isNumber(cell);
+  return mayMeanMissing ? `leave out such values with ${formatOption('missing', cell)}` : undefined;
 }
 
 export function describeSentinel(example: Example): string {

@@ -52,12 +52,12 @@ const LINE_BREAK = /\r\n|\r|\n/g;
 export class CsvFile {
   readonly #source: Source;
   readonly #encoding: string;
-  readonly #options: CsvOptions;
+  readonly #csvOptions: CsvOptions;
 
   private constructor(source: Source, encoding: string, options: CsvOptions) {
     this.#source = source;
     this.#encoding = encoding;
-    this.#options = options;
+    this.#csvOptions = options;
   }
 
   static async open(source: Source, options: CsvOptions): Promise<CsvFile> {
@@ -66,26 +66,26 @@ export class CsvFile {
 
   /** The first rows, for each separator that the file may have. */
   async previews(): Promise<readonly Preview[]> {
-    const { separator: given, skipLines = 0, cellsMax } = this.#options;
+    const { separator: givenSeparator, skipLines = 0, cellsMax } = this.#csvOptions;
     const previews: Preview[] = [];
-    for (const separator of given === undefined ? SEPARATORS : [given]) {
+    for (const separator of givenSeparator === undefined ? SEPARATORS : [givenSeparator]) {
       const rows: Row[] = [];
       let previewChars = 0;
       try {
         const lenient = { relax_quotes: true };
-        for await (const part of this.#parse(separator, skipLines + 1, lenient)) {
+        for await (const parsedRows of this.#parse(separator, skipLines + 1, lenient)) {
           // With the wrong separator, a very wide row parses as one huge cell. End the preview
           // rather than keep that cell in memory. In a preview, `cellsMax` (the most cells in a
           // row) also serves as a limit on characters.
           if (
-            part[0]?.cells.length === 1 &&
-            (part[0].cells[0] ?? '').length > cellsMax &&
+            parsedRows[0]?.cells.length === 1 &&
+            (parsedRows[0].cells[0] ?? '').length > cellsMax &&
             rows.length > 0
           )
             break;
           // Add rows until the preview is full. `push` returns the new length.
-          if (rows.push(...part.slice(0, PREVIEW_ROWS - rows.length)) === PREVIEW_ROWS) break;
-          for (const { cells } of part)
+          if (rows.push(...parsedRows.slice(0, PREVIEW_ROWS - rows.length)) === PREVIEW_ROWS) break;
+          for (const { cells } of parsedRows)
             previewChars += cells.reduce((sum, cell) => sum + 1 + cell.length, 0);
           // A preview of very long rows ends early.
           if (previewChars > cellsMax && rows.length > 1) break;
@@ -107,10 +107,10 @@ export class CsvFile {
 
   /** Like `rows`, but also sets `quotes` on each row. */
   rowsWithQuotes(separator: string, firstLine: number): AsyncGenerator<readonly Row[], void> {
-    const tracker = hasQuoting(this.#options)
-      ? new QuoteTracker(separator, this.#options)
+    const quoteTracker = hasQuoting(this.#csvOptions)
+      ? new QuoteTracker(separator, this.#csvOptions)
       : undefined;
-    return this.#parse(separator, firstLine, {}, tracker);
+    return this.#parse(separator, firstLine, {}, quoteTracker);
   }
 
   /**
@@ -121,9 +121,9 @@ export class CsvFile {
     separator: string,
     firstLine: number,
     options: Options,
-    tracker?: QuoteTracker,
+    quoteTracker?: QuoteTracker,
   ): AsyncGenerator<readonly Row[], void> {
-    const { quote, cellsMax, skipFooter = 0 } = this.#options;
+    const { quote, cellsMax, skipFooter = 0 } = this.#csvOptions;
     const rows: Row[] = [];
     // Holds back the last `skipFooter` rows, which may turn out to be the footer.
     const takeRows = () => rows.splice(0, rows.length - skipFooter);
@@ -131,7 +131,7 @@ export class CsvFile {
     const parser = parse({
       ...options,
       delimiter: separator,
-      quote: hasQuoting(this.#options) ? '"' : null,
+      quote: hasQuoting(this.#csvOptions) ? '"' : null,
       escape: quote === 'backslash' ? '\\' : '"',
       record_delimiter: ['\r\n', '\n', '\r'],
       relax_column_count: true,
@@ -142,7 +142,7 @@ export class CsvFile {
       // which `on_record` checks.
       ignore_last_delimiters: cellsMax + 1,
       on_record(cells) {
-        const quotes = tracker?.takeRow();
+        const quotes = quoteTracker?.takeRow();
         // Remove the extra cell. The row is too wide unless that cell has only separators and
         // spaces.
         if (cells.length > cellsMax && !isPadding(cells.pop() ?? '', separator))
@@ -162,7 +162,7 @@ export class CsvFile {
     let error: unknown;
     const texts = decoded(inPieces(this.#source()), this.#encoding);
     for await (const text of fromLine(texts, firstLine)) {
-      tracker?.write(text);
+      quoteTracker?.write(text);
       error = await new Promise((resolve) => parser.write(text, resolve));
       if (error) break;
       yield takeRows();
@@ -210,9 +210,9 @@ async function* fromLine(texts: AsyncIterable<string>, firstLine: number): Async
     for (; line < firstLine; line++) {
       // A carriage return at the very end may be half of a CRLF, so it is kept in `rest` for the
       // next text.
-      const end = /\r\n|\n|\r(?!$)/.exec(rest);
-      if (end === null) break;
-      rest = rest.slice(end.index + end[0].length);
+      const lineBreak = /\r\n|\n|\r(?!$)/.exec(rest);
+      if (lineBreak === null) break;
+      rest = rest.slice(lineBreak.index + lineBreak[0].length);
     }
     if (line === firstLine) yield rest;
     rest = line === firstLine ? '' : rest.slice(-1);
@@ -235,16 +235,16 @@ export function widthOf({ cells }: Row): number {
 
 /**
  * Throws `Unreadable` if the row does not have the expected number of cells, because cells are then
- * missing or in the wrong columns. The expected number is the width of `first` (the header or first
+ * missing or in the wrong columns. The expected number is the width of `firstRow` (the header or first
  * row), but at least `widthMin`. Extra empty cells at the end are allowed.
  */
 export function checkWidth(
   row: Row,
-  first: Row,
+  firstRow: Row,
   { padsRows = false }: CsvOptions,
   widthMin = 0,
 ): void {
-  const width = Math.max(widthOf(first), widthMin);
+  const width = Math.max(widthOf(firstRow), widthMin);
   if (row.cells.length >= width && widthOf(row) <= width) return;
   const isShort = row.cells.length < width;
   // `--pad-rows` accepts a short row as if its last cells were empty. A row of one cell is
@@ -258,7 +258,7 @@ export function checkWidth(
   ];
   if (canPad) remedies.push('if its last cells are empty, add --pad-rows');
   if (row.cells.some((cell) => /[\r\n]/.test(cell))) remedies.push(QUOTE_NONE_HINT);
-  const origin = first.line === GIVEN_HEADER_LINE ? '--header' : `line ${first.line}`;
+  const origin = firstRow.line === GIVEN_HEADER_LINE ? '--header' : `line ${firstRow.line}`;
   throw new Unreadable(
     `line ${row.line}`,
     `the number of cells is ${row.cells.length}, but ${width} in ${origin}: ${remedies.join('; ')}`,
@@ -332,12 +332,11 @@ export function formatCells({ cells }: Row): string {
 }
 
 /**
- * Warns if rows above `first`, the table's first row, are left out as a title. Table borders do not
- * count.
+ * Warns if rows above the table's first row are left out as a title. Table borders do not count.
  */
-export function warnOfTitle({ rows }: Preview, first: Row, { warn }: CsvOptions): void {
-  if (rows.find((row) => !isBorder(row))?.line === first.line) return;
+export function warnOfTitle({ rows }: Preview, firstRow: Row, { warn }: CsvOptions): void {
+  if (rows.find((row) => !isBorder(row))?.line === firstRow.line) return;
   warn(
-    `the table begins in line ${first.line}: the lines above it are left out, which --skip-lines ${first.line - 1} confirms`,
+    `the table begins in line ${firstRow.line}: the lines above it are left out, which --skip-lines ${firstRow.line - 1} confirms`,
   );
 }

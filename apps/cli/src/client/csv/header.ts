@@ -23,6 +23,7 @@ export interface HeaderOptions extends CsvOptions {
   readonly firstColumn?: string | undefined;
 }
 
+/** The header row, together with the separator and starting line needed to parse the file. */
 export interface Heading {
   readonly separator: string;
   /** The names of all columns. */
@@ -47,22 +48,27 @@ const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
  * the first row whose first cell is empty or missing.
  */
 export function findHeader(previews: readonly Preview[], options: HeaderOptions): Heading {
-  if (options.header !== undefined) return givenHeader(previews, options.header, options);
+  if (options.header !== undefined) return headingFromOptions(previews, options.header, options);
   const { keyColumn, firstColumn } = options;
   const candidates = previews.flatMap((preview) => {
-    const written = preview.rows.find((row) =>
+    const headerInFile = preview.rows.find((row) =>
       keyColumn === firstColumn
         ? row.cells[0] === '' || isMissingFirstCell(row, preview)
         : columnNamed(row, keyColumn) >= 0,
     );
-    return written === undefined ? [] : { preview, written };
+    return headerInFile === undefined ? [] : { preview, written: headerInFile };
   });
   const best = candidates.toSorted((a, b) => widthOf(a.written) - widthOf(b.written)).at(-1);
   if (best === undefined) throw noHeaderError(previews, keyColumn);
-  const { preview, written } = best;
-  const header = withFirstColumn(written, preview, firstColumn);
-  warnIfHeaderMayBeData(written, preview, options);
-  return { separator: preview.separator, header, written, firstLine: written.line };
+  const { preview, written: headerInFile } = best;
+  const header = withFirstColumn(headerInFile, preview, firstColumn);
+  warnIfHeaderMayBeData(headerInFile, preview, options);
+  return {
+    separator: preview.separator,
+    header,
+    written: headerInFile,
+    firstLine: headerInFile.line,
+  };
 }
 
 /**
@@ -70,7 +76,7 @@ export function findHeader(previews: readonly Preview[], options: HeaderOptions)
  * one cell for each name. If there is none, chooses the separator that splits the first row into
  * the most cells.
  */
-function givenHeader(
+function headingFromOptions(
   previews: readonly Preview[],
   cells: readonly string[],
   { skipLines = 0, warn }: HeaderOptions,
@@ -108,16 +114,16 @@ function isMissingFirstCell(header: Row, { rows }: Preview): boolean {
 }
 
 /** Applies `--first-column`: puts `name` in place of the header's missing or empty first cell. */
-function withFirstColumn(written: Row, preview: Preview, name: string | undefined): Row {
-  const { line, cells } = written;
-  if (isMissingFirstCell(written, preview)) {
+function withFirstColumn(headerInFile: Row, preview: Preview, name: string | undefined): Row {
+  const { line, cells } = headerInFile;
+  if (isMissingFirstCell(headerInFile, preview)) {
     if (name !== undefined) return { line, cells: [name, ...cells] };
     throw new Unreadable(
       `line ${line}`,
       `the number of cells is ${cells.length}, but ${cells.length + 1} in the rows below: if they begin with their name or number, add --first-column row; if this is a title, add --skip-lines ${line}; otherwise put cells that contain the separator in quotes`,
     );
   }
-  if (name === undefined) return written;
+  if (name === undefined) return headerInFile;
   if (cells[0] === '') return { line, cells: cells.with(0, name) };
   throw new UsageError(
     `--first-column has no effect: that column is named ${quoted(cells[0] ?? '')}`,
@@ -137,10 +143,10 @@ function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOpt
   if (skipLines === line - 1) return;
   const headerNotice = `line ${line} is read as the header, because it has ${quoted(keyColumn)}`;
   const confirmation = `--skip-lines ${line - 1} confirms this header`;
-  const earlier = preview.rows.find((row) => row.line < line && widthOf(row) >= widthOf(header));
-  if (earlier !== undefined) {
+  const earlierRow = preview.rows.find((row) => row.line < line && widthOf(row) >= widthOf(header));
+  if (earlierRow !== undefined) {
     warn(
-      `${headerNotice}, and the rows above it are left out: if line ${earlier.line} is the header, choose --key-column among ${formatCells(earlier)}; ${NO_HEADER_HINT}; ${confirmation}`,
+      `${headerNotice}, and the rows above it are left out: if line ${earlierRow.line} is the header, choose --key-column among ${formatCells(earlierRow)}; ${NO_HEADER_HINT}; ${confirmation}`,
     );
     return;
   }
@@ -161,11 +167,14 @@ function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOpt
  * separate its cells, no row could be parsed, or the column is unnamed or absent.
  */
 function noHeaderError(previews: readonly Preview[], keyColumn: string): Unreadable {
-  const json = previews[0]?.rows.find(({ cells }) => /^(?:\[$|\[?\s*[{])/.test(cells[0] ?? ''));
-  if (json !== undefined)
-    return new Unreadable(`line ${json.line}`, 'JSON cannot have comments or other text before it');
-  const spaced = spacedHeaderError(previews, keyColumn);
-  if (spaced !== undefined) return spaced;
+  const jsonRow = previews[0]?.rows.find(({ cells }) => /^(?:\[$|\[?\s*[{])/.test(cells[0] ?? ''));
+  if (jsonRow !== undefined)
+    return new Unreadable(
+      `line ${jsonRow.line}`,
+      'JSON cannot have comments or other text before it',
+    );
+  const spacedError = spacedHeaderError(previews, keyColumn);
+  if (spacedError !== undefined) return spacedError;
   const [widest] = previews.flatMap(({ rows }) => rows).toSorted((a, b) => widthOf(b) - widthOf(a));
   // A first line such as `"id" "name"`, from R's `write.table`, fails to parse with every candidate
   // separator. All previews are then empty.

@@ -7,14 +7,13 @@ import { quoted } from '../json-scanner.ts';
 import type { Decimal } from './options.ts';
 
 /**
- * Builds the pattern of a number with the decimal mark `mark`. Thousands may be separated by
- * `group`, a space or an apostrophe. The pattern captures the sign, the whole part, the fraction
- * and the exponent.
+ * Builds the pattern of a number. Besides `thousandsSeparator`, a space or an apostrophe may separate thousands.
+ * The pattern captures the sign, the whole part, the fraction and the exponent.
  */
-function numberPattern(mark: string, group: string): RegExp {
-  const whole = String.raw`\d*|[1-9]\d{0,2}(?:[${group} '’\u00a0\u202f]\d{3})+`;
+function numberPattern(decimalMark: string, thousandsSeparator: string): RegExp {
+  const whole = String.raw`\d*|[1-9]\d{0,2}(?:[${thousandsSeparator} '’\u00a0\u202f]\d{3})+`;
   return new RegExp(
-    String.raw`^([+−-]?)(?=[${mark}]?\d)(${whole})(?:[${mark}](\d*))?(e[+-]?\d+)?$`,
+    String.raw`^([+−-]?)(?=[${decimalMark}]?\d)(${whole})(?:[${decimalMark}](\d*))?(e[+-]?\d+)?$`,
     'i',
   );
 }
@@ -46,24 +45,28 @@ export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
 const SENTINEL = /^-9{3,5}(?:[.,](?:0+|9{1,2}))?$/;
 
 /**
- * Whether the cell looks like a sentinel that the user has not declared. `markers` are the texts
+ * Whether the cell looks like a sentinel that the user has not declared. `missingValues` are the texts
  * declared as missing values with `--missing`.
  */
-export function isUnmarkedSentinel(cell: string, markers: readonly string[] | undefined): boolean {
+export function isUnmarkedSentinel(
+  cell: string,
+  missingValues: readonly string[] | undefined,
+): boolean {
   return (
-    SENTINEL.test(cell) && !isMarkedNumber(cell, cell.includes(',') ? 'comma' : 'point', markers)
+    SENTINEL.test(cell) &&
+    !isMarkedNumber(cell, cell.includes(',') ? 'comma' : 'point', missingValues)
   );
 }
 
-/** Whether the cell numerically equals one of the markers, as `-999.0` equals `-999`. */
+/** Whether the cell numerically equals one of the declared missing values, as `-999.0` equals `-999`. */
 export function isMarkedNumber(
   cell: string,
   decimal: Decimal,
-  markers: readonly string[] = [],
+  missingValues: readonly string[] = [],
 ): boolean {
-  return markers.some((marker) => {
-    const marked = numberText(marker, decimal) ?? numberText(marker, 'point');
-    return marked !== undefined && isSameNumber(marked, numberText(cell, decimal));
+  return missingValues.some((missingValue) => {
+    const missingNumber = numberText(missingValue, decimal) ?? numberText(missingValue, 'point');
+    return missingNumber !== undefined && isSameNumber(missingNumber, numberText(cell, decimal));
   });
 }
 
@@ -111,9 +114,10 @@ export function numberForm(decimal: Decimal): string {
 }
 
 /**
- * Detects the decimal mark of one column. A cell such as `1.5` or `1,5` settles it, whereas `1.234`
- * and `1,234` are ambiguous. If no cell settles it, the point is assumed. But the user must choose
- * if an ambiguous cell has a comma, or has a point in a file that seems to use decimal commas.
+ * Detects the decimal mark of one column. A cell such as `1.5` or `1,5` settles the mark, whereas
+ * `1.234` and `1,234` are ambiguous. If no cell settles it, the point is assumed. But the user must
+ * choose if an ambiguous cell has a comma, or has a point in a file that seems to use decimal
+ * commas.
  */
 export class DecimalMarkDetector {
   /**
@@ -122,7 +126,7 @@ export class DecimalMarkDetector {
    * commas.
    */
   #pointMayGroupThousands: boolean;
-  #decimal: Decimal | undefined;
+  #decimalMark: Decimal | undefined;
   #hasAmbiguousCommas = false;
   #otherColumnsUsePoints = false;
   /** The first cell that is a valid number with either decimal mark, such as `1,234`. */
@@ -130,17 +134,17 @@ export class DecimalMarkDetector {
 
   constructor(separator: string, given: Decimal | undefined) {
     this.#pointMayGroupThousands = separator === ';';
-    this.#decimal = given;
+    this.#decimalMark = given;
   }
 
   /** The first unambiguous cell determines the decimal mark. */
   observeCell(cell: string, line: number): void {
-    if (this.#decimal !== undefined || !/[.,]/.test(cell)) return;
-    const [point, comma] = [numberText(cell, 'point'), numberText(cell, 'comma')];
+    if (this.#decimalMark !== undefined || !/[.,]/.test(cell)) return;
+    const [withPoint, withComma] = [numberText(cell, 'point'), numberText(cell, 'comma')];
     // Equal results are no evidence. For example, both are undefined if the cell is not a number.
-    if (point === comma) return;
-    if (comma === undefined) this.#decimal = 'point';
-    else if (point === undefined) this.#decimal = 'comma';
+    if (withPoint === withComma) return;
+    if (withComma === undefined) this.#decimalMark = 'point';
+    else if (withPoint === undefined) this.#decimalMark = 'comma';
     else {
       this.#hasAmbiguousCommas ||= cell.includes(',');
       this.#firstAmbiguous ??= { cell, line };
@@ -149,7 +153,7 @@ export class DecimalMarkDetector {
 
   /** The decimal mark, as given by the user or detected from a cell. */
   get mark(): Decimal | undefined {
-    return this.#decimal;
+    return this.#decimalMark;
   }
 
   /** Uses the decimal marks of the file's other columns as evidence for or against a decimal point. */
@@ -166,7 +170,7 @@ export class DecimalMarkDetector {
   get warning(): string | undefined {
     if (
       this.#firstAmbiguous === undefined ||
-      this.#decimal !== undefined ||
+      this.#decimalMark !== undefined ||
       this.#otherColumnsUsePoints ||
       this.#isUnsafeToAssumePoint
     )
@@ -178,7 +182,7 @@ export class DecimalMarkDetector {
   /** Returns the column's decimal mark. Throws `Unreadable` if the mark is ambiguous. */
   result(): Decimal {
     if (!this.#isUnsafeToAssumePoint || this.#firstAmbiguous === undefined)
-      return this.#decimal ?? 'point';
+      return this.#decimalMark ?? 'point';
     const { cell, line } = this.#firstAmbiguous;
     throw new Unreadable(
       `line ${line}`,
@@ -188,7 +192,7 @@ export class DecimalMarkDetector {
 
   get #isUnsafeToAssumePoint(): boolean {
     return (
-      this.#decimal === undefined && (this.#pointMayGroupThousands || this.#hasAmbiguousCommas)
+      this.#decimalMark === undefined && (this.#pointMayGroupThousands || this.#hasAmbiguousCommas)
     );
   }
 }

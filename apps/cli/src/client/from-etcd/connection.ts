@@ -51,7 +51,7 @@ export class RequestTooLargeError extends CommandError {}
 const PAGE_BYTES_MAX = 32 * 1024 * 1024;
 const UNLIMITED = -1;
 const RETRY = { pauseMsMin: 50, pauseMsMax: 1_000 };
-const TRANSIENT = new Set([
+const TRANSIENT_CODES = new Set([
   status.UNAVAILABLE,
   status.DEADLINE_EXCEEDED,
   status.CANCELLED,
@@ -109,10 +109,10 @@ export class Connection {
     consume: (response: ResponseOf<'Watch'>) => Promise<'done' | 'more'>,
   ): Promise<void> {
     return this.#retrying(async (metadata, onProgress) => {
-      const stream = this.#client.makeBidiStreamRequest(...methodOf('Watch'), metadata);
+      const stream = this.#currentClient.makeBidiStreamRequest(...methodOf('Watch'), metadata);
       // Cancelling emits an error, even after the loop has stopped listening.
       stream.on('error', () => undefined).write(request());
-      const startSilenceTimer = () => setTimeout(() => stream.cancel(), this.#attemptMs);
+      const startSilenceTimer = () => setTimeout(() => stream.cancel(), this.#attemptTimeoutMs);
       let timer = startSilenceTimer();
       try {
         for await (const response of stream as AsyncIterable<ResponseOf<'Watch'>>) {
@@ -135,12 +135,12 @@ export class Connection {
     for (const client of [...this.#clients, ...this.#pageClients]) client.close();
   }
 
-  get #client(): Client {
+  get #currentClient(): Client {
     return this.#clients[this.#endpointIndex] as Client;
   }
 
   /** Each attempt gets half of the timeout, which leaves time to try another endpoint if one hangs. */
-  get #attemptMs(): number {
+  get #attemptTimeoutMs(): number {
     return Math.ceil(this.#options.timeoutMs / 2);
   }
 
@@ -163,13 +163,13 @@ export class Connection {
         this.#hasAnswered = true;
         return result;
       } catch (error) {
-        if (!isStatus(error)) throw error;
+        if (!isGrpcError(error)) throw error;
         // If this side has never answered, its address may be wrong, so try each endpoint only
         // once. Otherwise retry until the timeout.
         const mayRetry = this.#hasAnswered
           ? performance.now() - progressAt < this.#options.timeoutMs
           : failures < this.#clients.length;
-        const isTransient = TRANSIENT.has(error.code) || TRANSIENT_TEXT.test(error.details);
+        const isTransient = TRANSIENT_CODES.has(error.code) || TRANSIENT_TEXT.test(error.details);
         if (!isTransient || !mayRetry) throw this.#toCommandError(error);
       }
       this.#endpointIndex = (endpoint + 1) % this.#clients.length;
@@ -194,9 +194,9 @@ export class Connection {
     name: Name,
     request: unknown,
     metadata: Metadata,
-    client = this.#client,
+    client = this.#currentClient,
   ): Promise<ResponseOf<Name>> {
-    const options = { deadline: Date.now() + this.#attemptMs };
+    const options = { deadline: Date.now() + this.#attemptTimeoutMs };
     return new Promise((resolve, reject) => {
       client.makeUnaryRequest(...methodOf(name), request, metadata, options, (error, response) =>
         error ? reject(error) : resolve(response as ResponseOf<Name>),
@@ -219,7 +219,7 @@ export class Connection {
     const message = this.#hasAnswered
       ? `the import stopped at ${where}: ${cause}. Do not switch: fix that, then run the import again`
       : `cannot use ${where}: ${cause}. ${remedy}`;
-    const exitCode = TRANSIENT.has(code) ? ExitCode.noServer : ExitCode.failed;
+    const exitCode = TRANSIENT_CODES.has(code) ? ExitCode.noServer : ExitCode.failed;
     if (details.startsWith('Received message larger than max')) {
       return new PageTooLargeError(message, exitCode, status[code]);
     }
@@ -268,6 +268,6 @@ function statusError(code: status, details = ''): ServiceError {
   return Object.assign(new Error(details), { code, details, metadata: new Metadata() });
 }
 
-function isStatus(error: unknown): error is ServiceError {
+function isGrpcError(error: unknown): error is ServiceError {
   return error instanceof Error && 'details' in error && 'metadata' in error;
 }

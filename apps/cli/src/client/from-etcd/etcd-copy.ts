@@ -34,7 +34,7 @@ export class EtcdCopy {
    * The last snapshots that `compare` found equal. Values that are unchanged since then are not
    * read again.
    */
-  #verified: Sides<Snapshot> | undefined;
+  #lastEqualSnapshots: Sides<Snapshot> | undefined;
 
   /**
    * Checks that both sides allow an import, before anything is changed. Then raises the store's
@@ -92,7 +92,7 @@ export class EtcdCopy {
     const contenders: Entry[] = [];
     this.#report.beginPhase('keys copied');
     // The callback gets every key of etcd, changed or not, while the loop below iterates.
-    const changes = differences({ source, target }, this.#verified, (entry) => {
+    const changes = differences({ source, target }, this.#lastEqualSnapshots, (entry) => {
       if (isContender(entry)) contenders.push(entry);
       this.#report.advance();
     });
@@ -108,7 +108,7 @@ export class EtcdCopy {
 
   /** Applies the changes that etcd has had since `revision` to the store. */
   async catchUp(): Promise<void> {
-    const reached = await replayChanges(this.#source, {
+    const reachedRevision = await replayChanges(this.#source, {
       after: this.revision,
       withPrevious: false,
       onChange: (change) => {
@@ -116,13 +116,13 @@ export class EtcdCopy {
         return this.#writer.add(change);
       },
     });
-    if (reached < this.revision) {
+    if (reachedRevision < this.revision) {
       throw unmet(
-        `the revision of etcd went back from ${this.revision} to ${reached}, as after a restore. Run the import again`,
+        `the revision of etcd went back from ${this.revision} to ${reachedRevision}, as after a restore. Run the import again`,
       );
     }
     await this.#writer.flush();
-    this.revision = reached;
+    this.revision = reachedRevision;
   }
 
   /** Returns the number of keys. Throws `CommandError` if the two sides differ. */
@@ -131,10 +131,10 @@ export class EtcdCopy {
       source: new Snapshot(this.#source, this.revision),
       target: await currentSnapshot(this.#target),
     };
-    let keys = 0;
+    let keyCount = 0;
     this.#report.beginPhase('keys compared');
-    const firstDifference = await differences(snapshots, this.#verified, () => {
-      keys++;
+    const firstDifference = await differences(snapshots, this.#lastEqualSnapshots, () => {
+      keyCount++;
       this.#report.advance();
     }).next();
     if (!firstDifference.done) {
@@ -142,8 +142,8 @@ export class EtcdCopy {
         `the key ${quoteKey(firstDifference.value.key)} differs between etcd and KVStore. Do not switch: stop whatever else writes to KVStore, delete what it wrote, then run the import again`,
       );
     }
-    this.#verified = snapshots;
-    return keys;
+    this.#lastEqualSnapshots = snapshots;
+    return keyCount;
   }
 
   /** Finds a key that a program has written in etcd after `revision`. */

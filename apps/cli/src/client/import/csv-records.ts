@@ -36,7 +36,7 @@ const TOTAL = /^(?:(?:grand |sub)?totals?|sum|summe|gesamt):?$/i;
  * on cells per row, divided by this number.
  */
 const CELLS_PER_COLUMN = 8;
-const COLUMNS_NAMED_MAX = 50;
+const COLUMNS_PER_WARNING_MAX = 50;
 
 /**
  * Makes the first pass, and returns a function that reads the records. Each key is noted in
@@ -48,12 +48,11 @@ export async function scanCsv(
   repeats: Repeats<string>,
 ): Promise<Records> {
   const file = await CsvFile.open(source, options);
-  const heading = findHeader(await file.previews(), options);
-  // `header` has the final column names. `written` is the header as it appears in the file, which
-  // may repeat that row further down.
-  const { separator, header, written, firstLine } = heading;
+  const tableLayout = findHeader(await file.previews(), options);
+  // `header` has the final column names. The file may repeat its own header row further down.
+  const { separator, header, written: headerInFile, firstLine } = tableLayout;
   const keyIndex = keyColumnOf(header, options.keyColumn);
-  const columns = columnsOf(heading, keyIndex, options);
+  const columns = columnsOf(tableLayout, keyIndex, options);
   // Detects rows that are probably mistakes, such as the header of another table.
   const suspects = new SuspectRows(header, keyIndex);
   // Detects rows that stray quotes have merged into one cell.
@@ -61,7 +60,7 @@ export async function scanCsv(
   let lastRow: Row | undefined;
   let firstColumnHasData = false;
   for await (const rows of file.rowsWithQuotes(separator, firstLine)) {
-    for (const row of rows.filter((each) => !isHeader(each, written))) {
+    for (const row of rows.filter((each) => !isHeader(each, headerInFile))) {
       checkWidth(row, header, options);
       suspects.checkRow(row);
       swallowed.inspectRow(row);
@@ -91,7 +90,7 @@ export async function scanCsv(
   for (const warning of warnings) if (warning !== undefined) options.warn(warning);
   return async function* () {
     for await (const rows of file.rows(separator, firstLine)) {
-      for (const row of rows.filter((each) => !isHeader(each, written))) {
+      for (const row of rows.filter((each) => !isHeader(each, headerInFile))) {
         const members = columns.flatMap((column) => column.toJsonMember(row) ?? []);
         const value = Buffer.from(`{${members.join(',')}}`);
         yield {
@@ -128,7 +127,7 @@ function* warningsOf(
   for (const type of ['number', 'boolean'] as const) {
     const affected = columns
       .filter((column) => column.describeQuotedCell(type))
-      .slice(0, COLUMNS_NAMED_MAX);
+      .slice(0, COLUMNS_PER_WARNING_MAX);
     if (affected[0] === undefined) continue;
     const names = affected.map(({ reference }) => reference).join(',');
     const confirmation =
@@ -147,7 +146,9 @@ function columnsOf(
   options: RecordOptions,
 ): readonly Column[] {
   const indexOf = (name: string): number => requireColumn(header, name);
-  const storedIndexes = new Set(options.columns?.map(indexOf) ?? allColumns(header, options));
+  const storedIndexes = new Set(
+    options.columns?.map(indexOf) ?? defaultColumnIndexes(header, options),
+  );
   refuseDuplicateNames(header, storedIndexes);
   const types = new Map<number, ColumnType>();
   for (const type of ['text', 'number'] as const) {
@@ -171,7 +172,7 @@ function columnsOf(
 }
 
 /** Leaves out an unnamed first column, in which pandas and R number their rows. */
-function allColumns(header: Row, { cellsMax }: RecordOptions): readonly number[] {
+function defaultColumnIndexes(header: Row, { cellsMax }: RecordOptions): readonly number[] {
   const length = widthOf(header);
   const max = Math.floor(cellsMax / CELLS_PER_COLUMN);
   if (length > max) {

@@ -23,7 +23,7 @@ export interface ReadOptions {
   readonly warn: (message: string) => void;
 }
 
-const [ARRAY, OBJECT] = [['[', ']'] as const, ['{', '}'] as const];
+const [ARRAY_BRACKETS, OBJECT_BRACES] = [['[', ']'] as const, ['{', '}'] as const];
 const ETCD_FIELDS = ['header', 'kvs', 'more', 'count'] as const;
 /** An object with more members than this cannot be a record in any format. */
 const FIELDS_MAX = 32;
@@ -62,13 +62,16 @@ export class ImportFile {
   async *records(): AsyncGenerator<Imported, void> {
     const { format } = this.#options;
     try {
-      const first = await this.#input.peek();
-      if (first === '') return;
-      if (format === 'env' || (format === undefined && first !== '{' && first !== '[')) {
+      const firstCharacter = await this.#input.peek();
+      if (firstCharacter === '') return;
+      if (
+        format === 'env' ||
+        (format === undefined && firstCharacter !== '{' && firstCharacter !== '[')
+      ) {
         return yield* await this.#readDotenv();
       }
-      const isList = first === '[' && format !== 'etcd' && format !== 'object';
-      if (!isList && (first !== '{' || format === 'consul')) {
+      const isList = firstCharacter === '[' && format !== 'etcd' && format !== 'object';
+      if (!isList && (firstCharacter !== '{' || format === 'consul')) {
         throw new Unreadable(`line ${this.#input.line}`, `this is not the format ${format}`);
       }
       yield* isList
@@ -105,12 +108,12 @@ export class ImportFile {
   /** Reads an array: a Consul export, or export lines joined by `jq --slurp`. */
   async *#readArray(): AsyncGenerator<Imported, void> {
     let { format } = this.#options;
-    for await (const item of this.#input.elements(ARRAY)) {
-      const place = `line ${this.#input.line}, item ${item}`;
+    for await (const itemNumber of this.#input.elements(ARRAY_BRACKETS)) {
+      const place = `line ${this.#input.line}, item ${itemNumber}`;
       const members = await this.#readRecord(place);
       // The first record decides the format: only Consul's records have `flags`.
       format ??= members.some(([name]) => name.toLowerCase() === 'flags') ? 'consul' : 'export';
-      if (item === 1) refuseWithoutKey(members, place);
+      if (itemNumber === 1) refuseWithoutKey(members, place);
       yield (format === 'consul' ? consulRecord : kvstoreRecord)(members, place);
     }
   }
@@ -132,25 +135,25 @@ export class ImportFile {
   async *#readObject(): AsyncGenerator<Imported, void> {
     const { format } = this.#options;
     const { line } = this.#input;
-    const rest = this.#topMembers();
-    const head: TopMember[] = [];
-    let [chars, isComplete] = [0, false];
+    const remainingMembers = this.#topMembers();
+    const leadingMembers: TopMember[] = [];
+    let [chars, hasReadWholeObject] = [0, false];
     // Read ahead until the object ends, `kvs` begins, or the object is too large to be one record.
-    while (head.length <= FIELDS_MAX && chars <= RECORD_CHARS_MAX) {
-      const { value: member } = await rest.next();
-      isComplete = member === undefined;
+    while (leadingMembers.length <= FIELDS_MAX && chars <= RECORD_CHARS_MAX) {
+      const { value: member } = await remainingMembers.next();
+      hasReadWholeObject = member === undefined;
       if (member === undefined) break;
-      head.push(member);
+      leadingMembers.push(member);
       if (member.source === undefined) break;
       chars += member.source.length;
     }
-    const allMembers = concatenate(head, rest);
-    const members = head.map(({ name, source = '[]' }): Member => [name, source]);
-    const hasKvs = head.some(({ source }) => source === undefined);
+    const allMembers = concatenate(leadingMembers, remainingMembers);
+    const members = leadingMembers.map(({ name, source = '[]' }): Member => [name, source]);
+    const hasKvs = leadingMembers.some(({ source }) => source === undefined);
     if (format === 'etcd' || (format === undefined && (hasKvs || isEmptyEtcd(members)))) {
       return yield* this.#readEtcdDump(allMembers, line);
     }
-    if (format === undefined && (await this.#isExport(members, line, isComplete))) {
+    if (format === undefined && (await this.#isExport(members, line, hasReadWholeObject))) {
       if (chars > RECORD_CHARS_MAX) throw tooLarge(line);
       yield kvstoreRecord(members, `line ${line}`);
       return yield* this.#readExportLines();
@@ -160,7 +163,7 @@ export class ImportFile {
 
   async *#topMembers(): AsyncGenerator<TopMember, void> {
     const input = this.#input;
-    for await (const _ of input.elements(OBJECT)) {
+    for await (const _ of input.elements(OBJECT_BRACES)) {
       const { line } = input;
       const name = await input.name();
       const isList = (await input.peek()) === '[';
@@ -171,15 +174,19 @@ export class ImportFile {
 
   /**
    * Distinguishes an export line from an object of keys: `{"key": "a", "value": "1"}` is the single
-   * key `a`, but `{"host": "db", "key": "secret"}` is two keys. `isComplete` says whether `members`
-   * covers the whole object. Throws `Unreadable` if both readings are plausible.
+   * key `a`, but `{"host": "db", "key": "secret"}` is two keys. Throws `Unreadable` if both
+   * readings are plausible.
    */
-  async #isExport(members: readonly Member[], line: number, isComplete: boolean): Promise<boolean> {
+  async #isExport(
+    members: readonly Member[],
+    line: number,
+    hasReadWholeObject: boolean,
+  ): Promise<boolean> {
     const isOneLine = this.#input.line === line;
     const names = members.map(([name]) => name);
     if (!names.includes('key')) return false;
     if (isOneLine && (names.includes('value') || names.includes('omitted_bytes'))) return true;
-    if (!isComplete) return false;
+    if (!hasReadWholeObject) return false;
     // A second top-level object follows, which happens only in an export.
     if ((await this.#input.peek()) === '{') return true;
     const resemblesExportField = (name: string): boolean =>
@@ -237,7 +244,7 @@ export class ImportFile {
   async *#etcdRecords(): AsyncGenerator<Imported, number> {
     const buffered: Imported[] = [];
     let [count, hasValues] = [0, this.#options.format === 'etcd'];
-    for await (count of this.#input.elements(ARRAY)) {
+    for await (count of this.#input.elements(ARRAY_BRACKETS)) {
       const place = `line ${this.#input.line}, item ${count} of kvs`;
       const record = etcdRecord(await this.#readRecord(place), place);
       hasValues ||= record.value.length > 0;
@@ -297,7 +304,10 @@ async function* objectRecords(members: AsyncIterable<TopMember>): AsyncGenerator
   }
 }
 
-async function* concatenate<Item>(head: Iterable<Item>, rest: AsyncIterable<Item>) {
-  yield* head;
-  yield* rest;
+async function* concatenate<Item>(
+  leadingMembers: Iterable<Item>,
+  remainingMembers: AsyncIterable<Item>,
+) {
+  yield* leadingMembers;
+  yield* remainingMembers;
 }

@@ -30,7 +30,7 @@ export class Input {
    * A decoding error that was met while reading ahead. It is reported once the text before it is
    * used up.
    */
-  #failure: InvalidTextError | undefined;
+  #decodingError: InvalidTextError | undefined;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
     this.#decodedChunks = decoded(chunks);
@@ -88,13 +88,15 @@ export class Input {
   async value(): Promise<string> {
     for (;;) {
       const { end, error } = scanValue(this.#unread);
-      const rest = this.#unread.slice(end, end + PARTIAL_TOKEN_MAX + 1);
+      const textAfterScan = this.#unread.slice(end, end + PARTIAL_TOKEN_MAX + 1);
       // The buffer may end in the middle of the value: a number may have more digits, and an error
       // near the end may be only a cut-off token. In both cases, read more and scan again. The
       // token was not cut off if a line break follows it.
       const isSurelyComplete = error === undefined && !/\d/.test(this.#unread.charAt(end - 1));
       const mayContinue =
-        !isSurelyComplete && rest.length <= PARTIAL_TOKEN_MAX && !rest.includes('\n');
+        !isSurelyComplete &&
+        textAfterScan.length <= PARTIAL_TOKEN_MAX &&
+        !textAfterScan.includes('\n');
       if (mayContinue && (await this.#readMore())) continue;
       if (error !== undefined) throw this.#syntaxError(error);
       return this.#consume(end);
@@ -125,28 +127,29 @@ export class Input {
    * after every call.
    */
   async #readMore(): Promise<boolean> {
-    const before = this.#unread.length;
-    const content = contentChars(this.#unread);
-    if (before >= RECORD_CHARS_MAX || content >= CONTENT_CHARS_MAX) throw tooLarge(this.line);
+    const lengthBefore = this.#unread.length;
+    const contentLength = contentChars(this.#unread);
+    if (lengthBefore >= RECORD_CHARS_MAX || contentLength >= CONTENT_CHARS_MAX)
+      throw tooLarge(this.line);
     // The buffer length at which the content limit would be reached, if escapes stay as frequent as
     // so far. The `|| 1` covers an empty buffer, where the ratio is 0 / 0.
-    const untilTooLarge = CONTENT_CHARS_MAX * (before / content || 1);
+    const lengthAtContentLimit = CONTENT_CHARS_MAX * (lengthBefore / contentLength || 1);
     // The + 1 makes even an empty buffer grow.
-    const wanted = Math.min(8 * before, untilTooLarge, RECORD_CHARS_MAX) + 1;
+    const wantedLength = Math.min(8 * lengthBefore, lengthAtContentLimit, RECORD_CHARS_MAX) + 1;
     try {
-      while (this.#unread.length < wanted) {
+      while (this.#unread.length < wantedLength) {
         const next = await this.#decodedChunks.next();
         if (next.done === true) break;
         this.#unread += next.value;
       }
     } catch (error) {
       if (!(error instanceof InvalidTextError)) throw error;
-      this.#failure = error;
+      this.#decodingError = error;
     }
-    if (this.#unread.length > before) return true;
-    if (this.#failure === undefined) return false;
+    if (this.#unread.length > lengthBefore) return true;
+    if (this.#decodingError === undefined) return false;
     const { line } = positionAfter(this.#unread, this.#position);
-    throw new Unreadable(`line ${line}`, `${this.#failure.message}: save the file as UTF-8`);
+    throw new Unreadable(`line ${line}`, `${this.#decodingError.message}: save the file as UTF-8`);
   }
 
   /** `at` is the error's offset in the unread text, so `JsonError(0)` points at the next character. */
@@ -193,21 +196,21 @@ export async function* decoded(
   encoding?: string,
 ): AsyncGenerator<string, void> {
   let decoder = encoding === undefined ? undefined : new Decoder(encoding);
-  let start = Buffer.alloc(0);
+  let firstBytes = Buffer.alloc(0);
   for await (const chunk of chunks) {
     if (decoder !== undefined) yield* decoder.decodeChunk(chunk);
     else {
-      start = Buffer.concat([start, chunk]);
-      if (start.length < 2) continue;
-      const byteOrderMark = start.readUInt16BE(0);
+      firstBytes = Buffer.concat([firstBytes, chunk]);
+      if (firstBytes.length < 2) continue;
+      const byteOrderMark = firstBytes.readUInt16BE(0);
       decoder = new Decoder(
         byteOrderMark === 0xfffe ? 'UTF-16LE' : byteOrderMark === 0xfeff ? 'UTF-16BE' : 'UTF-8',
       );
-      yield* decoder.decodeChunk(start);
+      yield* decoder.decodeChunk(firstBytes);
     }
   }
   // There is still no decoder if the input had fewer than two bytes.
-  if (decoder === undefined) yield* (decoder = new Decoder('UTF-8')).decodeChunk(start);
+  if (decoder === undefined) yield* (decoder = new Decoder('UTF-8')).decodeChunk(firstBytes);
   yield* decoder.decodeChunk();
 }
 

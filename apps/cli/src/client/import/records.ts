@@ -1,6 +1,7 @@
 /**
  * Parses one record of a file written by `kvstore`, Consul or etcd. Each field is either imported,
- * ignored as metadata of the source store, or rejected.
+ * ignored as metadata of the source store, or rejected. `members` are the record's JSON members,
+ * and `place` is its location in the file, for error messages.
  */
 import { isUtf8 } from 'node:buffer';
 import { crc32c } from '@kvstore/std';
@@ -70,18 +71,18 @@ export function kvstoreRecord(members: Iterable<Member>, place: string): Importe
  * omitted, a removal, or a result whose status is not "ok".
  */
 function requireStoredValue(fields: KvstoreFields, key: string): void {
-  const omitted = fields.integer('omitted_bytes') ?? 0n;
-  if (omitted > 0n) {
+  const omittedBytes = fields.integer('omitted_bytes') ?? 0n;
+  if (omittedBytes > 0n) {
     fields.refuse(
-      `the ${omitted} bytes of ${quoted(key)} are not in the file, as listings omit large values: create the file with kvstore export`,
+      `the ${omittedBytes} bytes of ${quoted(key)} are not in the file, as listings omit large values: create the file with kvstore export`,
     );
   }
   const type = fields.text('removed') ?? fields.text('type') ?? 'put';
   if (type === 'delete' || type === 'expire') {
     fields.refuse(`this record is the removal of ${quoted(key)}, and an import only writes keys`);
   }
-  // Both valid values of `removed` were handled above, so any other is malformed. `source` returns
-  // a field's raw JSON text.
+  // Both valid values of `removed` were handled above, so any other is malformed. `fields.source`
+  // returns a field's raw JSON text.
   if (fields.source('removed') !== undefined)
     fields.refuseInvalid('removed', '"delete" or "expire"');
   if (type !== 'put') fields.refuseInvalid('type', '"put"; the type of a value is "content_type"');
@@ -185,12 +186,12 @@ export function etcdRecord(members: Iterable<Member>, place: string): Imported {
   const key = fields.base64('key') ?? fields.refuseMissing('key');
   if (!isUtf8(key)) throw new Unreadable(place, 'its key is not UTF-8');
   // A lease id may be negative. All that matters is whether it is 0.
-  const lease = fields.source('lease') ?? '0';
-  if (!/^("?)-?\d+\1$/.test(lease)) fields.refuseInvalid('lease', 'a whole number');
+  const leaseJson = fields.source('lease') ?? '0';
+  if (!/^("?)-?\d+\1$/.test(leaseJson)) fields.refuseInvalid('lease', 'a whole number');
   return {
     place,
     key: Buffer.from(key).toString(),
     value: fields.base64('value') ?? EMPTY,
-    ...(/[1-9]/.test(lease) && { isLeased: true }),
+    ...(/[1-9]/.test(leaseJson) && { isLeased: true }),
   };
 }

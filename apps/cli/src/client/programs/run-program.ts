@@ -63,7 +63,7 @@ export interface RunOptions {
 }
 
 export async function runProgram(
-  [command = '', ...words]: readonly string[],
+  [command = '', ...args]: readonly string[],
   { env, input, guard }: RunOptions,
 ): Promise<ProgramExit> {
   // Tells whether a signal was sent to the whole process group. Undefined without a terminal.
@@ -76,9 +76,9 @@ export async function runProgram(
     new ProcessTree(() =>
       (child?.exitCode ?? child?.signalCode) === null ? child?.pid : undefined,
     );
-  let isStopped = false;
+  let wasAskedToExit = false;
   const forward = async (signal: NodeJS.Signals): Promise<void> => {
-    isStopped ||= TERMINATING.includes(signal);
+    wasAskedToExit ||= TERMINATING.includes(signal);
     // Record the descendants now, because the signal may end the parents through which they are
     // found.
     tree?.scan();
@@ -106,7 +106,7 @@ export async function runProgram(
   try {
     const exited = new Promise<readonly [number | null, NodeJS.Signals | null]>(
       (resolve, reject) => {
-        child = spawn(command, words, {
+        child = spawn(command, args, {
           // KV_SHELL is internal to the `kvstore` launcher, so the program must not inherit it.
           // `tree.variable` is inherited by all descendants, so that orphans can be found.
           env: {
@@ -130,9 +130,9 @@ export async function runProgram(
       throw spawnError(command, error as NodeJS.ErrnoException);
     });
     const exitCode = code ?? ExitCode.signal + constants.signals[signal as NodeJS.Signals];
-    if (isStopped || signal !== null) terminateTree();
+    if (wasAskedToExit || signal !== null) terminateTree();
     await termination;
-    return { exitCode, isStopped };
+    return { exitCode, isStopped: wasAskedToExit };
   } finally {
     guard?.lost.removeEventListener('abort', terminateTree);
     for (const signal of FORWARDED) process.off(signal, listener);
@@ -142,8 +142,10 @@ export async function runProgram(
 /** A program may leave our process group, as `timeout` does. */
 function isInOurGroup(pid: number | undefined): boolean {
   const table = processTable();
-  const [own, other] = [process.pid, pid].map((id) => table.find((row) => row.pid === id)?.group);
-  return own === other;
+  const [ownGroup, programGroup] = [process.pid, pid].map(
+    (id) => table.find((row) => row.pid === id)?.group,
+  );
+  return ownGroup === programGroup;
 }
 
 function spawnError(command: string, { code, message }: NodeJS.ErrnoException): CommandError {

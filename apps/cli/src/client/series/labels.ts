@@ -33,14 +33,14 @@ const LABEL_CHARS_MAX = 256;
  * Matches column names that suggest labels, such as `sensor_id`. An integer counts as a label only
  * in such a column.
  */
-const LABEL_NAME =
+const LABEL_COLUMN_NAME =
   /[ _./-]id$|(?:sensor|device|station|channel|node|host|meter|room|site|entity|name|field|label|cpu)[ _]?(?:id|no|nr|number)?$/i;
 const FRACTION = /^-?\d+[.,]\d+$/;
 const ROW_NUMBER_NAME = /^(?:entry|row|record|event|sample)[ _]?id$/i;
 
 export class Labels {
   readonly #layout: Layout;
-  readonly #name: string;
+  readonly #baseName: string;
   readonly #unusedColumns: readonly number[];
   /**
    * Maps each series name to the lengths of its labels. The labels `a/b`, `c` and the labels `a`,
@@ -50,11 +50,11 @@ export class Labels {
   /** Maps each series to the checksum of the first label in each unused column. */
   readonly #firstLabelChecksums = new Map<string, number[]>();
   /** Maps each column to the first label that differs from an earlier label of the same series. */
-  readonly #changes = new Map<number, { readonly cell: string; readonly line: number }>();
+  readonly #firstLabelChanges = new Map<number, { readonly cell: string; readonly line: number }>();
 
   constructor(layout: Layout, { series, ignoresLabels = false }: LabelOptions) {
     this.#layout = layout;
-    this.#name = series;
+    this.#baseName = series;
     // `layout.time`, `layout.value` and `layout.labels` hold column positions. `layout.first` is
     // the header, or the first sample of a file without a header.
     const used = new Set([...layout.time, layout.value, ...layout.labels]);
@@ -70,13 +70,13 @@ export class Labels {
    */
   seriesOf({ cells, line }: Row): string {
     const labels = this.#layout.labels.map((column) => cells[column] ?? '');
-    if (labels.length === 0) return this.#name;
+    if (labels.length === 0) return this.#baseName;
     if (labels.includes(''))
       throw new Unreadable(
         `line ${line}`,
         'the cell of --series-column is empty: complete the row, or select other rows with --where',
       );
-    const name = [this.#name.replace(/\/$/, ''), ...labels].join('/');
+    const name = [this.#baseName.replace(/\/$/, ''), ...labels].join('/');
     const lengths = labels.map(({ length }) => length).join();
     if (this.#labelLengthsBySeries.get(name) === lengths) return name;
     if (this.#labelLengthsBySeries.has(name)) {
@@ -105,15 +105,15 @@ export class Labels {
   recordRow(series: string, { cells, line }: Row): void {
     if (!this.#firstLabelChecksums.has(series) && this.#firstLabelChecksums.size < COMPARED_MAX)
       this.#firstLabelChecksums.set(series, []);
-    const firstLabels = this.#firstLabelChecksums.get(series);
-    if (firstLabels === undefined) return;
+    const firstChecksums = this.#firstLabelChecksums.get(series);
+    if (firstChecksums === undefined) return;
     for (const column of this.#unusedColumns) {
       const cell = cells[column] ?? '';
-      if (this.#changes.has(column) || FRACTION.test(cell)) continue;
+      if (this.#firstLabelChanges.has(column) || FRACTION.test(cell)) continue;
       const checksum = crc32(cell);
-      if (checksum === firstLabels[column] || !this.#isLabel(cell, column)) continue;
-      firstLabels[column] ??= checksum;
-      if (firstLabels[column] !== checksum) this.#changes.set(column, { cell, line });
+      if (checksum === firstChecksums[column] || !this.#isLabel(cell, column)) continue;
+      firstChecksums[column] ??= checksum;
+      if (firstChecksums[column] !== checksum) this.#firstLabelChanges.set(column, { cell, line });
     }
   }
 
@@ -123,38 +123,38 @@ export class Labels {
    */
   get warning(): string | undefined {
     // A row number is not a label.
-    const changes = [...this.#changes].filter(
+    const changes = [...this.#firstLabelChanges].filter(
       ([column]) => !ROW_NUMBER_NAME.test(nameOf(this.#layout, column)),
     );
-    const change = changes.find(([column]) => this.#hasLabelName(column)) ?? changes[0];
+    const change = changes.find(([column]) => this.#isNamedLikeLabelColumn(column)) ?? changes[0];
     if (change === undefined) return undefined;
     const [column, { cell, line }] = change;
     const { first, hasHeader, labels } = this.#layout;
     const reference = (each: number): string =>
       hasHeader ? referenceTo(first, each) : String(each + 1);
-    const split = formatOption('series-column', [...labels, column].map(reference).join(','));
-    const filter = formatOption('where', `${reference(column)}=${cell}`);
-    return `column ${reference(column)} changes to ${quoted(cell)} in line ${line}, but the rows are read as one series: ${split} makes a series for each label, ${filter} takes one label, and --ignore-labels confirms one series`;
+    const splitOption = formatOption('series-column', [...labels, column].map(reference).join(','));
+    const filterOption = formatOption('where', `${reference(column)}=${cell}`);
+    return `column ${reference(column)} changes to ${quoted(cell)} in line ${line}, but the rows are read as one series: ${splitOption} makes a series for each label, ${filterOption} takes one label, and --ignore-labels confirms one series`;
   }
 
   /**
-   * Guesses whether a cell is a label. An overlong cell or a missing value never is. If the
-   * column's name suggests labels, every other cell is one. In other columns, times and
-   * measurements are excluded too.
+   * Guesses whether a cell is a label. Overlong cells and missing values are never labels. Times
+   * and measurements are labels only if the column's name suggests labels. Anything else is a
+   * label.
    */
   #isLabel(cell: string, column: number): boolean {
-    if (/^\d{1,20}$/.test(cell)) return this.#hasLabelName(column);
+    if (/^\d{1,20}$/.test(cell)) return this.#isNamedLikeLabelColumn(column);
     if (cell.length > LABEL_CHARS_MAX || NO_VALUE.test(cell)) return false;
-    if (this.#hasLabelName(column)) return true;
+    if (this.#isNamedLikeLabelColumn(column)) return true;
     const isTime =
       isDate(normalizeTimestamp(cell)) || isWeekday(cell) || /^\d\d?:\d\d(?::[\d.]+)?$/.test(cell);
     // A number with a unit is a measurement, such as `21.5 °C`. But a single word such as `12b` may
     // be a name.
-    const isMeasured = isNumber(cell) || (unitOf(cell) !== undefined && !/^\w+$/.test(cell));
-    return !isTime && !isMeasured;
+    const isMeasurement = isNumber(cell) || (unitOf(cell) !== undefined && !/^\w+$/.test(cell));
+    return !isTime && !isMeasurement;
   }
 
-  #hasLabelName(column: number): boolean {
-    return LABEL_NAME.test(nameOf(this.#layout, column));
+  #isNamedLikeLabelColumn(column: number): boolean {
+    return LABEL_COLUMN_NAME.test(nameOf(this.#layout, column));
   }
 }

@@ -39,6 +39,7 @@ export interface Layout {
    * with spaces.
    */
   readonly time: readonly number[];
+  /** The index of the column that holds the values. */
   readonly value: number;
   /** The cells of these columns name the series of a row. */
   readonly labels: readonly number[];
@@ -60,7 +61,7 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
   // several cells with a number or a date among them. Otherwise take the last candidate.
   const preview =
     previews.find(({ rows }) => rows.some(isSample)) ??
-    previews.find(({ rows }) => rows.some((row) => row.cells.length > 1 && hasData(row))) ??
+    previews.find(({ rows }) => rows.some((row) => row.cells.length > 1 && hasNumberOrDate(row))) ??
     previews.at(-1);
   const table =
     preview &&
@@ -81,26 +82,35 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
 /** Assigns the table's columns to their roles: time, value, series name and filter. Throws `Unreadable`. */
 export function layoutOfTable(table: Table, separator: string, options: LayoutOptions): Layout {
   const { first, hasHeader } = table;
-  const labels = options.seriesColumns?.flatMap((name) => givenColumn(table, name) ?? []) ?? [];
+  const labelIndexes =
+    options.seriesColumns?.flatMap((name) => resolveColumn(table, name) ?? []) ?? [];
   // Group the `--where` conditions by column. A row must match one condition in each group.
   const filters = [
-    ...Map.groupBy(options.where ?? [], ([name]) => givenColumn(table, name) as number),
+    ...Map.groupBy(options.where ?? [], ([name]) => resolveColumn(table, name) as number),
   ];
   const isChosen = ({ cells }: Row): boolean =>
     filters.every(([column, wanted]) => wanted.some(([, cell]) => cell === (cells[column] ?? '')));
-  const taken = [...new Set([...labels, ...filters.map(([column]) => column)])];
-  const given = givenColumn(table, options.valueColumn);
-  const time = timeColumns(table, given, options);
-  const value = given ?? guessValueColumn(table, [...time, ...taken]);
-  if (time.includes(value))
+  const takenColumns = [...new Set([...labelIndexes, ...filters.map(([column]) => column)])];
+  const userChoice = resolveColumn(table, options.valueColumn);
+  const timeIndexes = timeColumns(table, userChoice, options);
+  const valueIndex = userChoice ?? guessValueColumn(table, [...timeIndexes, ...takenColumns]);
+  if (timeIndexes.includes(valueIndex))
     throw new Unreadable(`line ${first.line}`, '--value-column names the column of the times');
-  checkTimeParts(table, time, value, options);
-  if (given === undefined && widthOf(first) > time.length + taken.length + 1) {
+  checkTimeParts(table, timeIndexes, valueIndex, options);
+  if (userChoice === undefined && widthOf(first) > timeIndexes.length + takenColumns.length + 1) {
     options.warn(
-      `of ${formatCells(first)}, column ${value + 1} is read as the values: --value-column chooses another`,
+      `of ${formatCells(first)}, column ${valueIndex + 1} is read as the values: --value-column chooses another`,
     );
   }
-  return { separator, first, hasHeader, time, value, labels, isChosen };
+  return {
+    separator,
+    first,
+    hasHeader,
+    time: timeIndexes,
+    value: valueIndex,
+    labels: labelIndexes,
+    isChosen,
+  };
 }
 
 /**
@@ -141,17 +151,17 @@ function isAlignedByTabs({ separator, rows }: Preview): boolean {
  * Whether the cell is a number or a date. A trailing comma rules that out: it shows that a line
  * such as `1,<tab>2` was split at the wrong separator.
  */
-function isData(cell: string): boolean {
+function isNumberOrDate(cell: string): boolean {
   return (isNumber(cell) || isDate(normalizeTimestamp(cell))) && !cell.endsWith(',');
 }
 
-function hasData({ cells }: Row): boolean {
-  return cells.some(isData);
+function hasNumberOrDate({ cells }: Row): boolean {
+  return cells.some(isNumberOrDate);
 }
 
 /** Whether the row could hold a time and a value. */
 function isSample({ cells }: Row): boolean {
-  return cells.filter(isData).length > 1 && cells.some(isNumber);
+  return cells.filter(isNumberOrDate).length > 1 && cells.some(isNumber);
 }
 
 /**
@@ -165,22 +175,23 @@ function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefine
   );
   const hasNames = (row: Row): boolean =>
     names.length > 0 && names.every((name) => columnNamed(row, name) >= 0);
-  // A heading is a row that could be the header. A row such as `time,101,102` qualifies despite its
-  // numbers, which may be the names of sensors.
-  const isHeading = (row: Row): boolean =>
-    !hasData(row) || (TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate));
+  // A row such as `time,101,102` qualifies despite its numbers, which may be the names of sensors.
+  const couldBeHeader = (row: Row): boolean =>
+    !hasNumberOrDate(row) || (TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate));
   // Whether the row has a number or a date directly below a column name such as `time`.
   const followsTimeName = ({ cells }: Row, i: number): boolean =>
-    cells.some((cell, column) => isData(cell) && TIME_NAME.test(rows[i - 1]?.cells[column] ?? ''));
+    cells.some(
+      (cell, column) => isNumberOrDate(cell) && TIME_NAME.test(rows[i - 1]?.cells[column] ?? ''),
+    );
   const sample =
-    rows.find((row, i) => (isSample(row) || followsTimeName(row, i)) && !isHeading(row)) ??
-    rows.find(hasData);
+    rows.find((row, i) => (isSample(row) || followsTimeName(row, i)) && !couldBeHeader(row)) ??
+    rows.find(hasNumberOrDate);
   if (sample === undefined) return undefined;
   const above = rows.slice(0, rows.indexOf(sample));
-  const header = rows.find(hasNames) ?? headerAmong(above.filter(isHeading), sample);
+  const header = rows.find(hasNames) ?? headerAmong(above.filter(couldBeHeader), sample);
   if (header !== undefined)
     return { first: header, hasHeader: true, body: rows.slice(rows.indexOf(header) + 1) };
-  const first = above.find((row) => hasData(row) || isFailedSample(row)) ?? sample;
+  const first = above.find((row) => hasNumberOrDate(row) || hasOnlyMissingValues(row)) ?? sample;
   return { first, hasHeader: false, body: rows.slice(rows.indexOf(first)) };
 }
 
@@ -189,9 +200,9 @@ function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefine
  * itself be a malformed sample, so a row with a known column name, such as `time` or `value`, is
  * preferred.
  */
-function headerAmong(headings: readonly Row[], sample: Row): Row | undefined {
-  const candidates = headings.filter(
-    (row) => widthOf(row) > 1 && !isFailedSample(row) && !isHorizontalRule(row),
+function headerAmong(possibleHeaders: readonly Row[], sample: Row): Row | undefined {
+  const candidates = possibleHeaders.filter(
+    (row) => widthOf(row) > 1 && !hasOnlyMissingValues(row) && !isHorizontalRule(row),
   );
   const isKnownName = (cell: string): boolean => TIME_NAME.test(cell) || VALUE_NAME.test(cell);
   const named = candidates.findLast(
@@ -201,7 +212,7 @@ function headerAmong(headings: readonly Row[], sample: Row): Row | undefined {
 }
 
 /** Whether the row has only missing or error values, such as `NULL,NULL` or `#REF!,#REF!`. */
-function isFailedSample(row: Row): boolean {
+function hasOnlyMissingValues(row: Row): boolean {
   return (
     widthOf(row) > 1 && row.cells.every((cell) => NO_VALUE.test(cell) || /^#.+[!?]$/.test(cell))
   );
@@ -210,25 +221,29 @@ function isFailedSample(row: Row): boolean {
 /**
  * Returns the columns that make up the time. `--time-column` may list them, separated by commas.
  * Otherwise one column is given or guessed, and `timeParts` adds any with the time of day or AM/PM.
- * `value` is the column of the values, if the user gave it.
+ * The column of the values, if the user gave it, is excluded from the guess.
  */
 function timeColumns(
   table: Table,
-  value: number | undefined,
+  valueIndex: number | undefined,
   options: LayoutOptions,
 ): readonly number[] {
-  const { timeColumn: given } = options;
-  if (given?.includes(',') === true && columnNamed(table.first, given) < 0) {
-    return given.split(',').flatMap((name) => givenColumn(table, name) ?? []);
+  const { timeColumn: userChoice } = options;
+  if (userChoice?.includes(',') === true && columnNamed(table.first, userChoice) < 0) {
+    return userChoice.split(',').flatMap((name) => resolveColumn(table, name) ?? []);
   }
-  return timeParts(table, givenColumn(table, given) ?? guessTimeColumn(table, value), options);
+  return timeParts(
+    table,
+    resolveColumn(table, userChoice) ?? guessTimeColumn(table, valueIndex),
+    options,
+  );
 }
 
 /**
  * Returns the 0-based index of a column that the user gave by name or by 1-based position. Digits
  * count as a name if the header has a column of that name.
  */
-function givenColumn({ first, hasHeader }: Table, name: string | undefined): number | undefined {
+function resolveColumn({ first, hasHeader }: Table, name: string | undefined): number | undefined {
   if (name === undefined) return undefined;
   if (!POSITION.test(name) || (hasHeader && first.cells.includes(name)))
     return requireColumn(first, name);
@@ -240,45 +255,49 @@ function givenColumn({ first, hasHeader }: Table, name: string | undefined): num
 }
 
 /**
- * Guesses the column of the times, by the first of the `rules` that yields a candidate. A cell that
- * starts with eight digits may be a Unix time or a date such as 20261227.
+ * Guesses the column of the times, from the first non-empty list of candidates. A cell that starts
+ * with eight digits may be a Unix time or a date such as 20261227.
  */
-function guessTimeColumn(table: Table, value: number | undefined): number {
-  const all = columnsOf(table).filter((column) => column !== value);
-  const withCell = (holds: (cell: string) => boolean) =>
+function guessTimeColumn(table: Table, valueIndex: number | undefined): number {
+  const all = columnsOf(table).filter((column) => column !== valueIndex);
+  const columnsWithCell = (holds: (cell: string) => boolean) =>
     all.filter((column) => cellsOf(table, column).some(holds));
   const named = all.filter((column) => TIME_NAME.test(nameOf(table, column)));
-  const dates = withCell(isDate);
-  const rules = [
-    dates.filter((column) => named.includes(column)),
-    dates,
+  const dateColumns = columnsWithCell(isDate);
+  const candidateLists = [
+    dateColumns.filter((column) => named.includes(column)),
+    dateColumns,
     named,
-    table.hasHeader ? withCell((cell) => /^\d{8}/.test(cell)) : all.slice(0, 1),
-    withCell((cell) => isDate(normalizeTimestamp(cell))),
+    table.hasHeader ? columnsWithCell((cell) => /^\d{8}/.test(cell)) : all.slice(0, 1),
+    columnsWithCell((cell) => isDate(normalizeTimestamp(cell))),
     all.filter((column) => !VALUE_NAME.test(nameOf(table, column))),
   ];
-  return onlyColumn(table, rules, 'time');
+  return onlyColumn(table, candidateLists, 'time');
 }
 
-function guessValueColumn(table: Table, taken: readonly number[]): number {
-  const all = columnsOf(table).filter((column) => !taken.includes(column));
+function guessValueColumn(table: Table, takenColumns: readonly number[]): number {
+  const all = columnsOf(table).filter((column) => !takenColumns.includes(column));
   // Whether the cell is a word or a unit: text that starts with a letter, `°` or `%`, except
   // markers of a missing value.
   const isWordOrUnit = (cell: string): boolean => /^(?!nan$|n\/?a$|null$)[\p{L}°%]/iu.test(cell);
-  const rules = [
+  const candidateLists = [
     all.filter((column) => VALUE_NAME.test(nameOf(table, column))),
     all.filter((column) => !cellsOf(table, column).every(isWordOrUnit)),
     all,
   ];
-  return onlyColumn(table, rules, 'value');
+  return onlyColumn(table, candidateLists, 'value');
 }
 
 /**
- * `rules` holds lists of candidate columns, from the strongest evidence to the weakest. The first
+ * The lists of candidate columns are ordered from the strongest evidence to the weakest. The first
  * non-empty list decides. Throws unless that list has exactly one column.
  */
-function onlyColumn({ first }: Table, rules: readonly (readonly number[])[], role: string): number {
-  const [column, other] = rules.find(({ length }) => length > 0) ?? [];
+function onlyColumn(
+  { first }: Table,
+  candidateLists: readonly (readonly number[])[],
+  role: string,
+): number {
+  const [column, other] = candidateLists.find(({ length }) => length > 0) ?? [];
   if (column !== undefined && other === undefined) return column;
   throw new Unreadable(
     `line ${first.line}`,

@@ -1,6 +1,6 @@
 /**
  * Reads the samples of a file in three passes. The first one checks the times and finds the decimal
- * mark (point or comma), the second one checks the values and looks for repeated times, and the
+ * mark (point or comma), the second one checks the values and looks for duplicate times, and the
  * third one yields the appends.
  */
 import type { Sample } from '@kvstore/client';
@@ -62,7 +62,7 @@ const HOUR_MS = 3_600_000;
  * Samples are sorted in batches of this size. The store packs samples that are close in time into
  * blocks, and unsorted appends would make those blocks small.
  */
-const SORTED_MAX = 100_000;
+const SORT_BATCH_SIZE = 100_000;
 
 /** Checks the whole file before the first append. `name` is for messages. Throws `UsageError`. */
 export async function* appendsIn(
@@ -87,7 +87,7 @@ export async function* appendsIn(
 class SampleFile {
   readonly #table: SampleRows;
   readonly #options: SampleOptions;
-  readonly #times: TimeReader;
+  readonly #timeReader: TimeReader;
   readonly #labels: Labels;
   /**
    * At the end of summer time, one local hour occurs twice. This object tells the two apart by the
@@ -101,23 +101,27 @@ class SampleFile {
   constructor(table: SampleRows, options: SampleOptions) {
     this.#table = table;
     this.#options = options;
-    this.#times = new TimeReader(options);
+    this.#timeReader = new TimeReader(options);
     this.#labels = new Labels(table.layout, options);
   }
 
   /** Returns whether any append was yielded. */
   async *appends(): AsyncGenerator<Append, boolean> {
-    const { decimal, rowCount } = await this.#firstPass();
-    const skipped = rowCount - (await this.#secondPass(decimal));
+    const { decimal: decimalMark, rowCount } = await this.#firstPass();
+    const skipped = rowCount - (await this.#secondPass(decimalMark));
     if (skipped > 0) this.#options.warn(`left out ${skipped} rows without a value`);
     this.#warnOfTimes();
     // The third pass. A full batch is flushed only before another sample is added, so this array
     // ends up empty only if the file has no samples.
     const samples: SeriesSample[] = [];
-    for await (const rows of this.#rows(decimal)) {
+    for await (const rows of this.#readRowsWithValue(decimalMark)) {
       for (const row of rows) {
-        if (samples.length === SORTED_MAX) yield* appendsOf(samples.splice(0));
-        samples.push({ series: row.series, time: row.time, value: this.#numberOf(row, decimal) });
+        if (samples.length === SORT_BATCH_SIZE) yield* appendsOf(samples.splice(0));
+        samples.push({
+          series: row.series,
+          time: row.time,
+          value: this.#parseValue(row, decimalMark),
+        });
       }
     }
     yield* appendsOf(samples);
@@ -129,25 +133,25 @@ class SampleFile {
    * selected rows, including those without a value.
    */
   async #firstPass(): Promise<{ readonly decimal: Decimal; readonly rowCount: number }> {
-    const { decimal, missing, where = [], warn } = this.#options;
+    const { decimal: decimalMark, missing, where = [], warn } = this.#options;
     const { layout, isCsv } = this.#table;
-    const decimals = new DecimalMarkDetector(layout.separator, decimal);
+    const decimalDetector = new DecimalMarkDetector(layout.separator, decimalMark);
     // Detects rows that stray quotes have merged into one cell.
-    const swallowed = new SwallowedRows(layout.first, layout.separator, this.#options);
+    const mergedRowDetector = new SwallowedRows(layout.first, layout.separator, this.#options);
     // A warning about the first value that looks like a marker for missing data, but was not
     // declared with `--missing`.
     let sentinelWarning: string | undefined;
     let position = 0;
     for await (const rows of this.#table.read()) {
       for (const row of rows) {
-        swallowed.inspectRow(row);
+        mergedRowDetector.inspectRow(row);
         if (!layout.isChosen(row)) continue;
         const instants = this.#instantsOf(row, ++position);
         const series = this.#labels.seriesOf(row);
         this.#repeatedHours.recordRow(series, instants, position);
-        const value = this.#valueOf(row);
+        const value = this.#valueTextOf(row);
         if (value === undefined) continue;
-        decimals.observeCell(value, row.line);
+        decimalDetector.observeCell(value, row.line);
         if (isUnmarkedSentinel(value, missing))
           sentinelWarning ??= describeSentinel({ cell: value, line: row.line });
         this.#labels.recordRow(series, row);
@@ -159,34 +163,39 @@ class SampleFile {
     }
     if (position === 0 && where.length > 0)
       throw new UsageError('no row matches --where, which compares whole cells case-sensitively');
-    const warnings = isCsv ? [swallowed.warning, decimals.warning] : [];
-    for (const warning of [...warnings, sentinelWarning, this.#labels.warning, this.#times.doubt])
+    const warnings = isCsv ? [mergedRowDetector.warning, decimalDetector.warning] : [];
+    for (const warning of [
+      ...warnings,
+      sentinelWarning,
+      this.#labels.warning,
+      this.#timeReader.doubt,
+    ])
       if (warning !== undefined) warn(warning);
-    if (this.#times.hasTruncated) warn('times are truncated to whole milliseconds');
-    return { decimal: decimals.result(), rowCount: position };
+    if (this.#timeReader.hasTruncated) warn('times are truncated to whole milliseconds');
+    return { decimal: decimalDetector.result(), rowCount: position };
   }
 
   /**
    * The second pass: validates the values, and reports the first duplicate time. Returns the number
    * of samples.
    */
-  async #secondPass(decimal: Decimal): Promise<number> {
+  async #secondPass(decimalMark: Decimal): Promise<number> {
     let count = 0;
     let skipsDuplicateCheck = this.#options.keepsLast === true;
     // The first pass recorded only hashes, so its duplicates are only suspects. If there are too
     // many to hold in memory, `narrowSuspects` rereads the file to reduce them.
     if (!skipsDuplicateCheck)
-      await this.#duplicateTimes.narrowSuspects(() => this.#identities(decimal));
-    for await (const rows of this.#rows(decimal)) {
+      await this.#duplicateTimes.narrowSuspects(() => this.#identities(decimalMark));
+    for await (const rows of this.#readRowsWithValue(decimalMark)) {
       for (const row of rows) {
         // Called only to throw if the value is not a number.
-        this.#numberOf(row, decimal);
+        this.#parseValue(row, decimalMark);
         count += 1;
-        const earlier = skipsDuplicateCheck
+        const earlierLine = skipsDuplicateCheck
           ? undefined
           : this.#duplicateTimes.findEarlier(identityOf(row), row.line);
-        if (earlier === undefined) continue;
-        this.#reportDuplicate(row.line, earlier);
+        if (earlierLine === undefined) continue;
+        this.#reportDuplicate(row.line, earlierLine);
         skipsDuplicateCheck = true;
       }
     }
@@ -195,7 +204,7 @@ class SampleFile {
 
   #warnOfTimes(): void {
     const { warn } = this.#options;
-    const { unusedOptionWarning } = this.#times;
+    const { unusedOptionWarning } = this.#timeReader;
     if (unusedOptionWarning !== undefined) warn(unusedOptionWarning);
     if (this.#firstLineResolvedByOrder !== undefined) {
       warn(
@@ -209,9 +218,9 @@ class SampleFile {
    * correction, with a warning. If the file has more columns, or its times were truncated, the rows
    * may be distinct samples, so the import fails.
    */
-  #reportDuplicate(line: number, earlier: number): void {
-    const cause = `line ${line} has the same millisecond as line ${earlier}`;
-    if (widthOf(this.#table.layout.first) > 2 || this.#times.hasTruncated) {
+  #reportDuplicate(line: number, earlierLine: number): void {
+    const cause = `line ${line} has the same millisecond as line ${earlierLine}`;
+    if (widthOf(this.#table.layout.first) > 2 || this.#timeReader.hasTruncated) {
       throw new UsageError(
         `${cause}, and would replace it: name all columns of the time in --time-column, separate sensors with --series-column or --where, or discard the earlier sample with --keep-last`,
       );
@@ -221,8 +230,8 @@ class SampleFile {
     );
   }
 
-  async *#identities(decimal: Decimal): AsyncGenerator<string, void> {
-    for await (const rows of this.#rows(decimal)) yield* rows.map(identityOf);
+  async *#identities(decimalMark: Decimal): AsyncGenerator<string, void> {
+    for await (const rows of this.#readRowsWithValue(decimalMark)) yield* rows.map(identityOf);
   }
 
   /**
@@ -230,13 +239,14 @@ class SampleFile {
    * known by then, so `isMarkedNumber` can also match the `--missing` markers numerically: `-999.0`
    * equals `-999`.
    */
-  async *#rows(decimal: Decimal): AsyncGenerator<readonly SampleRow[], void> {
+  async *#readRowsWithValue(decimalMark: Decimal): AsyncGenerator<readonly SampleRow[], void> {
     let position = 0;
     for await (const rows of this.#table.read()) {
       yield [...rows].filter(this.#table.layout.isChosen).flatMap((row) => {
         position += 1;
-        const value = this.#valueOf(row);
-        if (value === undefined || isMarkedNumber(value, decimal, this.#options.missing)) return [];
+        const value = this.#valueTextOf(row);
+        if (value === undefined || isMarkedNumber(value, decimalMark, this.#options.missing))
+          return [];
         const series = this.#labels.seriesOf(row);
         return { line: row.line, series, time: this.#timeOf(row, series, position), value };
       });
@@ -252,7 +262,11 @@ class SampleFile {
     if (instants[1] === undefined) return instants[0];
     const time = this.#repeatedHours.instantOf(series, instants, position);
     if (time === undefined)
-      return this.#times.chooseInstant(instants, this.#timeText(row), `line ${row.line}: the time`);
+      return this.#timeReader.chooseInstant(
+        instants,
+        this.#timeText(row),
+        `line ${row.line}: the time`,
+      );
     this.#firstLineResolvedByOrder ??= row.line;
     return time;
   }
@@ -264,7 +278,7 @@ class SampleFile {
   #instantsOf(row: Row, position: number): Instants {
     const text = this.#timeText(row);
     if (!this.#table.isCsv || MAY_BE_TIME.test(text))
-      return this.#times.readInstants(text, `line ${row.line}: the time`);
+      return this.#timeReader.readInstants(text, `line ${row.line}: the time`);
     const remedy =
       position === 1
         ? `if the samples begin below it, add --skip-lines ${row.line} and name columns by position`
@@ -282,20 +296,20 @@ class SampleFile {
   }
 
   /** Returns undefined if the row is skipped. */
-  #valueOf({ cells }: Row): string | undefined {
+  #valueTextOf({ cells }: Row): string | undefined {
     const { skipsEmpty = false, missing = [], valueUnit } = this.#options;
     const cell = cells[this.#table.layout.value] ?? '';
     if ((skipsEmpty && NO_VALUE.test(cell)) || missing.includes(cell)) return undefined;
     return withoutUnit(cell, valueUnit);
   }
 
-  #numberOf({ line, value }: SampleRow, decimal: Decimal): number {
-    const text = numberText(value, decimal);
+  #parseValue({ line, value }: SampleRow, decimalMark: Decimal): number {
+    const text = numberText(value, decimalMark);
     if (text !== undefined) return Number(text);
     const remedy = NO_VALUE.test(value)
       ? 'leave out such rows with --skip-empty'
       : remedyForText(value, this.#options.valueUnit);
-    const cause = `the value is ${quoted(value)}: write ${numberForm(decimal)}`;
+    const cause = `the value is ${quoted(value)}: write ${numberForm(decimalMark)}`;
     throw new Unreadable(`line ${line}`, remedy === undefined ? cause : `${cause}, or ${remedy}`);
   }
 }

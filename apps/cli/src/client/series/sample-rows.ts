@@ -61,29 +61,29 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
   const file = await CsvFile.open(source, options);
   const layout = layoutOf(await file.previews(), options);
   if (layout === undefined) return undefined;
-  // `first` is the header, or the first sample if there is no header. `time` and `value` are column
-  // indexes. A time may span several columns.
-  const { separator, first, hasHeader, time, value } = layout;
-  const names = [...time, value].map((column) => first.cells[column] ?? '');
+  // The first row is the header, or the first sample if there is no header. A time may span several
+  // columns.
+  const { separator, first: firstRow, hasHeader, time: timeIndexes, value: valueIndex } = layout;
+  const names = [...timeIndexes, valueIndex].map((column) => firstRow.cells[column] ?? '');
   /**
    * Yields the data rows, without headers and annotations. Repairs rows that were split wrongly: a
    * time and a value in one cell, or a weekday cut off from its date by a comma.
    */
-  function* checked(rows: readonly Row[]): Generator<Row> {
+  function* dataRows(rows: readonly Row[]): Generator<Row> {
     for (const rawRow of rows.map(splitTimeAndValue)) {
-      if (hasHeader && isHeader(rawRow, first)) continue;
-      if (hasHeader && isAnnotation(rawRow, first)) continue;
+      if (hasHeader && isHeader(rawRow, firstRow)) continue;
+      if (hasHeader && isAnnotation(rawRow, firstRow)) continue;
       // A row that differs from the header, but contains the names of the time and value columns,
       // is the header of another table.
       if (hasHeader && names.every((name) => name !== '' && rawRow.cells.includes(name))) {
         throw new Unreadable(
           `line ${rawRow.line}`,
-          `this header has different columns from the header in line ${first.line}: import each table separately`,
+          `this header has different columns from the header in line ${firstRow.line}: import each table separately`,
         );
       }
-      const row = hasHeader ? joinWeekday(rawRow, first) : rawRow;
+      const row = hasHeader ? joinWeekday(rawRow, firstRow) : rawRow;
       // The row must be as wide as the first one, and reach at least to the value column.
-      checkWidth(row, first, options, value + 1);
+      checkWidth(row, firstRow, options, valueIndex + 1);
       yield row;
     }
   }
@@ -91,7 +91,7 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
     layout,
     isCsv: true,
     async *read() {
-      for await (const rows of file.rows(separator, first.line)) yield checked(rows);
+      for await (const rows of file.rows(separator, firstRow.line)) yield dataRows(rows);
     },
   };
 }
@@ -135,8 +135,8 @@ function jsonRows(
     ...where.map(([name]) => name),
   ];
   const pointers = new Set(namedColumns.filter((name) => name.startsWith('/')));
-  const found = new Set(preview.flatMap((record) => [...membersOf(record).keys()]));
-  const names = [...new Set([...[...found].slice(0, MEMBERS_MAX), ...pointers])];
+  const previewMembers = new Set(preview.flatMap((record) => [...membersOf(record).keys()]));
+  const names = [...new Set([...[...previewMembers].slice(0, MEMBERS_MAX), ...pointers])];
   const rowOf = (record: JsonRecord): Row => {
     const members = membersOf(record);
     const cells = names.map((name) =>

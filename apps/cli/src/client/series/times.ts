@@ -24,7 +24,7 @@ export interface TimeOptions {
 }
 
 /** The power of ten that converts each unit to milliseconds. */
-const SHIFTS = { s: 3, ms: 0, us: -3, ns: -6 };
+const DECIMAL_SHIFT_TO_MS = { s: 3, ms: 0, us: -3, ns: -6 };
 /** The serial number of 1970-01-01 in spreadsheets. */
 const EXCEL_EPOCH_DAYS = 25_569;
 const DAY_MS = 86_400_000;
@@ -35,7 +35,7 @@ const MONTHS =
 
 const NUMBER = /^(\d+)(?:[.,](\d+))?$/;
 const COMPACT_DATE = /^((?:19|20)\d\d)(0[1-9]|1[0-2])([0-3]\d)(?:(\d\d)(\d\d)?(\d\d)?)?$/;
-const COMPACT_DATE_AND_CLOCK = /^(\d{4})(\d\d)(\d\d)[ T](.+)$/;
+const COMPACT_DATE_AND_TIME = /^(\d{4})(\d\d)(\d\d)[ T](.+)$/;
 const DATES = [
   /^(?<year>\d{4})[-/.](?<month>\d\d?)[-/.](?<day>\d\d?)/,
   /^(?<day>\d\d?)(?<mark>[-/.])(?<month>\d\d?)\k<mark>(?<year>\d{4})/,
@@ -46,7 +46,7 @@ const DATES = [
  * Matches the time of day after a date. Captures the hour, minute, second, fraction, the A or P of
  * AM or PM, and the remaining text, which should be an offset.
  */
-const CLOCK =
+const TIME_OF_DAY =
   /^(?:T|,?\s+)(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?)?(?:\s?([AP])\.?M\.?)?\s?(.*)$/i;
 const OFFSET = /^(?:Z|UTC|GMT|(?:UTC|GMT)?[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i;
 const SHORT_YEAR = /^\d\d?([-/. ])(?:\d\d?|[a-z]{3,9})\1\d\d(?!\d)/i;
@@ -69,44 +69,44 @@ export class TimeReader {
   /** Whether digits below a millisecond were dropped. */
   hasTruncated = false;
   readonly #options: TimeOptions;
-  readonly #used = new Set<keyof TimeOptions>();
+  readonly #usedOptions = new Set<keyof TimeOptions>();
 
   constructor(options: TimeOptions) {
     this.#options = options;
   }
 
-  /** Milliseconds since 1970. `what` names the text in messages. Throws `UsageError`. */
-  read(text: string, what: string): number {
-    return this.chooseInstant(this.readInstants(text, what), text, what);
+  /** Milliseconds since 1970. `inputLabel` names the text in messages. Throws `UsageError`. */
+  read(text: string, inputLabel: string): number {
+    return this.chooseInstant(this.readInstants(text, inputLabel), text, inputLabel);
   }
 
   /** Decides between two instants by `--repeated-hour`. Throws `UsageError` without it. */
-  chooseInstant([first, second]: Instants, text: string, what: string): number {
+  chooseInstant([first, second]: Instants, text: string, inputLabel: string): number {
     if (second === undefined) return first;
     const occurrence = this.#useOption('repeatedHour');
     if (occurrence !== undefined) return occurrence === 'first' ? first : second;
     throw new UsageError(
-      `${what} is ${quoted(text)}: the clocks of that zone repeat this time, so add --repeated-hour first for ${isoOf(first)}, or --repeated-hour second for ${isoOf(second)}`,
+      `${inputLabel} is ${quoted(text)}: the clocks of that zone repeat this time, so add --repeated-hour first for ${isoOf(first)}, or --repeated-hour second for ${isoOf(second)}`,
     );
   }
 
   /** Like `read`, but leaves the choice between two instants to the caller. */
-  readInstants(text: string, what: string): Instants {
+  readInstants(text: string, inputLabel: string): Instants {
     try {
-      const [, whole, fraction = ''] = NUMBER.exec(text) ?? [];
+      const [, wholePart, fraction = ''] = NUMBER.exec(text) ?? [];
       const instants =
-        whole === undefined
-          ? this.#parseDate(this.#withSeparators(normalizeTimestamp(text.trim())))
-          : this.#parseNumber(whole, fraction, what);
+        wholePart === undefined
+          ? this.#parseDateTime(this.#withSeparators(normalizeTimestamp(text.trim())))
+          : this.#parseNumber(wholePart, fraction, inputLabel);
       if (instants[0] > 0 && instants[0] < Limits.seriesTimeEndMs) return instants;
       throw new BadTime(
-        whole === undefined
+        wholePart === undefined
           ? 'a series holds only times after 1970-01-01T00:00Z and before the year 10000'
-          : `${FORMAT_HINT}, or name its unit with --time-unit${likelyUnitOf(whole)}`,
+          : `${FORMAT_HINT}, or name its unit with --time-unit${likelyUnitSuffix(wholePart)}`,
       );
     } catch (error) {
       throw error instanceof BadTime
-        ? new UsageError(`${what} is ${quoted(text)}: ${error.message}`)
+        ? new UsageError(`${inputLabel} is ${quoted(text)}: ${error.message}`)
         : error;
     }
   }
@@ -114,91 +114,98 @@ export class TimeReader {
   /** A warning about an option that had no effect on any time. */
   get unusedOptionWarning(): string | undefined {
     const isUnused = (name: keyof TimeOptions): boolean =>
-      this.#options[name] !== undefined && !this.#used.has(name);
+      this.#options[name] !== undefined && !this.#usedOptions.has(name);
     if (isUnused('unit')) return '--time-unit has no effect: no time is a number';
     if (isUnused('zone')) return '--time-zone has no effect: the input has no local times';
     return isUnused('dateOrder') ? '--date-order has no effect: no date needs it' : undefined;
   }
 
   #useOption<Name extends keyof TimeOptions>(name: Name): TimeOptions[Name] {
-    this.#used.add(name);
+    this.#usedOptions.add(name);
     return this.#options[name];
   }
 
   /** Expands a compact date that is followed by a time of day, as in `20261227 1300`. */
   #withSeparators(text: string): string {
-    const [, year, month, day, clock] = COMPACT_DATE_AND_CLOCK.exec(text) ?? [];
-    if (clock === undefined) return text;
+    const [, year, month, day, timeOfDay] = COMPACT_DATE_AND_TIME.exec(text) ?? [];
+    if (timeOfDay === undefined) return text;
     if (this.#useOption('unit') !== 'date')
       throw new BadTime('if it begins with YYYYMMDD, add --time-unit date');
-    const isCompact = /^(?:\d{4}|\d{6})$/.test(clock);
-    return `${year}-${month}-${day} ${isCompact ? clock.replaceAll(/\d\d(?!$)/g, '$&:') : clock}`;
+    const isCompact = /^(?:\d{4}|\d{6})$/.test(timeOfDay);
+    return `${year}-${month}-${day} ${isCompact ? timeOfDay.replaceAll(/\d\d(?!$)/g, '$&:') : timeOfDay}`;
   }
 
-  #parseNumber(whole: string, fraction: string, what: string): Instants {
+  #parseNumber(wholePart: string, fraction: string, inputLabel: string): Instants {
     const unit = this.#useOption('unit');
     if (unit === undefined) {
-      this.doubt ??= unitWarning(whole, what);
+      this.doubt ??= unitWarning(wholePart, inputLabel);
       // Without a unit, the number must be whole milliseconds. NaN makes `readInstants` reject it.
-      return [Number(fraction) === 0 ? Number(whole) : NaN];
+      return [Number(fraction) === 0 ? Number(wholePart) : NaN];
     }
     if (unit === 'excel') {
-      const days = Number(`${whole}.${fraction}`) - EXCEL_EPOCH_DAYS;
+      const days = Number(`${wholePart}.${fraction}`) - EXCEL_EPOCH_DAYS;
       return this.#resolveLocal(Math.round(days * DAY_MS));
     }
-    if (unit !== 'date') return [this.#shiftDecimal(whole, fraction, SHIFTS[unit])];
+    if (unit !== 'date')
+      return [this.#shiftDecimal(wholePart, fraction, DECIMAL_SHIFT_TO_MS[unit])];
     const [, year, month, day, hour = '00', minute = '00', second = '00'] =
-      COMPACT_DATE.exec(whole) ?? [];
+      COMPACT_DATE.exec(wholePart) ?? [];
     if (year === undefined || fraction !== '')
       throw new BadTime('write YYYYMMDD or YYYYMMDDhhmmss');
-    return this.#parseDate(`${year}-${month}-${day} ${hour}:${minute}:${second}`);
+    return this.#parseDateTime(`${year}-${month}-${day} ${hour}:${minute}:${second}`);
   }
 
   /**
-   * Multiplies `whole.fraction` by 10 to the power of `shift`, and truncates. Works on the digits
-   * as text, because a float cannot hold a nanosecond timestamp exactly.
+   * Multiplies the decimal number made of `wholePart` and `fraction` by 10 to the power of `shift`, and
+   * truncates. Works on the digits as text, because a float cannot hold a nanosecond timestamp
+   * exactly.
    */
-  #shiftDecimal(whole: string, fraction: string, shift: number): number {
-    const digits = whole + fraction.padEnd(shift, '0');
-    const end = Math.max(whole.length + shift, 0);
+  #shiftDecimal(wholePart: string, fraction: string, shift: number): number {
+    const digits = wholePart + fraction.padEnd(shift, '0');
+    const end = Math.max(wholePart.length + shift, 0);
     this.hasTruncated ||= Number(digits.slice(end)) > 0;
     return Number(digits.slice(0, end));
   }
 
-  #parseDate(text: string): Instants {
+  #parseDateTime(text: string): Instants {
     const date = DATES.find((pattern) => pattern.test(text))?.exec(text);
-    const clock = date && CLOCK.exec(text.slice(date[0].length) || 'T00:00');
-    if (!clock) throw new BadTime(remedyFor(text));
-    const [, hour = '', minute, second = '00', fraction = '', meridiem, offset = ''] = clock;
+    const timeOfDay = date && TIME_OF_DAY.exec(text.slice(date[0].length) || 'T00:00');
+    if (!timeOfDay) throw new BadTime(remedyFor(text));
+    const [, hour = '', minute, second = '00', fraction = '', meridiem, offset = ''] = timeOfDay;
     if (minute === undefined && meridiem === undefined)
       throw new BadTime('write the time of day with a colon, as in 13:00');
     const day = this.#formatDay(date.groups ?? {});
-    // The time up to its whole seconds, in milliseconds, read as if it were UTC. The fraction and
-    // the offset or zone are applied below.
-    const whole = parseTime(
+    // Parse the time without its fraction of a second, as if it were UTC, into milliseconds. The
+    // fraction and the offset or zone are applied below.
+    const wholePart = parseTime(
       `${day}T${padded(hourOf(Number(hour), meridiem))}:${minute ?? '00'}:${second}Z`,
     );
-    if (whole === undefined) {
+    if (wholePart === undefined) {
       const isDay = parseTime(`${day}T00:00:00Z`) !== undefined;
       throw new BadTime(
         isDay ? 'there is no such time of day' : `the calendar has no day ${day} (year-month-day)`,
       );
     }
-    const local = whole + this.#shiftDecimal('0', fraction, SHIFTS.s);
-    if (offset === '') return this.#resolveLocal(local);
-    if (OFFSET.test(offset)) return [local - offsetMs(offset)];
+    const localAsUtcMs = wholePart + this.#shiftDecimal('0', fraction, DECIMAL_SHIFT_TO_MS.s);
+    if (offset === '') return this.#resolveLocal(localAsUtcMs);
+    if (OFFSET.test(offset)) return [localAsUtcMs - offsetMs(offset)];
     throw new BadTime(
       `${quoted(offset)} is not an offset such as Z or +01:00: replace it, or remove it and add --time-zone`,
     );
   }
 
   /**
-   * Returns the date as YYYY-MM-DD. `mark` is the separator, and is set only for dates such as
-   * 01/02/2026, in which `day` and `month` may be swapped. With dots, the day is first by default.
+   * Returns the date as YYYY-MM-DD. The separator is captured only for dates such as 01/02/2026, in
+   * which `day` and `month` may be swapped. With dots, the day is first by default.
    */
-  #formatDay({ year = '', month = '', day = '', mark }: Readonly<Record<string, string>>): string {
-    if (mark !== undefined) {
-      const order = this.#useOption('dateOrder') ?? (mark === '.' ? 'dmy' : undefined);
+  #formatDay({
+    year = '',
+    month = '',
+    day = '',
+    mark: separator,
+  }: Readonly<Record<string, string>>): string {
+    if (separator !== undefined) {
+      const order = this.#useOption('dateOrder') ?? (separator === '.' ? 'dmy' : undefined);
       if (order === undefined)
         throw new BadTime(
           'say whether the day or the month is first, with --date-order dmy or --date-order mdy',
@@ -212,18 +219,18 @@ export class TimeReader {
   }
 
   /**
-   * Converts a local time to instants in the zone of `--time-zone`. `local` is in milliseconds,
-   * computed as if the zone were UTC. NaN stands for an invalid time, which `readInstants` rejects.
+   * Converts a local time to instants in the zone of `--time-zone`. NaN stands for an invalid time,
+   * which `readInstants` rejects.
    */
-  #resolveLocal(local: number): Instants {
-    if (!(local < Limits.seriesTimeEndMs)) return [NaN];
+  #resolveLocal(localAsUtcMs: number): Instants {
+    if (!(localAsUtcMs < Limits.seriesTimeEndMs)) return [NaN];
     const zone = this.#useOption('zone');
     if (zone === undefined)
       throw new BadTime('it has no zone, so add --time-zone, such as UTC or Europe/Berlin');
-    const [time, other] = zone.instantsOf(local);
+    const [time, other] = zone.instantsOf(localAsUtcMs);
     if (time !== undefined) return [time, other];
     throw new BadTime(
-      `the clocks of that zone skip this time, so correct it; if the input never uses summer time, use --time-zone ${zone.standardOffset(local)}`,
+      `the clocks of that zone skip this time, so correct it; if the input never uses summer time, use --time-zone ${zone.standardOffset(localAsUtcMs)}`,
     );
   }
 }
@@ -235,11 +242,11 @@ function remedyFor(text: string): string {
   return FORMAT_HINT;
 }
 
-function unitWarning(number: string, what: string): string | undefined {
+function unitWarning(number: string, inputLabel: string): string | undefined {
   if (number.length === MILLISECOND_DIGITS || Number(number) >= Limits.seriesTimeEndMs)
     return undefined;
   const read = isoOf(Number(number));
-  return `${what} is ${number}, which as milliseconds is ${read}: ${unitAdvice(number)}, or confirm it with --time-unit ms`;
+  return `${inputLabel} is ${number}, which as milliseconds is ${read}: ${unitAdvice(number)}, or confirm it with --time-unit ms`;
 }
 
 function isoOf(time: number): string {
@@ -250,7 +257,7 @@ function isoOf(time: number): string {
  * Guesses the unit of a present-day timestamp from its number of digits. Returns the unit with a
  * leading space, for appending to a message, or '' if no unit fits.
  */
-function likelyUnitOf({ length }: string): string {
+function likelyUnitSuffix({ length }: string): string {
   const unit = ({ 5: 'excel', 10: 's', 13: 'ms', 16: 'us', 19: 'ns' } as const)[length];
   return unit === undefined ? '' : ` ${unit}`;
 }
