@@ -51,9 +51,9 @@ export class Gateway {
   readonly http: HttpApp;
   readonly #options: GatewayOptions;
   readonly #grpc: GrpcServer;
-  readonly #sockets: WebSockets;
-  /** Finds the store's gateways that are open, which means that they require no credentials. */
-  readonly #openGateways: OpenGateways | undefined;
+  readonly #webSockets: WebSockets;
+  /** Finds the store's gateways that require no credentials ("open" gateways). */
+  readonly #unprotectedMonitor: OpenGateways | undefined;
   #etcd: EtcdServer | undefined;
 
   private constructor(
@@ -66,7 +66,7 @@ export class Gateway {
     this.service = service;
     this.http = http;
     this.#options = options;
-    this.#openGateways = openGateways;
+    this.#unprotectedMonitor = openGateways;
     const graphql = http.get(GraphqlController);
     graphql.registerMetrics(options.metrics);
     const restRoutes = withJsonRoutes(
@@ -77,7 +77,7 @@ export class Gateway {
     // Hot routes are answered on the fast path, without Nest. The store check refuses a request
     // whose `KV-Store-Id` header names another store.
     http.serveHot(withStoreCheck(hotRoutes, service.storeIdentity));
-    this.#sockets = serveSockets(http, service, log);
+    this.#webSockets = serveWebSockets(http, service, log);
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
     if (proxies !== undefined) http.onConnection((socket) => proxies.registerIfTrusted(socket));
     if (tls !== undefined) serveBehindTls(tls, http, this.#grpc);
@@ -88,10 +88,10 @@ export class Gateway {
   /** Binds no port yet. Throws the `StartError` of an imported module. */
   static async create(options: GatewayOptions): Promise<Gateway> {
     const { authenticator, log, control, bodiesBytesMax, corsOrigins = [] } = options;
-    const openGatewayMonitor = monitorOpenGateways(options);
+    const unprotectedMonitor = monitorUnprotectedGateways(options);
     const identity = {
       ...options.identity,
-      ...(openGatewayMonitor && { openGateways: openGatewayMonitor.find.bind(openGatewayMonitor) }),
+      ...(unprotectedMonitor && { openGateways: unprotectedMonitor.find.bind(unprotectedMonitor) }),
       ...(await monitorImport(options)),
     };
     const service = new Service({
@@ -112,7 +112,7 @@ export class Gateway {
         (authenticator.isOpen ? undefined : refusalBeforeRoute(service, request, route, id)),
       routeFields: new Map([['/livez', () => storeFields(service.storeIdentity)]]),
     });
-    const gateway = new Gateway(options, service, http, openGatewayMonitor);
+    const gateway = new Gateway(options, service, http, unprotectedMonitor);
     if (options.etcd !== undefined) {
       const { EtcdServer } = await import('./etcd/etcd-server.ts');
       gateway.#etcd = new EtcdServer(service, options, options.etcd);
@@ -132,14 +132,14 @@ export class Gateway {
       await Promise.all([this.http.close(0), this.#grpc.close(0)]);
       throw error;
     }
-    this.#startWork();
+    this.#startBackgroundWork();
     return this;
   }
 
   /** Replaces `listen` for a gateway that gets its connections through `createAcceptors`. */
   startWithoutListening(): void {
     this.#prepare();
-    this.#startWork();
+    this.#startBackgroundWork();
   }
 
   /**
@@ -178,8 +178,8 @@ export class Gateway {
     };
   }
 
-  #startWork(): void {
-    this.#openGateways?.start();
+  #startBackgroundWork(): void {
+    this.#unprotectedMonitor?.start();
     for (const worker of this.#options.workers ?? []) worker.start(this.service);
   }
 
@@ -197,13 +197,13 @@ export class Gateway {
    * connections that came through `createAcceptors` have closed.
    */
   async close(graceMs = CLOSE_GRACE_MS, drained?: Promise<void>): Promise<void> {
-    this.#openGateways?.stop();
+    this.#unprotectedMonitor?.stop();
     // Stop watches first: they never end by themselves, and would keep their connections open for
     // the whole grace period.
     this.service.stop();
     // Close the WebSockets in the same event loop turn, before the stopped watches can send errors.
     // A GraphQL client subscribes again after a closed connection, but not after an error.
-    this.#sockets.stop(graceMs);
+    this.#webSockets.stop(graceMs);
     const closeHttp = () => this.http.close(graceMs, drained);
     await Promise.all([
       // Close the threads first, because their last requests may need the control plane of the HTTP
@@ -222,7 +222,7 @@ export class Gateway {
  * Creates the monitor through which gateways tell each other whether they require credentials.
  * Returns undefined if the store has no other gateways.
  */
-function monitorOpenGateways(options: GatewayOptions): OpenGateways | undefined {
+function monitorUnprotectedGateways(options: GatewayOptions): OpenGateways | undefined {
   const { exchangeProtection: exchange, identity, authenticator, tls } = options;
   const isProtected = authenticator.isProtected || tls?.requiresClientCertificate === true;
   const own = { gateway: identity.gateway, isProtected };
@@ -246,29 +246,29 @@ function serveBehindTls(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void 
   );
 }
 
-function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSockets {
+function serveWebSockets(http: HttpApp, service: Service, log: KvLogger): WebSockets {
   const onError = (error: unknown): void => {
     crashIfInvariant(error);
     log.event('error', 'a WebSocket failed', { err: error });
   };
   const sockets = new WebSockets(onError);
-  // Serves WebSockets at the path `target`. `handlerFactory` examines the upgrade request, and
-  // returns a function that creates the handler once the socket is open. A client that expects
-  // another store is upgraded too, and then refused on the socket.
+  // Serves WebSockets at `path`. The callback examines the upgrade request, and returns a
+  // function that creates the handler once the socket is open. A client that expects another store
+  // is upgraded too, and then refused on the socket.
   const serve = (
-    target: string,
-    handlerFactory: (
+    path: string,
+    factoryForRequest: (
       request: IncomingMessage,
     ) => SocketHandlerFactory | Promise<SocketHandlerFactory>,
   ): void =>
-    http.serveWebSocket(target, (request, socket, head) => {
-      const factoryOf = async (): Promise<SocketHandlerFactory> => {
+    http.serveWebSocket(path, (request, socket, head) => {
+      const factoryAfterStoreCheck = async (): Promise<SocketHandlerFactory> => {
         const refusal = storeRefusalOfSocket(request, service.storeIdentity);
         return refusal === undefined
-          ? handlerFactory(request)
+          ? factoryForRequest(request)
           : (webSocket) => refuseSocket(webSocket, refusal);
       };
-      sockets.upgrade(request, socket, head, factoryOf()).catch(onError);
+      sockets.upgrade(request, socket, head, factoryAfterStoreCheck()).catch(onError);
     });
   serve('/api/v1/watch', async (request) => {
     const caller = await service.calls.authenticateWatcher(originOfSocket(request).credentials);

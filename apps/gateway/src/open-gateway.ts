@@ -76,7 +76,7 @@ export interface OpenedGateway {
   /** The caller has to start this client. */
   readonly client: ClusterClient;
   readonly health: HealthRegistry;
-  /** The metrics of the host, and those of the gateway's additional threads. */
+  /** The metrics of the hosting process, and those of the gateway's additional threads. */
   readonly allMetrics: MetricSource;
   readonly hasTls: boolean;
   /**
@@ -97,18 +97,19 @@ export interface OpenedGateway {
  */
 export async function openGateway(
   start: ServiceStart<FeatureConfig>,
-  host: GatewayHost,
+  hostProcess: GatewayHost,
 ): Promise<OpenedGateway> {
   const { config, memory, log, shutdown, thread } = start;
-  const { metrics, imports = [] } = host;
-  const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = host.cluster;
-  const fault = regionOptionConflict(config) ?? etcdOptionConflict(config);
-  if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
+  const { metrics, imports = [] } = hostProcess;
+  const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = hostProcess.cluster;
+  const optionConflict = regionOptionConflict(config) ?? etcdOptionConflict(config);
+  if (optionConflict !== undefined)
+    throw new StartError('CONFIGURATION', optionConflict.message, optionConflict.remedy);
   // True for a standalone node, whose cluster has no other process.
-  const isAlone = host.cluster.isAlone === true;
+  const isAlone = hostProcess.cluster.isAlone === true;
   // `thread` is set only if the node has several gateway threads. Node-wide duties, such as alarms
   // and the control plane, run only on the main thread.
-  const isMain = (thread?.index ?? 0) === 0;
+  const isMainThread = (thread?.index ?? 0) === 0;
   const role = SenderRole.gateway;
   const frames = new FrameCodec({ cluster, group, secret, sender: { role, name, incarnation } });
   const subjects = new Subjects(cluster, group);
@@ -117,11 +118,13 @@ export async function openGateway(
   health.addNote('names', () => NameMonitor.of(log)?.problem);
   const access = new Access(log, initialRules(config), thread);
   shutdown.add('access rules', async () => access.stop());
-  const shared = thread && (await openSharedState(thread));
+  const sharedState = thread && (await openSharedState(thread));
   const client = new ClusterClient(DEFINITION_KINDS, {
-    ...host.cluster,
+    ...hostProcess.cluster,
     access,
-    onOtherStore: isMain ? (detail) => OtherStoreAlarm.of(metrics, log).raise(detail) : undefined,
+    onOtherStore: isMainThread
+      ? (detail) => OtherStoreAlarm.of(metrics, log).raise(detail)
+      : undefined,
     tracksWorkLimit: true,
     tracksLogTime: true,
     // The limit for queued and in-flight writes. It leaves room for all request bodies that the
@@ -134,7 +137,7 @@ export async function openGateway(
       readsMax: config.readBatchSize,
     },
     backup: config.backupName,
-    watcherCount: shared?.watcherCount,
+    watcherCount: sharedState?.watcherCount,
   });
   // Boolean options are the strings 'true' and 'false'. By default, auditing is on if it has
   // destinations.
@@ -143,44 +146,46 @@ export async function openGateway(
   const audit = isAudited
     ? await (
         await import('./open-audit.ts')
-      ).openAudit(start, host.cluster, { client, access, health, metrics })
+      ).openAudit(start, hostProcess.cluster, { client, access, health, metrics })
     : undefined;
-  const answers = thread
+  const answerBudget = thread
     ? (await import('./threads/shared-answers.ts')).sharedAnswers(memory.answerBytes, thread)
     : new AnswerBudget(memory.answerBytes);
   const sinks =
     config.sinkDestinations &&
     (await (
       await import('@kvstore/features/sinks/worker')
-    ).openSinks(start, host.cluster, { client, metrics }));
+    ).openSinks(start, hostProcess.cluster, { client, metrics }));
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown, audit, thread });
   const regionsModule =
     (config.follow ?? config.mirrorPeer) && (await import('@kvstore/features/regions/worker'));
   const isIsolated = config.isolatedNetwork === 'true';
   // Collect the kinds of traffic that are unencrypted ("plain"), to report them in the log and the
   // status.
-  const inbound = plainAtGateway(config, tls !== undefined);
-  const outbound = [
+  const plainInbound = plainAtGateway(config, tls !== undefined);
+  const plainOutbound = [
     ...plainOverHttp('traces', config.tracingEndpoint),
     ...(regionsModule?.plainToRegions(config) ?? []),
     ...plainToAudit(audit?.log.plainPlaces ?? []),
     ...(sinks?.plainTraffic ?? []),
   ];
-  const plain = [...inbound, ...outbound];
+  const plainInAndOut = [...plainInbound, ...plainOutbound];
   // `isolated_network` declares that only this machine can reach the ports, so inbound traffic then
   // needs no warning.
-  logPlainTraffic(log, isIsolated ? outbound : plain);
+  logPlainTraffic(log, isIsolated ? plainOutbound : plainInAndOut);
   // The status also lists the traffic to backup destinations, which the backup service logs itself.
-  const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
+  const plainTrafficForStatus = [...plainInAndOut, ...plainToBackups(config)].map(
+    ({ what }) => what,
+  );
   const authenticator = await openAuthenticator(config, { log, shutdown, access, client, thread });
   const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
-  const region = await regionsModule?.openRegion(start, host.cluster, {
+  const region = await regionsModule?.openRegion(start, hostProcess.cluster, {
     client,
     metrics,
     health,
     isProtected,
   });
-  const services = { ...host.services, [role]: { name, frames } };
+  const services = { ...hostProcess.services, [role]: { name, frames } };
   const gateway = await Gateway.create({
     client,
     access,
@@ -201,38 +206,38 @@ export async function openGateway(
     corsOrigins: config.corsOrigins,
     graphql: { hasStrictInputs: config.graphqlStrictInputs === 'true' },
     bodiesBytesMax: memory.bodyBytes,
-    answers,
+    answers: answerBudget,
     thread,
-    shared,
+    shared: sharedState,
     ...connectionLimits(config),
     identity: {
       cluster,
       group,
       gateway: name,
       version,
-      plainTraffic,
+      plainTraffic: plainTrafficForStatus,
       warnings: () => processWarnings(log),
-      ...host.identity,
+      ...hostProcess.identity,
     },
     monitor: openRequestMonitor(start, metrics, name),
     authenticator,
-    ...(isMain && {
+    ...(isMainThread && {
       control: new ControlTransport({ bus: lanes.control, subjects, services, log }),
     }),
     // With `exchangeProtection`, the gateways tell each other whether they require credentials.
-    ...(isMain && !isAlone && { exchangeProtection: client.exchangeProtection.bind(client) }),
+    ...(isMainThread && !isAlone && { exchangeProtection: client.exchangeProtection.bind(client) }),
   });
   addWarningChecks(health, gateway.service, config, log);
   observeClient(metrics, client, name);
   const codecs = [client.frames, frames];
   monitorFrames({ codecs, metrics, part: role, labels: { gateway: name }, log, shutdown });
-  if (isMain && !isAlone && hasEncryption(config)) {
+  if (isMainThread && !isAlone && hasEncryption(config)) {
     const stop = monitorMasterKeys(client, { gateway: name, log, metrics });
     shutdown.add('key monitor', async () => stop());
   }
   // SIGUSR2 announces that the process will be stopped soon, which gives proxies time to send
   // requests elsewhere.
-  if (isMain && !isAlone) {
+  if (isMainThread && !isAlone) {
     process.on('SIGUSR2', () => {
       log.event('info', 'about to stop: /readyz answers 503, and requests are still served', {});
       gateway.leave();
@@ -243,12 +248,12 @@ export async function openGateway(
     const stopMonitor = monitorGatewayName({ bus, frames, subjects, self, timers, log });
     shutdown.add('name monitor', async () => stopMonitor());
   };
-  const allMetrics = shared?.shareMetrics(metrics) ?? metrics;
+  const allMetrics = sharedState?.shareMetrics(metrics) ?? metrics;
   const threads =
     start.threadLinks &&
     new (await import('./threads/gateway-threads.ts')).GatewayThreads(start, {
-      cluster: host.cluster,
-      leases: host.leases,
+      cluster: hostProcess.cluster,
+      leases: hostProcess.leases,
       client,
       identity: gateway.service.identity,
       health,

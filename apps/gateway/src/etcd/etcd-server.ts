@@ -40,8 +40,8 @@ const KEEP_ALIVE_MS = 72_000;
  * them and serves what it can, such as reads on a full disk.
  */
 const STARTING_MS_MAX = 60_000;
-const PROBE_MS = 1_000;
-const PREFACE = 'PRI ';
+const PROBE_TIMEOUT_MS = 1_000;
+const HTTP2_PREFACE_START = 'PRI ';
 
 export class EtcdServer {
   readonly #options: GatewayOptions;
@@ -66,13 +66,12 @@ export class EtcdServer {
     );
     this.#options = options;
     this.#port = etcd.port;
-    // With a standby region, the fence refuses requests while this region may not serve them. It is
-    // unrelated to the fence of a storage.
-    const fence = regionFence(service);
-    this.#streams = new OpenStreams(authenticator, keyspace, fence.refusal);
-    // Some etcd clients fail on an empty history, so `first` ensures that the store has one change
-    // before calls are served.
-    const first = new FirstRevision(fence.client ?? options.client, keyspace);
+    // If there is a standby region, `regionGate` refuses requests while this region may not serve them.
+    const regionGate = regionFence(service);
+    this.#streams = new OpenStreams(authenticator, keyspace, regionGate.refusal);
+    // Some etcd clients fail on an empty history, so `firstRevision` ensures that the store has one
+    // change before calls are served.
+    const firstRevision = new FirstRevision(regionGate.client ?? options.client, keyspace);
     const tokens = new EtcdTokens(etcd.secret, thread);
     const alarm = new SpaceAlarm(options.client, keyspace, thread);
     const routes = new EtcdRoutes(service, {
@@ -81,11 +80,11 @@ export class EtcdServer {
       tokens,
       alarm,
       metrics,
-      first,
+      first: firstRevision,
       streams: this.#streams,
     });
     serveEtcd(routes, etcd.clientUrls);
-    const notReady = () => service.kv.notReady ?? fence.problem() ?? first.notReady;
+    const whyNotReady = () => service.kv.notReady ?? regionGate.problem() ?? firstRevision.notReady;
     const health = new HealthService([]);
     this.#grpc = new RpcServer({
       limits: grpcLimits,
@@ -93,29 +92,33 @@ export class EtcdServer {
       responseBytesMax: RESPONSE_BYTES_MAX,
       bufferedBytesMax,
       onError: (error) => log.event('error', 'call failed', { err: error }),
-      onTick: () => health.setServing(notReady() === undefined),
+      onTick: () => health.setServing(whyNotReady() === undefined),
     });
     serveGrpc(this.#grpc, routes);
     health.addTo(this.#grpc);
-    // Probes whether reads work, and returns the reason if not. The query compacts nothing: it only
-    // reads the oldest retained revision.
-    const notReadable = async () => {
+    // Probes whether reads work, and returns the reason if not. The 'compaction' query only reads
+    // the oldest retained revision.
+    const whyNotReadable = async () => {
       const query = { kind: 'compaction', namespace: etcd.namespace } as const;
-      const answer = await options.client.query(query, keyspace.serializableReadOptions, PROBE_MS);
+      const answer = await options.client.query(
+        query,
+        keyspace.serializableReadOptions,
+        PROBE_TIMEOUT_MS,
+      );
       return isFailure(answer) ? answer.detail : undefined;
     };
     const pages = {
       metrics: new EtcdMetrics(etcd.leadership, alarm, thread),
-      notReady,
-      notReadable,
+      notReady: whyNotReady,
+      notReadable: whyNotReadable,
     };
-    const json = new JsonEdge(routes, pages, bufferedBytesMax, log);
+    const jsonEdge = new JsonEdge(routes, pages, bufferedBytesMax, log);
     const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
     // `requestTimeout` is off, because the request of a stream never ends.
     const limits = { requestTimeout: 0, headersTimeout: FIRST_BYTES_MS_MAX, keepAliveTimeout };
     const tcpKeepAlive = { keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
     this.#http = createServer({ ...limits, ...tcpKeepAlive }, (request, response) =>
-      json.serve(request, response),
+      jsonEdge.serve(request, response),
     );
     this.#http.maxConnections = grpcLimits.connectionsMax ?? CONNECTIONS_MAX;
     const remedy = 'let clients share connections, raise max_connections, or add a gateway';
@@ -144,11 +147,8 @@ export class EtcdServer {
     return (socket) => void this.#http.emit('connection', socket.setKeepAlive(true, KEEP_ALIVE_MS));
   }
 
-  /**
-   * Ends the streams, stops accepting, and waits up to `graceMs` for calls in flight. `drained`
-   * resolves when the connections that came through `acceptor` have closed.
-   */
-  async close(graceMs: number, drained?: Promise<void>): Promise<void> {
+  /** Ends the streams, stops accepting, and waits up to `graceMs` for calls in flight. */
+  async close(graceMs: number, acceptorConnectionsClosed?: Promise<void>): Promise<void> {
     this.#streams.stop();
     const forceCloseTimer = setTimeout(() => {
       for (const socket of this.#sockets) socket.destroy();
@@ -158,7 +158,7 @@ export class EtcdServer {
     await Promise.all([
       new Promise((resolve) => this.#http.close(resolve)),
       this.#grpc.close(graceMs),
-      drained,
+      acceptorConnectionsClosed,
     ]);
     clearInterval(sweep);
     clearTimeout(forceCloseTimer);
@@ -199,15 +199,20 @@ export class EtcdServer {
 /** The bytes read for detection are put back for the server that gets the socket. */
 function detectProtocol(socket: Socket, serve: (socket: Socket, protocol: Protocol) => void): void {
   let head = Buffer.alloc(0);
-  const drop = (): void => void socket.destroy();
-  const timer = setTimeout(drop, FIRST_BYTES_MS_MAX).unref();
+  const destroySocket = (): void => void socket.destroy();
+  const timer = setTimeout(destroySocket, FIRST_BYTES_MS_MAX).unref();
   const onData = (chunk: Buffer): void => {
     head = Buffer.concat([head, chunk]);
-    if (head.length < PREFACE.length) return;
+    if (head.length < HTTP2_PREFACE_START.length) return;
     clearTimeout(timer);
-    socket.off('data', onData).off('end', drop).pause().unshift(head);
-    serve(socket, head.toString('latin1', 0, PREFACE.length) === PREFACE ? 'h2' : 'http/1.1');
+    socket.off('data', onData).off('end', destroySocket).pause().unshift(head);
+    serve(
+      socket,
+      head.toString('latin1', 0, HTTP2_PREFACE_START.length) === HTTP2_PREFACE_START
+        ? 'h2'
+        : 'http/1.1',
+    );
     socket.resume();
   };
-  socket.on('data', onData).on('end', drop).on('error', drop);
+  socket.on('data', onData).on('end', destroySocket).on('error', destroySocket);
 }

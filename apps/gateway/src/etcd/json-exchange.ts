@@ -34,11 +34,11 @@ import { httpAttributes } from '../span-attributes.ts';
 const HTTP_STATUSES = [
   200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401,
 ];
-const JSON_TYPE = { 'content-type': 'application/json' };
+const JSON_HEADERS = { 'content-type': 'application/json' };
 const UNSENT_BYTES_MAX = 1024 * 1024;
 const STALLED_MS_MAX = 60_000;
 
-/** Each kind of call has its own shape of error. */
+/** Each kind of call has its own shape of error. 'single' is a unary call. */
 export type CallKind = 'single' | 'stream' | 'watch';
 
 export class JsonExchange implements StreamExchange, UnaryExchange {
@@ -53,14 +53,14 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   body = '';
   onDrain: (() => void) | undefined;
   onEnd: (() => void) | undefined;
-  readonly #request: IncomingMessage;
-  readonly #response: ServerResponse;
+  readonly #httpRequest: IncomingMessage;
+  readonly #httpResponse: ServerResponse;
   readonly #kind: CallKind;
 
   constructor(request: IncomingMessage, response: ServerResponse, kind: CallKind) {
     this.#kind = kind;
-    this.#request = request;
-    this.#response = response;
+    this.#httpRequest = request;
+    this.#httpResponse = response;
     this.requestId = requestIdOf(this.field(REQUEST_ID_HEADER));
     this.socket = request.socket;
     this.target = request.url;
@@ -76,7 +76,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   }
 
   field(name: string): string | undefined {
-    return this.#request.headers[name]?.toString();
+    return this.#httpRequest.headers[name]?.toString();
   }
 
   hasDisconnected(): boolean {
@@ -84,7 +84,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   }
 
   isBackedUp(): boolean {
-    return isBackedUp(this.#response);
+    return isBackedUp(this.#httpResponse);
   }
 
   /**
@@ -93,7 +93,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
    * response has not been ended.
    */
   holdUntilSent(memory: AnswerMemory): void {
-    const response = this.#response;
+    const response = this.#httpResponse;
     if (!memory.isCounted || !response.writableEnded) return memory.close();
     memory.growTo(response.writableLength);
     onClosed(response.setTimeout(STALLED_MS_MAX), () => memory.close());
@@ -103,12 +103,12 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     return httpAttributes(
       { method: 'POST', socket: this.socket },
       this.target?.split('?')[0],
-      this.#response.statusCode,
+      this.#httpResponse.statusCode,
     );
   }
 
   setTraceResponse(value: string): void {
-    this.#response.setHeader(TRACE_RESPONSE, value);
+    this.#httpResponse.setHeader(TRACE_RESPONSE, value);
   }
 
   request(layout: Layout): Message {
@@ -116,7 +116,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   }
 
   answer(layout: Layout, response: object): void {
-    answerJson(this.#response, 200, encodeJson(layout, response));
+    answerJson(this.#httpResponse, 200, encodeJson(layout, response));
   }
 
   /**
@@ -124,14 +124,14 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
    * client can tell that the response is incomplete.
    */
   answerInParts(layout: Layout, message: Message): Promise<void> {
-    const response = this.#response.writeHead(200, JSON_TYPE);
+    const response = this.#httpResponse.writeHead(200, JSON_HEADERS);
     return writeParts(response, partsOf(jsonPieces(layout, message)), STALLED_MS_MAX);
   }
 
   /** Sends one message of a stream. Returns false if the caller should wait for `onDrain`. */
   send(layout: Layout, message: object): boolean {
-    const response = this.#response;
-    if (!response.headersSent) response.writeHead(200, JSON_TYPE);
+    const response = this.#httpResponse;
+    if (!response.headersSent) response.writeHead(200, JSON_HEADERS);
     // Disconnect a client that has fallen too far behind. The write below then sends nothing, and
     // returns false.
     if (response.writableLength > UNSENT_BYTES_MAX) response.destroy();
@@ -140,15 +140,15 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   }
 
   get unsentBytes(): number {
-    return this.#response.destroyed ? 0 : this.#response.writableLength;
+    return this.#httpResponse.destroyed ? 0 : this.#httpResponse.writableLength;
   }
 
   disconnect(): void {
-    this.#response.destroy();
+    this.#httpResponse.destroy();
   }
 
   end(): void {
-    this.#response.end();
+    this.#httpResponse.end();
   }
 
   /**
@@ -156,13 +156,13 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
    * gets `{ error }`: as its last line if the response has begun, and otherwise as the body of an
    * HTTP error.
    */
-  fail(why: Failure): void {
-    const response = this.#response;
+  fail(failure: Failure): void {
+    const response = this.#httpResponse;
     if (response.destroyed) return;
-    const status = etcdStatusOf(why);
+    const status = etcdStatusOf(failure);
     if (this.#kind === 'single' && !response.headersSent)
-      return answerError(response, status, why.detail);
-    if (this.#kind === 'watch' && why.code === 'UNAUTHENTICATED' && !response.headersSent) {
+      return answerError(response, status, failure.detail);
+    if (this.#kind === 'watch' && failure.code === 'UNAUTHENTICATED' && !response.headersSent) {
       // etcd reports an unauthenticated watch as created and canceled, so do the same. Some
       // clients, such as Patroni, ignore that response, so an error is also sent below.
       this.send(layoutOf(methods.Watch.response), {
@@ -170,7 +170,7 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
         watch_id: -1n,
         created: true,
         canceled: true,
-        cancel_reason: cancelReasonOf(why),
+        cancel_reason: cancelReasonOf(failure),
       });
     }
     const httpCode = HTTP_STATUSES[status.code] ?? 500;
@@ -183,7 +183,8 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
       http_status: STATUS_CODES[httpCode],
     };
     if (response.headersSent) response.end(`${JSON.stringify({ error })}\n`);
-    else answerJson(response, httpCode, JSON.stringify({ error, ...status, detail: why.detail }));
+    else
+      answerJson(response, httpCode, JSON.stringify({ error, ...status, detail: failure.detail }));
   }
 }
 
@@ -202,5 +203,5 @@ export function answerError(
 
 export function answerJson(response: ServerResponse, status: number, json: string): void {
   const body = Buffer.from(json);
-  response.writeHead(status, { ...JSON_TYPE, 'content-length': body.length }).end(body);
+  response.writeHead(status, { ...JSON_HEADERS, 'content-length': body.length }).end(body);
 }

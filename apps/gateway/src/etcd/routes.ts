@@ -45,7 +45,7 @@ export type Route =
   | { readonly kind: 'bidi-stream'; serve(exchange: StreamExchange): Inbox };
 
 /** The call for one request within an open stream. See `streamRequestRunner`. */
-interface StepCall<Request> extends Call {
+interface StreamRequestCall<Request> extends Call {
   readonly request: Request;
 }
 
@@ -66,6 +66,7 @@ export class EtcdRoutes implements EtcdRegistry {
   readonly alarm: SpaceAlarm;
   readonly metrics: MetricRegistry;
   readonly watches: Service['watches'];
+  /** The registered routes, by method. */
   readonly all = new Map<MethodName, Route>();
   readonly #calls: Calls;
   readonly #audit: Service['audit'];
@@ -76,7 +77,7 @@ export class EtcdRoutes implements EtcdRegistry {
 
   constructor(
     { calls, watches, audit }: Service,
-    { keyspace, authenticator, tokens, alarm, metrics, first, streams }: RouteParts,
+    { keyspace, authenticator, tokens, alarm, metrics, first: firstRevision, streams }: RouteParts,
   ) {
     this.#calls = calls;
     this.#audit = audit;
@@ -84,7 +85,7 @@ export class EtcdRoutes implements EtcdRegistry {
     this.authenticator = authenticator;
     this.tokens = tokens;
     this.alarm = alarm;
-    this.#firstRevision = first;
+    this.#firstRevision = firstRevision;
     this.#streams = streams;
     this.metrics = metrics;
     this.watches = watches;
@@ -96,8 +97,8 @@ export class EtcdRoutes implements EtcdRegistry {
     onEncoded?: (response: ResponseOf<Name>) => void,
   ): void {
     const { request, response } = layoutsOf(name);
-    const run = this.#endpoint(name, handler as unknown as EtcdHandler<object, object>, {
-      decode: (exchange: UnaryExchange) => this.#requestOf(exchange, request),
+    const runPipeline = this.#endpoint(name, handler as unknown as EtcdHandler<object, object>, {
+      decode: (exchange: UnaryExchange) => this.#admitAndDecode(exchange, request),
       encode: (exchange, output) => {
         if (isPaged(output)) return exchange.answerInParts(response, output as Message);
         exchange.answer(response, output);
@@ -107,7 +108,7 @@ export class EtcdRoutes implements EtcdRegistry {
     });
     const serve = (exchange: UnaryExchange): void => {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);
-      this.#calls.serve(run, exchange);
+      this.#calls.serve(runPipeline, exchange);
     };
     this.all.set(name, { kind: 'unary', serve });
   }
@@ -143,14 +144,14 @@ export class EtcdRoutes implements EtcdRegistry {
       const { call, client } = stream.context;
       // The pipeline audits only the opening of the stream. This second audit operation is recorded
       // only if the stream later ends because the caller has lost access.
-      const audited = this.#audit
+      const interruptionAudit = this.#audit
         ?.operation('etcd', name, { isAdministrative: false, subjectOf: this.#subjectOf })
         .begin(call);
-      audited?.setInput(request, client);
+      interruptionAudit?.setInput(request, client);
       await onOpen(request as RequestOf<Name>, stream);
       // `failureOf` is called only because it logs unexpected errors.
       stream.failed
-        .then((why) => audited?.interrupted(why))
+        .then((why) => interruptionAudit?.interrupted(why))
         .catch((error: unknown) => stream.failureOf(error));
       return EMPTY_MESSAGE;
     });
@@ -176,18 +177,19 @@ export class EtcdRoutes implements EtcdRegistry {
     name: string,
     handler: EtcdHandler<Request, Response>,
   ): (request: Request, stream: EtcdStream<never>) => Promise<Response | Failure> {
-    const run = this.#endpoint<StepCall<Request>, Request, Response, Response | Failure>(
-      name,
-      handler,
-      {
-        decode: (call) => call.request,
-        encode: (_, output) => output,
-        fail: (_, why) => why,
-      },
-    );
+    const runPipeline = this.#endpoint<
+      StreamRequestCall<Request>,
+      Request,
+      Response,
+      Response | Failure
+    >(name, handler, {
+      decode: (call) => call.request,
+      encode: (_, output) => output,
+      fail: (_, why) => why,
+    });
     return (request, { context, signal }) => {
       const { credentials, requestId, socket, forwardedFor } = context.call;
-      return run({
+      return runPipeline({
         request,
         credentials,
         requestId,
@@ -204,15 +206,15 @@ export class EtcdRoutes implements EtcdRegistry {
    * Builds a streaming route. The call pipeline covers only the opening of the stream, until `onOpen`
    * resolves. `hasRequest` is false for a bidirectional stream, whose requests arrive later.
    *
-   * For each exchange, the returned function creates a stream and starts the pipeline, `run`. The
-   * pipeline authenticates the caller, decodes the request and calls `handler`, which calls `onOpen`.
+   * For each exchange, the returned function creates a stream and starts the pipeline. The pipeline
+   * authenticates the caller, decodes the request and calls `handler`, which calls `onOpen`.
    */
   #streamingRoute(
     name: MethodName,
     hasRequest: boolean,
     onOpen: (request: object, stream: OpenStream) => Promise<object>,
   ): (exchange: StreamExchange) => OpenStream {
-    const parts = { ...layoutsOf(name), failureOf: this.#calls.failureOf.bind(this.#calls) };
+    const streamParts = { ...layoutsOf(name), failureOf: this.#calls.failureOf.bind(this.#calls) };
     // Lets the pipeline's callbacks find their stream. The exchange and `context.call` are the same
     // object.
     const streamByCall = new WeakMap<Call, OpenStream>();
@@ -222,18 +224,18 @@ export class EtcdRoutes implements EtcdRegistry {
       this.#streams.add(stream);
       return stream.signal.aborted ? EMPTY_MESSAGE : onOpen(request, stream);
     };
-    const run = this.#endpoint(name, handler, {
+    const runPipeline = this.#endpoint(name, handler, {
       decode: (exchange: Exchange) =>
-        this.#requestOf(exchange, hasRequest ? parts.request : undefined),
+        this.#admitAndDecode(exchange, hasRequest ? streamParts.request : undefined),
       // Responses are sent through the stream, so the handler's result is not encoded.
       encode: () => undefined,
       fail: (exchange, why) => streamByCall.get(exchange)?.end(refusalOf(name, exchange, why)),
     });
     return (exchange) => {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);
-      const stream = new OpenStream(exchange, parts);
+      const stream = new OpenStream(exchange, streamParts);
       streamByCall.set(exchange, stream);
-      this.#calls.serve(run, exchange);
+      this.#calls.serve(runPipeline, exchange);
       return stream;
     };
   }
@@ -256,7 +258,7 @@ export class EtcdRoutes implements EtcdRegistry {
     );
   }
 
-  #requestOf(exchange: Exchange, layout: Layout | undefined): object | Promise<object> {
+  #admitAndDecode(exchange: Exchange, layout: Layout | undefined): object | Promise<object> {
     if (!this.keyspace.hasLeader && exchange.requiresLeader)
       throw new FailureException(EtcdErrors.noLeader);
     const request = layout === undefined ? EMPTY_MESSAGE : exchange.request(layout);

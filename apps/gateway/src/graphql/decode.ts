@@ -1,6 +1,6 @@
 /**
  * Decodes a GraphQL request over HTTP (graphql.github.io/graphql-over-http): JSON in a POST, or a
- * query in the URL of a GET. The JSON may be a batch: a list of requests.
+ * query in the URL of a GET. The JSON may be a batch: a list of calls.
  *
  * To prevent cross-site request forgery, a POST must be JSON and a GET may only read. Browsers let
  * a page of any origin send a GET or a form POST without a CORS preflight, so neither must be able
@@ -25,8 +25,8 @@ import { urlParameters } from './url-parameters.ts';
 
 export interface GraphqlRequest {
   /**
-   * The parsed JSON: one call (a document with its variables), or a list of calls for a batch.
-   * `decodeCall` validates each call.
+   * The parsed JSON: one call (a GraphQL document with its variables), or a batch, which is a list
+   * of calls. `decodeCall` validates each call.
    */
   readonly body: unknown;
   /** Time limit for all documents of the request. */
@@ -52,7 +52,7 @@ const GET_PARAMETERS: ParameterTable = {
   extensions: 'single',
   timeout: 'single',
 };
-const MEMBERS = ['query', 'variables', 'operationName', 'extensions'];
+const KNOWN_MEMBERS = ['query', 'variables', 'operationName', 'extensions'];
 /** Some clients label each request with an id of their own. The id does not affect the request. */
 const IGNORED_MEMBER = 'id';
 const EXAMPLE = '{"query": "{ status { version } }"}';
@@ -66,15 +66,17 @@ export function decodeRequest(request: KeyExchange, body: Uint8Array): GraphqlRe
 
 function decodeGet({ target }: KeyExchange): GraphqlRequest {
   const query = urlParameters(target, GET_PARAMETERS);
-  const json = (name: string): unknown => {
+  const jsonParameter = (name: string): unknown => {
     const text = query.get(name);
-    return text ? jsonOf(Buffer.from(text), `The parameter ${name}`, WHOLE_TEXT) : undefined;
+    return text
+      ? parseStrictJson(Buffer.from(text), `The parameter ${name}`, WHOLE_TEXT)
+      : undefined;
   };
   const body = {
     query: query.get('query'),
-    variables: json('variables'),
+    variables: jsonParameter('variables'),
     operationName: query.get('operationName'),
-    extensions: json('extensions'),
+    extensions: jsonParameter('extensions'),
   };
   if (body.query === undefined && body.extensions === undefined) {
     return refuse(
@@ -87,52 +89,53 @@ function decodeGet({ target }: KeyExchange): GraphqlRequest {
 
 function decodePost(request: KeyExchange, body: Uint8Array): GraphqlRequest {
   const timeoutMs = timeoutOf(urlParameters(request.target, POST_PARAMETERS));
-  checkType(request.field('content-type'));
+  checkContentType(request.field('content-type'));
   refuseCoding(request.field('content-encoding'));
   const digests = digestsIn(request);
   if (digests !== undefined) verifyBody(body, digests);
   if (body.length === 0) return refuse(`The body is empty: send JSON such as ${EXAMPLE}.`);
-  const members = jsonOf(body, 'The body', 'variables');
-  if (Array.isArray(members) && (members.length === 0 || members.length > BATCH_MAX)) {
+  const parsedJson = parseStrictJson(body, 'The body', 'variables');
+  if (Array.isArray(parsedJson) && (parsedJson.length === 0 || parsedJson.length > BATCH_MAX)) {
     return refuse(
-      `The body is a list of ${members.length} requests: a batch must have 1 to ${BATCH_MAX}.`,
+      `The body is a list of ${parsedJson.length} requests: a batch must have 1 to ${BATCH_MAX}.`,
     );
   }
-  return { body: members, timeoutMs, mayWrite: true };
+  return { body: parsedJson, timeoutMs, mayWrite: true };
 }
 
-export function decodeCall(members: unknown, persisted: PersistedQueries): DecodedCall {
-  if (typeof members !== 'object' || members === null || Array.isArray(members)) {
+export function decodeCall(parsedJson: unknown, persistedQueries: PersistedQueries): DecodedCall {
+  if (typeof parsedJson !== 'object' || parsedJson === null || Array.isArray(parsedJson)) {
     return refuse(`The body must be a JSON object such as ${EXAMPLE}.`);
   }
-  for (const name of Object.keys(members)) {
-    if (MEMBERS.includes(name) || name === IGNORED_MEMBER) continue;
-    const nearest = nearestName(name, MEMBERS);
+  for (const name of Object.keys(parsedJson)) {
+    if (KNOWN_MEMBERS.includes(name) || name === IGNORED_MEMBER) continue;
+    const nearest = nearestName(name, KNOWN_MEMBERS);
     refuse(
       `The body has an unknown member ${JSON.stringify(name.slice(0, 64))}; the nearest is "${nearest}".`,
     );
   }
-  return callOf(members, persisted);
+  return decodeCallMembers(parsedJson, persistedQueries);
 }
 
-function callOf(
-  members: {
+function decodeCallMembers(
+  parsedJson: {
     readonly query?: unknown;
     variables?: unknown;
     readonly operationName?: unknown;
     readonly extensions?: unknown;
   },
-  persisted: PersistedQueries,
+  persistedQueries: PersistedQueries,
 ): DecodedCall {
-  const { query, operationName = null, extensions } = members;
+  const { query, operationName = null, extensions } = parsedJson;
   // The variables may still be unparsed JSON text. `opened` parses their outer level.
-  const variables = opened(members.variables ?? null);
+  const variables = opened(parsedJson.variables ?? null);
   // Drop the body's reference to the parsed variables. The body stays in memory until it is
   // answered, and parsed JSON can be many times larger than its text.
-  members.variables = undefined;
+  parsedJson.variables = undefined;
   const { persistedQuery } = (extensions ?? {}) as { readonly persistedQuery?: object };
   const hasText = (query ?? '') !== '';
-  const document = persistedQuery && !hasText ? persisted.textOf(hashOf(persistedQuery)) : query;
+  const document =
+    persistedQuery && !hasText ? persistedQueries.textOf(hashOf(persistedQuery)) : query;
   if (typeof document !== 'string') {
     return refuse(`The member query is missing or not a string: send JSON such as ${EXAMPLE}.`);
   }
@@ -166,13 +169,13 @@ function hashOf({
   return refuse('PersistedQueryNotSupported');
 }
 
-function checkType(contentType: string | undefined): void {
+function checkContentType(contentType: string | undefined): void {
   if (contentType === 'application/json') return;
   const [type = '', ...parameters] = (contentType ?? '').toLowerCase().split(';');
   if (type.trim() !== 'application/json') {
-    const given = type.trim() === '' ? 'none' : JSON.stringify(type.trim().slice(0, 64));
+    const givenType = type.trim() === '' ? 'none' : JSON.stringify(type.trim().slice(0, 64));
     refuse(
-      `Send the request as JSON, with Content-Type: application/json; this request has ${given}.`,
+      `Send the request as JSON, with Content-Type: application/json; this request has ${givenType}.`,
     );
   }
   const charset = parameters.find((each) => each.trim().startsWith('charset='));
@@ -187,11 +190,12 @@ function checkType(contentType: string | undefined): void {
  * values of the scalar `JSON` are not rounded. If `exactMember` is `WHOLE_TEXT`, all numbers keep
  * their digits.
  */
-function jsonOf(bytes: Uint8Array, what: string, exactMember: string): unknown {
+function parseStrictJson(bytes: Uint8Array, subjectInErrors: string, exactMember: string): unknown {
   try {
     return readJson(bytes, exactMember);
   } catch (error) {
-    if (error instanceof FieldError) return refuse(error.message.replace('The body', what));
+    if (error instanceof FieldError)
+      return refuse(error.message.replace('The body', subjectInErrors));
     throw error;
   }
 }

@@ -57,13 +57,13 @@ interface Outcome {
 
 const SUBSCRIBED: Outcome = { status: 200, json: undefined, code: 'OK' };
 
-/** `threads` asks the gateway's other threads for the text of a persisted query. */
+/** `threadChannel` asks the gateway's other threads for the text of a persisted query. */
 export async function startEdge(
   service: Service,
   options: GraphqlOptions,
-  threads?: TextChannel,
+  threadChannel?: TextChannel,
 ): Promise<GraphqlEdge> {
-  return new GraphqlEdge(service, await Engine.start(), options, threads);
+  return new GraphqlEdge(service, await Engine.start(), options, threadChannel);
 }
 
 export class GraphqlEdge {
@@ -76,23 +76,28 @@ export class GraphqlEdge {
   readonly #calls: Calls;
   readonly #engine: Engine;
   readonly #endpoints: Endpoints;
-  readonly #subscriptions: SubscriptionParts;
+  readonly #subscriptionParts: SubscriptionParts;
   /** Counts requests that were refused as a whole. */
   readonly #refusalMonitor: OperationMonitor;
-  readonly #loadedMs = performance.now();
+  readonly #loadedAtMs = performance.now();
 
-  constructor(service: Service, engine: Engine, options: GraphqlOptions, threads?: TextChannel) {
-    this.persisted = new PersistedQueries(threads);
+  constructor(
+    service: Service,
+    engine: Engine,
+    options: GraphqlOptions,
+    threadChannel?: TextChannel,
+  ) {
+    this.persisted = new PersistedQueries(threadChannel);
     this.#options = options;
     this.#answerBudget = service.answers;
     this.#calls = service.calls;
     this.#refusalMonitor = service.monitor.monitorFor('graphql', 'document');
     this.#engine = engine;
     this.#endpoints = new Endpoints(service.calls);
-    this.#subscriptions = { service, encoder: new ChangeEncoder(service.calls) };
+    this.#subscriptionParts = { service, encoder: new ChangeEncoder(service.calls) };
     this.documents = new DocumentCache(engine.schema);
     this.handlerFactory = (socket) =>
-      new GraphqlSocket(socket, this.#subscriptions, this.documents);
+      new GraphqlSocket(socket, this.#subscriptionParts, this.documents);
   }
 
   /** Answers with JSON. `#calls.group` puts all calls that the document makes into one trace. */
@@ -107,7 +112,7 @@ export class GraphqlEdge {
    * gets events.
    */
   answerWithEvents(exchange: NodeExchange, body: Uint8Array): Promise<unknown> {
-    const stream = new GraphqlStream(exchange, this.#subscriptions);
+    const stream = new GraphqlStream(exchange, this.#subscriptionParts);
     return this.#calls.group('graphql document', exchange, () =>
       this.#runAndRespond(exchange, body, stream),
     );
@@ -135,19 +140,19 @@ export class GraphqlEdge {
       const request = decodeRequest(exchange, body);
       exchange.timeoutMs = request.timeoutMs;
       // Time spent waiting for this code to load does not count against the timeout.
-      const deadlineMs = Math.max(exchange.arrivedMs, this.#loadedMs) + request.timeoutMs;
+      const deadlineMs = Math.max(exchange.arrivedMs, this.#loadedAtMs) + request.timeoutMs;
       // All requests of a batch share one context, and so its limits on time, values and memory.
       const context = new GraphqlContext(this.#endpoints, exchange, deadlineMs, memory);
       const outcome = Array.isArray(request.body)
         ? await this.#runBatch(request, exchange, context)
-        : await this.#run(request, exchange, context, stream);
+        : await this.#runRequest(request, exchange, context, stream);
       const { status, json } = outcome;
       if (json !== undefined)
         await respond(exchange, responseType, { status, json, text: context.text }, memory);
       return outcome;
     } catch (error) {
       if (exchange.hasBegun) throw error;
-      const refusal = await this.#refusal(error, exchange);
+      const refusal = await this.#handleRefusal(error, exchange);
       await respond(exchange, responseType, { ...refusal, text: undefined }, memory);
       return refusal;
     } finally {
@@ -163,14 +168,14 @@ export class GraphqlEdge {
   ): Promise<Outcome> {
     const outcomes: Outcome[] = [];
     for (const body of batch.body as readonly unknown[]) {
-      const running = this.#run({ ...batch, body }, exchange, context);
-      outcomes.push(await running.catch((error: unknown) => this.#refusal(error, exchange)));
+      const running = this.#runRequest({ ...batch, body }, exchange, context);
+      outcomes.push(await running.catch((error: unknown) => this.#handleRefusal(error, exchange)));
     }
     const code = outcomes.find((each) => each.code !== 'OK')?.code ?? 'OK';
     return { status: 200, json: `[${outcomes.map(({ json }) => json).join(',')}]`, code };
   }
 
-  async #run(
+  async #runRequest(
     request: GraphqlRequest,
     exchange: KeyExchange,
     context: GraphqlContext,
@@ -219,14 +224,14 @@ export class GraphqlEdge {
     throw new FailureException(failure('METHOD_NOT_ALLOWED', detail));
   }
 
-  async #refusal(
+  async #handleRefusal(
     error: unknown,
     exchange: KeyExchange,
   ): Promise<Outcome & { readonly json: string }> {
     // A refused request still counts toward the caller's rate limit. If that limit is exceeded, its
     // error is reported instead.
-    const limited = await this.#calls.chargeRefusedRequest(exchange.credentials);
-    const thrown = limited === undefined ? error : new FailureException(limited);
+    const rateLimitFailure = await this.#calls.chargeRefusedRequest(exchange.credentials);
+    const thrown = rateLimitFailure === undefined ? error : new FailureException(rateLimitFailure);
     const { requestId, arrivedMs, socket, forwardedFor } = exchange;
     const errors = refusalErrors(thrown, this.#calls, requestId);
     // An unknown hash of a persisted query is not a failure: the protocol expects the client to

@@ -7,7 +7,10 @@
 import type { FramedPage } from '../http/pages/page-frame.ts';
 import { EXAMPLES_SCRIPT } from './graphiql-examples.ts';
 
-/** GraphiQL takes colours as hue, saturation and lightness: these are --accent, --text and --page of the console. */
+/**
+ * GraphiQL takes colours as hue, saturation and lightness. The three `--color-*` values equal
+ * `--accent`, `--text` and `--page` of the web console (`apps/console`).
+ */
 const STYLE = `
   body { display: flex; flex-direction: column; height: 100dvh; }
   #graphiql { flex: 1; min-height: 0; }

@@ -124,58 +124,68 @@ export function readDelete(bytes: Buffer): DeleteMessage {
 function readKeyedMessage<M extends Mutable<KeyName>>(
   bytes: Buffer,
   message: M,
-  readOtherField: (message: M, field: number, reader: ProtoReader) => void,
+  readOtherField: (message: M, fieldNumber: number, reader: ProtoReader) => void,
 ): M {
   const reader = new ProtoReader(bytes);
-  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
-    if (field === 1 && reader.matchOrSkip(BYTES)) message.namespace = reader.text();
-    else if (field === 2 && reader.matchOrSkip(BYTES)) message.key = reader.utf8();
-    else if (field > 2) readOtherField(message, field, reader);
+  for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
+    if (fieldNumber === 1 && reader.matchOrSkip(BYTES)) message.namespace = reader.text();
+    else if (fieldNumber === 2 && reader.matchOrSkip(BYTES)) message.key = reader.utf8();
+    else if (fieldNumber > 2) readOtherField(message, fieldNumber, reader);
   }
   return message;
 }
 
-function readPutField(message: Mutable<PutMessage>, field: number, reader: ProtoReader): void {
-  if (field === 3 && reader.matchOrSkip(BYTES)) message.value = reader.bytes();
-  else if (field === 4 && reader.matchOrSkip(BYTES)) message.content_type = reader.text();
-  else if (field === 5 && reader.matchOrSkip(VARINT)) message.ttl_seconds = reader.int64();
-  else if (field === 6 && reader.matchOrSkip(BYTES)) {
+function readPutField(
+  message: Mutable<PutMessage>,
+  fieldNumber: number,
+  reader: ProtoReader,
+): void {
+  if (fieldNumber === 3 && reader.matchOrSkip(BYTES)) message.value = reader.bytes();
+  else if (fieldNumber === 4 && reader.matchOrSkip(BYTES)) message.content_type = reader.text();
+  else if (fieldNumber === 5 && reader.matchOrSkip(VARINT)) message.ttl_seconds = reader.int64();
+  else if (fieldNumber === 6 && reader.matchOrSkip(BYTES)) {
     message.tags = readTag(reader.message(), message.tags);
-  } else if (field === 7 && reader.matchOrSkip(BYTES)) {
+  } else if (fieldNumber === 7 && reader.matchOrSkip(BYTES)) {
     message.conditions = readConditions(reader.message(), message.conditions);
-  } else if (field === 8 && reader.matchOrSkip(BYTES)) message.idempotency_key = reader.text();
-  else if (field === 9 && reader.matchOrSkip(BYTES)) message.content_encoding = reader.text();
-  else if (field === 10 && reader.matchOrSkip(VARINT)) message.lease = reader.uint64();
-  else if (field === 11 && reader.matchOrSkip(VARINT)) message.keep_ttl = reader.bool();
-  else if (field > 11) reader.skip();
+  } else if (fieldNumber === 8 && reader.matchOrSkip(BYTES))
+    message.idempotency_key = reader.text();
+  else if (fieldNumber === 9 && reader.matchOrSkip(BYTES)) message.content_encoding = reader.text();
+  else if (fieldNumber === 10 && reader.matchOrSkip(VARINT)) message.lease = reader.uint64();
+  else if (fieldNumber === 11 && reader.matchOrSkip(VARINT)) message.keep_ttl = reader.bool();
+  else if (fieldNumber > 11) reader.skip();
 }
 
-function readGetField(message: Mutable<GetMessage>, field: number, reader: ProtoReader): void {
-  if (field === 3 && reader.matchOrSkip(VARINT)) message.consistency = reader.uint64();
-  else if (field === 4 && reader.matchOrSkip(VARINT)) message.min_revision = reader.uint64();
-  else if (field === 5 && reader.matchOrSkip(VARINT)) message.revision = reader.uint64();
-  else if (field > 5) reader.skip();
+function readGetField(
+  message: Mutable<GetMessage>,
+  fieldNumber: number,
+  reader: ProtoReader,
+): void {
+  if (fieldNumber === 3 && reader.matchOrSkip(VARINT)) message.consistency = reader.uint64();
+  else if (fieldNumber === 4 && reader.matchOrSkip(VARINT)) message.min_revision = reader.uint64();
+  else if (fieldNumber === 5 && reader.matchOrSkip(VARINT)) message.revision = reader.uint64();
+  else if (fieldNumber > 5) reader.skip();
 }
 
 function readDeleteField(
   message: Mutable<DeleteMessage>,
-  field: number,
+  fieldNumber: number,
   reader: ProtoReader,
 ): void {
-  if (field === 3 && reader.matchOrSkip(VARINT)) message.strict = reader.bool();
-  else if (field === 4 && reader.matchOrSkip(BYTES)) {
+  if (fieldNumber === 3 && reader.matchOrSkip(VARINT)) message.strict = reader.bool();
+  else if (fieldNumber === 4 && reader.matchOrSkip(BYTES)) {
     message.conditions = readConditions(reader.message(), message.conditions);
-  } else if (field === 5 && reader.matchOrSkip(BYTES)) message.idempotency_key = reader.text();
-  else if (field > 5) reader.skip();
+  } else if (fieldNumber === 5 && reader.matchOrSkip(BYTES))
+    message.idempotency_key = reader.text();
+  else if (fieldNumber > 5) reader.skip();
 }
 
 function readTag(reader: ProtoReader, into: Map<string, string> = new Map()): Map<string, string> {
   let name = '';
   let value = '';
-  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
-    if (field === 1 && reader.matchOrSkip(BYTES)) name = reader.text();
-    else if (field === 2 && reader.matchOrSkip(BYTES)) value = reader.text();
-    else if (field > 2) reader.skip();
+  for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
+    if (fieldNumber === 1 && reader.matchOrSkip(BYTES)) name = reader.text();
+    else if (fieldNumber === 2 && reader.matchOrSkip(BYTES)) value = reader.text();
+    else if (fieldNumber > 2) reader.skip();
   }
   into.set(name, value);
   if (into.size > TAGS_MAX) throw new DecodeError('too many tags');
@@ -189,18 +199,18 @@ function noConditions(): MutableConditions {
 /** Merges the conditions into `earlier`, if given. */
 function readConditions(reader: ProtoReader, earlier: Conditions | undefined): Conditions {
   const into = (earlier as MutableConditions | undefined) ?? noConditions();
-  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
-    if (field === 1 && reader.matchOrSkip(VARINT)) into.exists = reader.bool();
-    else if (field === 2 && reader.matchOrSkip(VARINT)) into.version = reader.uint64();
-    else if (field === 3) readNumbers(reader, into.mod_revision_in);
-    else if (field === 4) readNumbers(reader, into.mod_revision_not_in);
-    else if (field > 4) reader.skip();
+  for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
+    if (fieldNumber === 1 && reader.matchOrSkip(VARINT)) into.exists = reader.bool();
+    else if (fieldNumber === 2 && reader.matchOrSkip(VARINT)) into.version = reader.uint64();
+    else if (fieldNumber === 3) readRevisions(reader, into.mod_revision_in);
+    else if (fieldNumber === 4) readRevisions(reader, into.mod_revision_not_in);
+    else if (fieldNumber > 4) reader.skip();
   }
   return into;
 }
 
-/** Reads one number or a packed list of numbers. */
-function readNumbers(reader: ProtoReader, into: number[]): void {
+/** Reads one revision or a packed list of revisions. */
+function readRevisions(reader: ProtoReader, into: number[]): void {
   if (reader.wireType === VARINT) {
     addRevision(into, reader.uint64());
   } else if (reader.matchOrSkip(BYTES)) {

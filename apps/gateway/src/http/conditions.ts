@@ -34,11 +34,11 @@ export function entityTag(modRevision: Revision): string {
   return `"${modRevision}"`;
 }
 
-/** `foreign` says what to do with a well-formed tag that this API never issues. */
+/** `onForeignTag` says what to do with a well-formed tag that this API never issues. */
 function parseEntityTags(
   header: string | undefined,
   name: string,
-  foreign: 'refuse' | 'skip' = 'refuse',
+  onForeignTag: 'refuse' | 'skip' = 'refuse',
 ): EntityTags | undefined {
   if (header === undefined) return undefined;
   if (header.trim() === '*') return '*';
@@ -47,7 +47,7 @@ function parseEntityTags(
     const [, weak, digits, coding] = ENTITY_TAG.exec(text) ?? [];
     const value = Number(digits);
     // `value` is NaN if the tag does not have this API's form.
-    if (!Number.isSafeInteger(value)) return foreign === 'skip' ? [] : refuseTags(name);
+    if (!Number.isSafeInteger(value)) return onForeignTag === 'skip' ? [] : refuseTags(name);
     return { revision: revision(value), strong: weak === undefined && coding === undefined };
   });
 }
@@ -91,6 +91,7 @@ export interface ReadConditions {
 
 const UNCONDITIONAL: ReadConditions = { match: undefined, noneMatch: undefined };
 
+/** The conditions of a read request, from its headers. */
 export function readConditions(fields: KeyFields): ReadConditions {
   const match = fields.field('if-match');
   const noneMatch = fields.field('if-none-match');
@@ -115,16 +116,16 @@ export function evaluateRead(
  * Adds a hint to the failure if `If-Match` has a weak tag, which can never match. The hint names
  * the tag to send instead.
  */
-export function explainCondition(fields: KeyFields, failed: Failure): Failure {
+export function explainCondition(fields: KeyFields, conditionFailure: Failure): Failure {
   // A missing header is treated like `*`, since neither has a weak tag.
   const tags = parseEntityTags(fields.field('if-match'), 'If-Match', 'skip') ?? '*';
   const tag = tags === '*' ? undefined : tags.find((each) => !each.strong);
-  if (tag === undefined) return failed;
-  const strong = entityTag(tag.revision);
+  if (tag === undefined) return conditionFailure;
+  const strongTag = entityTag(tag.revision);
   const reason =
     'A weak tag, or one that a proxy gave to a compressed answer, never matches in If-Match: ' +
-    `send ${strong} for revision ${tag.revision}.`;
-  return { ...failed, detail: `${failed.detail} ${reason}` };
+    `send ${strongTag} for revision ${tag.revision}.`;
+  return { ...conditionFailure, detail: `${conditionFailure.detail} ${reason}` };
 }
 
 /**

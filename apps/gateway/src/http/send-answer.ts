@@ -26,7 +26,7 @@ interface Head {
 interface JsonAnswer extends Head {
   /** Yields the same pieces at each call. */
   readonly pieces: () => Generator<Buffer>;
-  /** The answer to a write is never refused for lack of memory. */
+  /** Whether the request was a write. The answer to a write is never refused for lack of memory. */
   readonly isWrite: boolean;
 }
 
@@ -35,13 +35,13 @@ interface Resources {
   readonly timeoutMs: number;
 }
 
-/** The hot edge joins pipelined answers up to this size into one write. */
+/** The hot edge joins pipelined answers up to this size into one socket write. */
 const COALESCED_BYTES_MAX = 8 * 1024;
 /**
  * A document up to this fraction of `answerBytesMax` is kept in memory after measuring, which saves
  * the second encoding.
  */
-const BUFFERED_FRACTION = 1 / 32;
+const KEPT_FRACTION = 1 / 32;
 
 /** The caller has reserved the body's size in `memory`. */
 export function sendBytes(
@@ -72,19 +72,19 @@ export function sendJson(
 ): Promise<void> | void {
   const { memory } = resources;
   const pieces = answer.pieces();
-  const first = pieces.next().value as Buffer;
-  // Only the last piece can be this short, so `first` is the whole document.
-  if (first.length < PIECE_BYTES_MIN) {
-    memory.growTo(first.length);
-    return sendBytes(exchange, answer, first, memory);
+  const firstPiece = pieces.next().value as Buffer;
+  // Only the last piece can be this short, so `firstPiece` is the whole document.
+  if (firstPiece.length < PIECE_BYTES_MIN) {
+    memory.growTo(firstPiece.length);
+    return sendBytes(exchange, answer, firstPiece, memory);
   }
-  // Sending in pieces needs memory for one piece. The answer to a write takes it even beyond the
-  // budget. Any other answer may have to wait: it then drops `first`, and starts encoding again
-  // afterwards.
+  // Sending in pieces needs memory for one piece. The answer to a write takes that memory even
+  // beyond the budget. Any other answer may have to wait: it then drops `firstPiece`, and starts
+  // encoding again afterwards.
   if (answer.isWrite) memory.forceReserve(PIECE_BYTES_MAX);
   else if (!memory.tryReserve(PIECE_BYTES_MAX))
     return sendWhenReserved(exchange, answer, resources);
-  return sendInPieces(exchange, answer, memory, measure(exchange, pieces, memory, [first]));
+  return sendInPieces(exchange, answer, memory, measure(exchange, pieces, memory, [firstPiece]));
 }
 
 async function sendWhenReserved(
@@ -92,8 +92,8 @@ async function sendWhenReserved(
   answer: JsonAnswer,
   { memory, timeoutMs }: Resources,
 ): Promise<void> {
-  const leftMs = exchange.arrivedMs + timeoutMs - performance.now();
-  orThrow(await memory.reserve(PIECE_BYTES_MAX, leftMs));
+  const remainingMs = exchange.arrivedMs + timeoutMs - performance.now();
+  orThrow(await memory.reserve(PIECE_BYTES_MAX, remainingMs));
   await sendInPieces(exchange, answer, memory, measure(exchange, answer.pieces(), memory, []));
 }
 
@@ -104,28 +104,28 @@ interface Measured {
 }
 
 /**
- * Encodes the remaining pieces to find the total length, and keeps them if they fit in memory.
- * `kept` holds the pieces already encoded.
+ * Encodes the remaining pieces to find the total length, and keeps them if they fit in memory. The
+ * last argument holds the pieces already encoded.
  */
 async function measure(
   { socket }: KeyExchange,
   rest: Iterable<Buffer>,
   memory: AnswerMemory,
-  kept: Buffer[],
+  keptPieces: Buffer[],
 ): Promise<Measured> {
-  const keptBytesMax = memory.budget.answerBytesMax * BUFFERED_FRACTION;
+  const keptBytesMax = memory.budget.answerBytesMax * KEPT_FRACTION;
   const bytesBefore = memory.bytes;
-  let bytes = kept.reduce((sum, piece) => sum + piece.length, 0);
+  let bytes = keptPieces.reduce((sum, piece) => sum + piece.length, 0);
   let isKeeping = true;
   for (const piece of rest) {
     bytes += piece.length;
     if (isKeeping && bytes <= keptBytesMax && memory.tryReserve(piece.length)) {
-      kept.push(piece);
+      keptPieces.push(piece);
     } else if (isKeeping) {
       // The document is too large to keep. Drop the pieces so far, and only count bytes from here
       // on.
       isKeeping = false;
-      kept.length = 0;
+      keptPieces.length = 0;
       memory.release(memory.bytes - bytesBefore);
       memory.finishGrowing();
     }
@@ -135,7 +135,7 @@ async function measure(
     // The client has disconnected, so the length is not needed.
     if (socket.destroyed) break;
   }
-  return { bytes, kept: isKeeping ? kept : undefined };
+  return { bytes, kept: isKeeping ? keptPieces : undefined };
 }
 
 async function sendInPieces(
@@ -144,9 +144,9 @@ async function sendInPieces(
   memory: AnswerMemory,
   measuring: Promise<Measured>,
 ): Promise<void> {
-  const { bytes, kept } = await measuring;
+  const { bytes, kept: keptPieces } = await measuring;
   memory.finishGrowing();
-  const parts = kept === undefined ? onePiecePerTurn(pieces()) : slicesOf(kept);
+  const parts = keptPieces === undefined ? onePiecePerTurn(pieces()) : slicesOf(keptPieces);
   await exchange.respondParts(status, fields, { kind: 'value', bytes, parts });
 }
 

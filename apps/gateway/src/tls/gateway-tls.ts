@@ -26,7 +26,7 @@ type TlsConfig = Pick<
 > &
   Partial<Pick<Config, 'host'>>;
 
-interface Parts {
+interface Dependencies {
   readonly metrics: MetricRegistry;
   readonly health: HealthRegistry;
   readonly log: EventLog;
@@ -52,7 +52,7 @@ export class GatewayTls {
   private constructor(
     config: TlsConfig,
     identity: Identity,
-    { metrics, health, log, audit }: Parts,
+    { metrics, health, log, audit }: Dependencies,
   ) {
     this.#config = config;
     this.#identity = identity;
@@ -73,7 +73,7 @@ export class GatewayTls {
   }
 
   /** Returns undefined if the ports have no TLS. Throws `StartError`. */
-  static async open(config: TlsConfig, parts: Parts): Promise<GatewayTls | undefined> {
+  static async open(config: TlsConfig, parts: Dependencies): Promise<GatewayTls | undefined> {
     const { tlsCertFile: certFile, tlsKeyFile: keyFile, tlsCaFile: caFile } = config;
     if (!isTlsEnabled(config)) {
       const warning = ignoredSettingsWarning(config);
@@ -95,14 +95,14 @@ export class GatewayTls {
         'Set tls.ca_file to the certificate authority that signs the client certificates.',
       );
     }
-    const read = (): Promise<Identity> =>
+    const loadIdentity = (): Promise<Identity> =>
       readIdentity({
         cert: { option: 'tls.cert_file', path: certFile },
         key: { option: 'tls.key_file', path: keyFile },
         ca: caFile === undefined ? undefined : { option: 'tls.ca_file', path: caFile },
       });
-    const first = await read();
-    const tls = new GatewayTls(config, first, parts);
+    const initialIdentity = await loadIdentity();
+    const tls = new GatewayTls(config, initialIdentity, parts);
     const { log, shutdown, lookMs } = parts;
     // Poll the files, and switch all listeners to the new certificate when they change.
     // `mismatchOf` reports a new certificate that seems to have lost host names by mistake.
@@ -110,14 +110,16 @@ export class GatewayTls {
       owner: 'tls',
       certificatesOf: (identity) => identity,
       mismatchOf({ cert }) {
-        const lost = lostNames(first.cert, cert, config.host).join(', ');
-        return lost === '' ? undefined : `the TLS certificate no longer names ${lost}`;
+        const lostHostNames = lostNames(initialIdentity.cert, cert, config.host).join(', ');
+        return lostHostNames === ''
+          ? undefined
+          : `the TLS certificate no longer names ${lostHostNames}`;
       },
       paths: [certFile, keyFile, ...(caFile === undefined ? [] : [caFile])],
-      first,
-      read,
+      first: initialIdentity,
+      read: loadIdentity,
       isSame: isSameIdentity,
-      onChange: (identity) => tls.#replace(identity),
+      onChange: (identity) => tls.#replaceIdentity(identity),
       onAppliedByAllThreads: (identity) => {
         const until = new Date(identity.validToMs).toISOString();
         log.event('info', `the certificate has changed: it is valid until ${until}`, {});
@@ -159,7 +161,7 @@ export class GatewayTls {
     return listener;
   }
 
-  #replace(identity: Identity): void {
+  #replaceIdentity(identity: Identity): void {
     this.#identity = identity;
     for (const listener of this.#listeners) listener.replaceIdentity(identity);
   }

@@ -93,9 +93,9 @@ export function parseWithinLimits(text: string): ParsedDocument {
 function checkComplexity(operation: MeasuredOperation, given: Variables): void {
   const variables = { ...operation.defaults, ...given };
   let complexity = operation.fields;
-  for (const [root, fields] of operation.fieldsPerEntry) {
+  for (const [rootField, fields] of operation.fieldsPerEntry) {
     // `operation.fields` already includes the first entry.
-    const extraEntries = maxEntriesOf(root, variables) - 1;
+    const extraEntries = maxEntriesOf(rootField, variables) - 1;
     if (extraEntries > 0) complexity += extraEntries * fields;
   }
   if (complexity > DocumentLimits.complexity) {
@@ -151,9 +151,9 @@ function checkDefinitions({ definitions }: DocumentNode): void {
 class DocumentMeasurer {
   readonly #operations: readonly OperationDefinitionNode[];
   readonly #fragments: ReadonlyMap<string, FragmentDefinitionNode>;
-  readonly #measured = new Map<string, Measure>();
+  readonly #fragmentMeasures = new Map<string, Measure>();
   /** The fragments that are being measured. Each is used by the one before it. */
-  readonly #path: string[] = [];
+  readonly #fragmentStack: string[] = [];
 
   constructor({ definitions }: DocumentNode) {
     this.#operations = definitions.filter((each) => each.kind === Kind.OPERATION_DEFINITION);
@@ -168,12 +168,12 @@ class DocumentMeasurer {
       const measure = this.#measureSelections(operation.selectionSet, true);
       const { depth, aliases } = measure;
       const name = operation.name === undefined ? 'operation' : `operation ${operation.name.value}`;
-      const what = `${name} has`;
-      if (depth > DocumentLimits.depth) refuse(what, depth, 'levels', DocumentLimits.depth);
+      const messageStart = `${name} has`;
+      if (depth > DocumentLimits.depth) refuse(messageStart, depth, 'levels', DocumentLimits.depth);
       if (aliases > DocumentLimits.aliases) {
-        refuse(what, aliases, 'aliases', DocumentLimits.aliases);
+        refuse(messageStart, aliases, 'aliases', DocumentLimits.aliases);
       }
-      return { ...measure, what, defaults: defaultsOf(operation) };
+      return { ...measure, what: messageStart, defaults: defaultsOf(operation) };
     });
   }
 
@@ -190,42 +190,44 @@ class DocumentMeasurer {
       depth = Math.max(depth, inner.depth);
       aliases += inner.aliases;
       fields += inner.fields;
-      for (const [root, count] of inner.fieldsPerEntry) {
-        fieldsPerEntry.set(root, count + (fieldsPerEntry.get(root) ?? 0));
+      for (const [rootField, count] of inner.fieldsPerEntry) {
+        fieldsPerEntry.set(rootField, count + (fieldsPerEntry.get(rootField) ?? 0));
       }
     }
     return { depth, aliases, fields, fieldsPerEntry };
   }
 
   #measureField(field: FieldNode, isRoot: boolean): Measure {
-    const below = field.selectionSet
+    const children = field.selectionSet
       ? this.#measureSelections(field.selectionSet, false)
       : EMPTY_MEASURE;
-    const hasEntries = isRoot && below.fields > 0;
+    const hasEntries = isRoot && children.fields > 0;
     return {
-      depth: below.depth + 1,
-      aliases: below.aliases + (field.alias === undefined ? 0 : 1),
-      fields: 1 + below.fields,
-      fieldsPerEntry: hasEntries ? new Map([[field, below.fields]]) : EMPTY_MEASURE.fieldsPerEntry,
+      depth: children.depth + 1,
+      aliases: children.aliases + (field.alias === undefined ? 0 : 1),
+      fields: 1 + children.fields,
+      fieldsPerEntry: hasEntries
+        ? new Map([[field, children.fields]])
+        : EMPTY_MEASURE.fieldsPerEntry,
     };
   }
 
   #measureFragment(name: string): Measure {
-    const known = this.#measured.get(name);
+    const known = this.#fragmentMeasures.get(name);
     if (known !== undefined) return known;
     const fragment = this.#fragments.get(name);
     // A missing fragment is reported by the validation of the document.
     if (fragment === undefined) return EMPTY_MEASURE;
-    const start = this.#path.indexOf(name);
+    const start = this.#fragmentStack.indexOf(name);
     if (start !== -1) {
-      const cycle = [...this.#path.slice(start), name].map((each) => each.slice(0, 64));
+      const cycle = [...this.#fragmentStack.slice(start), name].map((each) => each.slice(0, 64));
       throw invalid(`The fragments spread each other in a cycle: ${shortened(cycle).join(' → ')}.`);
     }
-    this.#path.push(name);
+    this.#fragmentStack.push(name);
     const isRoot = ROOT_TYPES.includes(fragment.typeCondition.name.value);
     const measure = this.#measureSelections(fragment.selectionSet, isRoot);
-    this.#path.pop();
-    this.#measured.set(name, measure);
+    this.#fragmentStack.pop();
+    this.#fragmentMeasures.set(name, measure);
     return measure;
   }
 }
@@ -238,14 +240,14 @@ function maxEntriesOf({ name, arguments: given = [] }: FieldNode, variables: Var
     const value = found && valueFromASTUntyped(found.value, variables);
     return isExactNumber(value) ? Number(value.rawJSON) : value;
   };
-  const first = argument('first');
+  const pageSize = argument('first');
   const keys = argument('keys');
   // A batch or a transaction may return one entry for each write in its input lists.
   const { entries, operations, success, failure } = (argument('input') ?? {}) as Variables;
   const writes = [entries, operations, success, failure].filter((each) => Array.isArray(each));
   if (writes.length > 0) return Math.max(1, ...writes.map(({ length }) => length));
   if (Array.isArray(keys)) return Math.max(1, keys.length);
-  if (typeof first === 'number' && first >= 0) return Math.max(1, first);
+  if (typeof pageSize === 'number' && pageSize >= 0) return Math.max(1, pageSize);
   return PAGED_FIELDS.includes(name.value) ? PAGE_SIZE : 1;
 }
 
@@ -264,9 +266,18 @@ function shortened(names: readonly string[]): readonly string[] {
   return names.length <= 8 ? names : [...names.slice(0, 4), '…', ...names.slice(-3)];
 }
 
-function refuse(what: string, actual: number, unit: string, limit: number, hint?: string): never {
-  const more = hint === undefined ? '' : `: ${hint}`;
-  throw invalid(`The ${what} ${actual} ${unit}, the limit is ${limit}${more}.`, { actual, limit });
+function refuse(
+  messageStart: string,
+  actual: number,
+  unit: string,
+  limit: number,
+  hint?: string,
+): never {
+  const hintSuffix = hint === undefined ? '' : `: ${hint}`;
+  throw invalid(`The ${messageStart} ${actual} ${unit}, the limit is ${limit}${hintSuffix}.`, {
+    actual,
+    limit,
+  });
 }
 
 function invalid(detail: string, extra: Readonly<Record<string, number>> = {}): FailureException {

@@ -80,10 +80,10 @@ const NO_ARGUMENTS: Variables = Object.freeze({});
 export function execute(
   { plan, variables }: Prepared,
   context: unknown,
-  root?: unknown,
+  rootValue?: unknown,
   meter?: TextMeter,
 ): Executed | Promise<Executed> {
-  return new Execution(variables, context, meter).run(plan, root);
+  return new Execution(variables, context, meter).run(plan, rootValue);
 }
 
 /** Throws `GraphQLError`. */
@@ -98,7 +98,7 @@ class Execution {
   readonly #meter: TextMeter | undefined;
   readonly #errors: GraphQLError[] = [];
   #fieldsLeftInTurn = FIELDS_PER_TURN;
-  #pause: Promise<void> | undefined;
+  #sharedPause: Promise<void> | undefined;
 
   constructor(variables: Variables, context: unknown, meter: TextMeter | undefined) {
     this.#meter = meter;
@@ -106,7 +106,7 @@ class Execution {
     this.#context = context;
   }
 
-  run({ operation, root: shape }: Plan, root: unknown): Executed | Promise<Executed> {
+  run({ operation, root: shape }: Plan, rootValue: unknown): Executed | Promise<Executed> {
     const errors = this.#errors;
     const finished = (data: string): Executed => ({ data, errors });
     const failed = (error: unknown): Executed => ({
@@ -118,8 +118,8 @@ class Execution {
     try {
       const isSerial = operation === OperationTypeNode.MUTATION;
       const data = isSerial
-        ? this.#executeSerially(fields, root)
-        : this.#executeObject(fields, root, undefined);
+        ? this.#executeSerially(fields, rootValue)
+        : this.#executeObject(fields, rootValue, undefined);
       return typeof data === 'string' ? finished(data) : data.then(finished, failed);
     } catch (error) {
       return failed(error);
@@ -130,10 +130,10 @@ class Execution {
    * Runs the fields of a mutation one after another. A field's `label` is the JSON before its
    * value: `"name":`, preceded by a comma unless it is the first field.
    */
-  async #executeSerially(fields: readonly PlannedField[], root: unknown): Promise<string> {
+  async #executeSerially(fields: readonly PlannedField[], rootValue: unknown): Promise<string> {
     let json = '{';
     for (const field of fields)
-      json += field.label + (await this.#executeField(field, root, undefined));
+      json += field.label + (await this.#executeField(field, rootValue, undefined));
     return `${json}}`;
   }
 
@@ -169,11 +169,11 @@ class Execution {
     } catch (error) {
       return this.#nullOrThrow(error, field, field.shape, position);
     }
-    return this.#valueOrNull(value, field, field.shape, position);
+    return this.#completeOrNull(value, field, field.shape, position);
   }
 
   /** Completes a value, or a promise of one, and handles any error as a field error. */
-  #valueOrNull(value: unknown, field: PlannedField, shape: Shape, position: Position): Json {
+  #completeOrNull(value: unknown, field: PlannedField, shape: Shape, position: Position): Json {
     try {
       const json =
         value instanceof Promise
@@ -233,10 +233,10 @@ class Execution {
    * if the list fits what is left of `FIELDS_PER_TURN` in this event loop turn. Returns undefined
    * if the resolvers must run instead.
    */
-  #tryEncodeList(list: EncodableList, item: Shape): string | undefined {
-    if (item.kind !== 'object') return undefined;
-    const fieldCount = list.length * item.fields.length;
-    const json = fieldCount <= this.#fieldsLeftInTurn ? list.encode(item.fields) : undefined;
+  #tryEncodeList(list: EncodableList, itemShape: Shape): string | undefined {
+    if (itemShape.kind !== 'object') return undefined;
+    const fieldCount = list.length * itemShape.fields.length;
+    const json = fieldCount <= this.#fieldsLeftInTurn ? list.encode(itemShape.fields) : undefined;
     if (json === undefined) return undefined;
     this.#fieldsLeftInTurn -= fieldCount;
     this.#meter?.countCharacters(json.length);
@@ -244,21 +244,23 @@ class Execution {
   }
 
   /**
-   * Returns the JSON of a list's items from index `first` on, without brackets. If this turn's
-   * budget of fields or the memory runs out, pauses, and then calls itself for the remaining items.
+   * Returns the JSON of a list's items from `firstIndex` on, without brackets. If this turn's budget of
+   * fields or the memory runs out, pauses, and then calls itself for the remaining items.
    */
   #completeItems(
     items: readonly unknown[],
-    first: number,
+    firstIndex: number,
     field: PlannedField,
     shape: Shape,
     parent: Position,
   ): Json {
     const parts: Json[] = [];
-    let key = first;
+    let key = firstIndex;
     try {
       for (; key < items.length && this.#fieldsLeftInTurn > 0 && !this.#meter?.isFull; key++) {
-        parts.push(this.#valueOrNull(items[key], field, shape, { parent, key, isNulled: false }));
+        parts.push(
+          this.#completeOrNull(items[key], field, shape, { parent, key, isNulled: false }),
+        );
       }
     } catch (error) {
       return failAfter(withCommas(parts), error);
@@ -275,8 +277,8 @@ class Execution {
    * share one pause.
    */
   #nextTurn(): Promise<void> {
-    return (this.#pause ??= othersHadTheirTurn().then(() => {
-      this.#pause = undefined;
+    return (this.#sharedPause ??= othersHadTheirTurn().then(() => {
+      this.#sharedPause = undefined;
       this.#fieldsLeftInTurn = FIELDS_PER_TURN;
     }));
   }
@@ -322,14 +324,14 @@ function withCommas(parts: readonly Json[]): Json {
 }
 
 /**
- * Throws `error` once the fields already started (`begun`) have settled. Without that wait, a
+ * Throws `error` once the fields that were already started have settled. Without that wait, a
  * rejection among them would go unhandled.
  */
-function failAfter(begun: Json, error: unknown): Json {
+function failAfter(startedFields: Json, error: unknown): Json {
   const fail = (): never => {
     throw error;
   };
-  return typeof begun === 'string' ? fail() : begun.then(fail, fail);
+  return typeof startedFields === 'string' ? fail() : startedFields.then(fail, fail);
 }
 
 function pathTo(position: Position | undefined): readonly Position[] {

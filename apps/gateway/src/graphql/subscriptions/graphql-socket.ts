@@ -48,18 +48,18 @@ export class GraphqlSocket implements SocketHandler {
    */
   readonly silenceCode = TRY_AGAIN_LATER;
   readonly #socket: OpenSocket;
-  readonly #parts: SubscriptionParts;
+  readonly #dependencies: SubscriptionParts;
   readonly #documents: DocumentCache;
   readonly #outbox: Outbox;
   readonly #subscriptions = new Map<string, Subscription>();
-  /** Set until `connection_init` arrives. */
+  /** Closes the socket unless `connection_init` arrives in time. Undefined once that message has arrived. */
   #initTimer: NodeJS.Timeout | undefined;
   /** The client, with its credentials. Set once `connection_init` has been accepted. */
   #sender: Sender | undefined;
 
-  constructor(socket: OpenSocket, parts: SubscriptionParts, documents: DocumentCache) {
+  constructor(socket: OpenSocket, dependencies: SubscriptionParts, documents: DocumentCache) {
     this.#socket = socket;
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#documents = documents;
     this.#outbox = new Outbox(socket);
     this.#initTimer = setTimeout(() => {
@@ -77,7 +77,7 @@ export class GraphqlSocket implements SocketHandler {
   receive(bytes: Buffer): void {
     this.#handle(bytes).catch((error: unknown) => {
       crashIfInvariant(error);
-      this.#refuseMessage();
+      this.#closeForInvalidMessage();
     });
   }
 
@@ -94,7 +94,7 @@ export class GraphqlSocket implements SocketHandler {
     const message = parseMessage(bytes.toString());
     switch (message.type) {
       case MessageType.ConnectionInit:
-        return this.#connect(message.payload ?? {});
+        return this.#onConnectionInit(message.payload ?? {});
       case MessageType.Subscribe:
         return this.#subscribe(message);
       case MessageType.Complete:
@@ -107,11 +107,11 @@ export class GraphqlSocket implements SocketHandler {
       case MessageType.Pong:
         return undefined;
       default:
-        return this.#refuseMessage();
+        return this.#closeForInvalidMessage();
     }
   }
 
-  async #connect(parameters: Readonly<Record<string, unknown>>): Promise<void> {
+  async #onConnectionInit(parameters: Readonly<Record<string, unknown>>): Promise<void> {
     if (this.#initTimer === undefined) {
       return this.#socket.close(
         CloseCode.TooManyInitialisationRequests,
@@ -122,22 +122,23 @@ export class GraphqlSocket implements SocketHandler {
     this.#initTimer = undefined;
     // Authenticate the client. Its credentials come from the payload of `connection_init`, or from
     // the WebSocket handshake.
-    const { calls, audit } = this.#parts.service;
+    const { calls, audit } = this.#dependencies.service;
     const sender = withCredentials(this.#socket.sender, parameters);
-    const admitted = await calls.authenticateWatcher(sender.credentials);
-    const isGuest = admitted.kind === 'caller' && admitted.mapped?.auth_method === 'none';
+    const authentication = await calls.authenticateWatcher(sender.credentials);
+    const isGuest =
+      authentication.kind === 'caller' && authentication.mapped?.auth_method === 'none';
     // Refuse a client that sent credentials in an unknown form, instead of silently admitting it as
     // a guest.
-    const caller =
-      isGuest && hasCredentialParameter(parameters) ? UNRECOGNIZED_CREDENTIALS : admitted;
-    if (caller.kind === 'caller') {
+    const callerOrFailure =
+      isGuest && hasCredentialParameter(parameters) ? UNRECOGNIZED_CREDENTIALS : authentication;
+    if (callerOrFailure.kind === 'caller') {
       this.#sender = sender;
       return this.#send({ type: MessageType.ConnectionAck });
     }
-    audit?.recordRefusal('graphql', 'Connect', sender, caller);
-    if (isOutage(caller)) return this.#askToReconnect(caller);
+    audit?.recordRefusal('graphql', 'Connect', sender, callerOrFailure);
+    if (isOutage(callerOrFailure)) return this.#askToReconnect(callerOrFailure);
     const remedy = sender.credentials === undefined ? SEND_CREDENTIALS : CHECK_CREDENTIALS;
-    return this.#socket.close(CloseCode.Forbidden, `${caller.code}: ${remedy}`);
+    return this.#socket.close(CloseCode.Forbidden, `${callerOrFailure.code}: ${remedy}`);
   }
 
   #subscribe(message: SubscribeMessage): void {
@@ -152,14 +153,14 @@ export class GraphqlSocket implements SocketHandler {
     }
     try {
       const subscription = new Subscription(
-        this.#parts,
+        this.#dependencies,
         this.#prepare(message),
         this.#createSubscriber(id, this.#sender),
       );
       this.#subscriptions.set(id, subscription);
       subscription.start(message.payload.extensions);
     } catch (error) {
-      this.#fail(id, error);
+      this.#failSubscription(id, error);
     }
   }
 
@@ -190,7 +191,7 @@ export class GraphqlSocket implements SocketHandler {
           results.map((result) => Buffer.concat([messageStart, result, MESSAGE_END])),
         ),
       sendSharedResult: (result) => this.#socket.sendParts(messageStart, result, MESSAGE_END),
-      fail: (error) => this.#fail(id, error),
+      fail: (error) => this.#failSubscription(id, error),
       askToReconnect: (why) => this.#askToReconnect(why),
     };
   }
@@ -200,9 +201,9 @@ export class GraphqlSocket implements SocketHandler {
     this.#subscriptions.delete(id);
   }
 
-  #fail(id: string, error: unknown): void {
+  #failSubscription(id: string, error: unknown): void {
     this.#unsubscribe(id);
-    const payload = refusalErrors(error, this.#parts.service.calls, this.#socket.requestId);
+    const payload = refusalErrors(error, this.#dependencies.service.calls, this.#socket.requestId);
     this.#send({ id, type: MessageType.Error, payload });
   }
 
@@ -212,7 +213,7 @@ export class GraphqlSocket implements SocketHandler {
     queueMicrotask(() => this.#socket.close(TRY_AGAIN_LATER, `${code}: connect again`));
   }
 
-  #refuseMessage(): void {
+  #closeForInvalidMessage(): void {
     this.#socket.close(CloseCode.BadRequest, 'Invalid message received');
   }
 

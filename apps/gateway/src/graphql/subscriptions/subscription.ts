@@ -66,14 +66,14 @@ export class Subscription implements WatchOutput, OutboxSender {
   readonly #queue: WatchedRevision[] = [];
   readonly #batch = new ResultBatch((results) => this.#sendBatch(results));
   #isPaused = false;
-  #watching: Watching | undefined;
+  #watch: Watching | undefined;
   #isClosed = false;
   #wantsStoreId = false;
   /**
    * The store id to attach to the first result, if the client asked for it in `extensions.store`.
    * Cleared once sent.
    */
-  #storeToReport: string | undefined;
+  #storeIdToReport: string | undefined;
 
   /** Throws if the operation selects no watch. */
   constructor(parts: SubscriptionParts, { plan, variables }: Prepared, subscriber: Subscriber) {
@@ -91,18 +91,18 @@ export class Subscription implements WatchOutput, OutboxSender {
     try {
       // The id of the store from which the client resumes. Null if the client only asks for the id,
       // and undefined if it does not use this extension.
-      const store = storeIn(extensions);
-      this.#wantsStoreId = store !== undefined;
+      const storeId = storeIn(extensions);
+      this.#wantsStoreId = storeId !== undefined;
       const args = argumentsOf(this.#field, this.#selection.variables);
       const message = watchRequestOf({ ...args, progressMs: PROGRESS_MS });
       const request = {
         ...message,
-        from_store: store ?? undefined,
+        from_store: storeId ?? undefined,
         // Lets the watch refuse an empty key, which in `message` looks like a missing one.
         hasEmptyKey: args['key'] === '',
       };
       const { watches } = this.#parts.service;
-      this.#watching = watches.watch('graphql', this.#subscriber.sender, request, this);
+      this.#watch = watches.watch('graphql', this.#subscriber.sender, request, this);
     } catch (error) {
       if (error instanceof FailureException && isOutage(error.failure)) this.end(error.failure);
       else
@@ -115,15 +115,15 @@ export class Subscription implements WatchOutput, OutboxSender {
     this.#queue.length = 0;
     this.#batch.discard();
     this.#subscriber.outbox.remove(this);
-    this.#watching?.close();
+    this.#watch?.close();
   }
 
   /**
    * Called when the watch has begun. `open`, `progress`, `changes` and `end` implement
    * `WatchOutput`, through which the watch calls this subscription.
    */
-  open(revision: Revision, store?: string): void {
-    if (this.#wantsStoreId) this.#storeToReport = store;
+  open(revision: Revision, storeId?: string): void {
+    if (this.#wantsStoreId) this.#storeIdToReport = storeId;
     this.progress(revision);
   }
 
@@ -176,19 +176,19 @@ export class Subscription implements WatchOutput, OutboxSender {
    */
   #send(result: Buffer): void {
     if (this.#isClosed) return;
-    const store = this.#storeToReport;
-    this.#storeToReport = undefined;
-    const whole = store === undefined ? result : withStore(result, store);
-    if (whole.length <= SMALL_MESSAGE_BYTES) this.#batch.add(whole);
+    const storeId = this.#storeIdToReport;
+    this.#storeIdToReport = undefined;
+    const finalResult = storeId === undefined ? result : withStore(result, storeId);
+    if (finalResult.length <= SMALL_MESSAGE_BYTES) this.#batch.add(finalResult);
     else {
       this.#batch.flush();
-      this.#subscriber.sendSharedResult(whole);
+      this.#subscriber.sendSharedResult(finalResult);
     }
     this.#queue.shift();
     if (this.#queue.length > 0) return this.#subscriber.outbox.add(this);
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    this.#watching?.resume();
+    this.#watch?.resume();
   }
 
   #sendBatch(results: readonly Buffer[]): void {
@@ -201,7 +201,7 @@ export class Subscription implements WatchOutput, OutboxSender {
 
   #stopOnError(error: unknown): void {
     const why = this.#parts.service.calls.failureOf(error, this.#selection.requestId);
-    this.#watching?.stop(why);
+    this.#watch?.stop(why);
   }
 }
 

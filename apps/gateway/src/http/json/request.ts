@@ -32,10 +32,10 @@ import { readJson } from './read-json.ts';
 import { transactionBody } from './transaction-body.ts';
 import { valueFormOf } from './value-form.ts';
 
-type Fields = Record<string, unknown>;
+type MessageFields = Record<string, unknown>;
 
 /** The wildcard field `{key=**}` at the end of a route, its value, and the query string that remains. */
-interface RestOfPath {
+interface PathWildcard {
   readonly field: string;
   readonly value: string;
   readonly query: string;
@@ -50,17 +50,19 @@ export function requestDecoder<Message>(
   schema: MessageSchema,
   route: Route,
 ): (call: HttpCall) => Promise<Message> {
-  const inPath = pathFields(route.path);
-  const inQuery = queryFields(schema, route);
-  const restField = /\{(\w+)=\*\*\}$/.exec(route.path)?.[1];
+  const pathFieldNames = pathFields(route.path);
+  const queryReader = queryFields(schema, route);
+  const wildcardField = /\{(\w+)=\*\*\}$/.exec(route.path)?.[1];
   return async (call) => {
     const { request } = call;
-    const rest =
-      restField === undefined ? undefined : restOfPath(call.target, route.path, restField);
-    const query = orThrow(parseQuery(rest?.query ?? queryOf(call.target), inQuery.table, inPath));
-    const nonBodyFields: Fields = {
-      ...pathValues(request, schema, inPath, rest),
-      ...inQuery.read(query),
+    const wildcard =
+      wildcardField === undefined ? undefined : wildcardOf(call.target, route.path, wildcardField);
+    const query = orThrow(
+      parseQuery(wildcard?.query ?? queryOf(call.target), queryReader.table, pathFieldNames),
+    );
+    const nonBodyFields: MessageFields = {
+      ...pathValues(request, schema, pathFieldNames, wildcard),
+      ...queryReader.read(query),
       ...headerValues(call, schema, query),
     };
     if (route.body === 'patch') nonBodyFields['patch'] = patchIn(call, await bodyOf(request));
@@ -70,7 +72,7 @@ export function requestDecoder<Message>(
         : newMessage(schema);
     call.valueForm = valueFormOf(query.get('values'));
     call.timeoutMs = timeoutOf(query);
-    return Object.assign(message as Fields, nonBodyFields) as Message;
+    return Object.assign(message as MessageFields, nonBodyFields) as Message;
   };
 }
 
@@ -82,18 +84,21 @@ export function hotRequestDecoder<Message>(
   schema: MessageSchema,
   route: Route,
 ): (exchange: HotExchange) => Message {
-  const inPath = pathFields(route.path);
-  const inQuery = queryFields(schema, route);
+  const pathFieldNames = pathFields(route.path);
+  const queryReader = queryFields(schema, route);
   return (exchange) => {
-    const query = orThrow(parseQuery(queryOf(exchange.target), inQuery.table, inPath));
-    const nonBodyFields = Object.assign(inQuery.read(query), headerValues(exchange, schema, query));
+    const query = orThrow(parseQuery(queryOf(exchange.target), queryReader.table, pathFieldNames));
+    const nonBodyFields = Object.assign(
+      queryReader.read(query),
+      headerValues(exchange, schema, query),
+    );
     const message =
       route.body === '*'
         ? decodeBody(bufferedBody(exchange), schema, nonBodyFields)
         : newMessage(schema);
     exchange.valueForm = valueFormOf(query.get('values'));
     exchange.timeoutMs = timeoutOf(query);
-    return Object.assign(message as Fields, nonBodyFields) as Message;
+    return Object.assign(message as MessageFields, nonBodyFields) as Message;
   };
 }
 
@@ -105,12 +110,12 @@ function pathValues(
   request: HttpRequest,
   schema: MessageSchema,
   names: ReadonlySet<string>,
-  rest: RestOfPath | undefined,
-): Fields {
+  wildcard: PathWildcard | undefined,
+): MessageFields {
   const { params } = request as { readonly params?: Readonly<Record<string, string>> };
-  const values: Fields = {};
+  const values: MessageFields = {};
   for (const name of names) {
-    if (name === rest?.field) values[name] = rest.value;
+    if (name === wildcard?.field) values[name] = wildcard.value;
     else values[name] = isNumber(schema, name) ? numberOf(params?.[name], name) : params?.[name];
   }
   return values;
@@ -130,7 +135,7 @@ function numberOf(text = '', name: string): number {
  * Extracts the wildcard `field` from the request's URL (`target`). The value begins after as many
  * slashes as the route's pattern (`path`) has.
  */
-function restOfPath(target: string, path: string, field: string): RestOfPath {
+function wildcardOf(target: string, path: string, field: string): PathWildcard {
   const { key, query } = orThrow(parseKeyTarget(target, path.split('/').length - 1, field));
   if (!isUtf8(key)) refuse('The key is not UTF-8.');
   return { field, value: Buffer.from(key).toString('utf8'), query };
@@ -140,10 +145,10 @@ function restOfPath(target: string, path: string, field: string): RestOfPath {
  * Reads the idempotency key and the conditions of a write from the header fields. Reads nothing if
  * the message type does not declare the field `idempotency_key`.
  */
-function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): Fields {
+function headerValues(headers: KeyFields, schema: MessageSchema, query: Query): MessageFields {
   if (!schema.byName.has('idempotency_key')) return {};
-  const values: Fields = {};
-  const key = fields.field('idempotency-key');
+  const values: MessageFields = {};
+  const key = headers.field('idempotency-key');
   if (key !== undefined) {
     // Reject an empty header here. Once in the message, it would look like a missing idempotency
     // key, and a retried write would be applied twice.
@@ -153,9 +158,9 @@ function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): F
   }
   if (schema.byName.has('conditions')) {
     values['conditions'] = toConditionsMessage(
-      writeConditions(fields, integerOf(query, 'if_version')),
+      writeConditions(headers, integerOf(query, 'if_version')),
     );
-  } else refuseConditions(fields);
+  } else refuseConditions(headers);
   return values;
 }
 
@@ -172,13 +177,13 @@ function toConditionsMessage(conditions: readonly Condition[]): Conditions | und
   const excludedRevisions = conditions.find(
     (each) => each.kind === 'mod-revision-not-in',
   )?.revisions;
-  const isAbsent = conditions.some((each) => each.kind === 'absent');
-  const exists = conditions.some((each) => each.kind === 'exists');
+  const mustBeAbsent = conditions.some((each) => each.kind === 'absent');
+  const mustExist = conditions.some((each) => each.kind === 'exists');
   return {
-    exists: exists || (isAbsent ? false : undefined),
+    exists: mustExist || (mustBeAbsent ? false : undefined),
     // A request may demand both that the key exists and that it is absent, and must then fail. The
     // field `exists` can hold only one of the two demands, so absence is expressed as version 0.
-    version: exists && isAbsent ? 0 : version,
+    version: mustExist && mustBeAbsent ? 0 : version,
     mod_revision_in:
       allowedRevisions?.length === 0 ? [IMPOSSIBLE_REVISION] : (allowedRevisions ?? []),
     mod_revision_not_in: excludedRevisions ?? [],
@@ -214,7 +219,11 @@ function bufferedBody(exchange: HotExchange): Uint8Array {
  * Decodes the body. `nonBodyFields` holds the fields already read from the path, query and headers.
  * Only their names are used here: the caller adds their values to the result.
  */
-function decodeBody(body: Uint8Array, schema: MessageSchema, nonBodyFields: Fields): unknown {
+function decodeBody(
+  body: Uint8Array,
+  schema: MessageSchema,
+  nonBodyFields: MessageFields,
+): unknown {
   const names = Object.keys(nonBodyFields);
   const parsed = normalizeBody(schema, readJson(body));
   return decodeJson(schema, parsed, names.length === 0 ? undefined : new Set(names));

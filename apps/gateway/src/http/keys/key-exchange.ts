@@ -68,17 +68,17 @@ export interface KeyExchange extends TraceableCall {
   /** Reads the body. May be called once. */
   readValue(): ReadValue | Promise<ReadValue>;
   /**
-   * Sends the answer. Called once. `fields` are complete header lines, each with CRLF, without
+   * Sends the answer. Called once. `headerLines` are complete header lines, each with CRLF, without
    * Content-Length. `body` is bytes, or text in which every character is one byte. If `body` is
    * undefined, no Content-Length is sent.
    */
-  respond(status: number, fields: string, body: string | Uint8Array | undefined): void;
+  respond(status: number, headerLines: string, body: string | Uint8Array | undefined): void;
   /**
    * Sends an answer whose body comes in parts, and resolves when it is sent or the client has
    * disconnected. If `parts` throws, closes the connection, so that a truncated body does not look
    * complete, and rethrows.
    */
-  respondParts(status: number, fields: string, value: OutgoingValue): Promise<void>;
+  respondParts(status: number, headerLines: string, value: OutgoingValue): Promise<void>;
 }
 
 /** A client that reads nothing for this long is treated as disconnected. */
@@ -100,19 +100,27 @@ export class NodeExchange extends HttpCall implements KeyExchange {
     return readValue(this.request.raw);
   }
 
-  respond(status: number, fields: string, body: string | Uint8Array | undefined): void {
-    const response = this.#writeHead(status, fields, body?.length);
+  respond(status: number, headerLines: string, body: string | Uint8Array | undefined): void {
+    const response = this.#writeHead(status, headerLines, body?.length);
     if (typeof body === 'string') response.end(body, 'latin1');
     else response.end(body);
   }
 
-  respondParts(status: number, fields: string, { bytes, parts }: OutgoingValue): Promise<void> {
-    return writeParts(this.#writeHead(status, fields, bytes), parts, STALLED_MS);
+  respondParts(
+    status: number,
+    headerLines: string,
+    { bytes: contentLength, parts }: OutgoingValue,
+  ): Promise<void> {
+    return writeParts(this.#writeHead(status, headerLines, contentLength), parts, STALLED_MS);
   }
 
-  #writeHead(status: number, fields: string, bytes: number | undefined): ServerResponse {
-    const headers = fields.split('\r\n').flatMap(nameAndValue);
-    if (bytes !== undefined) headers.push('content-length', String(bytes));
+  #writeHead(
+    status: number,
+    headerLines: string,
+    contentLength: number | undefined,
+  ): ServerResponse {
+    const headers = headerLines.split('\r\n').flatMap(nameAndValue);
+    if (contentLength !== undefined) headers.push('content-length', String(contentLength));
     return this.reply.raw.writeHead(status, headers);
   }
 }
@@ -210,14 +218,18 @@ export class HotExchange implements KeyExchange {
     return this.#request.body;
   }
 
-  respond(status: number, fields: string, body: string | Uint8Array | undefined): void {
+  respond(status: number, headerLines: string, body: string | Uint8Array | undefined): void {
     this.#status = status;
-    this.#request.respond(status, fields, body);
+    this.#request.respond(status, headerLines, body);
   }
 
-  respondParts(status: number, fields: string, { bytes, parts }: OutgoingValue): Promise<void> {
+  respondParts(
+    status: number,
+    headerLines: string,
+    { bytes: contentLength, parts }: OutgoingValue,
+  ): Promise<void> {
     this.hasBegun = true;
     this.#status = status;
-    return this.#request.respondInParts(status, fields, bytes, parts);
+    return this.#request.respondInParts(status, headerLines, contentLength, parts);
   }
 }

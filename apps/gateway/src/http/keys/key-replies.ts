@@ -28,14 +28,14 @@ import type { KeyExchange } from './key-exchange.ts';
 import { shownType } from './shown-type.ts';
 import { httpDate, isoTime } from './times.ts';
 
-const ENTRY = operationOf('List').reply.byName.get('entries')?.type as MessageSchema<Entry>;
+const ENTRY_SCHEMA = operationOf('List').reply.byName.get('entries')?.type as MessageSchema<Entry>;
 
 /** A cache may keep a value, but must validate it each time. */
 const CACHE_LINES = 'cache-control: no-cache\r\nvary: Accept\r\n';
 
 /**
- * Tag headers are added only while all headers fit in this size. Many proxies allow 4 KiB; the
- * remainder is reserved for headers that the hot edge, CORS and caches add.
+ * The `kv-tag-*` headers are added only while all headers fit in this size. Many proxies allow 4
+ * KiB; the remainder is reserved for headers that the hot edge, CORS and caches add.
  */
 const HEADER_BYTES_MAX = 3 * 1024;
 
@@ -75,10 +75,10 @@ export function answerValue(
   memory: AnswerMemory,
 ): Promise<void> | void {
   const { entry } = found;
-  // Normally the stored type. A browser that opens a UTF-8 value with a generic type gets
-  // `text/plain`, so that it displays the value.
+  // The content type is normally the stored one. A browser that opens a UTF-8 value with a generic
+  // type gets `text/plain`, so that it displays the value.
   const contentType = shownType(exchange.field('accept'), entry);
-  const fields = entryLines(exchange, found, contentType);
+  const fields = entryHeaderLines(exchange, found, contentType);
   return sendBytes(exchange, { status: 200, fields }, entry.value, memory);
 }
 
@@ -89,8 +89,8 @@ export async function answerParts(
   value: OutgoingValue,
 ): Promise<void> {
   const { contentType, contentEncoding } = found.entry;
-  const coding = contentEncoding === undefined ? '' : codingLines(contentEncoding);
-  const lines = `${entryLines(exchange, found, contentType)}${coding}`;
+  const coding = contentEncoding === undefined ? '' : encodingHeaderLines(contentEncoding);
+  const lines = `${entryHeaderLines(exchange, found, contentType)}${coding}`;
   await exchange.respondParts(200, lines, value);
 }
 
@@ -98,7 +98,7 @@ export async function answerParts(
  * The header lines for a value that is stored compressed. `coding` is the response's
  * `Content-Encoding`, or undefined if the value is sent decompressed.
  */
-function codingLines(coding: string | undefined): string {
+function encodingHeaderLines(coding: string | undefined): string {
   expectSendable(coding === undefined || /^[a-z]+$/.test(coding), 'content encoding');
   const line = coding === undefined ? '' : `content-encoding: ${coding}\r\n`;
   return `vary: Accept-Encoding\r\n${line}`;
@@ -114,8 +114,8 @@ export function answerCodedValue(
   memory: AnswerMemory,
 ): Promise<void> | void {
   const { contentType, contentEncoding, value } = found.entry;
-  const lines = entryLines(exchange, found, contentType, checksumOf(value));
-  const fields = `${lines}${codingLines(contentEncoding)}`;
+  const lines = entryHeaderLines(exchange, found, contentType, checksumOf(value));
+  const fields = `${lines}${encodingHeaderLines(contentEncoding)}`;
   return sendBytes(exchange, { status: 200, fields }, value, memory);
 }
 
@@ -127,8 +127,8 @@ export function answerEntry(
   context: OperationContext,
 ): Promise<void> | void {
   const entry = entryOf(name.namespace, decodeKey(name.key), found.entry);
-  const fields = entryLines(exchange, found, ENTRY_TYPE, entry.checksum ?? undefined);
-  const pieces = () => piecesOf(jsonParts(ENTRY, entry));
+  const fields = entryHeaderLines(exchange, found, ENTRY_TYPE, entry.checksum ?? undefined);
+  const pieces = () => piecesOf(jsonParts(ENTRY_SCHEMA, entry));
   return sendJson(exchange, { status: 200, fields, pieces, isWrite: false }, context);
 }
 
@@ -142,8 +142,8 @@ export function answerNotModified(exchange: KeyExchange, found: Found): void {
 /** A failed condition includes the current entity tag, so that the client can retry with it. */
 export function answerFailure(exchange: KeyExchange, found: Failure): void {
   const failure = found.code === 'CONDITION_FAILED' ? explainCondition(exchange, found) : found;
-  const tag = currentEntityTag(failure);
-  answerProblem(exchange, failure, tag === undefined ? '' : `etag: ${tag}\r\n`);
+  const etag = currentEntityTag(failure);
+  answerProblem(exchange, failure, etag === undefined ? '' : `etag: ${etag}\r\n`);
 }
 
 /** `extraHeaders` holds additional complete header lines. */
@@ -156,7 +156,7 @@ export function answerProblem(exchange: KeyExchange, failure: Failure, extraHead
   exchange.respond(status, fields + extraHeaders, body);
 }
 
-function entryLines(
+function entryHeaderLines(
   exchange: KeyExchange,
   found: Found,
   contentType: string,
@@ -182,14 +182,14 @@ function entryLines(
  * all tags by requesting the entry as JSON.
  */
 function withTags(lines: string, tags: readonly Tag[]): string {
-  let all = lines;
+  let linesWithTags = lines;
   let omitted = 0;
   for (const { name, value } of tags) {
     const line = `kv-tag-${name}: ${encodeURIComponent(value)}\r\n`;
-    if (all.length + line.length <= HEADER_BYTES_MAX) all += line;
+    if (linesWithTags.length + line.length <= HEADER_BYTES_MAX) linesWithTags += line;
     else omitted++;
   }
-  return omitted === 0 ? all : `${all}kv-tags-omitted: ${omitted}\r\n`;
+  return omitted === 0 ? linesWithTags : `${linesWithTags}kv-tags-omitted: ${omitted}\r\n`;
 }
 
 function requestIdLine({ requestId }: KeyExchange): string {

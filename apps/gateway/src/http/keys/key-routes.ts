@@ -78,8 +78,8 @@ export const DELETE_PARAMETERS: ParameterTable = {
  * The memory for a decompression (window and output) is not known in advance, so a process runs
  * only two at a time.
  */
-const decompressions = new Semaphore(2);
-const DECODERS_BUSY = failure(
+const decompressionSlots = new Semaphore(2);
+const DECOMPRESSION_BUSY = failure(
   'OVERLOADED',
   'Too many values are being decompressed. Try again, or send Accept-Encoding.',
   { retryAfterMs: 1_000 },
@@ -111,7 +111,7 @@ export class KeyRoutes {
   }
 }
 
-const NO_KEY =
+const EMPTY_KEY_MESSAGE =
   'The key is empty. To list or delete multiple keys, omit the trailing slash, as in /api/v1/keys?prefix=users/.';
 
 /** Parses the key and the query from the request's URL. Also sets `exchange.timeoutMs` from the query. */
@@ -122,7 +122,7 @@ function decodeTarget(
   const target = orThrow(parseKeyTarget(exchange.target));
   // A GET or DELETE with an empty key probably meant `/api/v1/keys`, without the trailing slash.
   // Say so before parsing the query, which would fail with a less helpful error.
-  if (target.key.length === 0 && parameters !== PUT_PARAMETERS) refuse(NO_KEY);
+  if (target.key.length === 0 && parameters !== PUT_PARAMETERS) refuse(EMPTY_KEY_MESSAGE);
   const query = orThrow(parseQuery(target.query, parameters));
   exchange.timeoutMs = timeoutOf(query);
   return { key: target.key, query };
@@ -156,7 +156,7 @@ const NO_VALUE = new Uint8Array(0);
  * Assigning to an existing field is faster than copying the object with a spread.
  */
 function putAttributesOf(
-  fields: KeyFields,
+  headers: KeyFields,
   key: Uint8Array,
   query: Query,
   principal: string,
@@ -166,19 +166,19 @@ function putAttributesOf(
     kind: 'put' as const,
     namespace: namespaceOf(query),
     key,
-    conditions: writeConditions(fields, integerOf(query, 'if_version')),
+    conditions: writeConditions(headers, integerOf(query, 'if_version')),
     principal,
-    idempotencyKey: fields.field('idempotency-key'),
-    contentType: fields.field('content-type') ?? DEFAULT_CONTENT_TYPE,
+    idempotencyKey: headers.field('idempotency-key'),
+    contentType: headers.field('content-type') ?? DEFAULT_CONTENT_TYPE,
     tags: tagsOf(query),
     ttlMs: query.get('ttl') === 'keep' ? ('keep' as const) : durationOf(query, 'ttl'),
     value: NO_VALUE,
   };
   const withLease = lease === undefined ? attributes : { ...attributes, lease };
-  if (fields.field('content-range') !== undefined) {
+  if (headers.field('content-range') !== undefined) {
     refuse('Content-Range is not supported: a PUT replaces the whole value.');
   }
-  const contentEncoding = codingOf(fields.field('content-encoding'));
+  const contentEncoding = codingOf(headers.field('content-encoding'));
   return contentEncoding === undefined ? withLease : { ...withLease, contentEncoding };
 }
 
@@ -200,7 +200,7 @@ function decodeGet(exchange: KeyExchange): HttpGet {
   };
   const conditions = readConditions(exchange);
   const isEntryView = wantsEntry(exchange.field('accept'));
-  const ms = waitOf(exchange, read, query);
+  const ms = waitMsOf(exchange, read, query);
   // A long poll waits as long as `isKnown` says that the client already has the key's current
   // version.
   const wait: GetInput['wait'] =
@@ -227,7 +227,7 @@ function encodeGet(
   const isCompressed = entry.contentEncoding !== undefined;
   if (isCompressed && needsDecompression(exchange.field('accept-encoding'), entry))
     return answerDecompressed(exchange, found, context);
-  if (isChunked(entry)) return answerLarge(exchange, found, context);
+  if (isChunked(entry)) return answerChunked(exchange, found, context);
   return (isCompressed ? answerCodedValue : answerValue)(exchange, found, context.memory);
 }
 
@@ -240,17 +240,17 @@ async function answerDecompressed(
   const value = isChunked(found.entry)
     ? orThrow(await valueInOnePiece(found, context))
     : found.entry.value;
-  const time = new TimeLeft(timeoutMs);
+  const timeLeft = new TimeLeft(timeoutMs);
   // Give up if the timeout has expired while waiting for the semaphore.
   const decompress = async () =>
-    time.ms < 1
-      ? DECODERS_BUSY
+    timeLeft.ms < 1
+      ? DECOMPRESSION_BUSY
       : decompressedFor(exchange.field('accept-encoding'), { ...found.entry, value });
   // `memory.read` reserves memory for the decompressed value. If the value does not fit, it is
   // dropped, and decompressed again once there is room.
   const entry = orThrow(
     await memory.read<Found['entry']>(
-      () => decompressions.run(decompress),
+      () => decompressionSlots.run(decompress),
       (plain) => plain.value.length,
       timeoutMs,
     ),
@@ -258,7 +258,7 @@ async function answerDecompressed(
   return answerCodedValue(exchange, { ...found, entry }, memory);
 }
 
-async function answerLarge(
+async function answerChunked(
   exchange: KeyExchange,
   found: Found,
   context: OperationContext,
@@ -274,11 +274,11 @@ const WAIT_MS_MAX = 60_000;
  * How long the answer may wait if the client already has the current value, in milliseconds. 0
  * means no wait.
  */
-function waitOf(fields: KeyFields, { atRevision }: GetRequest, query: Query): number {
+function waitMsOf(headers: KeyFields, { atRevision }: GetRequest, query: Query): number {
   if (query.get('wait') === undefined) return 0;
   const waitMs = durationOf(query, 'wait') ?? 0;
   if (waitMs > WAIT_MS_MAX) refuseWait('must be at most 60 s');
-  if (fields.field('if-none-match') === undefined) refuseWait('needs If-None-Match with an ETag');
+  if (headers.field('if-none-match') === undefined) refuseWait('needs If-None-Match with an ETag');
   if (atRevision !== undefined)
     refuseWait('cannot be combined with revision: the past never changes');
   return waitMs;

@@ -61,9 +61,9 @@ export function openApiDocument(version: string): Schema {
     for (const [i, route] of routesOf(name).entries()) {
       const id = i === 0 ? name : `${name}${i + 1}`;
       // OpenAPI has no wildcard parameters, so `{key=**}` (the rest of the path) becomes `{key}`.
-      const item = (paths[route.path.replace('=**}', '}')] ??= {});
-      for (const [method, operation] of operationsOf(name, route, schemas)) {
-        item[method] = { operationId: method === 'head' ? 'Head' : id, ...operation };
+      const pathItem = (paths[route.path.replace('=**}', '}')] ??= {});
+      for (const [method, operation] of openApiOperationsOf(name, route, schemas)) {
+        pathItem[method] = { operationId: method === 'head' ? 'Head' : id, ...operation };
       }
     }
   }
@@ -102,31 +102,37 @@ export function openApiDocument(version: string): Schema {
 }
 
 /**
- * Returns the operation whose declaration documents `name`. The route that `SetTtl` shares with
- * `Patch` has the id `SetTtl`, but takes its texts and parameters from `Patch`.
+ * Returns the gRPC method whose proto declaration supplies the documentation for `name`. The route
+ * that `SetTtl` shares with `Patch` has the id `SetTtl`, but takes its texts and parameters from
+ * `Patch`.
  */
-const describedAs = (name: OperationName): OperationName => (name === 'SetTtl' ? 'Patch' : name);
+const documentingNameOf = (name: OperationName): OperationName =>
+  name === 'SetTtl' ? 'Patch' : name;
 
 function routesOf(name: OperationName): readonly Route[] {
-  const { routes } = operationOf(describedAs(name));
+  const { routes } = operationOf(documentingNameOf(name));
   if (name === 'SetTtl') return routes.slice(0, 1);
   return name === 'Patch' ? routes.slice(1) : routes;
 }
 
-type Entry = readonly [method: string, operation: Schema];
+type MethodAndOperation = readonly [method: string, operation: Schema];
 
 /**
  * Returns the OpenAPI operations of a route: one, or GET and HEAD for `Get`. `route.body` names the
  * request field that is sent as the body. `*` means all fields outside the path, and empty means no
  * body.
  */
-function operationsOf(name: OperationName, route: Route, schemas: Schemas): readonly Entry[] {
-  const described = describedAs(name);
-  const { request } = operationOf(described);
+function openApiOperationsOf(
+  name: OperationName,
+  route: Route,
+  schemas: Schemas,
+): readonly MethodAndOperation[] {
+  const documentingName = documentingNameOf(name);
+  const { request } = operationOf(documentingName);
   const [example = {}] = declarationTexts().examples[name] ?? [];
-  const common = { tags: [tagOf(name)], ...textsOf(described) };
+  const common = { tags: [tagOf(name)], ...summaryAndDescriptionOf(documentingName) };
   const path = pathParameters(route.path, example);
-  const errors = problems(problemsOf(described, route, request));
+  const errors = problems(errorStatusesOf(documentingName, route, request));
   const method = route.method.toLowerCase();
   // The "value operations" are `Put`, `Get`, `Head` and `Delete` of one key. `valueOperations`
   // spells out their query parameters (`table`), headers, bodies and responses.
@@ -147,7 +153,7 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
   });
   if (name === 'Put' || name === 'Get' || name === 'Delete') {
     const { [name]: operation, Head: head } = valueOperations(schemas, example);
-    const mainEntry: Entry = [method, describeValueOperation(operation)];
+    const mainEntry: MethodAndOperation = [method, describeValueOperation(operation)];
     if (name !== 'Get') return [mainEntry];
     return [
       mainEntry,
@@ -165,13 +171,13 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
         queryFields(request, route).table,
         queryExampleOf(route, example),
       ),
-      ...headerParameters(headersOf(request, route)),
+      ...headerParameters(requestHeadersOf(request, route)),
     ],
-    ...(route.body === '*' && { requestBody: bodyOf(name, route, schemas) }),
+    ...(route.body === '*' && { requestBody: requestBodyOf(name, route, schemas) }),
     ...(route.body === 'patch' && {
       requestBody: name === 'Patch' ? PATCH_BODY : OPTIONAL_PATCH_BODY,
     }),
-    responses: { 200: successOf(name, route, schemas), ...errors },
+    responses: { 200: successResponseOf(name, route, schemas), ...errors },
   };
   return [[method, operation]];
 }
@@ -195,7 +201,7 @@ const OPTIONAL_PATCH_BODY: Schema = {
  * Splits the operation's comment in the proto: the first sentence becomes the summary, and the rest
  * the description.
  */
-function textsOf(name: OperationName): Schema {
+function summaryAndDescriptionOf(name: OperationName): Schema {
   const [title = '', ...rest] = (declarationTexts().comments[name] ?? '').split(/(?<=\.) /);
   const summary = title.replace(/\.$/, '');
   return { summary, ...(rest.length > 0 && { description: rest.join(' ') }) };
@@ -204,7 +210,7 @@ function textsOf(name: OperationName): Schema {
 /** Returns the example values for query parameters: none if the body holds the whole request (`*`). */
 const queryExampleOf = ({ body }: Route, example: Fields): Fields => (body === '*' ? {} : example);
 
-function headersOf({ byName }: MessageSchema, { body }: Route): readonly HeaderName[] {
+function requestHeadersOf({ byName }: MessageSchema, { body }: Route): readonly HeaderName[] {
   const hasConditions = body !== '*' && byName.has('conditions');
   return [
     ...(hasConditions ? (['If-Match', 'If-None-Match'] as const) : []),
@@ -213,7 +219,7 @@ function headersOf({ byName }: MessageSchema, { body }: Route): readonly HeaderN
 }
 
 /** Fields in the path are left out of the body. */
-function bodyOf(name: OperationName, route: Route, schemas: Schemas): Schema {
+function requestBodyOf(name: OperationName, route: Route, schemas: Schemas): Schema {
   const inPath = pathFields(route.path);
   const bodies = (declarationTexts().examples[name] ?? []).map((example) =>
     Object.fromEntries(Object.entries(example).filter(([field]) => !inPath.has(field))),
@@ -227,11 +233,12 @@ function bodyOf(name: OperationName, route: Route, schemas: Schemas): Schema {
   };
 }
 
-function successOf(name: OperationName, { path, answer }: Route, schemas: Schemas): Schema {
+function successResponseOf(name: OperationName, { path, answer }: Route, schemas: Schemas): Schema {
   const { reply } = operationOf(name);
   // `answer` names the reply field that is sent as the body. Empty means the whole reply.
   const bodyFieldSchema = reply.byName.get(answer)?.type as MessageSchema | undefined;
-  // The rule `one` marks a single-valued field that always has a value, if only the default.
+  // The rule `one` marks a single-valued field that is always present, even if it only has its
+  // default value.
   const hasRevision = answer === '' && reply.byName.get('revision')?.rule === 'one';
   const isSingleKey = KEY_PATHS.has(path);
   return {
@@ -252,7 +259,7 @@ const LIST_DESCRIPTION =
  * Returns the error statuses to document for a route. `byName` holds the fields of the request
  * message.
  */
-function problemsOf(
+function errorStatusesOf(
   name: OperationName,
   { path, body, method }: Route,
   { byName }: MessageSchema,

@@ -19,7 +19,7 @@ type ParameterDoc = Pick<Parameter, 'description' | 'schema'>;
 type Fields = Readonly<Record<string, unknown>>;
 
 const DURATION: Schema = { type: 'string', pattern: '^[0-9]{1,16}(ms|s|m|h|d)?$' };
-const seconds = (ms: number): string => `\`${ms / 1_000}s\``;
+const formatSeconds = (ms: number): string => `\`${ms / 1_000}s\``;
 const COUNT: Schema = { type: 'integer', minimum: 0 };
 
 /** Documentation of query parameters by name. It overrides the field's comment in the proto file. */
@@ -29,7 +29,7 @@ const DOCS_BY_NAME: Readonly<Record<string, ParameterDoc>> = {
     schema: { type: 'string', pattern: '^[a-z0-9][a-z0-9._-]{0,62}$' },
   },
   timeout: {
-    description: `The timeout of the request: a duration of at most ${seconds(Limits.timeoutMsMax)}. Default: ${seconds(Limits.timeoutMsDefault)}.`,
+    description: `The timeout of the request: a duration of at most ${formatSeconds(Limits.timeoutMsMax)}. Default: ${formatSeconds(Limits.timeoutMsDefault)}.`,
     schema: DURATION,
   },
   values: {
@@ -107,21 +107,21 @@ export function queryParameters(
 
 function queryParameterDoc(
   schemas: Schemas,
-  { name: message }: MessageSchema,
+  { name: messageName }: MessageSchema,
   name: string,
   field: FieldSchema | undefined,
 ): ParameterDoc {
-  const known = DOCS_BY_MESSAGE[`${message}.${name}`] ?? DOCS_BY_NAME[name];
-  if (known !== undefined) return known;
+  const override = DOCS_BY_MESSAGE[`${messageName}.${name}`] ?? DOCS_BY_NAME[name];
+  if (override !== undefined) return override;
   if (field === undefined)
-    throw new Error(`${message} has a query parameter ${name} without a description`);
-  const description = declarationTexts().comments[`${message}.${field.name}`];
-  const single = schemas.valueSchema(field.type, 'request');
-  const schema = field.rule === 'list' ? { type: 'array', items: single } : single;
+    throw new Error(`${messageName} has a query parameter ${name} without a description`);
+  const description = declarationTexts().comments[`${messageName}.${field.name}`];
+  const itemSchema = schemas.valueSchema(field.type, 'request');
+  const schema = field.rule === 'list' ? { type: 'array', items: itemSchema } : itemSchema;
   return { ...(description && { description }), schema };
 }
 
-const KEY: ParameterDoc = {
+const KEY_DOC: ParameterDoc = {
   description:
     `The key: 1 to ${Limits.keyBytesMax} bytes of UTF-8, percent-encoded. A \`/\` may be written literally or as ` +
     '`%2F`: both are the same key. Nothing is normalised.',
@@ -129,8 +129,11 @@ const KEY: ParameterDoc = {
 };
 /** Documentation of path parameters, by `name` or by `collection/name`, which takes precedence. */
 const PATH_DOCS: Readonly<Record<string, ParameterDoc>> = {
-  key: KEY,
-  'locks/name': { ...KEY, description: `The name of the lock is its key. ${KEY.description}` },
+  key: KEY_DOC,
+  'locks/name': {
+    ...KEY_DOC,
+    description: `The name of the lock is its key. ${KEY_DOC.description}`,
+  },
   prefix: { description: 'The prefix of the keys to watch.', schema: { type: 'string' } },
   node: { description: 'The name of a member.', schema: { type: 'string' } },
   lease: { description: 'The lease id returned by `LeaseGrant`.', schema: COUNT },
@@ -158,9 +161,9 @@ function pathParameterDoc(path: string, name: string): ParameterDoc {
     const description = docs.pathParameters?.[qualified];
     if (description !== undefined) return { description, schema: { type: 'string' } };
   }
-  const text = PATH_DOCS[qualified] ?? PATH_DOCS[name];
-  if (text === undefined) throw new Error(`a path has ${name} without a description`);
-  return text;
+  const doc = PATH_DOCS[qualified] ?? PATH_DOCS[name];
+  if (doc === undefined) throw new Error(`a path has ${name} without a description`);
+  return doc;
 }
 
 const ETAG_LIST = 'One or more comma-separated `ETag` values, or `*`.';

@@ -48,7 +48,7 @@ const OMITTED_FIELDS: ReadonlySet<string> = new Set(['Members.warning']);
  * Overrides two properties of `Compare`, because REST also accepts operator symbols, and numbers or
  * booleans in `value`.
  */
-const COMPARISON: Readonly<Record<string, Schema>> = {
+const COMPARE_OVERRIDES: Readonly<Record<string, Schema>> = {
   op: {
     type: 'string',
     enum: Object.entries(RELATIONS).flat(),
@@ -110,7 +110,7 @@ export class Schemas {
     const { name } = message;
     if (!this.#sides.has(name)) {
       this.#sides.set(name, side);
-      this.components[name] = this.#object(message, side, urlFields ?? new Set());
+      this.components[name] = this.#objectSchema(message, side, urlFields ?? new Set());
     }
     // Why: one component cannot describe both the required fields of a request and those of a
     // response.
@@ -121,16 +121,19 @@ export class Schemas {
     return { $ref: `#/components/schemas/${name}` };
   }
 
-  #object(message: MessageSchema, side: Side, urlFields: ReadonlySet<string>): Schema {
+  #objectSchema(message: MessageSchema, side: Side, urlFields: ReadonlySet<string>): Schema {
     const fields = message.fields.filter(({ name }) => !urlFields.has(name));
-    const properties = fields.map((field) => [field.name, this.#property(message, field, side)]);
+    const properties = fields.map((field) => [
+      field.name,
+      this.#propertySchema(message, field, side),
+    ]);
     const required = fields.filter((field) => isRequired(message, field, side));
     return {
       type: 'object',
       ...this.#descriptionOf(message.name),
       properties: {
         ...Object.fromEntries(properties),
-        ...(message.name === 'Compare' && COMPARISON),
+        ...(message.name === 'Compare' && COMPARE_OVERRIDES),
         ...(message.name === 'LeaseGrantRequest' && { ttl: LEASE_TTL }),
         ...(side === 'request' && takesJsonValue(message) && { json: JSON_VALUE }),
         ...(side === 'answer' && hasTypedValue(message) && { json: RESPONSE_JSON_VALUE }),
@@ -141,7 +144,7 @@ export class Schemas {
     };
   }
 
-  #property(message: MessageSchema, field: FieldSchema, side: Side): Schema {
+  #propertySchema(message: MessageSchema, field: FieldSchema, side: Side): Schema {
     const value = this.#fieldTypeSchema(field, side);
     const isNullable = side === 'answer' && showsNull(message, field);
     return {
