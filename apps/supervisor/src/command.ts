@@ -57,7 +57,7 @@ export async function runCommand(argv: readonly string[], env: Environment): Pro
   const kept = keptByNpm(env, 'npm run cluster', flags);
   if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
   try {
-    process.exit(await run(argv, env));
+    process.exit(await dispatch(argv, env));
   } catch (error) {
     const isCommandError = error instanceof CommandError;
     const text = isCommandError ? `kvstore: ${error.message}` : `kvstore: a bug: ${stackOf(error)}`;
@@ -66,7 +66,7 @@ export async function runCommand(argv: readonly string[], env: Environment): Pro
   }
 }
 
-async function run(argv: readonly string[], env: Environment): Promise<number> {
+async function dispatch(argv: readonly string[], env: Environment): Promise<number> {
   const command = parseCommand(argv, env);
   switch (command.kind) {
     case 'help':
@@ -78,7 +78,7 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
       process.stdout.write(statusTable(await requestState(command.dataDir, { kind: 'status' })));
       return 0;
     case 'wait':
-      return wait(command);
+      return runWaitCommand(command);
     case 'upgrade':
       await upgrade(command);
       return 0;
@@ -112,33 +112,35 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
   }
 }
 
-/** The root of this program's package. When running from source, the package that the checkout builds. */
-const ROOT = fileURLToPath(
+/**
+ * The root of this program's package. When the program runs from source, this is the checkout's
+ * build output, `dist/package`.
+ */
+const PACKAGE_ROOT = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? '../../../dist/package' : '../../..', import.meta.url),
 );
 const HOW_TO_DISABLE_TLS = 'remove the folder tls in its data directory to turn TLS off';
 /** How long a member command waits for a restarted node to become ready. */
 const RESTART_MS = 120_000;
-/** `NOT_READY` and `NO_CLUSTER` are exit codes of `kvstore cluster wait`. */
-const NOT_READY = 2;
-const NO_CLUSTER = 3;
+const EXIT_NOT_READY = 2;
+const EXIT_NO_CLUSTER = 3;
 
 /** Returns the exit code, which tells scripts the outcome. */
-async function wait({ names, timeoutMs, dataDir }: WaitCommand): Promise<number> {
+async function runWaitCommand({ names, timeoutMs, dataDir }: WaitCommand): Promise<number> {
   const { waitUntilReady } = await import('./commands/wait.ts');
   const outcome = await waitUntilReady({ names, timeoutMs }, () => runningCluster(dataDir));
-  const what = names.length === 0 ? 'the cluster' : names.join(', ');
-  const after = `after ${timeoutMs / 1_000} s`;
+  const subject = names.length === 0 ? 'the cluster' : names.join(', ');
+  const afterText = `after ${timeoutMs / 1_000} s`;
   switch (outcome.kind) {
     case 'ready':
-      process.stdout.write(`ready: ${what}\n`);
+      process.stdout.write(`ready: ${subject}\n`);
       return 0;
     case 'late':
-      process.stderr.write(`kvstore: not ready ${after}: ${outcome.missing.join('; ')}\n`);
-      return NOT_READY;
+      process.stderr.write(`kvstore: not ready ${afterText}: ${outcome.missing.join('; ')}\n`);
+      return EXIT_NOT_READY;
     case 'no-cluster':
-      process.stderr.write(`kvstore: no cluster runs on ${dataDir} ${after}\n`);
-      return NO_CLUSTER;
+      process.stderr.write(`kvstore: no cluster runs on ${dataDir} ${afterText}\n`);
+      return EXIT_NO_CLUSTER;
     default:
       return assertNever(outcome);
   }
@@ -170,8 +172,8 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
       // supervisor (commit 540eda48) leaves the native addons out of that copy. So put the addons
       // in `cluster/node_modules`, where Node.js finds them when it searches the copy's parent
       // folders.
-      copyAddons(join(ROOT, 'package.json'), join(dataDir, 'cluster'));
-      const request = { kind: 'take-build', node: process.execPath, root: ROOT } as const;
+      copyAddons(join(PACKAGE_ROOT, 'package.json'), join(dataDir, 'cluster'));
+      const request = { kind: 'take-build', node: process.execPath, root: PACKAGE_ROOT } as const;
       const reply = await askSupervisor(join(dataDir, 'cluster'), request);
       if (reply?.kind === 'done') return reply.outdated as Outdated;
       isLegacySupervisor = reply?.reason === NOT_UNDERSTOOD.reason;
@@ -209,7 +211,7 @@ async function runningCluster(dataDir: string): Promise<ClusterState | undefined
 
 async function changeMembers(command: MemberCommand): Promise<void> {
   const { dataDir } = command;
-  const commands: MemberCommands = {
+  const actions: MemberCommands = {
     admin: await admin(dataDir),
     addNode: async (name, replaces) => {
       const { node } = await sendControlRequest(dataDir, { kind: 'add-node', name, replaces });
@@ -233,16 +235,16 @@ async function changeMembers(command: MemberCommand): Promise<void> {
   };
   switch (command.kind) {
     case 'add':
-      await addMember(commands, command.name);
+      await addMember(actions, command.name);
       return;
     case 'remove':
-      return removeMember(commands, command.name);
+      return removeMember(actions, command.name);
     case 'replace':
-      return replaceMember(commands, command.name);
+      return replaceMember(actions, command.name);
     case 'transfer':
-      return transferLeadership(commands, command.name);
+      return transferLeadership(actions, command.name);
     case 'priority':
-      return setPriority(commands, command.name, command.priority);
+      return setPriority(actions, command.name, command.priority);
     default:
       assertNever(command);
   }
@@ -250,7 +252,7 @@ async function changeMembers(command: MemberCommand): Promise<void> {
 
 async function changeGateways(command: GatewayCommand): Promise<void> {
   const { dataDir } = command;
-  const commands: GatewayCommands = {
+  const actions: GatewayCommands = {
     addGateway: async (name) => {
       const { gateway, state } = await sendControlRequest(dataDir, { kind: 'add-gateway', name });
       assert(gateway !== undefined, 'a gateway was added, and has no name');
@@ -266,8 +268,8 @@ async function changeGateways(command: GatewayCommand): Promise<void> {
     },
     progress: (line) => process.stdout.write(`${line}\n`),
   };
-  if (command.kind === 'add-gateway') await addGateway(commands, command.name);
-  else await removeGateway(commands, command.name);
+  if (command.kind === 'add-gateway') await addGateway(actions, command.name);
+  else await removeGateway(actions, command.name);
 }
 
 async function admin(dataDir: string): Promise<AdminClient> {
@@ -279,7 +281,7 @@ async function requestState(dataDir: string, request: ControlRequest): Promise<C
   return (await sendControlRequest(dataDir, request)).state;
 }
 
-async function sendControlRequest(dataDir: string, request: ControlRequest): Promise<Done> {
+async function sendControlRequest(dataDir: string, request: ControlRequest): Promise<DoneReply> {
   const reply = await askSupervisor(join(dataDir, 'cluster'), request);
   if (reply === undefined) {
     throw new CommandError(
@@ -294,7 +296,7 @@ async function sendControlRequest(dataDir: string, request: ControlRequest): Pro
   return reply;
 }
 
-type Done = Extract<ControlReply, { kind: 'done' }>;
+type DoneReply = Extract<ControlReply, { kind: 'done' }>;
 
 async function runInForeground(command: RunCommand, env: Environment): Promise<number> {
   const [{ runCluster }, { keepBuild, keepNewerBuild }, { withConfigFile }, { chooseLayout }] =
@@ -307,14 +309,14 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   const notice = (line: string) => process.stderr.write(`kvstore: ${line}\n`);
   // The folder for a downloaded nats-server. It is outside node_modules, so that `npm ci` cannot
   // delete the binary while a cluster runs.
-  const cache = isInCheckout(ROOT)
-    ? join(ROOT, '../cache')
+  const natsCacheDir = isInCheckout(PACKAGE_ROOT)
+    ? join(PACKAGE_ROOT, '../cache')
     : join(command.options.dataDir, 'cluster/cache');
   // `natsServer` is absent only if the cluster runs no nats-server, so the default is a
   // placeholder.
   const { options, natsServer = 'nats-server' } = chooseLayout(command, {
     environment: env,
-    cache,
+    cache: natsCacheDir,
     notice,
   });
   // Runs a program under Linux's SCHED_BATCH policy, if available.
@@ -327,7 +329,7 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   const preparePrograms = async ({ path }: ClusterDirectory, newer?: Build): Promise<Programs> => {
     const build = await (newer && kept
       ? keepNewerBuild(newer, kept, path)
-      : keepBuild(ROOT, path, notice));
+      : keepBuild(PACKAGE_ROOT, path, notice));
     kept = build;
     return {
       consensus: withBatchPolicy(app('consensus', build)),
@@ -338,15 +340,15 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
       nats: withBatchPolicy([natsServer]),
     };
   };
-  const file = await withConfigFile(options, env);
-  if (file.notice !== undefined) notice(file.notice);
-  if (file.options.isSecure && !options.isSecure) {
+  const configured = await withConfigFile(options, env);
+  if (configured.notice !== undefined) notice(configured.notice);
+  if (configured.options.isSecure && !options.isSecure) {
     notice(`this cluster uses TLS because it was once started with --tls: ${HOW_TO_DISABLE_TLS}`);
   }
   const terminal = { out: (text: string) => process.stdout.write(text), notice };
   // Schedule a garbage collection that returns the memory used during startup to the system.
   shrinkAfterStart();
-  return runCluster(file.options, env, preparePrograms, terminal);
+  return runCluster(configured.options, env, preparePrograms, terminal);
 }
 
 function app(name: string, { node, root }: Build): Program {

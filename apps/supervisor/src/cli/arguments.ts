@@ -46,9 +46,12 @@ export interface ClusterOptions {
   readonly dataDir: string;
   readonly cluster: string;
   readonly layout: Layout;
-  /** Defaults to the number that the data directory was created with, or 3 for a new one. */
+  /**
+   * The number of nodes. Defaults to the number that the data directory was created with, or 3 for
+   * a new directory.
+   */
   readonly nodes: number | undefined;
-  /** Defaults to the gateways recorded in the data directory, or else 1. */
+  /** The number of gateways. Defaults to the number recorded in the data directory, or else 1. */
   readonly gateways: number | undefined;
   /** The number of nats-servers. 0 connects the nodes directly, which requires the layout `nodes`. */
   readonly nats: number;
@@ -184,43 +187,48 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
   const { words } = given;
   const settings = new Settings(given, env);
   if (words.includes('')) throw new CommandError('an argument is empty');
-  const [command, name, ...more] = words;
+  const [command, name, ...wordsAfterName] = words;
   if (command === undefined) {
     if (given.has('timeout')) throw new CommandError('--timeout is a flag of `wait` and `upgrade`');
     const isLayoutGiven =
       settings.has('layout') || settings.has('nats') || settings.has('gateways');
     return { kind: 'run', options: clusterOptions(settings, given), isLayoutGiven };
   }
-  const known = COMMANDS.find((each) => each === command);
-  if (known === undefined) {
+  const commandKind = COMMANDS.find((each) => each === command);
+  if (commandKind === undefined) {
     const nearest = nearestCommand(command, COMMANDS);
     const hint = nearest === undefined ? '--help lists them' : `the nearest is ${nearest}`;
     throw new CommandError(`unknown command "${command}"; ${hint}`);
   }
-  refuseOtherFlags(known, given);
+  refuseOtherFlags(commandKind, given);
   const dataDir = settings.dataDir();
   const timeoutMs = 1_000 * settings.integer('timeout', TIMEOUT_S_DEFAULT, 0, TIMEOUT_S_MAX);
-  if (known === 'wait') return { kind: known, names: words.slice(1), timeoutMs, dataDir };
+  if (commandKind === 'wait')
+    return { kind: commandKind, names: words.slice(1), timeoutMs, dataDir };
   const takesName =
-    known !== 'status' && known !== 'members' && known !== 'adopt' && known !== 'upgrade';
+    commandKind !== 'status' &&
+    commandKind !== 'members' &&
+    commandKind !== 'adopt' &&
+    commandKind !== 'upgrade';
   // Find the first word too many. Only `priority` takes another word after the name.
-  const excess = takesName ? more[known === 'priority' ? 1 : 0] : name;
+  const excess = takesName ? wordsAfterName[commandKind === 'priority' ? 1 : 0] : name;
   if (excess !== undefined) throw new CommandError(`unexpected argument "${excess}"`);
-  if (known === 'upgrade') return { kind: known, timeoutMs, dataDir };
-  if (!takesName) return { kind: known, dataDir };
-  if (known === 'add' && name === 'gateway') {
+  if (commandKind === 'upgrade') return { kind: commandKind, timeoutMs, dataDir };
+  if (!takesName) return { kind: commandKind, dataDir };
+  if (commandKind === 'add' && name === 'gateway') {
     return { kind: 'add-gateway', name: undefined, dataDir };
   }
-  if ((known === 'add' || known === 'remove') && name?.startsWith('gateway') === true) {
-    return { kind: `${known}-gateway`, name, dataDir };
+  if ((commandKind === 'add' || commandKind === 'remove') && name?.startsWith('gateway') === true) {
+    return { kind: `${commandKind}-gateway`, name, dataDir };
   }
-  if (known === 'add') return { kind: known, name, dataDir };
+  if (commandKind === 'add') return { kind: commandKind, name, dataDir };
   if (name === undefined) {
-    const what = known === 'start' || known === 'stop' ? 'process' : 'node';
-    throw new CommandError(`${known} needs the name of a ${what}`);
+    const what = commandKind === 'start' || commandKind === 'stop' ? 'process' : 'node';
+    throw new CommandError(`${commandKind} needs the name of a ${what}`);
   }
-  if (known === 'priority') return { kind: known, name, priority: priorityOf(more[0]), dataDir };
-  return { kind: known, name, dataDir };
+  if (commandKind === 'priority')
+    return { kind: commandKind, name, priority: priorityOf(wordsAfterName[0]), dataDir };
+  return { kind: commandKind, name, dataDir };
 }
 
 function priorityOf(word: string | undefined): number {
@@ -271,26 +279,28 @@ function parseArguments(argv: readonly string[], env: Environment): Arguments {
 }
 
 function refuseOtherFlags(command: string, { options }: Arguments): void {
-  const own =
+  const acceptedFlags =
     command === 'wait' || command === 'upgrade' ? ['--data-dir', '--timeout'] : ['--data-dir'];
-  const other = options.find((name) => !own.includes(`--${name}`));
+  const other = options.find((name) => !acceptedFlags.includes(`--${name}`));
   if (other === undefined) return;
-  throw new CommandError(`${command} does not accept --${other}, only ${own.join(' and ')}`);
+  throw new CommandError(
+    `${command} does not accept --${other}, only ${acceptedFlags.join(' and ')}`,
+  );
 }
 
 /** Option values together with their source, for error messages. */
 class Settings {
-  readonly #given: Arguments;
+  readonly #args: Arguments;
   readonly #env: Environment;
 
   constructor(given: Arguments, env: Environment) {
-    this.#given = given;
+    this.#args = given;
     this.#env = env;
   }
 
   has(flag: OptionName): boolean {
     // An option also counts as set if its environment variable is not empty.
-    return this.#given.has(flag) || this.#find(flag, '').value !== '';
+    return this.#args.has(flag) || this.#valueAndOrigin(flag, '').value !== '';
   }
 
   dataDir(): string {
@@ -298,32 +308,33 @@ class Settings {
   }
 
   path(flag: OptionName, fallback: string): string {
-    const { value, origin } = this.#find(flag, fallback);
-    if (value.trim() === '') throw refused(origin, value, 'a path');
+    const { value, origin } = this.#valueAndOrigin(flag, fallback);
+    if (value.trim() === '') throw invalidValueError(origin, value, 'a path');
     const path = pathValue(value, origin, { env: this.#env, exists: existsSync });
     if (typeof path !== 'string') throw commandError(path);
     return resolve(path);
   }
 
   clusterName(): string {
-    const { value, origin } = this.#find('cluster', 'dev');
-    if (!isNodeId(value)) throw refused(origin, value, 'a name matching [a-z0-9][a-z0-9-]{0,31}');
+    const { value, origin } = this.#valueAndOrigin('cluster', 'dev');
+    if (!isNodeId(value))
+      throw invalidValueError(origin, value, 'a name matching [a-z0-9][a-z0-9-]{0,31}');
     return value;
   }
 
   host(): string {
     const value = this.#env['KVSTORE_HOST'] || '127.0.0.1';
     const host = hostValue(value);
-    if (host === undefined) throw refused('KVSTORE_HOST', value, HOST_EXPECTED);
+    if (host === undefined) throw invalidValueError('KVSTORE_HOST', value, HOST_EXPECTED);
     return host;
   }
 
   layout(): Layout {
-    const { value, origin } = this.#find('layout', defaultLayout(this.#env));
+    const { value, origin } = this.#valueAndOrigin('layout', defaultLayout(this.#env));
     if (value !== 'services' && value !== 'nodes') {
-      throw refused(origin, value, 'services or nodes');
+      throw invalidValueError(origin, value, 'services or nodes');
     }
-    if (value === 'nodes' && this.#given.has('gateways')) {
+    if (value === 'nodes' && this.#args.has('gateways')) {
       throw new CommandError(
         'with --layout nodes every node is a gateway: leave --gateways out, or add --layout services',
       );
@@ -332,27 +343,30 @@ class Settings {
   }
 
   nodes(): number | undefined {
-    const { value, origin } = this.#find('nodes', '');
+    const { value, origin } = this.#valueAndOrigin('nodes', '');
     if (value === '') return undefined;
     const nodes = NODE_COUNTS.find((each) => String(each) === value);
-    if (nodes === undefined) throw refused(origin, value, '1, 3, 5 or 7');
+    if (nodes === undefined) throw invalidValueError(origin, value, '1, 3, 5 or 7');
     return nodes;
   }
 
   gateways(): number | undefined {
-    if (!this.#given.has('gateways')) return undefined;
+    if (!this.#args.has('gateways')) return undefined;
     return this.integer('gateways', 1, 1, GATEWAYS_MAX);
   }
 
   integer(flag: OptionName, fallback: number, min: number, max: number): number {
-    const { value, origin } = this.#find(flag, String(fallback));
+    const { value, origin } = this.#valueAndOrigin(flag, String(fallback));
     const number = /^\d{1,9}$/.test(value) ? Number(value) : NaN;
     if (number >= min && number <= max) return number;
-    throw refused(origin, value, `an integer in ${min}..${max}`);
+    throw invalidValueError(origin, value, `an integer in ${min}..${max}`);
   }
 
-  #find(flag: OptionName, fallback: string): { readonly value: string; readonly origin: string } {
-    const given = this.#given.text(flag);
+  #valueAndOrigin(
+    flag: OptionName,
+    fallback: string,
+  ): { readonly value: string; readonly origin: string } {
+    const given = this.#args.text(flag);
     if (given !== undefined) return { value: given, origin: `flag --${flag}` };
     const variable = VARIABLES[flag];
     const value = variable === undefined ? undefined : this.#env[variable];
@@ -372,11 +386,11 @@ const VARIABLES: Readonly<Partial<Record<OptionName, string>>> = {
   'metrics-port': 'KVSTORE_METRICS_PORT',
 };
 
-function refused(origin: string, value: string, expected: string): CommandError {
+function invalidValueError(origin: string, value: string, expected: string): CommandError {
   // Kubernetes Services and Docker links inject variables whose names can collide with options.
   // Such a value gets its own explanation.
-  const link = serviceLinkFault(origin, value);
-  if (link !== undefined) return commandError(link);
+  const linkFault = serviceLinkFault(origin, value);
+  if (linkFault !== undefined) return commandError(linkFault);
   return new CommandError(`${origin} has the value ${JSON.stringify(value)}: expected ${expected}`);
 }
 

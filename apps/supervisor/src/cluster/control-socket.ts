@@ -78,7 +78,7 @@ export type ControlReply =
     }
   | { readonly kind: 'refused'; readonly reason: string };
 
-const NAME = 'control.sock';
+const SOCKET_NAME = 'control.sock';
 const LINE_BYTES_MAX = 1024 * 1024;
 
 export class ControlServer {
@@ -95,9 +95,9 @@ export class ControlServer {
     directory: string,
     handle: (request: ControlRequest) => Promise<ControlReply>,
   ): Promise<ControlServer> {
-    rmSync(join(directory, NAME), { force: true });
+    rmSync(join(directory, SOCKET_NAME), { force: true });
     const server = createServer((socket) => void serve(socket, handle).catch(crash));
-    withCwd(directory, () => server.listen(NAME));
+    withCwd(directory, () => server.listen(SOCKET_NAME));
     await once(server, 'listening');
     // Ignore accept errors, such as running out of file descriptors. A later connection may
     // succeed.
@@ -112,21 +112,21 @@ export class ControlServer {
   close(): void {
     try {
       withCwd(this.#directory, () => this.#server.close());
-      rmSync(join(this.#directory, NAME), { force: true });
+      rmSync(join(this.#directory, SOCKET_NAME), { force: true });
     } catch {
       this.#server.close();
     }
   }
 }
 
-/** Undefined when no supervisor runs there. */
+/** Sends a request, and returns the reply. Returns undefined if no supervisor runs in `directory`. */
 export async function askSupervisor(
   directory: string,
   request: ControlRequest,
 ): Promise<ControlReply | undefined> {
   let socket: Socket;
   try {
-    socket = withCwd(directory, () => connect(NAME));
+    socket = withCwd(directory, () => connect(SOCKET_NAME));
     await once(socket, 'connect');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
@@ -177,8 +177,10 @@ function parseRequest(line: string): ControlRequest | undefined {
       return isTextOrNone(name) && isTextOrNone(replaces) ? { kind, name, replaces } : undefined;
     }
     if (kind === 'add-gateway') return isTextOrNone(name) ? { kind, name } : undefined;
-    const named = KINDS_WITH_NAME.find((each) => each === kind);
-    return named !== undefined && typeof name === 'string' ? { kind: named, name } : undefined;
+    const kindWithName = KINDS_WITH_NAME.find((each) => each === kind);
+    return kindWithName !== undefined && typeof name === 'string'
+      ? { kind: kindWithName, name }
+      : undefined;
   } catch {
     return undefined;
   }
@@ -205,11 +207,11 @@ async function readLine(socket: Socket): Promise<string | undefined> {
 }
 
 function withCwd<T>(directory: string, action: () => T): T {
-  const before = process.cwd();
+  const previousCwd = process.cwd();
   process.chdir(directory);
   try {
     return action();
   } finally {
-    process.chdir(before);
+    process.chdir(previousCwd);
   }
 }

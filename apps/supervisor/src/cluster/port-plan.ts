@@ -39,7 +39,7 @@ export interface PortPlan {
 }
 
 /** The base ports, and the processes that need ports. `nats` is the number of NATS servers. */
-type Bases = Pick<
+type PortRequirements = Pick<
   ClusterOptions,
   'nats' | 'host' | 'httpPort' | 'grpcPort' | 'etcdPort' | 'metricsPort' | 'natsPort' | 'backups'
 > & {
@@ -78,22 +78,32 @@ const LATER_TRIES_MAX = 100;
  * Throws `CommandError` when a port is in use, taken twice or out of range. `random(low, high)`
  * returns an integer in [low, high) at which to look for a free port.
  */
-export async function planPorts(bases: Bases, random = randomInt as Random): Promise<PortPlan> {
-  const { nodes, nats, portsOf } = bases;
+export async function planPorts(
+  requirements: PortRequirements,
+  random = randomInt as Random,
+): Promise<PortPlan> {
+  const { nodes: nodeCount, nats, portsOf } = requirements;
   // A gateway's place is the `i` in `base + i − 1`: its own number, or the number of the node whose
   // ports it has taken over.
   const placeOf = (number: number): number => portsOf?.[number] ?? number;
-  const gateways = bases.gateways.toSorted((a, b) => placeOf(a) - placeOf(b));
+  const gateways = requirements.gateways.toSorted((a, b) => placeOf(a) - placeOf(b));
   const places = gateways.map(placeOf);
-  const { httpPort, grpcPort, metricsPort, natsPort, backups = false } = bases;
-  const services = gateways.length + 2 * nodes;
+  const {
+    httpPort,
+    grpcPort,
+    metricsPort,
+    natsPort,
+    backups: hasBackupService = false,
+  } = requirements;
+  // The number of gateway, consensus and storage processes.
+  const services = gateways.length + 2 * nodeCount;
   const allSeries = {
     http: { base: httpPort, offsets: places.map((place) => place - 1) },
     grpc: { base: grpcPort, offsets: places.map((place) => place - 1) },
-    etcd: etcdSeries(bases, places),
+    etcd: etcdSeries(requirements, places),
     // The metrics ports form one series without gaps, in this order: gateways, consensus, storage,
     // backup.
-    metrics: { base: metricsPort, offsets: offsets(services + Number(backups)) },
+    metrics: { base: metricsPort, offsets: offsets(services + Number(hasBackupService)) },
     client: { base: natsPort, offsets: offsets(nats) },
     // Link ports are planned only without NATS, because the nodes then cannot announce them to each
     // other.
@@ -103,30 +113,30 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
       offsets: offsets(nats > 1 ? nats : 0),
     },
   };
-  const free = await freePorts(Object.values(allSeries), random);
-  const [http, grpc, etcd, metrics, client, link, route] = [
-    portsOfSeries(allSeries.http, free),
-    portsOfSeries(allSeries.grpc, free),
-    portsOfSeries(allSeries.etcd, free),
-    portsOfSeries(allSeries.metrics, free),
-    portsOfSeries(allSeries.client, free),
-    portsOfSeries(allSeries.link, free),
-    portsOfSeries(allSeries.route, free),
+  const freePortPool = await freePorts(Object.values(allSeries), random);
+  const [http, grpc, etcd, metrics, natsClient, link, natsRoute] = [
+    portsOfSeries(allSeries.http, freePortPool),
+    portsOfSeries(allSeries.grpc, freePortPool),
+    portsOfSeries(allSeries.etcd, freePortPool),
+    portsOfSeries(allSeries.metrics, freePortPool),
+    portsOfSeries(allSeries.client, freePortPool),
+    portsOfSeries(allSeries.link, freePortPool),
+    portsOfSeries(allSeries.route, freePortPool),
   ];
   const gatewayNames = gateways.map((number) => `gateway-${number}`);
-  const names = [
+  const metricsProcessNames = [
     ...gatewayNames,
-    ...processNames('consensus', nodes),
-    ...processNames('storage', nodes),
-    ...processNames('backup', Number(backups)),
+    ...processNames('consensus', nodeCount),
+    ...processNames('storage', nodeCount),
+    ...processNames('backup', Number(hasBackupService)),
   ];
   await refuseUnusable([
-    ...assignments(http, gatewayNames, '--http-port', bases.host),
-    ...assignments(grpc, gatewayNames, '--grpc-port', bases.host),
-    ...assignments(etcd, gatewayNames, '--etcd-port', bases.host),
-    ...assignments(metrics, names, '--metrics-port', bases.host),
+    ...assignments(http, gatewayNames, '--http-port', requirements.host),
+    ...assignments(grpc, gatewayNames, '--grpc-port', requirements.host),
+    ...assignments(etcd, gatewayNames, '--etcd-port', requirements.host),
+    ...assignments(metrics, metricsProcessNames, '--metrics-port', requirements.host),
     ...assignments(
-      [...client, ...route],
+      [...natsClient, ...natsRoute],
       [...processNames('nats', nats), ...processNames('nats', nats)],
       '--nats-port',
       LOOPBACK,
@@ -142,11 +152,13 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
       ...linkOf(link[i]),
     })),
     consensus: metrics
-      .slice(gateways.length, gateways.length + nodes)
+      .slice(gateways.length, gateways.length + nodeCount)
       .map((port) => ({ metrics: port })),
-    storage: metrics.slice(gateways.length + nodes, services).map((port) => ({ metrics: port })),
-    backup: backups ? { metrics: metrics[services] as number } : undefined,
-    nats: client.map((each, i) => ({ client: each, route: route[i] })),
+    storage: metrics
+      .slice(gateways.length + nodeCount, services)
+      .map((port) => ({ metrics: port })),
+    backup: hasBackupService ? { metrics: metrics[services] as number } : undefined,
+    nats: natsClient.map((each, i) => ({ client: each, route: natsRoute[i] })),
   };
 }
 
@@ -157,16 +169,16 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
 export async function laterMetricsPorts(
   count: number,
   plan: PortPlan,
-  { host, metricsPort }: Pick<Bases, 'host' | 'metricsPort'>,
+  { host, metricsPort }: Pick<PortRequirements, 'host' | 'metricsPort'>,
 ): Promise<readonly number[]> {
   const found: number[] = [];
   if (metricsPort !== 0) {
-    const others = new Set(allPorts(plan));
+    const plannedPorts = new Set(allPorts(plan));
     const services = [...plan.gateways, ...plan.consensus, ...plan.storage, ...backupOf(plan)];
     const first = Math.max(...services.map(({ metrics }) => metrics)) + 1;
     const last = Math.min(first + LATER_TRIES_MAX, PORT_MAX);
     for (let port = first; found.length < count && port <= last; port++) {
-      if (others.has(port)) continue;
+      if (plannedPorts.has(port)) continue;
       if ((await listenError(host, port)) === undefined) found.push(port);
     }
   }
@@ -183,24 +195,24 @@ export function anyFreePorts(count: number): Promise<readonly number[]> {
  * free one for its metrics. Throws `CommandError` when one is in use.
  */
 export async function laterGatewayPorts(
-  number: number,
+  number,
   plan: PortPlan,
-  bases: Pick<Bases, 'host' | 'httpPort' | 'grpcPort' | 'etcdPort' | 'metricsPort'>,
+  requirements: Pick<
+    PortRequirements,
+    'host' | 'httpPort' | 'grpcPort' | 'etcdPort' | 'metricsPort'
+  >,
 ): Promise<GatewayPorts> {
-  const { host, httpPort, grpcPort } = bases;
+  const { host, httpPort, grpcPort } = requirements;
   const hasLinks = plan.nats.length === 0;
   const allSeries = [
     ...[httpPort, grpcPort].map((base) => ({ base, offsets: [number - 1] })),
     { base: 0, offsets: hasLinks ? [0] : [] },
-    etcdSeries(bases, [number]),
+    etcdSeries(requirements, [number]),
   ];
-  const free = await freePorts(allSeries, randomInt);
-  const [http, grpc, link, etcd] = allSeries.map((series) => portsOfSeries(series, free)[0]) as [
-    number,
-    number,
-    number | undefined,
-    number | undefined,
-  ];
+  const freePortPool = await freePorts(allSeries, randomInt);
+  const [http, grpc, link, etcd] = allSeries.map(
+    (series) => portsOfSeries(series, freePortPool)[0],
+  ) as [number, number, number | undefined, number | undefined];
   const process = `gateway-${number}`;
   const taken = new Set(allPorts(plan));
   for (const [port, flag] of [
@@ -216,7 +228,7 @@ export async function laterGatewayPorts(
     );
   }
   const own = { number, http, grpc, etcd };
-  const [metrics] = await laterMetricsPorts(1, withGateway(plan, own), bases);
+  const [metrics] = await laterMetricsPorts(1, withGateway(plan, own), requirements);
   return { ...own, metrics: metrics as number, ...linkOf(link) };
 }
 
@@ -225,7 +237,7 @@ export async function laterGatewayPorts(
  * successor takes over the removed node's ports and position in the list. Only the successor's link
  * port stays the same, because the other nodes already know that port.
  */
-export function withoutNode(plan: PortPlan, number: number, successor?: number): PortPlan {
+export function withoutNode(plan: PortPlan, number, successor?: number): PortPlan {
   const successorPorts = plan.gateways.find((each) => each.number === successor);
   const gateways = plan.gateways.flatMap((each) => {
     if (each.number !== number) return each === successorPorts ? [] : each;
@@ -237,7 +249,7 @@ export function withoutNode(plan: PortPlan, number: number, successor?: number):
 }
 
 function etcdSeries(
-  { etcdPort }: Pick<Bases, 'etcdPort'>,
+  { etcdPort }: Pick<PortRequirements, 'etcdPort'>,
   gateways: readonly number[],
 ): PortSeries {
   if (etcdPort === undefined) return { base: 0, offsets: [] };
@@ -267,13 +279,17 @@ export function allPorts(plan: PortPlan): readonly number[] {
       [http, grpc, metrics].concat(link, etcd),
     ),
     ...[...consensus, ...storage, ...backupOf(plan)].map(({ metrics }) => metrics),
-    ...nats.flatMap(({ client, route }) => (route === undefined ? [client] : [client, route])),
+    ...nats.flatMap(({ client: natsClient, route: natsRoute }) =>
+      natsRoute === undefined ? [natsClient] : [natsClient, natsRoute],
+    ),
   ];
 }
 
-/** Returns the ports of a series. For a base of 0, takes them out of `free`. */
-function portsOfSeries({ base, offsets }: PortSeries, free: number[]): readonly number[] {
-  return base === 0 ? free.splice(0, offsets.length) : offsets.map((offset) => base + offset);
+/** Returns the ports of a series. For a base of 0, takes them out of `freePortPool`. */
+function portsOfSeries({ base, offsets }: PortSeries, freePortPool: number[]): readonly number[] {
+  return base === 0
+    ? freePortPool.splice(0, offsets.length)
+    : offsets.map((offset) => base + offset);
 }
 
 /** Returns 0 to `count - 1`. */

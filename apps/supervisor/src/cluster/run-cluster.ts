@@ -43,12 +43,12 @@ const NOT_READY_NOTICE_MS = 10_000;
  *
  * `findPrograms` returns the command line of each app. That callback may write to the data
  * directory, because it runs after the directory is locked and leftover processes are killed. An
- * upgrade calls `findPrograms` again with the `newer` build.
+ * upgrade calls `findPrograms` again with `newerBuild`.
  */
 export async function runCluster(
   options: ClusterOptions,
   environment: Environment,
-  findPrograms: (directory: ClusterDirectory, newer?: Build) => Promise<Programs>,
+  findPrograms: (directory: ClusterDirectory, newerBuild?: Build) => Promise<Programs>,
   terminal: Terminal,
 ): Promise<number> {
   const beganAt = performance.now();
@@ -79,7 +79,7 @@ export async function runCluster(
   const portsOf = isNodesLayout ? members.portsOf : undefined;
   const ports = await planPorts({ ...options, gateways, nodes, portsOf });
   const jetStreamStoreBytes = await fileStoreBytes(environment);
-  const input = {
+  const planInput = {
     options,
     members,
     ports,
@@ -87,13 +87,15 @@ export async function runCluster(
     environment,
     fileStoreBytes: jetStreamStoreBytes,
   };
-  const plan = planCluster(input);
+  const plan = planCluster(planInput);
   writeMemberList(directory, members);
   const { restart } = options;
   const supervisor = new Supervisor({ plan, programs, restart, notice: terminal.notice });
-  const cluster = new RunningCluster(input, supervisor);
+  const cluster = new RunningCluster(planInput, supervisor);
   const control = await ControlServer.listen(directory.path, (request) =>
-    handleRequest(cluster, request, terminal.notice, (newer) => findPrograms(directory, newer)),
+    handleRequest(cluster, request, terminal.notice, (newerBuild) =>
+      findPrograms(directory, newerBuild),
+    ),
   );
   let killed = false;
   const stopRequested = new Promise<void>((resolve) =>
@@ -104,9 +106,14 @@ export async function runCluster(
   );
   supervisor.startAll();
   const stopWaiting = new AbortController();
-  announce({ plan, options, supervisor, terminal, beganAt, signal: stopWaiting.signal }).catch(
-    crash,
-  );
+  announceReadiness({
+    plan,
+    options,
+    supervisor,
+    terminal,
+    beganAt,
+    signal: stopWaiting.signal,
+  }).catch(crash);
   await stopRequested;
   terminal.notice('stopping; a second Ctrl-C kills the processes');
   stopWaiting.abort();
@@ -129,10 +136,10 @@ function storedOrFoundingMembers(
   { nodes, dataDir }: ClusterOptions,
   directory: ClusterDirectory,
 ): MemberList {
-  const before = readMemberList(directory);
-  if (before === undefined) return foundingMemberList(nodes ?? NODES_DEFAULT);
-  const count = before.numbers.length;
-  if (nodes === undefined || nodes === count) return before;
+  const stored = readMemberList(directory);
+  if (stored === undefined) return foundingMemberList(nodes ?? NODES_DEFAULT);
+  const count = stored.numbers.length;
+  if (nodes === undefined || nodes === count) return stored;
   throw new CommandError(
     `${dataDir} holds a cluster of ${count} ${count === 1 ? 'node' : 'nodes'}: leave --nodes out, or use another ` +
       '--data-dir; once it runs, `add` and `remove` change their number',
@@ -214,7 +221,7 @@ interface Announcement {
 }
 
 /** Reports when the cluster is ready, and until then what is missing. */
-async function announce({
+async function announceReadiness({
   plan,
   options,
   supervisor,
@@ -223,7 +230,7 @@ async function announce({
   signal,
 }: Announcement): Promise<void> {
   const readiness = new Readiness();
-  let reported = '';
+  let lastReportedLine = '';
   const progressTimer = setInterval(() => {
     const dead = supervisor.state.processes.filter(({ state }) => state === 'exited');
     const missing = [
@@ -231,15 +238,15 @@ async function announce({
       ...readiness.notReadyReasons,
     ];
     const line = `not ready yet: ${missing.join('; ')}`;
-    if (line !== reported) terminal.notice(line);
-    reported = line;
+    if (line !== lastReportedLine) terminal.notice(line);
+    lastReportedLine = line;
   }, NOT_READY_NOTICE_MS);
   try {
     // A planned gateway may be removed by another command during the wait.
-    const exists = (name: string): boolean =>
+    const gatewayExists = (name: string): boolean =>
       supervisor.state.gateways.some((each) => each.name === name);
-    await readiness.untilReady(plan.gateways, exists, signal);
-    const gateways = plan.gateways.filter(({ name }) => exists(name));
+    await readiness.untilReady(plan.gateways, gatewayExists, signal);
+    const gateways = plan.gateways.filter(({ name }) => gatewayExists(name));
     terminal.out(banner({ ...plan, gateways }, options, (performance.now() - beganAt) / 1000));
   } catch (error) {
     if (!signal.aborted)

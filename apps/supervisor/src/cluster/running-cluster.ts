@@ -47,14 +47,14 @@ const RELOAD_POLL_MS = 20;
 
 export class RunningCluster {
   readonly supervisor: Supervisor;
-  #input: TopologyInput;
+  #topology: TopologyInput;
   /** One change of nodes at a time: each rewrites the same files. */
-  #changing: Promise<unknown> = Promise.resolve();
+  #changeQueueTail: Promise<unknown> = Promise.resolve();
   /** Gateways removed since the start, so that a retried removal succeeds. */
   readonly #removedGateways = new Set<number>();
 
   constructor(input: TopologyInput, supervisor: Supervisor) {
-    this.#input = input;
+    this.#topology = input;
     this.supervisor = supervisor;
   }
 
@@ -71,7 +71,7 @@ export class RunningCluster {
   /** Records that the node has become a voter, so that the next `add` without a name creates a new node. */
   markNodeAdded(name: string): Promise<void> {
     return this.#serialize(async () =>
-      this.#saveMembers(withAdded(this.#input.members, numberOf(name))),
+      this.#saveMembers(withAdded(this.#topology.members, requireNodeNumber(name))),
     );
   }
 
@@ -93,13 +93,14 @@ export class RunningCluster {
   }
 
   /**
-   * Records that the gateway is ready, so that the next `add` without a name creates a new gateway.
-   * This clears `begun`, the number of the gateway whose addition is unfinished.
+   * Records that the gateway is ready, and so no longer pending. The next `add` without a name then
+   * creates a new gateway.
    */
   markGatewayAdded(name: string): Promise<void> {
     return this.#serialize(async () => {
-      const { numbers, begun } = this.#gateways;
-      if (begun === gatewayNumber(name)) this.#saveMembers(this.#withGateways({ numbers }));
+      const { numbers, begun: pendingGateway } = this.#gateways;
+      if (pendingGateway === gatewayNumber(name))
+        this.#saveMembers(this.#withGateways({ numbers }));
     });
   }
 
@@ -109,16 +110,20 @@ export class RunningCluster {
   }
 
   async #addGateway(name: string | undefined): Promise<string> {
-    const { ports, options } = this.#input;
+    const { ports, options } = this.#topology;
     this.#rejectInNodesLayout('`add` adds a node with its gateway');
-    const { numbers, begun } = this.#gateways;
-    const number = name === undefined ? (begun ?? nextGateway(numbers)) : gatewayNumber(name);
+    const { numbers, begun: pendingGateway } = this.#gateways;
+    const number =
+      name === undefined ? (pendingGateway ?? nextGateway(numbers)) : gatewayNumber(name);
     if (!numbers.includes(number)) {
       const newPorts = await laterGatewayPorts(number, ports, options);
       const gateways = [...ports.gateways, newPorts].sort((a, b) => a.number - b.number);
-      // Only an addition without a name is recorded in `begun`. One with a name is resumed by
+      // Only an addition without a name is recorded as pending. One with a name is resumed by
       // giving the name again.
-      const list = withGateway({ numbers, begun: name === undefined ? number : begun }, number);
+      const list = withGateway(
+        { numbers, begun: name === undefined ? number : pendingGateway },
+        number,
+      );
       this.#applyPlan(this.#withGateways(list), { ...ports, gateways });
       this.#removedGateways.delete(number);
     }
@@ -128,7 +133,7 @@ export class RunningCluster {
   }
 
   #rejectInNodesLayout(instead: string): void {
-    if (this.#input.options.layout !== 'nodes') return;
+    if (this.#topology.options.layout !== 'nodes') return;
     throw new CommandError(`every node of this cluster is a gateway: ${instead}`);
   }
 
@@ -143,7 +148,7 @@ export class RunningCluster {
         );
       }
       await this.supervisor.drainAndStop(name);
-      const { ports } = this.#input;
+      const { ports } = this.#topology;
       const gateways = ports.gateways.filter((each) => each.number !== number);
       const list = withoutGateway(this.#gateways, number);
       this.#applyPlan(this.#withGateways(list), { ...ports, gateways });
@@ -162,22 +167,23 @@ export class RunningCluster {
    * to be ready.
    */
   get #gateways(): GatewayList {
-    const { members, ports } = this.#input;
+    const { members, ports } = this.#topology;
     return members.gateways ?? { numbers: ports.gateways.map(({ number }) => number) };
   }
 
   #withGateways(gateways: GatewayList): MemberList {
-    return { ...this.#input.members, gateways };
+    return { ...this.#topology.members, gateways };
   }
 
   async #addNode(name: string | undefined, replaces: string | undefined): Promise<string> {
-    const { members } = this.#input;
-    const replaced = replaces === undefined ? undefined : this.#requireMember(replaces);
-    const number = name === undefined ? pendingNodeFor(members, replaced) : numberOf(name);
+    const { members } = this.#topology;
+    const replacedNumber = replaces === undefined ? undefined : this.#requireMember(replaces);
+    const number =
+      name === undefined ? pendingNodeFor(members, replacedNumber) : requireNodeNumber(name);
     // There are three cases. Without a name or an addition to resume, plan a node with the next
     // number. With a new name, plan a node of that name. A node that is already on the list needs
     // no new plan.
-    if (number === undefined) await this.#planNewNode(withPendingNode(members, replaced));
+    if (number === undefined) await this.#planNewNode(withPendingNode(members, replacedNumber));
     else if (!members.numbers.includes(number))
       await this.#planNewNode(this.#withNewMember(number));
     // `members` is still the list from before the change, so `highest + 1` is the number that was
@@ -190,7 +196,7 @@ export class RunningCluster {
   }
 
   #withNewMember(number: number): MemberList {
-    const { members } = this.#input;
+    const { members } = this.#topology;
     if (number > members.highest) return withMember(members, number);
     const next = nodeName(members.highest + 1);
     throw new CommandError(
@@ -200,7 +206,7 @@ export class RunningCluster {
 
   /** Assigns ports to the newest node in `members`, and saves the new plan. */
   async #planNewNode(members: MemberList): Promise<void> {
-    const { directory, ports, options } = this.#input;
+    const { directory, ports, options } = this.#topology;
     const node = nodeName(members.highest);
     // Look for old data in the subfolders. The node's folder itself may already exist without data,
     // as the mount point of a disk for this node.
@@ -222,7 +228,7 @@ export class RunningCluster {
   }
 
   async #removeNode(name: string): Promise<string> {
-    const { members, directory, ports, options } = this.#input;
+    const { members, directory, ports, options } = this.#topology;
     if (!this.#isHalfRemoved(name)) {
       const number = this.#requireMember(name);
       const remaining = withoutMember(members, number);
@@ -256,15 +262,15 @@ export class RunningCluster {
 
   /** Whether the node is off the member list, but its directory has not been moved yet. */
   #isHalfRemoved(name: string): boolean {
-    const { members, directory } = this.#input;
-    const number = numberOf(name);
+    const { members, directory } = this.#topology;
+    const number = requireNodeNumber(name);
     if (members.numbers.includes(number) || number > members.highest) return false;
     return existsSync(join(directory.dataDir, name));
   }
 
   #requireMember(name: string): number {
-    const { numbers } = this.#input.members;
-    const number = numberOf(name);
+    const { numbers } = this.#topology.members;
+    const number = requireNodeNumber(name);
     if (numbers.includes(number)) return number;
     throw new CommandError(`there is no ${name}; there are ${numbers.map(nodeName).join(', ')}`);
   }
@@ -275,16 +281,16 @@ export class RunningCluster {
    * saving fails, the in-memory state is unchanged too.
    */
   #applyPlan(members: MemberList, ports: PortPlan): void {
-    const next = { ...this.#input, members, ports };
+    const next = { ...this.#topology, members, ports };
     const plan = planCluster(next);
     writeMemberList(next.directory, members);
-    this.#input = next;
+    this.#topology = next;
     this.supervisor.replan(plan);
   }
 
   #saveMembers(members: MemberList): void {
-    writeMemberList(this.#input.directory, members);
-    this.#input = { ...this.#input, members };
+    writeMemberList(this.#topology.directory, members);
+    this.#topology = { ...this.#topology, members };
   }
 
   /**
@@ -294,7 +300,7 @@ export class RunningCluster {
   async #reloadNats(): Promise<void> {
     const servers = this.supervisor
       .running(App.nats)
-      .map(({ pid, log }) => ({ pid, log, offset: logSize(log) }));
+      .map(({ pid, log: logPath }) => ({ pid, log: logPath, offset: logSize(logPath) }));
     for (const { pid } of servers) signal(pid, 'SIGHUP');
     const deadline = performance.now() + RELOAD_WAIT_MS;
     while (!servers.every((each) => this.#hasReloaded(each))) {
@@ -309,19 +315,27 @@ export class RunningCluster {
    * Whether the server has logged a reload since `offset`. Also true if waiting is pointless: the
    * server has stopped and will read the configuration when it starts, or its log is gone.
    */
-  #hasReloaded({ pid, log, offset }: { pid: number; log: string; offset: number }): boolean {
+  #hasReloaded({
+    pid,
+    log: logPath,
+    offset,
+  }: {
+    pid: number;
+    log: string;
+    offset: number;
+  }): boolean {
     if (!this.supervisor.running(App.nats).some((each) => each.pid === pid)) return true;
-    return writtenSince(log, offset)?.includes(NATS_RELOADED_LOG_TEXT) ?? true;
+    return writtenSince(logPath, offset)?.includes(NATS_RELOADED_LOG_TEXT) ?? true;
   }
 
   #serialize<T>(change: () => Promise<T>): Promise<T> {
-    const result = this.#changing.then(change);
-    this.#changing = result.catch(() => undefined);
+    const result = this.#changeQueueTail.then(change);
+    this.#changeQueueTail = result.catch(() => undefined);
     return result;
   }
 }
 
-function numberOf(name: string): number {
+function requireNodeNumber(name: string): number {
   const number = nodeNumber(name);
   if (number === undefined)
     throw new CommandError(`"${name}" is not a node: nodes are called node-1, node-2 …`);
@@ -335,11 +349,11 @@ function numberOf(name: string): number {
 function setAside(dataDir: string, node: string): string {
   const from = join(dataDir, node);
   if (!existsSync(from)) return 'it had no data directory any more';
-  const removed = join(dataDir, REMOVED);
+  const removedDirectory = join(dataDir, REMOVED);
   const time = new Date().toISOString().replaceAll(/[:.]/g, '-');
   try {
-    mkdirSync(removed, { recursive: true, mode: 0o700 });
-    renameSync(from, join(removed, `${node}-${time}`));
+    mkdirSync(removedDirectory, { recursive: true, mode: 0o700 });
+    renameSync(from, join(removedDirectory, `${node}-${time}`));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     return `its data stays in ${from}, which cannot be moved (${code ?? 'unknown error'}) and must be removed manually`;

@@ -29,6 +29,7 @@ export interface ProcessPlan {
   readonly environment: Readonly<Record<string, string>>;
   /** Appended to the arguments of the process's program. */
   readonly arguments: readonly string[];
+  /** The URL of the metrics page. */
   readonly metrics: string | null;
   readonly log: string;
 }
@@ -71,25 +72,25 @@ interface PlanContext extends TopologyInput {
  * Plans all processes of the cluster. As side effects, generates any missing secrets and
  * certificates, and writes the configurations of the nats-servers.
  */
-export function planCluster(given: TopologyInput): ClusterPlan {
-  const { options, ports } = given;
+export function planCluster(topology: TopologyInput): ClusterPlan {
+  const { options, ports } = topology;
   const isNodesLayout = options.layout === 'nodes';
-  const input = { ...given, tls: options.isSecure ? new ClusterTls(options) : undefined };
+  const context = { ...topology, tls: options.isSecure ? new ClusterTls(options) : undefined };
   // Create the client certificate even if no process needs it, because the user does.
-  input.tls?.client();
-  if (ports.nats.length > 0) writeNatsConfigs(input);
+  context.tls?.client();
+  if (ports.nats.length > 0) writeNatsConfigs(context);
   const host = reachableHost(options.host);
   return {
     dataDir: options.dataDir,
     cluster: options.cluster,
     processes: [
-      ...ports.nats.map((_, i) => natsPlan(`nats-${i + 1}`, input)),
-      ...memberPlans(App.consensus, ports.consensus, input),
-      ...memberPlans(App.storage, ports.storage, input),
+      ...ports.nats.map((_, i) => natsPlan(`nats-${i + 1}`, context)),
+      ...memberPlans(App.consensus, ports.consensus, context),
+      ...memberPlans(App.storage, ports.storage, context),
       ...ports.gateways.map((gateway) =>
-        isNodesLayout ? nodePlan(gateway, input) : gatewayPlan(gateway, input),
+        isNodesLayout ? nodePlan(gateway, context) : gatewayPlan(gateway, context),
       ),
-      ...(ports.backup === undefined ? [] : [backupPlan(ports.backup, input)]),
+      ...(ports.backup === undefined ? [] : [backupPlan(ports.backup, context)]),
     ],
     gateways: ports.gateways.map((gateway) => ({
       name: gatewayName(gateway.number),
@@ -98,7 +99,7 @@ export function planCluster(given: TopologyInput): ClusterPlan {
       grpc: hostPort(host, gateway.grpc),
       ...(gateway.etcd !== undefined && { etcd: publicUrl(gateway.etcd, options) }),
       ...(options.authTokenFile !== undefined && { auth_token_file: options.authTokenFile }),
-      ...certificatesOf(gatewayName(gateway.number), input),
+      ...certificatesOf(gatewayName(gateway.number), context),
     })),
     nats: ports.nats.map(({ client }, i) => ({ name: `nats-${i + 1}`, url: natsUrl(client) })),
   };
@@ -109,16 +110,17 @@ function publicUrl(port: number, { host, tls, isSecure }: ClusterOptions): strin
 }
 
 function certificatesOf(name: string, { options, tls }: PlanContext): Partial<GatewayEntry> {
-  const configured = options.tls;
-  // `configured` has the user's files, and `tls` generates the missing ones. `true` requests a
-  // gateway's certificate, which names its hosts.
-  const certFile = configured?.certFile ?? tls?.serviceCertificate(name, true).certFile;
+  const userSettings = options.tls;
+  // Prefer the user's certificate to a generated one. The argument `true` requests a certificate
+  // for public ports, which names the gateway's hosts.
+  const certFile = userSettings?.certFile ?? tls?.serviceCertificate(name, true).certFile;
   if (certFile === undefined) return {};
   const client =
-    configured?.client ?? (configured?.needsClientCertificate === true ? tls?.client() : undefined);
+    userSettings?.client ??
+    (userSettings?.needsClientCertificate === true ? tls?.client() : undefined);
   return {
     cert_file: certFile,
-    ...(tls && configured?.certFile === undefined && { ca_file: tls.caFile }),
+    ...(tls && userSettings?.certFile === undefined && { ca_file: tls.caFile }),
     ...(client && { client: { cert_file: client.certFile, key_file: client.keyFile } }),
   };
 }
@@ -142,16 +144,16 @@ function natsPlan(name: string, { options, directory, environment }: PlanContext
 function memberPlans(
   app: typeof App.consensus | typeof App.storage,
   ports: PortPlan['consensus'],
-  input: PlanContext,
+  context: PlanContext,
 ): readonly ProcessPlan[] {
-  return ports.map(({ metrics }, place) => {
-    const number = input.members.numbers[place] as number;
+  return ports.map(({ metrics }, index) => {
+    const number = context.members.numbers[index] as number;
     const node = nodeName(number);
     const name = `${app}-${number}`;
-    return servicePlan({ name, app, node, metrics, user: { role: app, name: node } }, input, {
+    return servicePlan({ name, app, node, metrics, user: { role: app, name: node } }, context, {
       KVSTORE_NODE_ID: node,
       ...(app === App.consensus && {
-        KVSTORE_INITIAL_CLUSTER: initialCluster(input.members, number),
+        KVSTORE_INITIAL_CLUSTER: initialCluster(context.members, number),
       }),
     });
   });
@@ -168,29 +170,32 @@ function initialCluster({ founders, numbers }: MemberList, number: number): stri
   return listed.map(nodeName).join(',');
 }
 
-function gatewayPlan(ports: GatewayPorts, input: PlanContext): ProcessPlan {
+function gatewayPlan(ports: GatewayPorts, context: PlanContext): ProcessPlan {
   const name = gatewayName(ports.number);
   const user = { role: App.gateway, name };
   const service = { name, app: App.gateway, node: null, metrics: ports.metrics, user };
-  return servicePlan(service, input, gatewayVariables(ports, input));
+  return servicePlan(service, context, gatewayVariables(ports, context));
 }
 
 /** Plans a node that runs everything in one process. The member node-i hosts gateway-i. */
-function nodePlan(ports: GatewayPorts, input: PlanContext): ProcessPlan {
+function nodePlan(ports: GatewayPorts, context: PlanContext): ProcessPlan {
   const node = nodeName(ports.number);
   const user = { role: App.node, name: node };
   const service = { name: node, app: App.node, node, metrics: ports.metrics, user };
-  return servicePlan(service, input, {
+  return servicePlan(service, context, {
     // Enlarge the thread pool, because log writes share it with the storage's file I/O.
-    UV_THREADPOOL_SIZE: input.environment['UV_THREADPOOL_SIZE'] ?? '8',
-    ...linkVariables(ports, input),
+    UV_THREADPOOL_SIZE: context.environment['UV_THREADPOOL_SIZE'] ?? '8',
+    ...linkVariables(ports, context),
     KVSTORE_NODE_ID: node,
-    KVSTORE_INITIAL_CLUSTER: initialCluster(input.members, ports.number),
-    ...gatewayVariables(ports, input),
+    KVSTORE_INITIAL_CLUSTER: initialCluster(context.members, ports.number),
+    ...gatewayVariables(ports, context),
   });
 }
 
-/** The link settings of a node. Without nats-servers each gets the addresses of all others. */
+/**
+ * Returns the variables for a node's direct connections (links) to other nodes. In a cluster
+ * without nats-servers, they include the addresses of all nodes.
+ */
 function linkVariables(
   { link: own = 0 }: GatewayPorts,
   { ports, environment }: PlanContext,
@@ -211,15 +216,18 @@ function linkVariables(
 
 function gatewayVariables(
   { number, http, grpc, etcd }: GatewayPorts,
-  input: PlanContext,
+  context: PlanContext,
 ): Readonly<Record<string, string>> {
   const name = gatewayName(number);
   return {
     KVSTORE_GATEWAY_NAME: name,
     KVSTORE_HTTP_PORT: String(http),
     KVSTORE_GRPC_PORT: String(grpc),
-    ...(etcd !== undefined && { KVSTORE_ETCD_PORT: String(etcd), ...etcdClientUrls(input) }),
-    ...publicTls(name, input),
+    ...(etcd !== undefined && {
+      KVSTORE_ETCD_PORT: String(etcd),
+      ...etcdClientUrlsVariable(context),
+    }),
+    ...publicTlsVariables(name, context),
   };
 }
 
@@ -228,14 +236,17 @@ function gatewayVariables(
  * their endpoints. The variable is left out if the user has set it, or if the host is a wildcard
  * address, whose public name is unknown.
  */
-function etcdClientUrls({ options, ports }: PlanContext): Readonly<Record<string, string>> {
+function etcdClientUrlsVariable({ options, ports }: PlanContext): Readonly<Record<string, string>> {
   if (options.hasEtcdClientUrls === true || reachableHost(options.host) !== options.host) return {};
   const urls = ports.gateways.map(({ etcd = 0 }) => publicUrl(etcd, options));
   return { KVSTORE_ETCD_CLIENT_URLS: urls.join(',') };
 }
 
 /** Fills in the TLS settings of the public ports that the user has not set. */
-function publicTls(name: string, { options, tls }: PlanContext): Readonly<Record<string, string>> {
+function publicTlsVariables(
+  name: string,
+  { options, tls }: PlanContext,
+): Readonly<Record<string, string>> {
   if (tls === undefined) return {};
   const { certFile, keyFile } = tls.serviceCertificate(name, true);
   return {
@@ -247,16 +258,17 @@ function publicTls(name: string, { options, tls }: PlanContext): Readonly<Record
   };
 }
 
-function backupPlan({ metrics }: { readonly metrics: number }, input: PlanContext): ProcessPlan {
+function backupPlan({ metrics }: { readonly metrics: number }, context: PlanContext): ProcessPlan {
   const user = { role: App.backup, name: BACKUP_NAME };
   const service = { name: BACKUP_NAME, app: App.backup, node: null, metrics, user };
-  return servicePlan(service, input, { KVSTORE_BACKUP_NAME: BACKUP_NAME });
+  return servicePlan(service, context, { KVSTORE_BACKUP_NAME: BACKUP_NAME });
 }
 
 interface Service {
   readonly name: string;
   readonly app: App;
   readonly node: string | null;
+  /** The port of the metrics page. */
   readonly metrics: number;
   /** The identity with which the process logs in to NATS. */
   readonly user: Pick<BusIdentity, 'role' | 'name'>;
@@ -281,8 +293,12 @@ function servicePlan(
       MALLOC_MMAP_THRESHOLD_: '40960',
       MALLOC_ARENA_MAX: '2',
       ...inheritedVariables(environment),
-      ...secretOf('KVSTORE_CLUSTER_SECRET', environment, () => directory.clusterSecretFile()),
-      ...secretOf('KVSTORE_CLUSTER_SECRET_ALSO', environment, () => directory.secondSecretFile()),
+      ...secretVariables('KVSTORE_CLUSTER_SECRET', environment, () =>
+        directory.clusterSecretFile(),
+      ),
+      ...secretVariables('KVSTORE_CLUSTER_SECRET_ALSO', environment, () =>
+        directory.secondSecretFile(),
+      ),
       KVSTORE_DATA_DIR: options.dataDir,
       KVSTORE_CLUSTER: options.cluster,
       ...(options.encryptionKeyFile !== undefined && {
@@ -296,7 +312,7 @@ function servicePlan(
       }),
       KVSTORE_METRICS_PORT: String(metrics),
       [OWN_LOG_VARIABLE]: directory.logPath(name),
-      ...(tls && busTls(tls, name, app)),
+      ...(tls && busTlsVariables(tls, name, app)),
       ...own,
     },
     arguments: [],
@@ -305,7 +321,11 @@ function servicePlan(
   };
 }
 
-function busTls(tls: ClusterTls, name: string, app: App): Readonly<Record<string, string>> {
+function busTlsVariables(
+  tls: ClusterTls,
+  name: string,
+  app: App,
+): Readonly<Record<string, string>> {
   const isPublic = app === App.gateway || app === App.node;
   const { certFile, keyFile } = tls.serviceCertificate(name, isPublic);
   return {
@@ -319,16 +339,18 @@ function busTls(tls: ClusterTls, name: string, app: App): Readonly<Record<string
  * Returns the variables that pass a secret to a process: the user's own if set, or else the path of
  * a generated file.
  */
-function secretOf(
+function secretVariables(
   variable: string,
   environment: Environment,
-  file: () => string,
+  generatedFile: () => string,
 ): Readonly<Record<string, string>> {
-  const configured = [variable, `${variable}_FILE`].flatMap((name) => {
+  const userSettings = [variable, `${variable}_FILE`].flatMap((name) => {
     const value = environment[name];
     return value === undefined || value === '' ? [] : [[name, value] as const];
   });
-  return configured.length > 0 ? Object.fromEntries(configured) : { [`${variable}_FILE`]: file() };
+  return userSettings.length > 0
+    ? Object.fromEntries(userSettings)
+    : { [`${variable}_FILE`]: generatedFile() };
 }
 
 /**
@@ -345,8 +367,8 @@ function inheritedVariables(environment: Environment): Record<string, string> {
   );
 }
 
-function writeNatsConfigs(input: PlanContext): void {
-  const { options, members, ports, directory, environment, fileStoreBytes, tls } = input;
+function writeNatsConfigs(context: PlanContext): void {
+  const { options, members, ports, directory, environment, fileStoreBytes, tls } = context;
   const names = members.numbers.map(nodeName);
   const identities = [
     ...(options.layout === 'nodes'
@@ -362,7 +384,7 @@ function writeNatsConfigs(input: PlanContext): void {
         ]),
     ...(ports.backup === undefined ? [] : [{ role: App.backup, name: BACKUP_NAME }]),
   ];
-  const all: NatsClusterConfig = {
+  const natsCluster: NatsClusterConfig = {
     writtenBy: `\`${programLine(environment, 'cluster')}\` at every start`,
     cluster: options.cluster,
     servers: ports.nats.map(({ client, route }, i) => ({
@@ -382,8 +404,8 @@ function writeNatsConfigs(input: PlanContext): void {
     fileStoreBytes,
     routePassword: directory.password(ROUTE_PASSWORD_NAME),
   };
-  for (const server of all.servers) {
-    directory.write(directory.natsConfigPath(server.name), natsConfig(server, all));
+  for (const server of natsCluster.servers) {
+    directory.write(directory.natsConfigPath(server.name), natsConfig(server, natsCluster));
   }
 }
 

@@ -19,7 +19,7 @@ import { lockCluster } from '../files/cluster-lock.ts';
 import { CommandError } from '../command-error.ts';
 import { nodeNumber, removeMemberList, writeMemberList } from '../files/member-list.ts';
 
-const IDENTITY = 'identity.json';
+const IDENTITY_FILE = 'identity.json';
 const CLUSTER_FILES = /^((node|nats)-\d+|cluster\.json)$/;
 
 interface Adopted {
@@ -38,22 +38,22 @@ interface Identity extends Adopted {
  */
 export async function adoptNode(dataDir: string): Promise<string> {
   const standaloneDir = join(dataDir, STANDALONE);
-  if (!existsSync(join(standaloneDir, IDENTITY))) {
+  if (!existsSync(join(standaloneDir, IDENTITY_FILE))) {
     const remedy =
-      partsOfCluster(dataDir).length > 0
+      clusterFilesIn(dataDir).length > 0
         ? `but that of a cluster: ${clusterCommand(dataDir)}`
         : 'specify the folder that the node prints at startup: --data-dir DIR';
     throw new CommandError(
       `there is no data of a standalone node (\`${programLine(process.env, 'start')}\`) in ${dataDir}, ${remedy}`,
     );
   }
-  const directory = new ClusterDirectory(dataDir);
-  const clusterLock = await lockCluster(directory);
+  const supervisorDirectory = new ClusterDirectory(dataDir);
+  const clusterLock = await lockCluster(supervisorDirectory);
   try {
     const nodeLock = await lockNode(standaloneDir);
     let adopted: Adopted;
     try {
-      adopted = await adopt(standaloneDir, directory);
+      adopted = await adopt(standaloneDir, supervisorDirectory);
     } finally {
       nodeLock.release();
     }
@@ -67,10 +67,13 @@ export async function adoptNode(dataDir: string): Promise<string> {
   }
 }
 
-async function adopt(standaloneDir: string, directory: ClusterDirectory): Promise<Adopted> {
-  const { dataDir } = directory;
-  refuseCluster(dataDir);
-  const { cluster, node, founders } = readIdentity(join(standaloneDir, IDENTITY));
+async function adopt(
+  standaloneDir: string,
+  supervisorDirectory: ClusterDirectory,
+): Promise<Adopted> {
+  const { dataDir } = supervisorDirectory;
+  refuseIfClusterExists(dataDir);
+  const { cluster, node, founders } = readIdentity(join(standaloneDir, IDENTITY_FILE));
   const number = nodeNumber(node);
   if (number === undefined) {
     throw new CommandError(
@@ -86,8 +89,13 @@ async function adopt(standaloneDir: string, directory: ClusterDirectory): Promis
   // The member list names nodes by their numbers: the founders, the current members (`numbers`),
   // and the highest number used. `begun` lists unfinished additions of nodes, and a new cluster has
   // none.
-  writeMemberList(directory, { founders: [number], numbers: [number], highest: number, begun: [] });
-  await new NodeDisk(directory.path).syncDirectory('');
+  writeMemberList(supervisorDirectory, {
+    founders: [number],
+    numbers: [number],
+    highest: number,
+    begun: [],
+  });
+  await new NodeDisk(supervisorDirectory.path).syncDirectory('');
   try {
     await moveMember(standaloneDir, join(dataDir, node)).catch((error: unknown) => {
       const { code } = error as NodeJS.ErrnoException;
@@ -98,7 +106,7 @@ async function adopt(standaloneDir: string, directory: ClusterDirectory): Promis
     });
   } catch (error) {
     // Remove the member list, or the next start would create an empty cluster of that one node.
-    removeMemberList(directory);
+    removeMemberList(supervisorDirectory);
     throw error;
   }
   return { cluster, node };
@@ -126,20 +134,20 @@ function nextSteps(dataDir: string, { cluster, node }: Adopted): string {
   ].join('\n');
 }
 
-function partsOfCluster(dataDir: string): readonly string[] {
+function clusterFilesIn(dataDir: string): readonly string[] {
   return existsSync(dataDir) ? readdirSync(dataDir).filter((name) => CLUSTER_FILES.test(name)) : [];
 }
 
-function refuseCluster(dataDir: string): void {
-  const found = partsOfCluster(dataDir);
+function refuseIfClusterExists(dataDir: string): void {
+  const found = clusterFilesIn(dataDir);
   if (found.length === 0) return;
-  const aside = freeName(dataDir, 'former-cluster');
+  const asideFolder = freeName(dataDir, 'former-cluster');
   // Also move the supervisor's own folder, `cluster`. That folder is no sign of an existing
   // cluster, because this command creates it too.
-  const mvArguments = [...found, 'cluster', aside].join(' ');
+  const mvArguments = [...found, 'cluster', asideFolder].join(' ');
   throw new CommandError(
     `${dataDir} has a cluster of its own (${found.join(', ')}). To move it aside: ` +
-      `(cd ${shellWord(dataDir)} && mkdir ${aside} && mv ${mvArguments})`,
+      `(cd ${shellWord(dataDir)} && mkdir ${asideFolder} && mv ${mvArguments})`,
   );
 }
 

@@ -50,7 +50,7 @@ const POLL_MS = 100;
  * How long to retry transient errors. This is ample: a spawned process normally answers within a
  * second, and an election is even faster.
  */
-const ANSWER_WAIT_MS = 30_000;
+const TRANSIENT_RETRY_MS = 30_000;
 /** How long to wait for a learner's log to advance, or for storages to flush. */
 const STALL_MS_MAX = 120_000;
 
@@ -134,14 +134,16 @@ export async function setPriority(
  */
 function leadershipForecast({ leader, members }: Members): readonly string[] {
   return members.flatMap(({ node, priority, leads_in_seconds: seconds, held_back: heldBack }) => {
-    const why = `has priority ${priority}, which is higher than that of ${leader}`;
+    const priorityPhrase = `has priority ${priority}, which is higher than that of ${leader}`;
     if (typeof seconds === 'number')
-      return `${node} ${why}: it becomes leader in ${seconds} s, if it keeps up`;
-    return typeof heldBack === 'string' ? `${node} ${why}, but ${HELD_BACK[heldBack]}` : [];
+      return `${node} ${priorityPhrase}: it becomes leader in ${seconds} s, if it keeps up`;
+    return typeof heldBack === 'string'
+      ? `${node} ${priorityPhrase}, but ${HELD_BACK_PHRASES[heldBack]}`
+      : [];
   });
 }
 
-const HELD_BACK: Readonly<Record<HeldBack, string>> = {
+const HELD_BACK_PHRASES: Readonly<Record<HeldBack, string>> = {
   silent: 'does not answer',
   lags: 'lags',
   'disk-full': 'its disk is full',
@@ -186,7 +188,7 @@ export function membersTable(
 
 function leadsWhen({ leads_in_seconds: seconds, held_back: heldBack }: Member): string {
   if (typeof seconds === 'number') return `in ${seconds} s`;
-  return typeof heldBack === 'string' ? `no: ${HELD_BACK[heldBack]}` : '-';
+  return typeof heldBack === 'string' ? `no: ${HELD_BACK_PHRASES[heldBack]}` : '-';
 }
 
 function healthOf({ healthy }: Member, faults: readonly string[]): string {
@@ -202,16 +204,16 @@ export async function retry<T>(request: () => Promise<T>): Promise<T> {
       return await request();
     } catch (error) {
       if (!(error instanceof RefusedRequestError)) throw error;
-      if (performance.now() - beganAt >= waitMsFor(error)) throw error;
+      if (performance.now() - beganAt >= retryPeriodMsFor(error)) throw error;
       await pause(POLL_MS);
     }
   }
 }
 
 /** How long to retry after this error. */
-function waitMsFor({ code, reason }: RefusedRequestError): number {
+function retryPeriodMsFor({ code, reason }: RefusedRequestError): number {
   if (reason === STORAGES_BEHIND) return STALL_MS_MAX;
-  return TRANSIENT_CODES.has(code) ? ANSWER_WAIT_MS : 0;
+  return TRANSIENT_CODES.has(code) ? TRANSIENT_RETRY_MS : 0;
 }
 
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
@@ -221,19 +223,22 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'COMMIT_UNKNOWN',
 ]);
 
-async function untilVoter({ admin, progress }: MemberCommands, node: string): Promise<void> {
+async function untilVoter(
+  { admin, progress: printProgress }: MemberCommands,
+  node: string,
+): Promise<void> {
   let reachedIndex = -1;
-  let progressedAt = performance.now();
+  let logAdvancedAt = performance.now();
   for (;;) {
     const member = await findMember(admin, node);
     // `change` is the member's pending membership change, such as "joining".
     if (member?.role === 'voter' && member.change === null) return;
     if (member !== undefined && member.match_index > reachedIndex) {
       reachedIndex = member.match_index;
-      progressedAt = performance.now();
-      if (reachedIndex > 0) progress(`${node} has the log up to entry ${reachedIndex}`);
+      logAdvancedAt = performance.now();
+      if (reachedIndex > 0) printProgress(`${node} has the log up to entry ${reachedIndex}`);
     }
-    if (performance.now() - progressedAt > STALL_MS_MAX) {
+    if (performance.now() - logAdvancedAt > STALL_MS_MAX) {
       throw new CommandError(
         `${node} is a learner and makes no progress: see its log; it becomes a voter as soon as it has caught up`,
       );

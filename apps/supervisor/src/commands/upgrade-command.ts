@@ -48,14 +48,14 @@ const RETRY_MS = 1_000;
 
 export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
   const outdated = await commands.adoptBuild();
-  const failed = await findNotReady(commands, outdated.last);
-  if (failed.length > 0) await replace(commands, failed);
+  const leftNotReady = await findNotReady(commands, outdated.last);
+  if (leftNotReady.length > 0) await renewAndWait(commands, leftNotReady);
   else await requireReady(commands, 'nothing was changed');
   if (outdated.older.length === 0) {
     return commands.printProgress('every process already runs this version');
   }
-  const older = commands.processes.filter(
-    ({ name }) => outdated.older.includes(name) && !failed.includes(name),
+  const processesToUpgrade = commands.processes.filter(
+    ({ name }) => outdated.older.includes(name) && !leftNotReady.includes(name),
   );
   const isRedundant = await hasSpareVoter(commands);
   if (!isRedundant) {
@@ -63,19 +63,20 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
       `with fewer than ${VOTERS_MIN} voters, requests wait while one is replaced`,
     );
   }
-  const nodes = new Set(older.flatMap(({ node }) => node ?? []));
-  while (nodes.size > 0) {
-    const node = await nextNode(commands, nodes);
-    nodes.delete(node);
+  const remainingNodes = new Set(processesToUpgrade.flatMap(({ node }) => node ?? []));
+  while (remainingNodes.size > 0) {
+    const node = await nextNode(commands, remainingNodes);
+    remainingNodes.delete(node);
     if (isRedundant) await requireStoppable(commands, node);
     // Reverse the list, so that the storage stops before the consensus that it depends on.
-    await replace(
+    await renewAndWait(
       commands,
-      older.flatMap((each) => (each.node === node ? each.name : [])).toReversed(),
+      processesToUpgrade.flatMap((each) => (each.node === node ? each.name : [])).toReversed(),
     );
   }
   for (const app of [App.backup, App.gateway]) {
-    for (const each of older) if (each.app === app) await replace(commands, [each.name]);
+    for (const each of processesToUpgrade)
+      if (each.app === app) await renewAndWait(commands, [each.name]);
   }
   const { feature_level: level, upgrade_pending: pending }: Partial<ClusterStatus> =
     await commands.status();
@@ -106,7 +107,7 @@ async function nextNode(
   return leader as string;
 }
 
-async function replace(commands: UpgradeCommands, names: readonly string[]): Promise<void> {
+async function renewAndWait(commands: UpgradeCommands, names: readonly string[]): Promise<void> {
   await commands.renew(names);
   await requireReady(commands, `the upgrade stops after ${names.join(' and ')}`);
   commands.printProgress(`upgraded: ${names.join(', ')}`);
@@ -120,7 +121,7 @@ async function hasSpareVoter(commands: UpgradeCommands): Promise<boolean> {
 async function requireStoppable(commands: UpgradeCommands, node: string): Promise<void> {
   const endMs = performance.now() + commands.timeoutMs;
   for (;;) {
-    const obstacle = await stopBlocker(commands, node);
+    const obstacle = await reasonNotToStop(commands, node);
     if (obstacle === undefined) return;
     if (performance.now() + RETRY_MS > endMs) {
       throw new CommandError(
@@ -135,7 +136,10 @@ async function requireStoppable(commands: UpgradeCommands, node: string): Promis
  * Returns why the node cannot be stopped now. A fault of the node itself also counts, because a
  * process on a stalled disk cannot exit.
  */
-async function stopBlocker(commands: UpgradeCommands, node: string): Promise<string | undefined> {
+async function reasonNotToStop(
+  commands: UpgradeCommands,
+  node: string,
+): Promise<string | undefined> {
   const verdict = await commands.canStop(node);
   if (verdict?.can_stop === false) return verdict.reasons.join(' ');
   return verdict && ownFaultIn(verdict, node);

@@ -33,11 +33,11 @@ export interface WaitRequest {
   readonly timeoutMs: number;
 }
 
-const REFUSED = 'the gateways refuse the status request';
+const REFUSAL_PREFIX = 'the gateways refuse the status request';
 const POLL_MS = 100;
 const REQUEST_TIMEOUT_MS = 2_000;
 
-type Group = ClusterStatus['groups'][number];
+type GroupStatus = ClusterStatus['groups'][number];
 
 /** `readState` returns the running cluster, if any. Rejects with `CommandError` for an unknown name. */
 export async function waitUntilReady(
@@ -48,10 +48,10 @@ export async function waitUntilReady(
   const targetIndexes = new Map<string, number>();
   for (;;) {
     const state = await readState();
-    const missing = state && (await missingOf(state, names, targetIndexes));
-    if (missing?.length === 0) return { kind: 'ready' };
+    const reasons = state && (await notReadyReasons(state, names, targetIndexes));
+    if (reasons?.length === 0) return { kind: 'ready' };
     if (performance.now() >= deadline) {
-      return missing === undefined ? { kind: 'no-cluster' } : { kind: 'late', missing };
+      return reasons === undefined ? { kind: 'no-cluster' } : { kind: 'late', missing: reasons };
     }
     await pause(POLL_MS);
   }
@@ -59,16 +59,18 @@ export async function waitUntilReady(
 
 /** Rejects with `CommandError` if the gateways do not let this command read the status. */
 export async function requireStatusAccess(state: ClusterState): Promise<void> {
-  const status = await groupOf(state);
+  const status = await fetchGroupStatus(state);
   if (isRefusal(status)) throw new CommandError(status);
 }
 
-function isRefusal(status: Group | string | undefined): status is `${typeof REFUSED}${string}` {
-  return typeof status === 'string' && status.startsWith(REFUSED);
+function isRefusal(
+  status: GroupStatus | string | undefined,
+): status is `${typeof REFUSAL_PREFIX}${string}` {
+  return typeof status === 'string' && status.startsWith(REFUSAL_PREFIX);
 }
 
 /** Returns one line for each awaited process that is not ready, with the reason. */
-async function missingOf(
+async function notReadyReasons(
   state: ClusterState,
   names: readonly string[],
   targetIndexes: Map<string, number>,
@@ -78,7 +80,7 @@ async function missingOf(
       ? state.processes.filter(({ app }) => app === App.gateway || app === App.node)
       : [...new Set(names.flatMap((name) => processesNamed(state, name)))];
   const isMember = ({ node }: ProcessEntry): boolean => node !== null;
-  const status = processes.some(isMember) ? await groupOf(state) : undefined;
+  const status = processes.some(isMember) ? await fetchGroupStatus(state) : undefined;
   // A wait for the whole cluster ignores a refused status request, because it only needs `/readyz`,
   // which takes no credentials.
   const group = names.length === 0 && isRefusal(status) ? undefined : status;
@@ -90,8 +92,8 @@ async function missingOf(
       // Consensus and storage are judged by the group's status alone. Other processes are checked
       // directly. An `App.node` process also contains a gateway, so it must pass both checks.
       if (fault === undefined && each.app !== App.consensus && each.app !== App.storage) {
-        const notServed = await serverFault(each, state);
-        return notServed === undefined ? [] : `${each.name}: ${notServed}`;
+        const directCheckFault = await serverFault(each, state);
+        return directCheckFault === undefined ? [] : `${each.name}: ${directCheckFault}`;
       }
       return fault === undefined ? [] : `${each.name}: ${fault}`;
     }),
@@ -134,7 +136,7 @@ async function serverFault(
 }
 
 /** The Raft group's status from the first gateway that answers, or why there is none. */
-async function groupOf({ gateways }: ClusterState): Promise<Group | string> {
+async function fetchGroupStatus({ gateways }: ClusterState): Promise<GroupStatus | string> {
   let why = 'no gateway answers';
   for (const gateway of gateways) {
     const answer = await askGateway(gateway, {
@@ -142,10 +144,10 @@ async function groupOf({ gateways }: ClusterState): Promise<Group | string> {
       path: '/api/v1/admin/status?timeout=1s',
       timeoutMs: REQUEST_TIMEOUT_MS,
     });
-    const group = answer?.status === 200 ? groupIn(answer.body) : undefined;
+    const group = answer?.status === 200 ? parseGroupStatus(answer.body) : undefined;
     if (group !== undefined) return group;
     if (answer?.status === 401 || answer?.status === 403) {
-      why = `${REFUSED} (HTTP ${answer.status}): ${CREDENTIALS_HINT}`;
+      why = `${REFUSAL_PREFIX} (HTTP ${answer.status}): ${CREDENTIALS_HINT}`;
     }
   }
   return why;
@@ -155,7 +157,7 @@ async function groupOf({ gateways }: ClusterState): Promise<Group | string> {
  * Parses a status reply. Returns undefined if the body is not one, as when a gateway is down and
  * another program answers on its port.
  */
-function groupIn(body: string): Group | undefined {
+function parseGroupStatus(body: string): GroupStatus | undefined {
   try {
     return (JSON.parse(body) as Partial<ClusterStatus>).groups?.[0];
   } catch {
@@ -170,7 +172,7 @@ function groupIn(body: string): Group | undefined {
  */
 function memberFault(
   { name, app, node }: ProcessEntry,
-  group: Group | string,
+  group: GroupStatus | string,
   targetIndexes: Map<string, number>,
 ): string | undefined {
   if (typeof group === 'string') return group;

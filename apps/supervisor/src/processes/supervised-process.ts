@@ -47,7 +47,7 @@ export class SupervisedProcess {
   readonly #backoff = new Backoff();
   #run: Run | undefined;
   #lastPid: number | undefined;
-  #exit: number | string | null = null;
+  #exitStatus: number | string | null = null;
   #restartTimer: NodeJS.Timeout | undefined;
   #shouldRun = false;
   #lastNotice: string | undefined;
@@ -88,7 +88,7 @@ export class SupervisedProcess {
 
   /** The last exit code or signal; null if it runs or never ran. */
   get exit(): number | string | null {
-    return this.#exit;
+    return this.#exitStatus;
   }
 
   /** Whether the process is running, or waiting to be restarted. */
@@ -100,49 +100,49 @@ export class SupervisedProcess {
   start(): void {
     this.#shouldRun = true;
     this.#backoff.reset();
-    if (this.#run === undefined) this.#spawn();
+    if (this.#run === undefined) this.#startRun();
   }
 
   /** Sends SIGTERM, then SIGKILL after the grace period. Resolves when the process has exited. */
   async stop(graceMs: number): Promise<void> {
-    this.#cancelRestart();
+    this.#disableRestarts();
     const child = this.#run?.child;
     if (child === undefined) return;
     const ended = once(child, 'exit');
-    const overdue = setTimeout(() => this.#signal('SIGKILL'), graceMs);
-    this.#signal('SIGTERM');
+    const killTimer = setTimeout(() => this.#signalGroup('SIGKILL'), graceMs);
+    this.#signalGroup('SIGTERM');
     await ended;
-    clearTimeout(overdue);
+    clearTimeout(killTimer);
   }
 
   /** Has no effect if the process is not running. */
   sendSignal(name: NodeJS.Signals): void {
-    this.#signal(name);
+    this.#signalGroup(name);
   }
 
   kill(): void {
-    this.#cancelRestart();
-    this.#signal('SIGKILL');
+    this.#disableRestarts();
+    this.#signalGroup('SIGKILL');
   }
 
-  #cancelRestart(): void {
+  #disableRestarts(): void {
     this.#shouldRun = false;
     clearTimeout(this.#restartTimer);
     this.#restartTimer = undefined;
   }
 
-  #signal(name: NodeJS.Signals): void {
+  #signalGroup(name: NodeJS.Signals): void {
     const { pid } = this;
     // A negative pid addresses the whole process group.
     if (pid !== undefined) signal(-pid, name);
   }
 
-  #spawn(): void {
+  #startRun(): void {
     clearTimeout(this.#restartTimer);
     this.#restartTimer = undefined;
     let spawned: Pick<Run, 'child' | 'logOffset'>;
     try {
-      spawned = this.#launch();
+      spawned = this.#spawnChild();
     } catch (error) {
       // Running out of log space, file descriptors or processes is treated like an exit.
       this.#onSpawnFailed(error instanceof Error ? error.message : String(error));
@@ -157,33 +157,33 @@ export class SupervisedProcess {
     const run = { child, startedAt: performance.now(), logOffset };
     this.#run = run;
     this.#lastPid = child.pid;
-    this.#exit = null;
+    this.#exitStatus = null;
     child.once('exit', (code, signal) => this.#onExit(run, code ?? signal));
     this.#options.onChange();
   }
 
-  #launch(): Pick<Run, 'child' | 'logOffset'> {
+  #spawnChild(): Pick<Run, 'child' | 'logOffset'> {
     const [command, ...programArguments] = this.#program;
     const { plan } = this;
     rotateByRename(plan.log);
-    const log = openSync(plan.log, 'a', 0o600);
+    const logFd = openSync(plan.log, 'a', 0o600);
     try {
-      const logOffset = fstatSync(log).size;
+      const logOffset = fstatSync(logFd).size;
       const child = spawn(command, [...programArguments, ...plan.arguments], {
         env: plan.environment,
-        stdio: ['ignore', log, log],
+        stdio: ['ignore', logFd, logFd],
         detached: true,
       });
       return { child, logOffset };
     } finally {
-      closeSync(log);
+      closeSync(logFd);
     }
   }
 
   #onExit(run: Run, exit: number | string | null): void {
     const uptimeMs = performance.now() - run.startedAt;
     this.#run = undefined;
-    this.#exit = exit;
+    this.#exitStatus = exit;
     this.#scheduleRestart(uptimeMs);
     this.#options.onChange();
     if (this.#shouldRun) this.#reportExit(exit, uptimeMs, run.logOffset);
@@ -191,7 +191,7 @@ export class SupervisedProcess {
 
   /** The spawn failed: treated like an immediate exit. */
   #onSpawnFailed(reason: string): void {
-    this.#exit = null;
+    this.#exitStatus = null;
     this.#scheduleRestart(0);
     this.#options.onChange();
     this.#reportOnce('cannot start', reason);
@@ -199,7 +199,7 @@ export class SupervisedProcess {
 
   #scheduleRestart(uptimeMs: number): void {
     if (!this.#shouldRun || !this.#options.restart) return;
-    this.#restartTimer = setTimeout(() => this.#spawn(), this.#backoff.nextDelayMs(uptimeMs));
+    this.#restartTimer = setTimeout(() => this.#startRun(), this.#backoff.nextDelayMs(uptimeMs));
   }
 
   /**
@@ -210,20 +210,20 @@ export class SupervisedProcess {
   #reportExit(exit: number | string | null, uptimeMs: number, logOffset: number): void {
     const wasShortRun = uptimeMs < START_ERROR_MS;
     const lastLogLine = exit === 1 ? lastLine(this.plan.log, logOffset) : undefined;
-    const fatal = lastLogLine === undefined ? undefined : fatalMessage(lastLogLine);
+    const fatalReason = lastLogLine === undefined ? undefined : fatalMessage(lastLogLine);
     if (!wasShortRun) this.#lastNotice = undefined;
     if (wasShortRun && lastLogLine !== undefined)
-      this.#reportOnce('cannot start', fatal ?? lastLogLine);
+      this.#reportOnce('cannot start', fatalReason ?? lastLogLine);
     else
       this.#reportOnce(
         `ended (${exit ?? 'unknown'})`,
-        exit === 'SIGKILL' ? SIGKILL_EXPLANATION : fatal,
+        exit === 'SIGKILL' ? SIGKILL_EXPLANATION : fatalReason,
       );
   }
 
   #reportOnce(what: string, reason?: string): void {
-    const next = this.#options.restart ? 'restarting it' : 'it will not be restarted';
-    const line = `${this.plan.name} ${what}; ${next}${reason === undefined ? '' : `: ${reason}`}`;
+    const nextAction = this.#options.restart ? 'restarting it' : 'it will not be restarted';
+    const line = `${this.plan.name} ${what}; ${nextAction}${reason === undefined ? '' : `: ${reason}`}`;
     if (this.#lastNotice === line) return;
     this.#lastNotice = line;
     this.#options.notice(line);

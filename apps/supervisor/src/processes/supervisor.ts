@@ -49,7 +49,7 @@ export class Supervisor {
   readonly #options: SupervisorOptions;
   #plan: ClusterPlan;
   #programs: Programs;
-  #lastUpgradedNames: readonly string[] = [];
+  #lastRenewedNames: readonly string[] = [];
   #processes: readonly SupervisedProcess[];
   readonly #sentinel = new Sentinel();
   #starting = false;
@@ -138,16 +138,16 @@ export class Supervisor {
     const older = this.#processes
       .filter(({ plan, program }) => program.join() !== programs[plan.app].join())
       .map(({ plan }) => plan.name);
-    return { older, last: this.#lastUpgradedNames.filter((name) => older.includes(name)) };
+    return { older, last: this.#lastRenewedNames.filter((name) => older.includes(name)) };
   }
 
   /**
-   * Stops the processes in this order, and starts them in reverse with the new programs. Rejects
-   * with `CommandError`.
+   * Stops the processes in the order of `names`, and starts them in reverse with the new programs.
+   * Rejects with `CommandError`.
    */
   async renew(names: readonly string[]): Promise<void> {
     const children = names.map((name) => this.#find(name));
-    this.#lastUpgradedNames = names;
+    this.#lastRenewedNames = names;
     for (const each of children) await each.stop(STOP_GRACE_MS);
     for (const each of children) each.setProgram(this.#programs[each.plan.app]);
     for (const name of names.toReversed()) this.ensureStarted(name);
