@@ -24,6 +24,7 @@ export interface Claim {
   readonly keys: readonly string[];
   /** Set for a write that affects a whole range of keys. */
   readonly range?: Range;
+  /** False if the call only reads. */
   readonly writes: boolean;
 }
 
@@ -56,15 +57,14 @@ interface Queue {
  * The unfinished calls of one namespace: a queue for each key, and the range writes with their
  * intervals.
  */
-interface Pending {
+interface NamespaceQueues {
   readonly keys: Map<string, Queue>;
   readonly ranges: Map<Completion, Interval>;
 }
 
 export class CallOrder {
   readonly #transport: Transport;
-  /** The unfinished calls, by namespace. */
-  readonly #pending = new Map<string, Pending>();
+  readonly #pendingByNamespace = new Map<string, NamespaceQueues>();
   /** Multi-step calls, which may continue after giving up their position. */
   readonly #multiStepCalls = new PendingCalls();
 
@@ -85,24 +85,24 @@ export class CallOrder {
     return new Promise((resolve, reject) => {
       const { signal } = options;
       signal?.throwIfAborted();
-      const { earlier, leave } = this.#enter(claim);
-      let isGivenUp = false;
+      const { earlier, leave } = this.#enqueue(claim);
+      let isAbandoned = false;
       let cancelWaitLimit: (() => void) | undefined;
-      // Rejects the call, on an abort or when it has waited too long. The call stays in the queues
-      // until its turn comes.
+      // Abandons and rejects the call, on an abort or when it has waited too long. The call stays
+      // in the queues until its turn comes.
       const giveUp = (reason: unknown): void => {
-        isGivenUp = true;
+        isAbandoned = true;
         cancelWaitLimit?.();
         reject(reason);
       };
       const abort = (): void => giveUp(signal?.reason);
       signal?.addEventListener('abort', abort, { once: true });
-      // Runs when the call's turn has come. Skips `job` if the call was given up, and leaves the
+      // Runs when the call's turn has come. Skips `job` if the call was abandoned, and leaves the
       // queues in either case.
       const start = async (): Promise<void> => {
         cancelWaitLimit?.();
         try {
-          if (!isGivenUp) resolve(await job(leave));
+          if (!isAbandoned) resolve(await job(leave));
         } catch (thrown) {
           reject(thrown);
         }
@@ -122,10 +122,10 @@ export class CallOrder {
     steps: (position: Position) => Promise<Result>,
   ): Promise<Result> {
     const call = this.run(claim, options, (leave) => {
-      let isHeld = true;
+      let holdsPosition = true;
       // Gives up only the position, so that later calls can start. This call continues.
       const giveUp = (): void => {
-        isHeld = false;
+        holdsPosition = false;
         leave();
       };
       return steps({
@@ -138,7 +138,7 @@ export class CallOrder {
             clearTimeout(timer);
           }
         },
-        step: (job) => (isHeld ? job() : this.run(claim, options, job)),
+        step: (job) => (holdsPosition ? job() : this.run(claim, options, job)),
       });
     });
     return this.#multiStepCalls.track(call);
@@ -150,7 +150,7 @@ export class CallOrder {
    */
   async settled(): Promise<void> {
     const completions: Completion[] = [];
-    for (const { keys, ranges } of this.#pending.values()) {
+    for (const { keys, ranges } of this.#pendingByNamespace.values()) {
       for (const completion of ranges.keys()) completions.push(completion);
       for (const { write, reads = [] } of keys.values()) {
         if (write !== undefined) completions.push(write);
@@ -165,16 +165,21 @@ export class CallOrder {
    * Queues a call. Returns the conflicting calls that it must wait for (`earlier`), and the
    * function that takes it out of the queues (`leave`).
    */
-  #enter({ namespace, keys, range, writes }: Claim): { earlier: Completion[]; leave: () => void } {
-    const pending: Pending = this.#pending.get(namespace) ?? { keys: new Map(), ranges: new Map() };
-    this.#pending.set(namespace, pending);
+  #enqueue({ namespace, keys, range, writes: isWrite }: Claim): {
+    earlier: Completion[];
+    leave: () => void;
+  } {
+    const pending: NamespaceQueues = this.#pendingByNamespace.get(namespace) ?? {
+      keys: new Map(),
+      ranges: new Map(),
+    };
+    this.#pendingByNamespace.set(namespace, pending);
     const { promise: completion, resolve } = deferred<void>();
     const earlier: Completion[] = [];
     const waitBehind = ({ write, reads }: Queue): void => {
-      // `completion` is this call's own completion. A call that names a key twice must not wait for
-      // itself.
+      // A call that names a key twice must not wait for its own completion.
       if (write !== undefined && write !== completion) earlier.push(write);
-      if (writes) for (const read of reads ?? []) earlier.push(read);
+      if (isWrite) for (const read of reads ?? []) earlier.push(read);
     };
     for (const key of keys) {
       const queue = pending.keys.get(key) ?? {};
@@ -182,18 +187,18 @@ export class CallOrder {
       for (const [other, interval] of pending.ranges) {
         if (isWithin(key, interval)) earlier.push(other);
       }
-      if (!writes) (queue.reads ??= new Set()).add(completion);
+      if (!isWrite) (queue.reads ??= new Set()).add(completion);
       // A write replaces the key's queue. It waits for all calls in the old queue, so later calls
       // need to wait only for this write.
-      pending.keys.set(key, writes ? { write: completion } : queue);
+      pending.keys.set(key, isWrite ? { write: completion } : queue);
     }
     if (range !== undefined) {
-      const own = intervalOf(range);
-      for (const [key, queue] of pending.keys) if (isWithin(key, own)) waitBehind(queue);
+      const ownInterval = intervalOf(range);
+      for (const [key, queue] of pending.keys) if (isWithin(key, ownInterval)) waitBehind(queue);
       for (const [other, interval] of pending.ranges) {
-        if (overlaps(own, interval)) earlier.push(other);
+        if (overlaps(ownInterval, interval)) earlier.push(other);
       }
-      pending.ranges.set(completion, own);
+      pending.ranges.set(completion, ownInterval);
     }
     const leave = (): void => {
       this.#remove(namespace, keys, completion);
@@ -203,7 +208,7 @@ export class CallOrder {
   }
 
   #remove(namespace: string, keys: readonly string[], completion: Completion): void {
-    const pending = this.#pending.get(namespace);
+    const pending = this.#pendingByNamespace.get(namespace);
     if (pending === undefined) return;
     for (const key of keys) {
       const queue = pending.keys.get(key) ?? {};
@@ -212,7 +217,7 @@ export class CallOrder {
       if (queue.write === undefined && !queue.reads?.size) pending.keys.delete(key);
     }
     pending.ranges.delete(completion);
-    if (pending.keys.size + pending.ranges.size === 0) this.#pending.delete(namespace);
+    if (pending.keys.size + pending.ranges.size === 0) this.#pendingByNamespace.delete(namespace);
   }
 
   /**

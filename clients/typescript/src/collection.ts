@@ -25,7 +25,7 @@ import { Watch, type WatchOptions } from './watch/watch.ts';
 import type { Written } from './written.ts';
 
 /** The part of the client that a collection needs. */
-interface Keys {
+interface CollectionClient {
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
   put(key: string, value: unknown, options?: PutOptions): Promise<Written>;
   patch(key: string, patch: unknown, options?: PatchOptions): Promise<Written>;
@@ -50,7 +50,7 @@ interface Keys {
 type PutLater = (key: string, value: Promise<unknown>, options?: PutOptions) => Promise<Written>;
 
 export class Collection<Schema extends StandardSchema> {
-  readonly #kv: Keys;
+  readonly #kv: CollectionClient;
   readonly #prefix: string;
   readonly #schema: ValueSchema;
   readonly #putLater: PutLater;
@@ -59,7 +59,7 @@ export class Collection<Schema extends StandardSchema> {
   readonly #schemaId: number | undefined;
 
   constructor(
-    kv: Keys,
+    kv: CollectionClient,
     prefix: string,
     schema: Schema,
     putLater?: PutLater,
@@ -75,18 +75,18 @@ export class Collection<Schema extends StandardSchema> {
   }
 
   async get(key: string, options?: ReadOptions): Promise<Entry<OutputOf<Schema>> | undefined> {
-    const entry = await this.#kv.get(this.#keyOf(key), options);
+    const entry = await this.#kv.get(this.#fullKeyOf(key), options);
     return entry && this.#toTypedEntry(entry);
   }
 
   async put(key: string, value: InputOf<Schema>, options: PutOptions = {}): Promise<Written> {
-    const fullKey = this.#keyOf(key);
-    const given = writeOptions(options);
-    const pendingCheck = this.#schema.checkWrite(fullKey, value, given.contentType);
+    const fullKey = this.#fullKeyOf(key);
+    const callOptions = writeOptions(options);
+    const pendingCheck = this.#schema.checkWrite(fullKey, value, callOptions.contentType);
     // `checkWrite` returns a promise only if the schema validates asynchronously.
-    if (pendingCheck === undefined) return this.#kv.put(fullKey, value, given);
-    const checked = pendingCheck.then(() => value);
-    return this.#putLater(fullKey, checked, given);
+    if (pendingCheck === undefined) return this.#kv.put(fullKey, value, callOptions);
+    const withSchemaCheck = pendingCheck.then(() => value);
+    return this.#putLater(fullKey, withSchemaCheck, callOptions);
   }
 
   /** Like `KvClient.patch`, but reads the key first, and refuses a result that does not fit the schema. */
@@ -96,14 +96,14 @@ export class Collection<Schema extends StandardSchema> {
     options: Omit<PatchOptions, 'idempotencyKey'> = {},
   ): Promise<Written> {
     checkObject(options, 'options');
-    const fullKey = this.#keyOf(key);
+    const fullKey = this.#fullKeyOf(key);
     const check = (result: unknown) => this.#schema.checkWrite(fullKey, result);
-    const checked = { ...options, [CHECK_RESULT]: check };
-    return this.#kv.patch(fullKey, patch, checked);
+    const withSchemaCheck = { ...options, [CHECK_RESULT]: check };
+    return this.#kv.patch(fullKey, patch, withSchemaCheck);
   }
 
   async delete(key: string, options?: DeleteOptions): Promise<boolean> {
-    return this.#kv.delete(this.#keyOf(key), options);
+    return this.#kv.delete(this.#fullKeyOf(key), options);
   }
 
   /**
@@ -116,7 +116,7 @@ export class Collection<Schema extends StandardSchema> {
     options: CallOptions = {},
   ): Promise<Written | undefined> {
     checkFunction(change, 'change');
-    const fullKey = this.#keyOf(key);
+    const fullKey = this.#fullKeyOf(key);
     const checkedChange = async (_value: unknown, entry: Entry | undefined) => {
       const next = await (entry ? this.#schema.change(entry, change) : change(undefined));
       if (next !== undefined) await this.#schema.checkWrite(fullKey, next);
@@ -180,26 +180,28 @@ export class Collection<Schema extends StandardSchema> {
    * watch continues.
    */
   watch(options?: WatchOptions): Watch<OutputOf<Schema>> {
-    return Watch.converted(this.#kv.watch(this.#prefix, options), (event) => this.#eventOf(event));
+    return Watch.converted(this.#kv.watch(this.#prefix, options), (event) =>
+      this.#toTypedEvent(event),
+    );
   }
 
   /** Like `KvClient.view`. Collections with the same prefix and the same schema object share their views. */
   view(options: ViewOptions = {}): View<Entry<OutputOf<Schema>>> {
-    return watchView(this.#viewScope, [this.#prefix, this.#schemaId], options, (given) =>
-      this.watch(given),
+    return watchView(this.#viewScope, [this.#prefix, this.#schemaId], options, (callOptions) =>
+      this.watch(callOptions),
     );
   }
 
-  async #eventOf(event: WatchEvent): Promise<WatchEvent<OutputOf<Schema>>> {
+  async #toTypedEvent(event: WatchEvent): Promise<WatchEvent<OutputOf<Schema>>> {
     const key = event.key.slice(this.#prefix.length);
-    const checked = (entry: Entry) =>
+    const withSchemaCheck = (entry: Entry) =>
       this.#toTypedEntry(entry).catch((thrown: unknown) => entry.unreadable(key, thrown));
-    const previousField = event.previous && { previous: await checked(event.previous) };
+    const previousField = event.previous && { previous: await withSchemaCheck(event.previous) };
     if (event.type !== 'put') return { ...event, key, ...previousField };
-    return putEvent(await checked(event.entry), event.revision, previousField, event.order);
+    return putEvent(await withSchemaCheck(event.entry), event.revision, previousField, event.order);
   }
 
-  #keyOf(key: string): string {
+  #fullKeyOf(key: string): string {
     checkText(key, 'the key');
     return this.#prefix + key;
   }
@@ -236,6 +238,6 @@ export class Collection<Schema extends StandardSchema> {
  */
 function writeOptions(options: PutOptions): PutOptions {
   checkOptions(options, PUT_RULES);
-  const marked = { ...options, [JSON_IF_REQUIRED]: true };
-  return options.contentType === undefined ? marked : options;
+  const withJsonFallback = { ...options, [JSON_IF_REQUIRED]: true };
+  return options.contentType === undefined ? withJsonFallback : options;
 }

@@ -89,8 +89,8 @@ export class Connection {
   readonly gets: Batches<GetItem>;
   readonly large: LargeValues;
   /**
-   * Returns a fingerprint of the current token, which tells a different login from a refreshed
-   * token. Undefined if the token cannot change.
+   * Returns a fingerprint of the current token, by which callers distinguish a new login from a
+   * mere token refresh. Undefined if the token cannot change.
    */
   readonly readLogin: LoginReader | undefined;
   readonly #writes: Batches<WriteItem>;

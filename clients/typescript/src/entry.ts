@@ -10,17 +10,20 @@ import { decodeBytes, decodeValue, fromJsonBytes, storedAs } from './value.ts';
  */
 export type JsonEntry = EntryMessage & { readonly key: string };
 
-/** The state of an entry beyond its JSON form. */
+/** The state of an entry beyond its JSON form. A large value is one that the JSON form omits. */
 interface EntryExtras<Value> {
   /** The value itself, if it is already decoded. */
   readonly is?: Value;
   /** The bytes of a large value. */
   readonly bytes?: Uint8Array;
-  /** Reads a large value. */
+  /** Reads a large value from the store, chunk by chunk. */
   readonly parts?: () => AsyncGenerator<Uint8Array, void>;
-  /** Why a large value cannot be read. */
+  /** The error that `bytes()` throws if a large value could not be read. */
   readonly why?: KvError;
-  /** The error that reading `value` throws. */
+  /**
+   * The error that the property `value` throws in an entry made by `unreadable`. This error does
+   * not affect `bytes()` or `text()`.
+   */
   readonly valueError?: unknown;
   /** The full key in the store, if `key` omits a collection's prefix. */
   readonly fullKey?: string;
@@ -64,7 +67,7 @@ export class Entry<Value = unknown> {
   static readonly #VALUE_DESCRIPTOR = {
     enumerable: true,
     get(this: Entry): unknown {
-      this.#cachedValue ??= { is: this.#decoded() };
+      this.#cachedValue ??= { is: this.#decode() };
       return this.#cachedValue.is;
     },
   };
@@ -97,25 +100,25 @@ export class Entry<Value = unknown> {
   }
 
   text(): string {
-    const { value = '', encoding, omitted_bytes: omitted } = this.#json;
-    const isText = omitted === undefined && encoding !== 'base64';
+    const { value = '', encoding, omitted_bytes: omittedBytes } = this.#json;
+    const isText = omittedBytes === undefined && encoding !== 'base64';
     return isText ? value : new TextDecoder('utf-8', { ignoreBOM: true }).decode(this.bytes());
   }
 
   bytes(): Uint8Array {
-    const { omitted_bytes: omitted } = this.#json;
-    if (omitted === undefined) return fromJsonBytes(this.#json);
-    const { bytes, why } = this.#extras;
+    const { omitted_bytes: omittedBytes } = this.#json;
+    if (omittedBytes === undefined) return fromJsonBytes(this.#json);
+    const { bytes, why: readError } = this.#extras;
     if (bytes !== undefined) return bytes;
-    const message = `the value of ${JSON.stringify(this.key)} has ${omitted} bytes, and was left out: stream() reads it`;
-    throw why ?? new KvError('VALUE_TOO_LARGE', message);
+    const message = `the value of ${JSON.stringify(this.key)} has ${omittedBytes} bytes, and was left out: stream() reads it`;
+    throw readError ?? new KvError('VALUE_TOO_LARGE', message);
   }
 
   /** Streams the value. Use this to read a large value that was omitted. */
   stream(): ReadableStream<Uint8Array> {
-    const { parts } = this.#extras;
+    const { parts: readChunks } = this.#extras;
     return streamOf(
-      this.hasValue || parts === undefined ? singleChunk(() => this.bytes()) : parts(),
+      this.hasValue || readChunks === undefined ? singleChunk(() => this.bytes()) : readChunks(),
     );
   }
 
@@ -129,24 +132,27 @@ export class Entry<Value = unknown> {
     return this.#json.omitted_bytes === undefined || this.#extras.bytes !== undefined;
   }
 
-  /** Returns a copy of this entry that has `key` as its key, and `is` as its already validated value. */
-  as<Checked>(key: string, is: Checked): Entry<Checked> {
+  /** Returns a copy of this entry with another key, and with a value that is already validated. */
+  as<Checked>(key: string, checkedValue: Checked): Entry<Checked> {
     return new Entry<Checked>(
       { ...this.#json, key },
-      { ...this.#extras, is, fullKey: this.fullKey },
+      { ...this.#extras, is: checkedValue, fullKey: this.fullKey },
     );
   }
 
-  /** Returns a copy with another key, whose value throws when it is read. */
-  unreadable<Checked>(key: string, why: unknown): Entry<Checked> {
+  /**
+   * Returns a copy of this entry that has `key` as its key. Reading the copy's `value` throws the
+   * given error.
+   */
+  unreadable<Checked>(key: string, readError: unknown): Entry<Checked> {
     const { is: _, ...extras } = this.#extras;
     return new Entry<Checked>(
       { ...this.#json, key },
-      { ...extras, valueError: why, fullKey: this.fullKey },
+      { ...extras, valueError: readError, fullKey: this.fullKey },
     );
   }
 
-  #decoded(): unknown {
+  #decode(): unknown {
     if (this.#extras.valueError !== undefined) throw this.#extras.valueError;
     const largeBytes = this.#json.omitted_bytes === undefined ? undefined : this.bytes();
     const { contentType } = this;

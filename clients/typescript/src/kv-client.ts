@@ -96,7 +96,7 @@ export const CLIENT_RULES: Rules = { ...CONNECTION_RULES, namespace: checkName }
  * The operations that `close` does not wait for: long polls, and lease renewals, since `close`
  * releases the leases anyway.
  */
-const NOT_AWAITED: ReadonlySet<OperationName> = new Set([
+const NOT_AWAITED_BY_CLOSE: ReadonlySet<OperationName> = new Set([
   'Changes',
   'LockAcquire',
   'LeaseKeepAlive',
@@ -255,24 +255,24 @@ export class KvClient implements AsyncDisposable {
   ): Promise<Written | undefined> {
     checkFunction(change, 'change');
     checkOptions(options, UPDATE_RULES);
-    const place = { namespace: this.#namespace, key };
+    const namespacedKey = { namespace: this.#namespace, key };
     const given = { ...options };
-    const read = readOf(place, callOptionsOf(given));
+    const read = readOf(namespacedKey, callOptionsOf(given));
     const { order, gets } = this.#connection;
-    // Calls on one key wait in a queue, and `position` is this call's place in it. `position.step`
-    // sends a request without queueing again. `position.hold` keeps the place while `change` runs,
+    // Calls on one key wait in a queue, and `queuePosition` is this call's place in it. `queuePosition.step`
+    // sends a request without queueing again. `queuePosition.hold` keeps the place while `change` runs,
     // but only for a limited time: if `change` awaited another call on this key, the two would
     // deadlock.
-    return order.runSteps(this.#claim(key, true), read.options, async (position) => {
+    return order.runSteps(this.#claim(key, true), read.options, async (queuePosition) => {
       for (;;) {
-        const found = (await orAbsent(position.step(() => gets.run(read)))) as
+        const found = (await orAbsent(queuePosition.step(() => gets.run(read)))) as
           Entry<Value> | undefined;
         const entry = found && (await this.#withLargeValue(found, read.options));
-        const value = await position.hold(change(entry?.value, entry));
+        const value = await queuePosition.hold(change(entry?.value, entry));
         if (value === undefined) return undefined;
-        const item = putOf(place, value, replacementOptions(entry, value, given));
+        const item = putOf(namespacedKey, value, replacementOptions(entry, value, given));
         try {
-          return (await position.step(() => this.#connection.write(item))) as Written;
+          return (await queuePosition.step(() => this.#connection.write(item))) as Written;
         } catch (thrown) {
           if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
         }
@@ -322,6 +322,7 @@ export class KvClient implements AsyncDisposable {
 
   /** One page of `keys`. */
   keysPage(range: KeyRange = '', options: PageOptions = {}): Promise<Page<string>> {
+    // The last argument asks for keys only.
     const pages = (given: PageOptions) => pagesOf(this.#boundCall, rangeOf(range), given, true);
     return readPage(pages, options, ({ key }) => key);
   }
@@ -525,7 +526,7 @@ export class KvClient implements AsyncDisposable {
     // conflict. Listings, leases and locks have no claim, and are sent at once.
     const claim = claimOf(name, request, this.#namespace);
     if (claim !== undefined) return order.run(claim, given, send);
-    return NOT_AWAITED.has(name) ? send() : unordered.track(send());
+    return NOT_AWAITED_BY_CLOSE.has(name) ? send() : unordered.track(send());
   }
 
   /**
@@ -560,9 +561,13 @@ export class KvClient implements AsyncDisposable {
     checkOptions(options, PUT_RULES);
     const given = { ...options };
     const { order } = this.#connection;
-    return order.runSteps(this.#claim(key, true), callOptionsOf(given), async (position) => {
-      const item = putOf({ namespace: this.#namespace, key }, await position.hold(value), given);
-      return position.step(() => this.#connection.write(item)) as Promise<Written>;
+    return order.runSteps(this.#claim(key, true), callOptionsOf(given), async (queuePosition) => {
+      const item = putOf(
+        { namespace: this.#namespace, key },
+        await queuePosition.hold(value),
+        given,
+      );
+      return queuePosition.step(() => this.#connection.write(item)) as Promise<Written>;
     });
   }
 

@@ -14,7 +14,7 @@ import type { Slots } from './slots.ts';
 import { fromJsonBytes } from './value.ts';
 
 /** An opened version of a key: the revision that wrote it, and a reader of its value. */
-interface Version {
+interface OpenedVersion {
   readonly revision: number;
   readonly reader: PartsReader;
 }
@@ -29,11 +29,11 @@ const QUERY = `query ($key: String!, $namespace: String, $revision: BigInt) {
 
 export class LargeValues {
   readonly #transport: Transport;
-  readonly #slots: Slots;
+  readonly #concurrencySlots: Slots;
 
   constructor(transport: Transport, slots: Slots) {
     this.#transport = transport;
-    this.#slots = slots;
+    this.#concurrencySlots = slots;
   }
 
   /** Returns the entry with its value or, with `omitLarge`, with a way to stream it. */
@@ -46,7 +46,7 @@ export class LargeValues {
     const call = callOptionsOf(options);
     const parts = () => this.#readParts(json, call, options.revision);
     if (options.omitLarge === true) return new Entry(json, { parts });
-    return this.#slots.run(async () => {
+    return this.#concurrencySlots.run(async () => {
       const all: Uint8Array[] = [];
       for await (const part of parts()) all.push(part);
       return new Entry(json, { bytes: joined(all, entry.size) });
@@ -55,20 +55,21 @@ export class LargeValues {
 
   /**
    * Yields the value part by part. If the response breaks off, opens the same version again and
-   * continues. `readAt` is the revision at which the caller read the entry, if it named one.
+   * continues. `readRevision` is the revision at which the caller read the entry, if it named one.
    */
   async *#readParts(
     json: JsonEntry,
     options: CallOptions,
-    readAt?: number,
+    readRevision?: number,
   ): AsyncGenerator<Uint8Array, void> {
     const { key, omitted_bytes: bytes = 0 } = json;
     let receivedBytes = 0;
     let triesWithoutProgress = 0;
     while (receivedBytes < bytes) {
       const { reader } =
-        (await this.#openAtReadRevision(json, readAt, options)) ??
+        (await this.#openAtReadRevision(json, readRevision, options)) ??
         (await this.#openExactVersion(json, options));
+      // The byte offset within the value that this attempt has reached.
       let at = 0;
       let cause: unknown;
       try {
@@ -105,8 +106,8 @@ export class LargeValues {
   }
 
   /**
-   * Opens the entry's value at `at`, the revision that the caller has read at. Returns undefined if
-   * there is no `at`, or the version is not found there.
+   * Opens the entry's value at the revision of the caller's read, `at`. Returns undefined if the
+   * caller named no revision, or the version is not found there.
    *
    * This method is tried first, because `#openExactVersion` starts with a read of the current
    * revision. That read fails in a region that is fenced (barred from acting as the primary), which
@@ -116,7 +117,7 @@ export class LargeValues {
     json: JsonEntry,
     at: number | undefined,
     options: CallOptions,
-  ): Promise<Version | undefined> {
+  ): Promise<OpenedVersion | undefined> {
     if (at === undefined) return undefined;
     const found = await this.#open(json, at, options).catch((thrown: unknown) => {
       if (KvError.is(thrown, 'KEY_NOT_FOUND') || KvError.is(thrown, 'REVISION_COMPACTED'))
@@ -132,10 +133,11 @@ export class LargeValues {
    * Opens exactly the entry's version, even if the key was written since. Tries the current
    * revision, then the revision that wrote the version, then the oldest retained revision.
    */
-  async #openExactVersion(json: JsonEntry, options: CallOptions): Promise<Version> {
+  async #openExactVersion(json: JsonEntry, options: CallOptions): Promise<OpenedVersion> {
     const { key, mod_revision: revision = 0 } = json;
-    // Undefined stands for the current revision. That revision is tried first, because an unchanged
-    // key can be read there even if the revision that wrote the key has been compacted.
+    // The revision to try. Undefined stands for the current revision. That revision is tried first,
+    // because an unchanged key can be read there even if the revision that wrote the key has been
+    // compacted.
     let at: number | undefined;
     for (;;) {
       const found = await this.#open(json, at, options).catch((thrown: unknown) => {
@@ -147,7 +149,7 @@ export class LargeValues {
         return oldest;
       });
       // `found` is a revision to try next, an opened version, or undefined if the key does not
-      // exist at `at`.
+      // exist at the revision that was tried.
       if (typeof found === 'number') {
         at = found;
         continue;
@@ -164,7 +166,7 @@ export class LargeValues {
     }
   }
 
-  #open(json: JsonEntry, at: number | undefined, options: CallOptions): Promise<Version> {
+  #open(json: JsonEntry, at: number | undefined, options: CallOptions): Promise<OpenedVersion> {
     const { key, namespace = '', content_encoding: coding = '', mod_revision = 0 } = json;
     const place = { namespace, key, ...(at !== undefined && { revision: at }) };
     // Use GraphQL in the two cases that REST cannot serve: `fetch` would decompress a value that
@@ -182,7 +184,7 @@ export class LargeValues {
     });
   }
 
-  #openWithGraphql(variables: object, options: CallOptions): Promise<Version> {
+  #openWithGraphql(variables: object, options: CallOptions): Promise<OpenedVersion> {
     const call = {
       method: 'POST',
       path: '/graphql',

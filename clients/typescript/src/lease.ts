@@ -33,8 +33,8 @@ export interface GrantOptions extends LeaseOptions {
   /**
    * Who renews the lease. With 'timer', the default, this client does. With 'connection', the
    * gateway does while this client's WebSocket is open, which also works in a background tab with
-   * throttled timers. In that mode `signal` may abort only after the lease has expired, so use it
-   * to show who is online, and not for mutual exclusion.
+   * throttled timers. In that mode the lease can expire before `signal` aborts, so use the mode to
+   * show who is online, and not for mutual exclusion.
    */
   readonly keepAlive?: 'timer' | 'connection';
 }
@@ -66,17 +66,17 @@ export class Lease implements AsyncDisposable {
   readonly #ttlMs: number;
   readonly #marginMs: number;
   readonly #controller = new AbortController();
-  #expiresAt: number;
+  #abortAtMs: number;
   #expiryTimer: ReturnType<typeof setTimeout> | undefined;
 
   static async grant(
     call: Call,
     ttl: Duration,
-    given: GrantOptions = {},
+    grantOptions: GrantOptions = {},
     connect?: () => LeaseClient,
   ): Promise<Lease> {
-    checkOptions(given, GRANT_RULES);
-    const { margin = 0, keepAlive = 'timer' } = given;
+    checkOptions(grantOptions, GRANT_RULES);
+    const { margin = 0, keepAlive = 'timer' } = grantOptions;
     const marginMs = checkDuration(margin, 'margin');
     if (keepAlive === 'connection' && marginMs > 0)
       throw invalid(
@@ -90,9 +90,13 @@ export class Lease implements AsyncDisposable {
     }
     const client = keepAlive === 'connection' ? connect?.() : undefined;
     const startedAt = nowMs();
-    const { lease: id = 0 } = await call('LeaseGrant', { ttl_seconds }, callOptionsOf(given));
+    const { lease: id = 0 } = await call(
+      'LeaseGrant',
+      { ttl_seconds },
+      callOptionsOf(grantOptions),
+    );
     const lease = new Lease(call, id, { ttlMs: ttl_seconds * 1_000, marginMs }, startedAt);
-    if (client !== undefined) await lease.#handOver(client, given);
+    if (client !== undefined) await lease.#handRenewalToGateway(client, grantOptions);
     else lease.#renewPeriodically().catch(rethrow);
     return lease;
   }
@@ -108,7 +112,7 @@ export class Lease implements AsyncDisposable {
     this.signal = this.#controller.signal;
     this.#ttlMs = ttlMs;
     this.#marginMs = marginMs;
-    this.#expiresAt = startedAt + ttlMs - marginMs;
+    this.#abortAtMs = startedAt + ttlMs - marginMs;
   }
 
   /** Revokes the lease immediately, which deletes its keys and releases its locks. */
@@ -138,9 +142,9 @@ export class Lease implements AsyncDisposable {
       try {
         await sleep(pauseMs, signal, unref);
         const startedAt = nowMs();
-        const leftMs = Math.max(this.#expiresAt - startedAt, 1);
+        const leftMs = Math.max(this.#abortAtMs - startedAt, 1);
         await this.#call('LeaseKeepAlive', { lease: this.id }, { timeout: leftMs / 1_000, signal });
-        this.#expiresAt = startedAt + this.#ttlMs - this.#marginMs;
+        this.#abortAtMs = startedAt + this.#ttlMs - this.#marginMs;
         this.#scheduleExpiry();
       } catch (thrown) {
         if (KvError.is(thrown, 'LEASE_NOT_FOUND'))
@@ -150,7 +154,10 @@ export class Lease implements AsyncDisposable {
   }
 
   /** Hands renewal over to the gateway. Gives up the lease if the call is aborted or times out first. */
-  async #handOver(client: LeaseClient, { signal, timeout }: CallOptions): Promise<void> {
+  async #handRenewalToGateway(
+    client: LeaseClient,
+    { signal, timeout }: CallOptions,
+  ): Promise<void> {
     const timeoutMs = timeout === undefined ? client.timeoutMs : checkDuration(timeout, 'timeout');
     const timeoutMessage =
       'no WebSocket to the store has opened in time, so nothing keeps the lease alive';
@@ -174,7 +181,7 @@ export class Lease implements AsyncDisposable {
    * is not being served.
    */
   #renewThroughSocket({ socket, namespace }: LeaseClient): Promise<void> {
-    const started = deferred<void>();
+    const firstSubscribed = deferred<void>();
     // True while a gateway is serving the subscription, and so renewing the lease.
     let isGatewayRenewing = false;
     this.#scheduleExpiry();
@@ -190,12 +197,12 @@ export class Lease implements AsyncDisposable {
       subscribed: () => {
         isGatewayRenewing = true;
         clearTimeout(this.#expiryTimer);
-        started.resolve();
+        firstSubscribed.resolve();
       },
       interrupted: () => {
         if (!isGatewayRenewing) return;
         isGatewayRenewing = false;
-        this.#expiresAt = nowMs() + this.#ttlMs;
+        this.#abortAtMs = nowMs() + this.#ttlMs;
         this.#scheduleExpiry();
       },
       changed: () => undefined,
@@ -205,19 +212,19 @@ export class Lease implements AsyncDisposable {
     this.signal.addEventListener('abort', () => {
       clearTimeout(this.#expiryTimer);
       socket.remove(id);
-      started.reject(this.signal.reason);
+      firstSubscribed.reject(this.signal.reason);
     });
-    return started.promise;
+    return firstSubscribed.promise;
   }
 
   /**
-   * Sets the timer that aborts `signal` at `#expiresAt`, on this machine's clock. After a grant or
+   * Sets the timer that aborts `signal` at `#abortAtMs`, on this machine's clock. After a grant or
    * renewal, the time to live is counted from just before the request was sent, so that the lease
    * expires here no later than in the store.
    */
   #scheduleExpiry(): void {
     clearTimeout(this.#expiryTimer);
-    const leftMs = this.#expiresAt - nowMs();
+    const leftMs = this.#abortAtMs - nowMs();
     this.#expiryTimer = setTimeout(
       () => this.#markLost('the lease was not renewed in time'),
       leftMs,

@@ -14,7 +14,7 @@ import { encodeValue, type JsonBytes, jsonBytesOf } from './value.ts';
 import { rethrow } from './rethrow.ts';
 
 /** The part of the client that a lock needs. */
-interface Leasing {
+interface LockClient {
   readonly call: Call;
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
   lease(ttl: Duration, options?: LeaseOptions): Promise<Lease>;
@@ -25,7 +25,7 @@ export interface LockOptions extends LeaseOptions {
   readonly ttl?: Duration;
   /**
    * How long to wait while another client holds the lock. Defaults to `timeout`, or else to no
-   * limit. If the wait runs out, the error is `CONDITION_FAILED`. 0 tries once.
+   * limit. If the wait runs out, the error is `CONDITION_FAILED`. With 0, a single attempt is made.
    */
   readonly wait?: Duration;
   /** Information about the holder that others can read, such as its address. */
@@ -40,10 +40,10 @@ const RULES: Rules = {
 };
 
 /** The maximum duration of one waiting request. */
-const WAIT_MS = 30_000;
+const REQUEST_TIMEOUT_MS_MAX = 30_000;
 const TRY_ONCE_TIMEOUT_MS = 5_000;
 /** The interval at which the holder reads the lock's key, to check that it still holds the lock. */
-const CHECK_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 
 export class Lock implements AsyncDisposable {
   readonly name: string;
@@ -54,7 +54,7 @@ export class Lock implements AsyncDisposable {
   readonly signal: AbortSignal;
   readonly #controller = new AbortController();
 
-  private constructor(kv: Leasing, name: string, revision: number, lease: Lease) {
+  private constructor(kv: LockClient, name: string, revision: number, lease: Lease) {
     this.name = name;
     this.revision = revision;
     this.lease = lease;
@@ -65,7 +65,7 @@ export class Lock implements AsyncDisposable {
     this.#monitor(kv).catch(rethrow);
   }
 
-  static async acquire(kv: Leasing, name: string, options: LockOptions = {}): Promise<Lock> {
+  static async acquire(kv: LockClient, name: string, options: LockOptions = {}): Promise<Lock> {
     checkName(name, 'the name of a lock');
     checkOptions(options, RULES);
     const { ttl = '15s', wait = options.timeout, value = '', signal, margin } = options;
@@ -102,11 +102,11 @@ export class Lock implements AsyncDisposable {
    * Aborts the signal if the lock's key is deleted or replaced. Polls instead of watching, because
    * a watch needs another permission, and its socket would keep the program from exiting.
    */
-  async #monitor(kv: Leasing): Promise<void> {
+  async #monitor(kv: LockClient): Promise<void> {
     while (!this.signal.aborted) {
       try {
         // Align the timers, so that the reads of all locks of a client share one request.
-        await sleep(CHECK_MS - (nowMs() % CHECK_MS), this.signal, unref);
+        await sleep(CHECK_INTERVAL_MS - (nowMs() % CHECK_INTERVAL_MS), this.signal, unref);
         if (await this.#isHeld(kv)) continue;
         this.#controller.abort(new KvError('LEASE_NOT_FOUND', 'its key was deleted or replaced'));
         await this.release();
@@ -117,7 +117,7 @@ export class Lock implements AsyncDisposable {
     }
   }
 
-  async #isHeld(kv: Leasing): Promise<boolean> {
+  async #isHeld(kv: LockClient): Promise<boolean> {
     const { name, revision, lease, signal } = this;
     try {
       const entry = await kv.get(name, { omitLarge: true, signal });
@@ -129,8 +129,8 @@ export class Lock implements AsyncDisposable {
     // A user without read permission checks by acquiring the lock again with the same lease. If the
     // lock was held all along, that returns the same fencing revision.
     try {
-      const again = await kv.call('LockAcquire', { name, lease: lease.id }, { signal });
-      return again.revision === revision;
+      const reacquired = await kv.call('LockAcquire', { name, lease: lease.id }, { signal });
+      return reacquired.revision === revision;
     } catch (thrown) {
       if (KvError.is(thrown, 'CONDITION_FAILED')) return false;
       throw thrown;
@@ -139,12 +139,12 @@ export class Lock implements AsyncDisposable {
 }
 
 class LockWaiter {
-  readonly #kv: Leasing;
+  readonly #kv: LockClient;
   readonly #name: string;
   readonly #value: JsonBytes;
   readonly #options: LockOptions;
 
-  constructor(kv: Leasing, name: string, value: JsonBytes, options: LockOptions) {
+  constructor(kv: LockClient, name: string, value: JsonBytes, options: LockOptions) {
     this.#kv = kv;
     this.#name = name;
     this.#value = value;
@@ -157,12 +157,14 @@ class LockWaiter {
     const signal = options.signal ? AbortSignal.any([options.signal, lease.signal]) : lease.signal;
     for (;;) {
       const leftMs = deadline - nowMs();
+      // Whether the store should wait for the lock to become free, instead of trying once.
       const wait = leftMs > 0;
       const request = { name: this.#name, lease: lease.id, wait, ...this.#value };
       // The request's timeout, in seconds. Ask for 4/3 of the remaining time, because the store
       // waits for a lock for only three quarters of a request's timeout.
       const timeout =
-        (wait ? Math.min((leftMs * 4) / 3 + 100, WAIT_MS) : TRY_ONCE_TIMEOUT_MS) / 1_000;
+        (wait ? Math.min((leftMs * 4) / 3 + 100, REQUEST_TIMEOUT_MS_MAX) : TRY_ONCE_TIMEOUT_MS) /
+        1_000;
       try {
         const { revision = 0 } = await this.#kv.call('LockAcquire', request, {
           ...options,

@@ -29,7 +29,7 @@ export interface WriteOptions extends CallOptions, WriteConditions {
   /**
    * A write with the same idempotency key is applied only once, even if another process retries it.
    * The idempotency key is remembered for 24 hours, or for the time in its suffix, as in
-   * `8f2c;ttl=10m`. By default each call gets its own key.
+   * `8f2c;ttl=10m`. By default each call gets its own idempotency key.
    */
   readonly idempotencyKey?: string;
 }

@@ -110,7 +110,7 @@ export class Series {
   ): Promise<{ readonly revision: number }> {
     checkArray(samples, 'samples');
     checkMembers(options, 'options', APPEND_RULES);
-    const { retention = 0, idempotencyKey = '', ...call } = options;
+    const { retention = 0, idempotencyKey = '', ...callOptions } = options;
     const request = {
       name: this.name,
       samples: this.#inputsOf(samples),
@@ -118,7 +118,7 @@ export class Series {
       idempotency_key: idempotencyKey,
     };
     const { revision = 0 } = await this.#kv
-      .call('SeriesAppend', request, call)
+      .call('SeriesAppend', request, callOptions)
       .catch((error: unknown) => {
         // An old gateway refuses the field `keep_others` (see `#inputsOf`). In that case, retry
         // without it.
@@ -126,8 +126,15 @@ export class Series {
         warnOnce(
           'a gateway of version 0.2.0 lets a sample without a time replace that of another client in the same millisecond: upgrade it',
         );
-        const plain = request.samples.map(({ time_ms, value }) => ({ time_ms, value }));
-        return this.#kv.call('SeriesAppend', { ...request, samples: plain }, call);
+        const samplesWithoutFlag = request.samples.map(({ time_ms, value }) => ({
+          time_ms,
+          value,
+        }));
+        return this.#kv.call(
+          'SeriesAppend',
+          { ...request, samples: samplesWithoutFlag },
+          callOptions,
+        );
       });
     return { revision };
   }
@@ -141,10 +148,10 @@ export class Series {
     warnOfSeconds(samples[0]?.time, 'the time of a sample');
     const untimed = samples.filter(({ time }) => time === undefined);
     // Reserve consecutive milliseconds, one for each sample without a time.
-    let next = this.#clock.reserve(this.name, untimed.length);
+    let nextTimeMs = this.#clock.reserve(this.name, untimed.length);
     return samples.map(({ time, value }) =>
       time === undefined
-        ? { time_ms: next++, value, keep_others: true }
+        ? { time_ms: nextTimeMs++, value, keep_others: true }
         : { time_ms: Number(time), value },
     );
   }
@@ -152,7 +159,16 @@ export class Series {
   /** Yields samples in time order, at one revision. Buckets without a sample are left out. */
   async *read(options: SeriesReadOptions = {}): AsyncGenerator<Sample, void> {
     checkMembers(options, 'options', READ_RULES);
-    const { from, to, step, aggregate, revision = 0, reverse, limit = Infinity, ...call } = options;
+    const {
+      from,
+      to,
+      step,
+      aggregate,
+      revision = 0,
+      reverse,
+      limit = Infinity,
+      ...callOptions
+    } = options;
     warnOfSeconds(from, 'from');
     warnOfSeconds(to, 'to');
     if (typeof step === 'number') {
@@ -170,11 +186,12 @@ export class Series {
       ...(aggregate !== undefined && { aggregate }),
       ...(reverse === true && { reverse }),
     };
-    let left = limit;
-    for await (const { samples = [] } of pagesOf(this.#kv, 'SeriesGet', request, call)) {
-      for (const { time_ms: time = 0, value = 0 } of samples.slice(0, left)) yield { time, value };
-      left -= samples.length;
-      if (left <= 0) return;
+    let samplesLeft = limit;
+    for await (const { samples = [] } of pagesOf(this.#kv, 'SeriesGet', request, callOptions)) {
+      for (const { time_ms: time = 0, value = 0 } of samples.slice(0, samplesLeft))
+        yield { time, value };
+      samplesLeft -= samples.length;
+      if (samplesLeft <= 0) return;
     }
   }
 

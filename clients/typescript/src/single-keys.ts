@@ -6,7 +6,8 @@
  * Each call becomes an item. These fields control its batching:
  *   scope    only items with the same scope share a batch
  *   isAlone  true if the item must not share a batch
- *   alone    the single-key request to use if the item ends up being sent by itself
+ *   alone    the single-key request for an item that ends up being sent by itself:
+ *            `call` builds the request, and `read` parses its response
  *
  * If `alone` is undefined, an item that is sent by itself goes as a batch of one. The keys `.` and
  * `..` need this, because a single-key request has the key in its URL path, which cannot hold them.
@@ -62,6 +63,7 @@ export interface WriteItem extends KeyItem {
 }
 
 export interface GetItem extends KeyItem {
+  /** The read options, such as the consistency, as request fields. */
   readonly read: ReturnType<typeof readFields>;
 }
 
@@ -135,7 +137,7 @@ export const gets: BatchKind<GetItem> = {
 };
 
 /** Batch items carry only an error code, so the retryable codes of the error table are repeated here. */
-const RETRYABLE: ReadonlySet<unknown> = new Set([
+const RETRYABLE_CODES: ReadonlySet<unknown> = new Set([
   'RATE_LIMITED',
   'OVERLOADED',
   'NO_LEADER',
@@ -147,7 +149,7 @@ const RETRYABLE: ReadonlySet<unknown> = new Set([
 function entryOrError(result: JsonResult): Entry | KvError | undefined {
   if (result.status === 'ok') return new Entry(result);
   if (result.code === 'KEY_NOT_FOUND') return undefined;
-  return errorOf({ ...result, retryable: RETRYABLE.has(result.code) });
+  return errorOf({ ...result, retryable: RETRYABLE_CODES.has(result.code) });
 }
 
 /** Binary values up to this size are batched, in base64. */
@@ -164,36 +166,35 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   checkOptions(options, PUT_RULES);
   const encoded = encodeValue(value, options.contentType);
   const { ttl, tags, contentEncoding } = options;
-  const keeps = ttl === 'keep';
-  const seconds = ttl === undefined || keeps ? undefined : millisecondsOf(ttl) / 1_000;
+  const keepsTtl = ttl === 'keep';
+  const ttlSeconds = ttl === undefined || keepsTtl ? undefined : millisecondsOf(ttl) / 1_000;
   const conditions = conditionsOf(options);
-  const once = idempotencyField(options);
+  const idempotency = idempotencyField(options);
   const fields = {
     content_type: encoded.contentType,
     ...(contentEncoding !== undefined && { content_encoding: contentEncoding }),
-    ...(seconds !== undefined && { ttl_seconds: seconds }),
+    ...(ttlSeconds !== undefined && { ttl_seconds: ttlSeconds }),
     ...(tags && { tags: { ...tags } }),
     ...leaseField(options),
   };
   const bytes = encoded.bytes?.length ?? 0;
   const codeUnits = encoded.text?.length ?? 0;
   const isTooLargeToShareBatch = bytes > BATCHED_BYTES_MAX || codeUnits > BATCHED_TEXT_MAX;
-  // A put in a batch can have a TTL only in whole seconds, and cannot keep the key's current TTL
-  // (`keeps`).
-  const hasWholeSeconds = seconds === undefined || Number.isInteger(seconds);
+  // A put in a batch can have a TTL only in whole seconds, and cannot keep the key's current TTL.
+  const hasWholeSeconds = ttlSeconds === undefined || Number.isInteger(ttlSeconds);
   // Whether the put can be sent as a batch of one, even if it is too large to share a batch.
   const fitsBatchOfOne = () =>
-    hasWholeSeconds && !keeps && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
+    hasWholeSeconds && !keepsTtl && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
   // A put through a `Collection` has the flag `JSON_IF_REQUIRED`. If a schema refuses its string as
   // plain text, the string is resent as JSON.
-  const mayBeJson = JSON_IF_REQUIRED in options && encoded.text === value;
+  const mayResendAsJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
-    ...itemOf(place, options),
-    isAlone: needsOwnRequest(options) || isTooLargeToShareBatch || !hasWholeSeconds || keeps,
+    ...baseItemOf(place, options),
+    isAlone: needsOwnRequest(options) || isTooLargeToShareBatch || !hasWholeSeconds || keepsTtl,
     // A string can take up to three bytes for each UTF-16 code unit.
     isLarge: bytes > SMALL_VALUE_BYTES_MAX || codeUnits > SMALL_VALUE_BYTES_MAX / 3,
-    once,
-    asJson: mayBeJson
+    once: idempotency,
+    asJson: mayResendAsJson
       ? () => putOf(place, value, { ...options, contentType: JSON_TYPE })
       : undefined,
     // Built lazily, because a large value that is sent alone is never converted to text.
@@ -204,7 +205,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
         key: place.key,
         ...value,
         ...fields,
-        ...conditionsIn(conditions),
+        ...transactionConditions(conditions),
       } as const;
     },
     alone:
@@ -215,10 +216,10 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
               const request = {
                 ...place,
                 ...fields,
-                ...once,
+                ...idempotency,
                 ...(conditions && { conditions }),
               };
-              return { ...callOf('Put', request, { keeps }), body: bytesOf(encoded) };
+              return { ...callOf('Put', request, { keeps: keepsTtl }), body: bytesOf(encoded) };
             },
             read: ({ text }) => {
               const { version, revision } = JSON.parse(text) as Written;
@@ -231,13 +232,13 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
 export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
   checkName(place.key, 'the key');
   checkOptions(options, WRITE_RULES);
-  const once = idempotencyField(options);
+  const idempotency = idempotencyField(options);
   const conditions = conditionsOf(options);
   return {
-    ...itemOf(place, options),
+    ...baseItemOf(place, options),
     isAlone: needsOwnRequest(options),
-    once,
-    operation: { type: 'delete', key: place.key, ...conditionsIn(conditions) },
+    once: idempotency,
+    operation: { type: 'delete', key: place.key, ...transactionConditions(conditions) },
     // With `strict`, deleting a missing key fails with KEY_NOT_FOUND. So a success means that the
     // key existed.
     alone: isDotSegment(place.key)
@@ -247,7 +248,7 @@ export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
             callOf('Delete', {
               ...place,
               strict: true,
-              ...once,
+              ...idempotency,
               ...(conditions && { conditions }),
             }),
           read: () => true,
@@ -266,7 +267,7 @@ export function additionOf(place: Place, by: number, options: IncrementOptions):
     by,
     ...(ttl !== 'keep' && { ttl_seconds: wholeSeconds(ttl) }),
   } as const;
-  return { ...itemOf(place, options), operation, alone: undefined };
+  return { ...baseItemOf(place, options), operation, alone: undefined };
 }
 
 /** Builds the item for a read. A read at a given `revision` always uses the single-key request. */
@@ -276,7 +277,7 @@ export function readOf(place: Place, options: ReadOptions): GetItem {
   const read = readFields(options);
   const { consistency = '', min_revision: minRevision = '', revision } = read;
   return {
-    ...itemOf(place, options),
+    ...baseItemOf(place, options),
     scope: `${place.namespace} ${consistency} ${minRevision}`,
     isAlone: revision !== undefined,
     read,
@@ -302,12 +303,12 @@ function idempotencyField({ idempotencyKey }: WriteOptions) {
   return idempotencyKey === undefined ? {} : { idempotency_key: idempotencyKey };
 }
 
-function itemOf(place: Place, options: CallOptions) {
+function baseItemOf(place: Place, options: CallOptions) {
   return { ...place, scope: place.namespace, isAlone: false, options: callOptionsOf(options) };
 }
 
 /** Converts the conditions to the form that a transaction uses. */
-function conditionsIn(
+function transactionConditions(
   conditions: Conditions | undefined,
 ): Pick<TransactionOperation, 'conditions'> {
   if (conditions === undefined) return {};

@@ -20,6 +20,7 @@ export interface Stripped {
    * an `ORIGIN` mark.
    */
   readonly shown: unknown;
+  /** The members that the schema stripped from this object itself. Empty for an array. */
   readonly members: readonly (readonly [name: string, value: unknown])[];
   /** The children that have stripped members themselves, by member name or array index. */
   readonly nested: ReadonlyMap<string, Stripped>;
@@ -53,10 +54,10 @@ export function findStripped(stored: unknown, output: unknown): Stripped | undef
       members.push([name, value]);
       continue;
     }
-    const inner = findStripped(value, output[name]);
-    if (inner === undefined) continue;
-    nested.set(name, inner);
-    shown[name] = withOriginMark(inner);
+    const strippedInChild = findStripped(value, output[name]);
+    if (strippedInChild === undefined) continue;
+    nested.set(name, strippedInChild);
+    shown[name] = withOriginMark(strippedInChild);
   }
   return members.length + nested.size === 0 ? undefined : { shown, members, nested };
 }
@@ -72,16 +73,17 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
     //   3. the item at the same index, whatever its content
     //
     // The index is used only if both arrays have the same length.
-    const atPosition = stored.length === output.length ? stored[i] : undefined;
-    const isInPlace = atPosition !== undefined && hasMatchingPrimitives(atPosition, item);
+    const storedAtSameIndex = stored.length === output.length ? stored[i] : undefined;
+    const isInPlace =
+      storedAtSameIndex !== undefined && hasMatchingPrimitives(storedAtSameIndex, item);
     const source = isInPlace
-      ? atPosition
+      ? storedAtSameIndex
       : takeFirstMatch(unmatched, (each) => hasMatchingPrimitives(each, item));
     unmatched.delete(source);
-    const inner = findStripped(source ?? atPosition, item);
-    if (inner === undefined) return item;
-    nested.set(String(i), inner);
-    return withOriginMark(inner);
+    const strippedInChild = findStripped(source ?? storedAtSameIndex, item);
+    if (strippedInChild === undefined) return item;
+    nested.set(String(i), strippedInChild);
+    return withOriginMark(strippedInChild);
   });
   return nested.size === 0 ? undefined : { shown, members: [], nested };
 }
@@ -115,22 +117,25 @@ export function strippedNames({ members, nested }: Stripped): string[] {
 }
 
 /**
- * Returns a copy of `next`, the value about to be written, without its `ORIGIN` marks. Of the
- * stripped members, only those listed in `names` are put back.
+ * Returns a copy of `valueToWrite` without its `ORIGIN` marks. Of the stripped members, only those listed
+ * in `namesToRestore` are put back.
  */
 export function restore(
-  next: unknown,
+  valueToWrite: unknown,
   stripped: Stripped | undefined,
-  names: ReadonlySet<string>,
+  namesToRestore: ReadonlySet<string>,
 ): unknown {
-  if (Array.isArray(next)) return restoreItems(next, stripped, names);
-  if (!isRecord(next)) return next;
-  const ownMembers = Object.entries(next).map(
+  if (Array.isArray(valueToWrite)) return restoreItems(valueToWrite, stripped, namesToRestore);
+  if (!isRecord(valueToWrite)) return valueToWrite;
+  const ownMembers = Object.entries(valueToWrite).map(
     ([name, value]) =>
-      [name, restore(value, originOf(value) ?? stripped?.nested.get(name), names)] as const,
+      [
+        name,
+        restore(value, originOf(value) ?? stripped?.nested.get(name), namesToRestore),
+      ] as const,
   );
   const restoredMembers = (stripped?.members ?? []).filter(
-    ([name]) => names.has(name) && !Object.hasOwn(next, name),
+    ([name]) => namesToRestore.has(name) && !Object.hasOwn(valueToWrite, name),
   );
   return Object.fromEntries([...ownMembers, ...restoredMembers]);
 }
@@ -143,12 +148,12 @@ export function restore(
 function restoreItems(
   items: readonly unknown[],
   stripped: Stripped | undefined,
-  names: ReadonlySet<string>,
+  namesToRestore: ReadonlySet<string>,
 ): unknown[] {
   const origins = items.map(originOf);
   const unmatched = new Set(Array.isArray(stripped?.shown) ? stripped.nested.values() : []);
   for (const origin of origins) if (origin !== undefined) unmatched.delete(origin);
   const matchByContent = (item: unknown) =>
     takeFirstMatch(unmatched, ({ shown }) => isSame(shown, item));
-  return items.map((item, i) => restore(item, origins[i] ?? matchByContent(item), names));
+  return items.map((item, i) => restore(item, origins[i] ?? matchByContent(item), namesToRestore));
 }

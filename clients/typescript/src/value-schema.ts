@@ -16,12 +16,12 @@ export interface StandardSchema<Input = unknown, Output = Input> {
   readonly '~standard': {
     readonly version: 1;
     readonly vendor: string;
-    readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
     readonly types?: { readonly input: Input; readonly output: Output } | undefined;
   };
 }
 
-type Validated<Output> =
+type SchemaResult<Output> =
   { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
 
 interface Issue {
@@ -34,9 +34,9 @@ export type InputOf<Schema extends StandardSchema> = Types<Schema>['input'];
 export type OutputOf<Schema extends StandardSchema> = Types<Schema>['output'];
 
 /** A stored value as it was passed to the schema, and the validation result. */
-interface Validation {
+interface InputAndResult {
   readonly input: unknown;
-  readonly result: Validated<unknown>;
+  readonly result: SchemaResult<unknown>;
 }
 
 type MaybePromise<Value> = Value | Promise<Value>;
@@ -88,33 +88,40 @@ export class ValueSchema {
     // `stripped.shown` is the output as `change` gets it.
     const stripped = findStripped(input, output);
     if (stripped === undefined) return change(output);
-    const next = await change(stripped.shown);
-    return next === undefined ? undefined : this.#restoreUnknownMembers(entry.key, next, stripped);
+    const changedValue = await change(stripped.shown);
+    return changedValue === undefined
+      ? undefined
+      : this.#restoreUnknownMembers(entry.key, changedValue, stripped);
   }
 
   /**
-   * Puts the stripped members back into `next`, but only those that the schema does not know. A
+   * Puts the stripped members back into `changedValue`, but only those that the schema does not know. A
    * member can also be missing from the schema's output because a transform has consumed it, as in
    * a rename. The two cases are told apart by trial: adding an unknown member to the input leaves
    * the schema's output unchanged.
    */
-  async #restoreUnknownMembers(key: string, next: unknown, stripped: Stripped): Promise<unknown> {
-    const withMembers = (names: Iterable<string>) => restore(next, stripped, new Set(names));
-    const bare = withMembers([]);
-    const intended = outputOrThrow(key, await this.#validate(bare));
-    const areIgnored = async (names: Iterable<string>): Promise<boolean> => {
+  async #restoreUnknownMembers(
+    key: string,
+    changedValue: unknown,
+    stripped: Stripped,
+  ): Promise<unknown> {
+    const withMembers = (names: Iterable<string>) =>
+      restore(changedValue, stripped, new Set(names));
+    const withoutMembers = withMembers([]);
+    const intendedOutput = outputOrThrow(key, await this.#validate(withoutMembers));
+    const areIgnoredBySchema = async (names: Iterable<string>): Promise<boolean> => {
       const result = await this.#validate(withMembers(names));
       if (result.issues !== undefined) return false;
-      if (isSame(result.value, intended)) return true;
+      if (isSame(result.value, intendedOutput)) return true;
       // The output differs, but the added members may not be the cause: a schema with a random
       // default gives a different output every time. So validate again without the members. If that
       // output differs too, count the members as ignored.
-      return !isSame(outputOrThrow(key, await this.#validate(bare)), intended);
+      return !isSame(outputOrThrow(key, await this.#validate(withoutMembers)), intendedOutput);
     };
     const names = new Set(strippedNames(stripped));
-    if (await areIgnored(names)) return withMembers(names);
+    if (await areIgnoredBySchema(names)) return withMembers(names);
     const ignored: string[] = [];
-    for (const name of names) if (await areIgnored([name])) ignored.push(name);
+    for (const name of names) if (await areIgnoredBySchema([name])) ignored.push(name);
     return withMembers(ignored);
   }
 
@@ -122,15 +129,18 @@ export class ValueSchema {
    * Validates a stored value. If text or bytes fail, they are parsed as JSON and validated again,
    * because JSON may have been stored without its content type.
    */
-  #validateStored(input: unknown, contentType: string): MaybePromise<Validation> {
-    return andThen(this.#validate(input), (result): MaybePromise<Validation> => {
+  #validateStored(input: unknown, contentType: string): MaybePromise<InputAndResult> {
+    return andThen(this.#validate(input), (result): MaybePromise<InputAndResult> => {
       const parsed = result.issues === undefined ? undefined : asJson(input, contentType);
       if (parsed === undefined) return { input, result };
-      return andThen(this.#validate(parsed), (second) => ({ input: parsed, result: second }));
+      return andThen(this.#validate(parsed), (parsedResult) => ({
+        input: parsed,
+        result: parsedResult,
+      }));
     });
   }
 
-  #validate(value: unknown): MaybePromise<Validated<unknown>> {
+  #validate(value: unknown): MaybePromise<SchemaResult<unknown>> {
     return this.#schema['~standard'].validate(value);
   }
 }
@@ -145,13 +155,13 @@ function andThen<Value, Result>(
 
 function outputOrThrow(
   key: string,
-  result: Validated<unknown>,
+  result: SchemaResult<unknown>,
   fault = 'does not fit its schema',
 ): unknown {
   if (result.issues === undefined) return result.value;
   const issues = result.issues.map(({ message, path = [] }) => {
-    const place = path.map((part) => String(typeof part === 'object' ? part.key : part));
-    return place.length === 0 ? message : `${place.join('.')}: ${message}`;
+    const pathNames = path.map((part) => String(typeof part === 'object' ? part.key : part));
+    return pathNames.length === 0 ? message : `${pathNames.join('.')}: ${message}`;
   });
   const detail = `${JSON.stringify(key)} ${fault}: ${issues.join('; ')}`;
   throw new KvError('INVALID_ARGUMENT', detail, { problem: { issues: result.issues } });

@@ -12,8 +12,8 @@ import { callOptionsOf } from '../options.ts';
 
 export interface KeyvKvStoreOptions extends AdapterCallOptions {
   /**
-   * The KVStore namespace, not keyv's. It must hold nothing else, because `clear` removes all of
-   * it. Default: `keyv`.
+   * The KVStore namespace, not keyv's. It must hold nothing else, because `clear` can remove all
+   * its keys. Default: `keyv`.
    */
   readonly namespace?: string;
 }
@@ -36,11 +36,11 @@ export class KeyvKvStore {
   readonly #kv: KvClient;
   readonly #ownsClient: boolean;
   readonly #callOptions: AdapterCallOptions;
-  readonly #listeners: ((error: unknown) => void)[] = [];
+  readonly #errorListeners: ((error: unknown) => void)[] = [];
   /** Claims to be etcd, because keyv 5 offers an iterator only for dialects that it knows. */
   readonly #opts = { dialect: 'etcd' };
   #isKeyv5 = false;
-  #namespace: string | undefined;
+  #keyvNamespace: string | undefined;
   /**
    * Whether a `Keyv` instance uses this adapter. The flag helps to detect a second instance, which
    * must not change the namespace that the first one uses.
@@ -49,7 +49,7 @@ export class KeyvKvStore {
    * sets this flag once a listener is registered. So if `on('error')` finds the flag already set,
    * its caller is a second instance (`#hasSecondKeyv`).
    */
-  #hasKeyv = false;
+  #hasFirstKeyv = false;
   #hasSecondKeyv = false;
 
   /** `store`: the addresses of one or more gateways, or a client. */
@@ -68,25 +68,25 @@ export class KeyvKvStore {
 
   /** Returns undefined to keyv 5, whose iterator would otherwise filter out keys by the namespace. */
   get namespace(): string | undefined {
-    this.#hasKeyv ||= this.#listeners.length > 0;
-    return this.#isKeyv5 ? undefined : this.#namespace;
+    this.#hasFirstKeyv ||= this.#errorListeners.length > 0;
+    return this.#isKeyv5 ? undefined : this.#keyvNamespace;
   }
 
   set namespace(namespace: string | undefined) {
     const next = namespace === '' ? undefined : namespace;
-    if (this.#hasSecondKeyv && next !== this.#namespace) {
+    if (this.#hasSecondKeyv && next !== this.#keyvNamespace) {
       throw invalid(
-        `this KeyvKvStore is in use for the namespace ${shown(this.#namespace ?? '')}: create another one for ${shown(next ?? '')}`,
+        `this KeyvKvStore is in use for the namespace ${shown(this.#keyvNamespace ?? '')}: create another one for ${shown(next ?? '')}`,
       );
     }
-    this.#hasKeyv ||= this.#listeners.length > 0;
-    this.#namespace = next;
+    this.#hasFirstKeyv ||= this.#errorListeners.length > 0;
+    this.#keyvNamespace = next;
   }
 
   on(event: string, listener: (error: unknown) => void): this {
     if (event !== 'error') return this;
-    this.#hasSecondKeyv = this.#hasKeyv;
-    this.#listeners.push(listener);
+    this.#hasSecondKeyv = this.#hasFirstKeyv;
+    this.#errorListeners.push(listener);
     return this;
   }
 
@@ -95,7 +95,7 @@ export class KeyvKvStore {
       return (await this.#kv.get(this.#storeKeyOf(key), this.#callOptions))?.value;
     } catch (thrown) {
       // Keyv treats the error as a missing key and swallows it, so notify the listeners.
-      if (this.#isKeyv5) for (const listener of this.#listeners) listener(thrown);
+      if (this.#isKeyv5) for (const listener of this.#errorListeners) listener(thrown);
       throw thrown;
     }
   }
@@ -170,7 +170,7 @@ export class KeyvKvStore {
   }
 
   get #prefix(): string {
-    return prefixOf(this.#namespace);
+    return prefixOf(this.#keyvNamespace);
   }
 
   /**
@@ -180,7 +180,7 @@ export class KeyvKvStore {
   #storeKeyOf(key: string): string {
     checkText(key, 'the key');
     if (!this.#isKeyv5) return this.#prefix + key;
-    const keyv5Prefix = `${this.#namespace}:`;
+    const keyv5Prefix = `${this.#keyvNamespace}:`;
     return key.startsWith(keyv5Prefix) ? this.#prefix + key.slice(keyv5Prefix.length) : key;
   }
 

@@ -53,14 +53,15 @@ function sessionKeyOf(id: string): string {
 /** The tombstone key, which exists after a session was destroyed. */
 const tombstoneKeyOf = (id: string): string => `ended/${id}`;
 
-/** `store`: the addresses of one or more gateways, or a client. */
+/** Creates a session store from the addresses of one or more gateways, or from a client. */
 export function sessionStore<Store = object>(
-  store: string | readonly string[] | KvClient,
+  addressesOrClient: string | readonly string[] | KvClient,
   options: SessionStoreOptions<Store> = {},
 ): Store & SessionMethods {
   checkOptions(options, { ...ADAPTER_RULES, Store: checkFunction, ttl: checkDuration });
   const { Store = Object, namespace, ttl = '1d' } = options;
-  const client = store instanceof KvClient ? store : new KvClient(store);
+  const client =
+    addressesOrClient instanceof KvClient ? addressesOrClient : new KvClient(addressesOrClient);
   const kv = adapterClient(client, namespace, 'sessions');
   const call = callOptionsOf(options);
 
@@ -83,18 +84,18 @@ export function sessionStore<Store = object>(
   const writeLarge = async (id: string, session: Session, ttl: number): Promise<void> => {
     const sessionKey = sessionKeyOf(id);
     for (;;) {
-      const before = await kv.get(sessionKey, { ...call, omitLarge: true });
+      const existing = await kv.get(sessionKey, { ...call, omitLarge: true });
       if ((await kv.get(tombstoneKeyOf(id), call)) !== undefined) return;
-      let ifRevision = before?.revision;
+      let ifRevision = existing?.revision;
       if (ifRevision === undefined) {
         // The session does not exist yet, and must not be written if it is destroyed meanwhile. But
         // a put can check only its own key, not the tombstone. So first create a small stub of the
         // session, in a transaction that requires both keys to be absent (revision 0). The put
         // below then requires the stub's revision, and fails if a destroy has deleted the stub.
-        const createStub = kv
+        const ifBothAbsent = kv
           .atomic()
           .check({ key: tombstoneKeyOf(id), revision: 0 }, { key: sessionKey, revision: 0 });
-        const created = await createStub
+        const created = await ifBothAbsent
           .set(sessionKey, { cookie: session.cookie }, { ttl })
           .commit(call);
         if (!created.ok) continue;
@@ -120,8 +121,8 @@ export function sessionStore<Store = object>(
     if (entry === undefined) return undefined;
     const { value: session, expiresAt } = entry;
     // Express extends a session with `touch`, which does not update the stored cookie. So take the
-    // cookie's expiry from the key. Fastify needs no such correction. It is recognized by the
-    // missing `Store` option, which defaults to `Object`.
+    // cookie's expiry from the key. Fastify needs no such correction. With Fastify the `Store`
+    // option is omitted, and so has its default, `Object`.
     if (Store === Object || !session?.cookie?.expires || expiresAt === undefined) return session;
     return { ...session, cookie: { ...session.cookie, expires: expiresAt.toISOString() } };
   };
@@ -157,25 +158,25 @@ export function sessionStore<Store = object>(
 
   class SessionStore extends (Store as new () => object) implements SessionMethods {
     get(id: string, done: (error: unknown, session?: unknown) => void): void {
-      callBack(() => read(id), done);
+      runWithCallback(() => read(id), done);
     }
 
     set(id: string, session: Session, done?: (error?: unknown) => void): void {
-      callBack(() => write(id, session), done);
+      runWithCallback(() => write(id, session), done);
     }
 
     touch(id: string, session: Session, done?: (error?: unknown) => void): void {
-      callBack(() => extend(id, session), done);
+      runWithCallback(() => extend(id, session), done);
     }
 
     destroy(id: string, done?: (error?: unknown) => void): void {
-      callBack(() => destroySession(id), done);
+      runWithCallback(() => destroySession(id), done);
     }
   }
   return new SessionStore() as Store & SessionMethods;
 }
 
-function callBack<Result>(
+function runWithCallback<Result>(
   call: () => Promise<Result>,
   done: (error: unknown, result?: Result) => void = () => undefined,
 ): void {

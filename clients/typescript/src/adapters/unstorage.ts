@@ -88,8 +88,10 @@ export default function kvstore(options: KvDriverOptions) {
   if (endpoints === undefined && client === undefined) {
     throw invalid('the driver needs endpoints or a client');
   }
-  const unused = client && CONNECTION_OPTIONS.find((name) => options[name] !== undefined);
-  if (unused) throw invalid(`${unused} has no effect together with client: set it on that client`);
+  const ineffectiveOption =
+    client && CONNECTION_OPTIONS.find((name) => options[name] !== undefined);
+  if (ineffectiveOption)
+    throw invalid(`${ineffectiveOption} has no effect together with client: set it on that client`);
   const clientOptions = Object.fromEntries(
     Object.entries(options).filter(([name]) => name in CLIENT_RULES),
   );
@@ -100,10 +102,10 @@ export default function kvstore(options: KvDriverOptions) {
   );
   const prefix = base === '' ? '' : `${base.replace(/:$/, '')}:`;
 
-  const put = async (key: string, value: unknown, given?: ItemOptions): Promise<void> => {
-    await kv.put(prefix + key, value, { ttl: given?.ttl ?? ttl ?? 0 });
+  const put = async (key: string, value: unknown, itemOptions?: ItemOptions): Promise<void> => {
+    await kv.put(prefix + key, value, { ttl: itemOptions?.ttl ?? ttl ?? 0 });
   };
-  const watches = new Set<AbortController>();
+  const watchControllers = new Set<AbortController>();
   /**
    * Passes changes to `onChange`, and restarts the watch when it fails. Never rejects: unstorage
    * has no way to report the error of a watch, and an unhandled rejection would end the process.
@@ -113,12 +115,12 @@ export default function kvstore(options: KvDriverOptions) {
     onChange: ChangeListener,
     signal: AbortSignal,
   ): Promise<void> => {
-    let changes = firstWatch;
+    let currentWatch = firstWatch;
     let fromRevision: number | undefined = firstWatch.revision;
     const backoff = new Backoff(RETRY);
     while (!signal.aborted) {
       try {
-        for await (const { type, key } of changes) {
+        for await (const { type, key } of currentWatch) {
           backoff.reset();
           const event = type === 'put' ? 'update' : 'remove';
           // The promise routes both an exception and a rejection of the listener to `onError`,
@@ -135,11 +137,11 @@ export default function kvstore(options: KvDriverOptions) {
         const isGap = KvError.is(thrown, 'REVISION_COMPACTED');
         // Otherwise resume after the last delivered revision. If the failed watch has none, keep
         // the previous starting point.
-        fromRevision = isGap ? undefined : changes.revision || fromRevision;
+        fromRevision = isGap ? undefined : currentWatch.revision || fromRevision;
         if (!isGap) await sleep(backoff.nextMs(), signal).catch(() => undefined);
       }
       const from = fromRevision === undefined ? {} : { fromRevision };
-      changes = kv.watch(prefix, { signal, omitLarge: true, ...from });
+      currentWatch = kv.watch(prefix, { signal, omitLarge: true, ...from });
     }
   };
 
@@ -176,29 +178,29 @@ export default function kvstore(options: KvDriverOptions) {
         revision,
       };
     },
-    getKeys: async (within = '') => {
+    getKeys: async (subPrefix = '') => {
       const keys: string[] = [];
-      for await (const key of kv.keys(prefix + within)) keys.push(key.slice(prefix.length));
+      for await (const key of kv.keys(prefix + subPrefix)) keys.push(key.slice(prefix.length));
       return keys;
     },
-    clear: async (within = '') => {
-      const all = prefix + within;
+    clear: async (subPrefix = '') => {
+      const all = prefix + subPrefix;
       // Without a prefix, delete the range that begins at the lowest possible key, which covers all
       // keys.
       await kv.deleteRange(all === '' ? { start: '\0' } : all);
     },
     watch: async (onChange: ChangeListener) => {
       const controller = new AbortController();
-      const changes = kv.watch(prefix, { signal: controller.signal, omitLarge: true });
-      await changes.ready;
-      watches.add(controller);
-      follow(changes, onChange, controller.signal)
-        .finally(() => watches.delete(controller))
+      const currentWatch = kv.watch(prefix, { signal: controller.signal, omitLarge: true });
+      await currentWatch.ready;
+      watchControllers.add(controller);
+      follow(currentWatch, onChange, controller.signal)
+        .finally(() => watchControllers.delete(controller))
         .catch(rethrow);
       return () => controller.abort();
     },
     dispose: async () => {
-      for (const controller of watches) controller.abort();
+      for (const controller of watchControllers) controller.abort();
       if (client === undefined) await kv.close();
     },
   };

@@ -76,11 +76,9 @@ export class ResumingSubscription {
   readonly #revisionVariable: string;
   readonly #backoff = new Backoff(RETRY);
   /** The number of the current attempt. Incrementing it disables the callbacks of that attempt. */
-  #attempt = 0;
-  /** Whether the current attempt has received a result. */
-  #hasResults = false;
-  /** Whether any attempt has received a result. */
-  #wasAccepted = false;
+  #attemptNumber = 0;
+  #attemptHasResults = false;
+  #hasEverHadResults = false;
   #isOver = false;
   #unsubscribe: (() => void) | undefined;
   #idleOrRetryTimer: ReturnType<typeof setTimeout> | undefined;
@@ -103,20 +101,21 @@ export class ResumingSubscription {
   }
 
   #subscribe(): void {
-    const attempt = this.#attempt;
-    const isCurrent = (): boolean => attempt === this.#attempt;
-    this.#hasResults = false;
+    const attempt = this.#attemptNumber;
+    const isCurrent = (): boolean => attempt === this.#attemptNumber;
+    this.#attemptHasResults = false;
     this.#resetIdleTimer();
     this.#unsubscribe = this.#client.subscribe(this.#payload, {
       next: (result) => {
         if (isCurrent()) this.#receive(result);
       },
       error: (error) => {
-        if (isCurrent() && !this.#recover(error)) this.#fail(withMessage(error));
+        if (isCurrent() && !this.#retryIfRecoverable(error)) this.#fail(withMessage(error));
       },
       // A watch never completes by itself.
       complete: () => {
-        if (isCurrent()) this.#retry(new KvError('UNAVAILABLE', 'the connection was closed'));
+        if (isCurrent())
+          this.#scheduleRetry(new KvError('UNAVAILABLE', 'the connection was closed'));
       },
     });
   }
@@ -127,15 +126,15 @@ export class ResumingSubscription {
     if (!change) {
       // graphql-sse reports the error that ends a subscription as a result.
       const { errors = [] } = result;
-      if (!this.#recover(errors)) this.#fail(errors);
+      if (!this.#retryIfRecoverable(errors)) this.#fail(errors);
       return;
     }
     if (change.revision === undefined) return this.#fail(notResumable());
     this.#variables[this.#revisionVariable] = change.revision;
     const { store } = (result.extensions ?? {}) as { readonly store?: string };
     if (store !== undefined) this.#extensions['store'] = store;
-    this.#hasResults = true;
-    this.#wasAccepted = true;
+    this.#attemptHasResults = true;
+    this.#hasEverHadResults = true;
     this.#backoff.reset();
     this.#resetIdleTimer();
     try {
@@ -148,15 +147,15 @@ export class ResumingSubscription {
   }
 
   /** Schedules another attempt and returns true, or returns false if the error is final. */
-  #recover(error: unknown): boolean {
+  #retryIfRecoverable(error: unknown): boolean {
     // This attempt has had results, so its credentials were valid and have since expired. The
     // caller may have renewed them, but only a new connection sends the new credentials.
-    const hasExpired = this.#hasResults && isUnauthenticated(error);
+    const haveCredentialsExpired = this.#attemptHasResults && isUnauthenticated(error);
     // An earlier attempt succeeded, so the request is valid. A gateway that does not understand it
     // runs an older version, and a new connection may reach another gateway.
-    const isOlderGateway = this.#wasAccepted && isNotUnderstood(error);
-    if (hasExpired || isOlderGateway) this.#reconnect(error);
-    else if (isInterruption(error)) this.#retry(error);
+    const isOlderGateway = this.#hasEverHadResults && isNotUnderstood(error);
+    if (haveCredentialsExpired || isOlderGateway) this.#dropConnectionAndRetry(error);
+    else if (isInterruption(error)) this.#scheduleRetry(error);
     else return false;
     return true;
   }
@@ -164,18 +163,18 @@ export class ResumingSubscription {
   #resetIdleTimer(): void {
     clearTimeout(this.#idleOrRetryTimer);
     this.#idleOrRetryTimer = setTimeout(() => {
-      this.#reconnect(
+      this.#dropConnectionAndRetry(
         new KvError('UNAVAILABLE', `the store has sent nothing for ${IDLE_TIMEOUT_MS / 1_000} s`),
       );
     }, IDLE_TIMEOUT_MS);
   }
 
-  #reconnect(error: unknown): void {
+  #dropConnectionAndRetry(error: unknown): void {
     this.#client.terminate?.();
-    this.#retry(error);
+    this.#scheduleRetry(error);
   }
 
-  #retry(error: unknown): void {
+  #scheduleRetry(error: unknown): void {
     this.#abandonAttempt();
     this.#idleOrRetryTimer = setTimeout(
       () => this.#subscribe(),
@@ -197,7 +196,7 @@ export class ResumingSubscription {
   }
 
   #abandonAttempt(): void {
-    this.#attempt++;
+    this.#attemptNumber++;
     clearTimeout(this.#idleOrRetryTimer);
     this.#unsubscribe?.();
     this.#unsubscribe = undefined;

@@ -41,7 +41,7 @@ export class ExpectedStore {
   readonly #endpoints: Endpoints;
   readonly #options: SurveyOptions;
   #expectedIds: Ids = [];
-  #survey: Promise<void> | undefined;
+  #runningSurvey: Promise<void> | undefined;
   /** The ids that gateways of other stores have reported since the last request was served. */
   readonly #refusals = new Map<Endpoint, Ids>();
   /** The last warning about each endpoint, so that it is not repeated. */
@@ -54,10 +54,12 @@ export class ExpectedStore {
 
   /** Rejects with `WRONG_STORE` if the endpoints disagree. The next call then asks them again. */
   survey(callTimeoutMs: number): Promise<void> {
-    this.#survey ??= this.#askAll(Math.min(callTimeoutMs / 2, SURVEY_MS_MAX)).finally(() => {
-      this.#survey = undefined;
-    });
-    return this.#survey;
+    this.#runningSurvey ??= this.#runSurvey(Math.min(callTimeoutMs / 2, SURVEY_MS_MAX)).finally(
+      () => {
+        this.#runningSurvey = undefined;
+      },
+    );
+    return this.#runningSurvey;
   }
 
   /** Records that a gateway has accepted a request, so the expected store still exists. */
@@ -89,10 +91,10 @@ export class ExpectedStore {
     // If all endpoints refuse, and agree on another store, the store was replaced. Switch to the
     // new one.
     const haveAllRefused = this.#refusals.size === this.#endpoints.all.length;
-    const successor = haveAllRefused ? commonStore(this.#refusals) : undefined;
-    if (successor !== undefined) {
+    const newStoreIds = haveAllRefused ? mergeRelatedIds(this.#refusals) : undefined;
+    if (newStoreIds !== undefined) {
       this.#warn(endpoint, `all endpoints now serve the store ${ids[0]} in place of ${expectedId}`);
-      this.#setExpectedIds(successor);
+      this.#setExpectedIds(newStoreIds);
       return undefined;
     }
     const message = `${endpoint.url} serves the store ${ids[0]}, which is unrelated to ${expectedId}, and is not used. Correct the endpoints, or restart this program if the store was replaced`;
@@ -103,9 +105,11 @@ export class ExpectedStore {
     return new KvError('WRONG_STORE', message, { retryable: true });
   }
 
-  async #askAll(limitMs: number): Promise<void> {
+  async #runSurvey(limitMs: number): Promise<void> {
     const { all } = this.#endpoints;
-    const answers = await Promise.all(all.map((endpoint) => this.#ask(endpoint, limitMs)));
+    const answers = await Promise.all(
+      all.map((endpoint) => this.#fetchStoreIds(endpoint, limitMs)),
+    );
     const reports = new Map<Endpoint, Ids>();
     for (const [i, endpoint] of all.entries()) {
       // Fall back to the ids from refusals, because a proxy may not forward `/livez`.
@@ -113,13 +117,13 @@ export class ExpectedStore {
       if (ids !== undefined) reports.set(endpoint, ids);
     }
     this.#refusals.clear();
-    const ids = commonStore(reports);
-    if (ids === undefined) throw unrelatedStores(reports);
+    const ids = mergeRelatedIds(reports);
+    if (ids === undefined) throw unrelatedStoresError(reports);
     if (ids.length > 0) this.#setExpectedIds(ids);
     this.needsSurvey = false;
   }
 
-  async #ask(endpoint: Endpoint, limitMs: number): Promise<Ids | undefined> {
+  async #fetchStoreIds(endpoint: Endpoint, limitMs: number): Promise<Ids | undefined> {
     const { fetch } = this.#options;
     const timer = new Timer(limitMs, undefined);
     try {
@@ -161,18 +165,18 @@ function areRelated(ownIds: Ids, others: Ids): boolean {
  * Returns all ids of the reports, or undefined if some reports are not related, directly or through
  * others.
  */
-function commonStore(reports: Reports): Ids | undefined {
+function mergeRelatedIds(reports: Reports): Ids | undefined {
   const [first = [], ...rest] = reports.values();
   const ids = [...first];
   while (rest.length > 0) {
-    const related = rest.findIndex((each) => areRelated(each, ids));
-    if (related === -1) return undefined;
-    ids.push(...rest.splice(related, 1).flat());
+    const relatedIndex = rest.findIndex((each) => areRelated(each, ids));
+    if (relatedIndex === -1) return undefined;
+    ids.push(...rest.splice(relatedIndex, 1).flat());
   }
   return ids;
 }
 
-function unrelatedStores(reports: Reports): KvError {
+function unrelatedStoresError(reports: Reports): KvError {
   const stores = [...reports].map(([{ url }, [id]]) => `${url} serves ${id}`).join(', ');
   return new KvError(
     'WRONG_STORE',

@@ -54,8 +54,8 @@ const CONDITION_RULES: Rules = {
 };
 
 /**
- * Checks a value that is not a string. The message still lists strings, because `scalarText`
- * accepts them through `checkText`.
+ * Checks a value that is not a string. The error message also mentions strings, because the caller,
+ * `scalarText`, accepts them too.
  */
 const checkScalar = rule(
   'a string, a finite number or a boolean',
@@ -72,27 +72,33 @@ interface CallDefaults {
 
 /**
  * Distributes the fields of a request over an HTTP call. Fields for the path, the headers and a raw
- * body are taken out of `remaining` one by one. The rest becomes the JSON body if the route has
+ * body are taken out of `remainingFields` one by one. The rest becomes the JSON body if the route has
  * one, and otherwise the query string.
  */
 export function callOf<Name extends OperationName>(
   name: Name,
   request: RequestOf<Name>,
-  { namespace = '', keeps = false }: CallDefaults = {},
+  { namespace = '', keeps: keepsTtl = false }: CallDefaults = {},
 ): HttpCall {
   if (!Object.hasOwn(routes, name)) throw invalid(`there is no operation ${shown(name)}`);
   checkObject(request, 'the request');
-  // `body` names the field that is sent as the HTTP body: '*' means all fields, as JSON, and ''
-  // means none. `once` is set if the operation takes an idempotency key.
-  const { method, path: template, body, once, namespaced } = routes[name];
-  const remaining: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
+  // The value '*' of `bodyField` means that all fields are sent as a JSON body, and '' means that
+  // there is no body.
+  const {
+    method,
+    path: template,
+    body: bodyField,
+    once: takesIdempotencyKey,
+    namespaced,
+  } = routes[name];
+  const remainingFields: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
   for (const [field, each] of Object.entries(request)) {
-    if (each !== undefined && (each !== null || body === '*')) remaining[field] = each;
+    if (each !== undefined && (each !== null || bodyField === '*')) remainingFields[field] = each;
   }
   /** Removes and returns a field that is sent separately from the remaining fields. */
   const takeField = (field: string, check = checkPrintable): string => {
-    const value = remaining[field] ?? '';
-    delete remaining[field];
+    const value = remainingFields[field] ?? '';
+    delete remainingFields[field];
     check(value, field);
     return scalarText(value, field);
   };
@@ -109,40 +115,40 @@ export function callOf<Name extends OperationName>(
     return '';
   });
   const headers: Record<string, string> = {};
-  const key = once ? takeField('idempotency_key') : '';
+  const key = takesIdempotencyKey ? takeField('idempotency_key') : '';
   if (key !== '') headers['idempotency-key'] = key;
-  const writes = method !== 'GET' && !READS_WITH_A_BODY.has(name);
+  const isWrite = method !== 'GET' && !READS_WITH_A_BODY.has(name);
   // `needsKey` asks for a generated idempotency key, because the caller gave none.
-  const retryTraits = { writes, needsKey: once && key === '' };
-  if (body === '*') {
+  const retryTraits = { writes: isWrite, needsKey: takesIdempotencyKey && key === '' };
+  if (bodyField === '*') {
     headers['content-type'] = 'application/json';
     return {
       method,
       path: targetOf(path, query),
       headers,
-      body: toJson(remaining) ?? '',
+      body: toJson(remainingFields) ?? '',
       ...retryTraits,
     };
   }
   let value: string | Uint8Array | undefined;
-  if (body === 'patch') {
+  if (bodyField === 'patch') {
     value = takeField('patch', checkText);
     if (value === '')
       throw invalid('patch is empty: it must be JSON text, such as {"theme": "dark"}');
     headers['content-type'] = 'application/merge-patch+json';
-  } else if (body !== '') {
-    value = valueIn(remaining);
-    delete remaining['value'];
-    delete remaining['encoding'];
+  } else if (bodyField !== '') {
+    value = valueBytesIn(remainingFields);
+    delete remainingFields['value'];
+    delete remainingFields['encoding'];
     headers['content-type'] = takeField('content_type') || 'application/octet-stream';
     const encoding = takeField('content_encoding');
     if (encoding !== '') headers['content-encoding'] = encoding;
   }
   if (name === 'Get') headers['accept'] = ENTRY_MEDIA_TYPE;
-  if (keeps) query.set('ttl', 'keep');
-  addConditions(headers, query, remaining['conditions'] as Conditions | undefined);
-  delete remaining['conditions'];
-  for (const [field, each] of Object.entries(remaining))
+  if (keepsTtl) query.set('ttl', 'keep');
+  addConditions(headers, query, remainingFields['conditions'] as Conditions | undefined);
+  delete remainingFields['conditions'];
+  for (const [field, each] of Object.entries(remainingFields))
     addQueryParameter(query, name, field, each);
   return {
     method,
@@ -158,7 +164,7 @@ function scalarText(value: unknown, field: string): string {
   return String(value);
 }
 
-function valueIn(fields: Fields): Uint8Array {
+function valueBytesIn(fields: Fields): Uint8Array {
   checkText(fields['value'] ?? '', 'value');
   checkEncoding(fields['encoding'] ?? 'utf8', 'encoding');
   try {
@@ -173,12 +179,12 @@ export function replyOf<Name extends OperationName>(
   { text, headers }: Answer,
 ): ReplyOf<Name> {
   const document = text === '' ? {} : (JSON.parse(text) as object);
-  const { answer } = routes[name];
-  // `answer` says what the response body holds:
+  const { answer: replyField } = routes[name];
+  // `replyField` says what the response body holds:
   //   ''         the whole reply
   //   'value'    also the whole reply, because `callOf` asks for it through the Accept header
   //   otherwise  only the reply's field of that name
-  if (answer !== '' && answer !== 'value') return { [answer]: document };
+  if (replyField !== '' && replyField !== 'value') return { [replyField]: document };
   const revision = Number(headers.get('kv-revision') ?? 0);
   return { ...document, ...(revision > 0 && !('revision' in document) && { revision }) };
 }
@@ -206,16 +212,17 @@ function addConditions(
   const {
     exists,
     version,
-    mod_revision_in: within = [],
-    mod_revision_not_in: outside = [],
+    mod_revision_in: allowedRevisions = [],
+    mod_revision_not_in: excludedRevisions = [],
   } = conditions;
   if (version !== undefined) query.set('if_version', String(version));
   if (exists === true) headers['if-match'] = '*';
   if (exists === false) headers['if-none-match'] = '*';
   // Where two conditions need the same header, the stricter one is sent: matching a revision
   // implies that the key exists, and an absent key has none of the excluded revisions.
-  if (within.length > 0) headers['if-match'] = entityTagsOf(within);
-  if (outside.length > 0 && exists !== false) headers['if-none-match'] = entityTagsOf(outside);
+  if (allowedRevisions.length > 0) headers['if-match'] = entityTagsOf(allowedRevisions);
+  if (excludedRevisions.length > 0 && exists !== false)
+    headers['if-none-match'] = entityTagsOf(excludedRevisions);
 }
 
 function entityTagsOf(revisions: readonly number[]): string {

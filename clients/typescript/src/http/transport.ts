@@ -91,8 +91,8 @@ export class Transport {
     this.endpoints = new Endpoints(addresses);
     this.#options = options;
     const names = Object.keys(options.headers ?? {}).map((name) => name.toLowerCase());
-    const isChecked = this.endpoints.all.length > 1 && !names.includes(STORE_ID_HEADER);
-    this.store = isChecked ? new ExpectedStore(this.endpoints, options) : undefined;
+    const checksStoreId = this.endpoints.all.length > 1 && !names.includes(STORE_ID_HEADER);
+    this.store = checksStoreId ? new ExpectedStore(this.endpoints, options) : undefined;
   }
 
   /** The default timeout of calls. */
@@ -130,12 +130,12 @@ export class Transport {
     if (uploadMs(original) > 0) this.#recordProgress(uploadMs(original));
     const hasOtherEndpoints = this.endpoints.all.length > 1;
     /** The start time of the first attempt that may have been applied. */
-    let unknownSince: number | undefined;
+    let outcomeUnknownSince: number | undefined;
     let lastStoreError: KvError | undefined;
     const backoff = new Backoff(RETRY);
     let endpoint: Endpoint | undefined;
     for (;;) {
-      if (this.store?.needsSurvey === true) await this.#survey(this.store, endsAt, signal);
+      if (this.store?.needsSurvey === true) await this.#surveyStoreIds(this.store, endsAt, signal);
       const leftMs = Math.max(endsAt - nowMs(), 1);
       const attemptMs =
         retry && hasOtherEndpoints
@@ -145,8 +145,8 @@ export class Transport {
       const triedAt = nowMs();
       try {
         const headers = await this.#headersOf(call, options);
-        if (unknownSince !== undefined) {
-          headers['kv-retry-age'] = String(Math.ceil(nowMs() - unknownSince));
+        if (outcomeUnknownSince !== undefined) {
+          headers['kv-retry-age'] = String(Math.ceil(nowMs() - outcomeUnknownSince));
         }
         const answer = await this.#attemptWithStoreId(
           endpoint,
@@ -166,7 +166,7 @@ export class Transport {
         if (thrown.details.code !== undefined || thrown.code === 'WRONG_STORE')
           lastStoreError = thrown;
         const isOutcomeUnknown = thrown.code === 'COMMIT_UNKNOWN';
-        if (isOutcomeUnknown) unknownSince ??= triedAt;
+        if (isOutcomeUnknown) outcomeUnknownSince ??= triedAt;
         if (!thrown.retryable && !isOutcomeUnknown) this.#recordProgress();
         // After NOT_PRIMARY, another endpoint may belong to the primary region, so the delay that
         // this gateway asks for is ignored.
@@ -178,7 +178,9 @@ export class Transport {
         const isLastAttempt = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
         if (!retry || isLastAttempt || !(thrown.retryable || isOutcomeUnknown)) {
           const error = withStoreError(thrown, lastStoreError);
-          throw unknownSince !== undefined && error.retryable ? commitUnknownError(error) : error;
+          throw outcomeUnknownSince !== undefined && error.retryable
+            ? commitUnknownError(error)
+            : error;
         }
         await sleep(waitMs, signal);
       }
@@ -186,29 +188,31 @@ export class Transport {
   }
 
   /** Applies the call's timeout and abort signal to one step, such as reading a part of a streamed answer. */
-  within<Result>(part: Promise<Result>, options: CallOptions): Promise<Result> {
+  within<Result>(step: Promise<Result>, options: CallOptions): Promise<Result> {
     const { signal } = options;
     return new Promise((resolve, reject) => {
       const ms = this.#timeoutOf(options);
-      const late = new KvError('DEADLINE_EXCEEDED', `nothing was received for ${ms} ms`, {
+      const timeoutError = new KvError('DEADLINE_EXCEEDED', `nothing was received for ${ms} ms`, {
         retryable: true,
       });
-      const timer = setTimeout(() => reject(late), ms);
+      const timer = setTimeout(() => reject(timeoutError), ms);
       const abort = (): void => reject(signal?.reason);
-      const stop = (): void => {
+      const cleanUp = (): void => {
         clearTimeout(timer);
         signal?.removeEventListener('abort', abort);
       };
       signal?.addEventListener('abort', abort);
-      part.then(resolve, reject).finally(stop);
+      step.then(resolve, reject).finally(cleanUp);
     });
   }
 
   async #headersOf(call: HttpCall, options: CallOptions): Promise<Record<string, string>> {
     const { headers, token } = this.#options;
-    const given = token === undefined ? undefined : currentToken(token);
-    // `given` is a promise if the token function is asynchronous.
-    const text = typeof given === 'object' ? await this.within(given, options) : given;
+    const tokenOrPromise = token === undefined ? undefined : currentToken(token);
+    const text =
+      typeof tokenOrPromise === 'object'
+        ? await this.within(tokenOrPromise, options)
+        : tokenOrPromise;
     return { ...headers, ...(text !== undefined && authorizationOf(text)), ...call.headers };
   }
 
@@ -220,7 +224,11 @@ export class Transport {
     return timeout === undefined ? this.#options.timeoutMs : millisecondsOf(timeout);
   }
 
-  #survey(store: ExpectedStore, endsAt: number, signal: AbortSignal | undefined): Promise<void> {
+  #surveyStoreIds(
+    store: ExpectedStore,
+    endsAt: number,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
     const leftMs = Math.max(Math.ceil(endsAt - nowMs()), 1);
     return this.within(store.survey(leftMs), { timeout: `${leftMs}ms`, ...(signal && { signal }) });
   }
@@ -259,7 +267,7 @@ export class Transport {
         const refusal = store.refused(endpoint, thrown.details['store_ids']);
         if (refusal !== undefined) throw refusal;
       }
-      if (store.needsSurvey) await this.#survey(store, endsAt, signal);
+      if (store.needsSurvey) await this.#surveyStoreIds(store, endsAt, signal);
     }
   }
 
@@ -269,7 +277,7 @@ export class Transport {
     attemptMs: number,
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
-    const { method, path, headers, body, writes, isStreamed = false } = call;
+    const { method, path, headers, body, writes: isWrite, isStreamed = false } = call;
     const separator = path.includes('?') ? '&' : '?';
     // Give the store a slightly shorter timeout, because its error is more informative than a
     // client-side timeout. The store's maximum is 60 s.
@@ -292,7 +300,7 @@ export class Transport {
         text: isBodyStreamed ? '' : await response.text(),
         ...(isBodyStreamed && { body: response.body ?? null }),
       };
-      if (answer.status >= 400) throw refusalIn(answer, endpoint, writes);
+      if (answer.status >= 400) throw errorFromAnswer(answer, endpoint, isWrite);
       this.endpoints.answered(endpoint, nowMs() - startedAt);
       return answer;
     } catch (thrown) {
@@ -303,7 +311,7 @@ export class Transport {
       }
       this.endpoints.failed(endpoint);
       if (timer.isOver) this.endpoints.timedOut(endpoint);
-      throw networkError(thrown, endpoint, writes, timer.isOver);
+      throw networkError(thrown, endpoint, isWrite, timer.isOver);
     } finally {
       endpoint.inFlight--;
       timer.stop();
@@ -337,7 +345,7 @@ function withIdempotencyKey(call: HttpCall, timeoutMs: number): HttpCall {
   return { ...call, headers: { ...call.headers, 'idempotency-key': idempotencyKey(timeoutMs) } };
 }
 
-function refusalIn(answer: Answer, endpoint: Endpoint, writes: boolean): KvError {
+function errorFromAnswer(answer: Answer, endpoint: Endpoint, isWrite: boolean): KvError {
   const { status, headers, text } = answer;
   if (headers.get('content-type')?.startsWith('application/problem+json') === true) {
     const problem = JSON.parse(text) as Problem;
@@ -346,14 +354,14 @@ function refusalIn(answer: Answer, endpoint: Endpoint, writes: boolean): KvError
   }
   const message = describeForeignAnswer(answer, endpoint);
   // The error is from a proxy, which either lost the answer or never forwarded the request.
-  if (status >= 500 && writes) return new KvError('COMMIT_UNKNOWN', message);
+  if (status >= 500 && isWrite) return new KvError('COMMIT_UNKNOWN', message);
   return new KvError('UNAVAILABLE', message, { retryable: status >= 500 });
 }
 
 function networkError(
   thrown: unknown,
   { url }: Endpoint,
-  writes: boolean,
+  isWrite: boolean,
   hasTimedOut: boolean,
 ): KvError {
   const cause = innermost(thrown as SystemError);
@@ -362,8 +370,9 @@ function networkError(
     : `(${cause.code ?? cause.message})`;
   const message = `no answer from ${url} ${reason}`;
   // A refused connection means that nothing was sent.
-  const isRefused = cause.code === 'ECONNREFUSED';
-  if (writes && !isRefused) return new KvError('COMMIT_UNKNOWN', message, { cause: thrown });
+  const isConnectionRefused = cause.code === 'ECONNREFUSED';
+  if (isWrite && !isConnectionRefused)
+    return new KvError('COMMIT_UNKNOWN', message, { cause: thrown });
   const code = hasTimedOut ? 'DEADLINE_EXCEEDED' : 'UNAVAILABLE';
   return new KvError(code, message, { retryable: true, cause: thrown });
 }
@@ -391,17 +400,17 @@ function retryAfterMs({ details }: KvError): number {
 }
 
 /**
- * Adds the last error that the store has sent (`answer`) to the last attempt's error (`last`), so
- * that a gateway that is down does not hide why the other gateways refused. WRONG_STORE replaces a
+ * Adds the last error that the store has sent (`answer`) to the last attempt's error, so that a
+ * gateway that is down does not hide why the other gateways refused. WRONG_STORE replaces a
  * retryable error altogether.
  */
-function withStoreError(last: KvError, answer: KvError | undefined): KvError {
-  if (answer === undefined || answer === last) return last;
-  if (answer.code === 'WRONG_STORE' && last.retryable) return answer;
+function withStoreError(attemptError: KvError, answer: KvError | undefined): KvError {
+  if (answer === undefined || answer === attemptError) return attemptError;
+  if (answer.code === 'WRONG_STORE' && attemptError.retryable) return answer;
   return new KvError(
-    last.code,
-    `${last.message}; the store's last answer: ${answer.message}`,
-    last,
+    attemptError.code,
+    `${attemptError.message}; the store's last answer: ${answer.message}`,
+    attemptError,
   );
 }
 
@@ -409,8 +418,12 @@ function withStoreError(last: KvError, answer: KvError | undefined): KvError {
  * Turns the last attempt's error into COMMIT_UNKNOWN, for a write of which an earlier attempt may
  * have been applied.
  */
-function commitUnknownError(last: KvError): KvError {
-  return new KvError('COMMIT_UNKNOWN', `it may have been applied; at last: ${last.message}`, {
-    cause: last,
-  });
+function commitUnknownError(attemptError: KvError): KvError {
+  return new KvError(
+    'COMMIT_UNKNOWN',
+    `it may have been applied; at last: ${attemptError.message}`,
+    {
+      cause: attemptError,
+    },
+  );
 }

@@ -49,12 +49,12 @@ export class View<Item> {
   #snapshot: ViewSnapshot<Item> = LOADING;
   #watchController: AbortController | undefined;
   /** The login that the watch has started with. Undefined after a failure. */
-  #login: Promise<string | undefined> | undefined;
+  #watchLogin: Promise<string | undefined> | undefined;
   /**
    * True from the start of a watch until the next snapshot is set. Meanwhile, `#snapshot` may hold
    * the entries of an earlier watch, which may have had another login.
    */
-  #isStale = false;
+  #awaitsFirstSnapshot = false;
   #stopTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(source: ViewSource<Item>, readLogin?: LoginReader) {
@@ -77,7 +77,7 @@ export class View<Item> {
     // watch (invariant 3).
     let maySeeSnapshot = false;
     const notify = (): void => {
-      maySeeSnapshot ||= !isCheckingLogin && !this.#isStale;
+      maySeeSnapshot ||= !isCheckingLogin && !this.#awaitsFirstSnapshot;
       const snapshot = maySeeSnapshot ? this.#snapshot : LOADING;
       if (seen === snapshot) return;
       seen = snapshot;
@@ -91,7 +91,7 @@ export class View<Item> {
     };
     clearTimeout(this.#stopTimer);
     this.#listeners.add(notify);
-    if (this.#watchController === undefined) this.#start();
+    if (this.#watchController === undefined) this.#startWatch();
     if (isCheckingLogin) {
       this.#checkLogin().then(() => {
         isCheckingLogin = false;
@@ -103,14 +103,14 @@ export class View<Item> {
       if (!this.#listeners.delete(notify) || this.#listeners.size > 0) return;
       // Defer the stop, because React unsubscribes one component just before it subscribes the
       // next.
-      this.#stopTimer = setTimeout(() => this.#stop(), 0);
+      this.#stopTimer = setTimeout(() => this.#stopWatch(), 0);
     };
   };
 
   /** Loads a failed view again. */
   readonly retry = (): void => {
     if (this.#snapshot.status !== 'failed') return;
-    this.#start();
+    this.#startWatch();
     this.#setSnapshot(LOADING);
   };
 
@@ -123,9 +123,16 @@ export class View<Item> {
    * subscribes, and starts another check.
    */
   async #checkLogin(): Promise<void> {
-    const running = this.#watchController;
-    const [before, now] = await Promise.all([this.#login, this.#currentLogin()]);
-    if (running === this.#watchController && (now === undefined || now !== before)) this.#start();
+    const checkedWatch = this.#watchController;
+    const [loginAtStart, currentLogin] = await Promise.all([
+      this.#watchLogin,
+      this.#currentLogin(),
+    ]);
+    if (
+      checkedWatch === this.#watchController &&
+      (currentLogin === undefined || currentLogin !== loginAtStart)
+    )
+      this.#startWatch();
   }
 
   /** Ignores an error from the token function: the watch calls that function too, and reports the error. */
@@ -133,10 +140,10 @@ export class View<Item> {
     return this.#readLogin?.().catch(() => undefined);
   }
 
-  #start(): void {
+  #startWatch(): void {
     this.#watchController?.abort();
-    this.#login = this.#currentLogin();
-    this.#isStale = true;
+    this.#watchLogin = this.#currentLogin();
+    this.#awaitsFirstSnapshot = true;
     this.#watchController = new AbortController();
     const { signal } = this.#watchController;
     const publish = (entries: readonly Item[], revision: number): void => {
@@ -154,20 +161,20 @@ export class View<Item> {
         KvError.is(error, 'PERMISSION_DENIED') || KvError.is(error, 'UNAUTHENTICATED');
       // A failed view keeps its entries, unless access was refused, or they are from an earlier
       // watch, which may have had another login.
-      const kept = isRefused || this.#isStale ? LOADING : this.#snapshot;
-      this.#login = undefined;
+      const kept = isRefused || this.#awaitsFirstSnapshot ? LOADING : this.#snapshot;
+      this.#watchLogin = undefined;
       this.#setSnapshot({ ...kept, status: 'failed', error });
     });
   }
 
-  #stop(): void {
+  #stopWatch(): void {
     this.#watchController?.abort();
     this.#watchController = undefined;
     this.#snapshot = LOADING;
   }
 
   #setSnapshot(snapshot: ViewSnapshot<Item>): void {
-    this.#isStale = false;
+    this.#awaitsFirstSnapshot = false;
     this.#snapshot = Object.freeze(snapshot);
     for (const notify of this.#listeners) notify();
   }

@@ -66,7 +66,7 @@ const PROGRESS_MS = 5_000;
 /** After this much silence, the connection counts as dead, even if nothing has closed it. */
 const IDLE_TIMEOUT_MS = 4 * PROGRESS_MS;
 const RETRY = { pauseMsMin: 50, pauseMsMax: 5_000 };
-const REFUSED_PAUSE_MS_MIN = 1_000;
+const LONG_PAUSE_MS_MIN = 1_000;
 const RATE_LIMITED_PAUSE_MS = 500;
 /**
  * The close code with which the store permanently rejects a socket, such as one from a page of
@@ -84,7 +84,7 @@ export class WatchSocket {
   readonly #transport: Transport;
   readonly #endpoints: Endpoints;
   readonly #WebSocket: typeof WebSocket;
-  readonly #token: Token | undefined;
+  readonly #tokenSource: Token | undefined;
   readonly #subscriptions = new Map<number, Subscription>();
   /**
    * Reads the login of the current token. Undefined unless the token comes from a function, because
@@ -99,32 +99,33 @@ export class WatchSocket {
   #socketToken: string | undefined;
   #isPreparing = false;
   #hasEverOpened = false;
-  #refusals = 0;
+  #consecutiveRefusals = 0;
   #lastId = 0;
   readonly #backoff = new Backoff(RETRY);
   /** The idle timeout while there is a socket, and otherwise the pause before reconnecting. */
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #idleOrReconnectTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(transport: Transport, webSocket: typeof WebSocket, token?: Token) {
     this.#transport = transport;
     this.#endpoints = transport.endpoints;
-    this.#token = token;
+    this.#tokenSource = token;
     this.#readLogin = loginReader(transport, token);
     this.#WebSocket = webSocket;
   }
 
   /**
-   * Returns the subscription's id. The subscription `replaced` ends first, so that the two never
-   * count toward a limit together.
+   * Returns the subscription's id. If `replacedId` is given, that subscription ends first, so that
+   * the two never count toward a limit together.
    */
-  add(subscription: Subscription, replaced?: number): number {
+  add(subscription: Subscription, replacedId?: number): number {
     const id = ++this.#lastId;
     this.#subscriptions.set(id, subscription);
     if (this.#readLogin && !subscription.hasBegun) this.#awaitingLoginCheck.add(id);
-    if (replaced !== undefined) this.remove(replaced);
+    if (replacedId !== undefined) this.remove(replacedId);
     // While a socket is connecting or a reconnect is scheduled, neither branch runs: the `open`
     // handler will send all subscriptions.
-    if (this.#socket === undefined && this.#timer === undefined) this.#prepareAndConnect();
+    if (this.#socket === undefined && this.#idleOrReconnectTimer === undefined)
+      this.#prepareAndConnect();
     else if (this.#isOpen()) this.#subscribe(id, subscription);
     return id;
   }
@@ -138,10 +139,10 @@ export class WatchSocket {
 
   #prepareAndConnect(): void {
     const { store, timeoutMs } = this.#transport;
-    // A survey asks all endpoints for their store id, to find out which store the client should
-    // expect. The socket then sends the expected id as a subprotocol.
+    // `store` tracks which store id the client expects. To find that id, a survey asks all
+    // endpoints for theirs. The socket then sends the expected id as a subprotocol.
     const needsSurvey = store?.needsSurvey === true;
-    if (this.#token === undefined && !needsSurvey) return this.#connect();
+    if (this.#tokenSource === undefined && !needsSurvey) return this.#connect();
     if (this.#isPreparing) return;
     this.#isPreparing = true;
     // The token is about to be read again, so the watches added so far need no separate login
@@ -161,7 +162,7 @@ export class WatchSocket {
   }
 
   async #readToken(): Promise<string | undefined> {
-    return this.#token && currentToken(this.#token);
+    return this.#tokenSource && currentToken(this.#tokenSource);
   }
 
   #connect(): void {
@@ -200,7 +201,7 @@ export class WatchSocket {
     socket.addEventListener('close', ({ code }) => {
       if (socket !== this.#socket) return;
       this.#onDisconnected(endpoint, code === POLICY_VIOLATION);
-      if (!this.#hasEverOpened) this.#diagnoseFailure().catch(rethrow);
+      if (!this.#hasEverOpened) this.#checkForRefusal().catch(rethrow);
     });
   }
 
@@ -221,19 +222,20 @@ export class WatchSocket {
    * Finds out whether the socket was refused, and fails all watches after too many refusals (see
    * `REFUSALS_MAX`).
    */
-  async #diagnoseFailure(): Promise<void> {
+  async #checkForRefusal(): Promise<void> {
     const refusal = await socketRefusal(this.#transport);
-    this.#refusals = refusal === undefined || this.#hasEverOpened ? 0 : this.#refusals + 1;
-    if (this.#refusals >= REFUSALS_MAX * this.#endpoints.all.length)
+    this.#consecutiveRefusals =
+      refusal === undefined || this.#hasEverOpened ? 0 : this.#consecutiveRefusals + 1;
+    if (this.#consecutiveRefusals >= REFUSALS_MAX * this.#endpoints.all.length)
       this.#failAllSubscriptions(refusal);
   }
 
   #resetIdleTimer(socket: WebSocket): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
+    clearTimeout(this.#idleOrReconnectTimer);
+    this.#idleOrReconnectTimer = setTimeout(() => {
       if (socket === this.#socket && this.#endpoint) this.#onDisconnected(this.#endpoint, true);
     }, IDLE_TIMEOUT_MS);
-    unref(this.#timer);
+    unref(this.#idleOrReconnectTimer);
   }
 
   /**
@@ -242,15 +244,15 @@ export class WatchSocket {
    */
   #onDisconnected(endpoint: Endpoint, needsLongPause: boolean): void {
     this.#endpoints.failed(endpoint);
-    this.#reconnectAfterPause(needsLongPause ? REFUSED_PAUSE_MS_MIN : 0);
+    this.#reconnectAfterPause(needsLongPause ? LONG_PAUSE_MS_MIN : 0);
   }
 
   #reconnectAfterPause(pauseMsMin = 0): void {
     this.#dropSocket();
     for (const subscription of this.#subscriptions.values()) subscription.interrupted?.();
     const pauseMs = withJitter(Math.max(this.#backoff.nextMs(), pauseMsMin));
-    this.#timer = setTimeout(() => {
-      this.#timer = undefined;
+    this.#idleOrReconnectTimer = setTimeout(() => {
+      this.#idleOrReconnectTimer = undefined;
       this.#prepareAndConnect();
     }, pauseMs);
   }
@@ -261,8 +263,8 @@ export class WatchSocket {
   }
 
   #dropSocket(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    clearTimeout(this.#idleOrReconnectTimer);
+    this.#idleOrReconnectTimer = undefined;
     const socket = this.#socket;
     this.#socket = undefined;
     socket?.close();

@@ -57,7 +57,7 @@ export interface WatchOf {
   readonly range: Range;
   /** Lists the range in pages, all at one revision. Each page's timeout is extended by `extraMs`. */
   readonly list: (extraMs: number) => AsyncIterable<JsonPage>;
-  /** Reads a large value. */
+  /** Reads the large value that an entry omits, and returns the entry with that value. */
   readonly complete: (entry: Entry) => Promise<Entry>;
 }
 
@@ -71,13 +71,13 @@ const RULES: Rules = {
 };
 
 const EVENTS_MAX = 10_000;
-/** The pause before retrying the read of a large value or a listing. */
-const PAUSE_MS = 200;
+/** The delay before retrying the read of a large value or a listing. */
+const RETRY_DELAY_MS = 200;
 /**
  * The time that is added to each page's timeout after a listing has failed. It doubles with each
  * further failure: on a slow link a page would otherwise never arrive.
  */
-const EXTRA_MS = { first: 30_000, max: 480_000 };
+const EXTRA_TIMEOUT_MS = { first: 30_000, max: 480_000 };
 
 export class Watch<Value = unknown>
   implements AsyncIterableIterator<WatchEvent<Value>, undefined>, AsyncDisposable
@@ -86,7 +86,7 @@ export class Watch<Value = unknown>
   readonly ready: Promise<number>;
   readonly #source: WatchOf;
   readonly #options: WatchOptions;
-  readonly #ready = deferred<number>();
+  readonly #readyDeferred = deferred<number>();
   /**
    * Shared with the socket, which advances `from` to each revision that it receives. Subscribing
    * with this object again therefore resumes the watch.
@@ -104,7 +104,7 @@ export class Watch<Value = unknown>
    */
   readonly #isSnapshotOnSocket: boolean;
   /** The revision of the last change or snapshot received on the socket. */
-  #lastRevision = 0;
+  #lastSocketRevision = 0;
   #extraTimeoutMs = 0;
   /** Whether the store has accepted this subscription, and has not rejected it as invalid since. */
   #wasAccepted = false;
@@ -121,7 +121,7 @@ export class Watch<Value = unknown>
   #error: unknown;
   #isDone = false;
   #isPaused = false;
-  #waiting: (() => void)[] = [];
+  #waitingReaders: (() => void)[] = [];
   /** Set while a listing waits for room in the queue. */
   #onQueueSpace: (() => void) | undefined;
 
@@ -134,7 +134,7 @@ export class Watch<Value = unknown>
       options.current === true ? new KnownKeys(options.fromRevision ?? 0) : undefined;
     const liveQuery = liveQueryFields(options);
     this.#isSnapshotOnSocket = liveQuery !== undefined && options.current === true;
-    this.ready = this.#ready.promise;
+    this.ready = this.#readyDeferred.promise;
     // Avoid an unhandled rejection. A program that does not await `ready` gets the failure when it
     // reads.
     this.ready.catch(() => undefined);
@@ -151,7 +151,7 @@ export class Watch<Value = unknown>
       store: undefined,
       subscribed: (revision) => {
         this.#wasAccepted = true;
-        if (!this.#isSnapshotOnSocket) this.#ready.resolve(revision);
+        if (!this.#isSnapshotOnSocket) this.#readyDeferred.resolve(revision);
         // Revision 0 means that the store is not resuming the watch, and will send a snapshot.
         else if (revision === 0) this.#knownKeys?.beginSnapshot();
       },
@@ -204,7 +204,7 @@ export class Watch<Value = unknown>
       }
       if (this.#error !== undefined) throw this.#error;
       if (this.#isDone) return { value: undefined, done: true };
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      await new Promise<void>((resolve) => this.#waitingReaders.push(resolve));
     }
   }
 
@@ -215,7 +215,7 @@ export class Watch<Value = unknown>
    */
   async *batches(): AsyncGenerator<WatchBatch<Value>, void, undefined> {
     let events: WatchEvent<Value>[] = [];
-    let isSnapshotPending = this.#knownKeys !== undefined;
+    let owesFirstSnapshot = this.#knownKeys !== undefined;
     try {
       for (;;) {
         const arrived = this.#queue.slice(this.#nextEventIndex);
@@ -223,14 +223,14 @@ export class Watch<Value = unknown>
         this.#resetQueueAndResume();
         const { revision } = this;
         for (const event of arrived) events.push(await this.#prepareEvent(event));
-        if (isSnapshotComplete && (isSnapshotPending || events.length > 0)) {
+        if (isSnapshotComplete && (owesFirstSnapshot || events.length > 0)) {
           yield { revision, events };
           events = [];
-          isSnapshotPending = false;
+          owesFirstSnapshot = false;
         } else if (arrived.length === 0) {
           if (this.#error !== undefined) throw this.#error;
           if (this.#isDone) return;
-          await new Promise<void>((resolve) => this.#waiting.push(resolve));
+          await new Promise<void>((resolve) => this.#waitingReaders.push(resolve));
         }
       }
     } finally {
@@ -239,8 +239,8 @@ export class Watch<Value = unknown>
   }
 
   async #prepareEvent(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
-    const whole = isComplete(event) ? event : await this.#withLargeValues(event);
-    return this.#convert ? this.#convert(whole) : whole;
+    const withValues = isComplete(event) ? event : await this.#withLargeValues(event);
+    return this.#convert ? this.#convert(withValues) : withValues;
   }
 
   /**
@@ -249,18 +249,18 @@ export class Watch<Value = unknown>
    * error instead.
    */
   async #withLargeValues(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
-    const complete = async (entry: Entry): Promise<Entry> => {
+    const readLargeValue = async (entry: Entry): Promise<Entry> => {
       for (;;) {
         try {
           return await this.#source.complete(entry);
         } catch (thrown) {
           if (!KvError.is(thrown)) throw thrown;
           if (!thrown.retryable || this.#isDone) return new Entry(entry.toJSON(), { why: thrown });
-          await sleep(PAUSE_MS, this.#source.closing);
+          await sleep(RETRY_DELAY_MS, this.#source.closing);
         }
       }
     };
-    return completed(event, complete);
+    return completed(event, readLargeValue);
   }
 
   /** Also called by `break` in `for await`. */
@@ -275,9 +275,9 @@ export class Watch<Value = unknown>
     this.#source.closing.removeEventListener('abort', this.#abort);
     this.#options.signal?.removeEventListener('abort', this.#abort);
     if (this.#subscriptionId !== undefined) this.#source.socket.remove(this.#subscriptionId);
-    this.#ready.reject(new KvError('UNAVAILABLE', 'the watch was closed'));
+    this.#readyDeferred.reject(new KvError('UNAVAILABLE', 'the watch was closed'));
     this.#onQueueSpace?.();
-    this.#wakeUp();
+    this.#wakeReaders();
   }
 
   [Symbol.asyncIterator](): this {
@@ -303,8 +303,8 @@ export class Watch<Value = unknown>
    * Unsubscribes when the queue is full, keeping a position in the store's history instead of
    * buffering more events.
    */
-  #pauseIfFull(length: number): void {
-    if (length < EVENTS_MAX || this.#subscriptionId === undefined) return;
+  #pauseIfFull(unreadCount: number): void {
+    if (unreadCount < EVENTS_MAX || this.#subscriptionId === undefined) return;
     this.#source.socket.remove(this.#subscriptionId);
     this.#subscriptionId = undefined;
     this.#isPaused = true;
@@ -321,7 +321,7 @@ export class Watch<Value = unknown>
   }
 
   #onChanges(revision: number, events: readonly JsonEvent[]): void {
-    this.#lastRevision = revision;
+    this.#lastSocketRevision = revision;
     this.#queuedRevision = revision;
     for (const event of events) this.#knownKeys?.changed(event, revision);
     this.#enqueue(events.map((event) => eventOf(event, revision)));
@@ -336,14 +336,14 @@ export class Watch<Value = unknown>
     const known = this.#knownKeys as KnownKeys;
     // A snapshot that is older than what was already received may come from a different or restored
     // store.
-    if (last && revision < this.#lastRevision) return this.#restartFromSnapshot();
+    if (last && revision < this.#lastSocketRevision) return this.#restartFromSnapshot();
     if (first) known.beginSnapshot();
     this.#enqueueSnapshot(known.takePage(events));
     if (last) {
-      this.#lastRevision = revision;
+      this.#lastSocketRevision = revision;
       this.#enqueueSnapshot(known.endSnapshot(revision));
       this.#queuedRevision = revision;
-      this.#ready.resolve(revision);
+      this.#readyDeferred.resolve(revision);
     }
     this.#pauseIfFull(this.#queue.length - this.#nextEventIndex);
   }
@@ -354,7 +354,7 @@ export class Watch<Value = unknown>
    */
   #restartFromSnapshot(): void {
     this.#knownKeys?.forgetRevisions();
-    this.#lastRevision = 0;
+    this.#lastSocketRevision = 0;
     this.#subscription.from = undefined;
     this.#subscription.store = undefined;
     this.#subscribe();
@@ -368,12 +368,12 @@ export class Watch<Value = unknown>
 
   #enqueue(events: readonly WatchEvent[]): void {
     for (const event of events) this.#queue.push(event as WatchEvent<Value>);
-    this.#wakeUp();
+    this.#wakeReaders();
   }
 
-  #wakeUp(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
+  #wakeReaders(): void {
+    const waiting = this.#waitingReaders;
+    this.#waitingReaders = [];
     for (const wake of waiting) wake();
   }
 
@@ -398,7 +398,7 @@ export class Watch<Value = unknown>
 
   #fail(error: unknown): void {
     this.#error = error;
-    this.#ready.reject(error);
+    this.#readyDeferred.reject(error);
     this.close();
   }
 
@@ -438,8 +438,11 @@ export class Watch<Value = unknown>
   }
 
   async #listAgain(): Promise<void> {
-    this.#extraTimeoutMs = Math.min(2 * this.#extraTimeoutMs || EXTRA_MS.first, EXTRA_MS.max);
-    await sleep(PAUSE_MS);
+    this.#extraTimeoutMs = Math.min(
+      2 * this.#extraTimeoutMs || EXTRA_TIMEOUT_MS.first,
+      EXTRA_TIMEOUT_MS.max,
+    );
+    await sleep(RETRY_DELAY_MS);
     this.#beginListing();
   }
 
