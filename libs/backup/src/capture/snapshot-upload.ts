@@ -45,7 +45,7 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   readonly #repository: Repository;
   readonly #timeMs: number;
   readonly #keyring: Keyring | undefined;
-  #id: string | undefined;
+  #backupId: string | undefined;
   #uploaded: UploadedSnapshot | undefined;
   #sentBytes = 0;
   #incoming: IncomingFiles | undefined;
@@ -65,33 +65,37 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   /** Aborts the backup. Uploaded files are kept for the next backup to reuse. */
   async abandon(): Promise<void> {
     await this.#incoming?.abandon();
-    if (this.#id !== undefined) await this.#repository.backups.abandon(this.#id);
+    if (this.#backupId !== undefined) await this.#repository.backups.abandon(this.#backupId);
   }
 
   /**
    * Begins a backup from the snapshot's encoded manifest. Returns the object to which the receiver
    * writes the files.
    */
-  async receive(received: Uint8Array): Promise<IncomingSnapshot> {
+  async receive(encodedManifest: Uint8Array): Promise<IncomingSnapshot> {
     // For an encrypted store, this wraps the manifest's data keys with the backup key instead of
     // the master key.
-    const manifest = await backupManifest(received, this.#keyring, this.#repository.folder.keys);
+    const manifest = await backupManifest(
+      encodedManifest,
+      this.#keyring,
+      this.#repository.folder.keys,
+    );
     const { segments, position, historyFrom } = decodeSnapshotManifest(manifest);
     // Find the revision of the last change. That change may be a deletion that was compacted away,
     // and so is in no segment. Such a deletion is no newer than `historyFrom`, the start of the
     // retained history, so `historyFrom` is included in the maximum.
     const revisions = segments.map(({ newestRevision }) => newestRevision);
-    const newest = revision(Math.max(historyFrom, ...revisions));
-    const id = backupIdOf(this.#timeMs, newest);
+    const lastChangeRevision = revision(Math.max(historyFrom, ...revisions));
+    const id = backupIdOf(this.#timeMs, lastChangeRevision);
     const manifestHash = createHash('sha256').update(manifest).digest('hex');
     const files = segments.map(({ sha256, bytes }) => ({ sha256, bytes }));
     const { backups, files: storedFiles } = this.#repository;
-    this.#id = id;
+    this.#backupId = id;
     await backups.begin(id, [manifestHash, ...files.map(({ sha256 }) => sha256)], this.#timeMs);
     await storedFiles.put(manifestHash, onePart(manifest), manifest.length);
-    const present = new Set<string>();
+    const storedHashes = new Set<string>();
     await forEachConcurrently(files, async ({ sha256 }) => {
-      if (await storedFiles.has(sha256)) present.add(sha256);
+      if (await storedFiles.has(sha256)) storedHashes.add(sha256);
     });
     const onComplete = (sentBytes: number): void => {
       this.#sentBytes += sentBytes;
@@ -99,20 +103,26 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
       this.#uploaded = {
         id,
         position,
-        revision: newest,
+        revision: lastChangeRevision,
         manifest: manifestHash,
         files,
         sentBytes: sent,
       };
     };
-    this.#incoming = new IncomingFiles(this.#repository, segments, present, position, onComplete);
+    this.#incoming = new IncomingFiles(
+      this.#repository,
+      segments,
+      storedHashes,
+      position,
+      onComplete,
+    );
     return this.#incoming;
   }
 }
 
 /**
  * Streams a snapshot's files into the repository, one at a time. The files whose hashes are in
- * `present` are reported as already received, so that the receiver skips them.
+ * `storedHashes` are reported as already received, so that the receiver skips them.
  */
 class IncomingFiles implements IncomingSnapshot {
   readonly position: LogPosition;
@@ -120,13 +130,13 @@ class IncomingFiles implements IncomingSnapshot {
   readonly #repository: Repository;
   readonly #segments: readonly SnapshotSegment[];
   readonly #onComplete: (sentBytes: number) => void;
-  #upload: FileUpload | undefined;
+  #currentUpload: FileUpload | undefined;
   #sentBytes = 0;
 
   constructor(
     repository: Repository,
     segments: readonly SnapshotSegment[],
-    present: ReadonlySet<string>,
+    storedHashes: ReadonlySet<string>,
     position: LogPosition,
     onComplete: (sentBytes: number) => void,
   ) {
@@ -136,21 +146,21 @@ class IncomingFiles implements IncomingSnapshot {
     this.position = position;
     this.files = segments.map(({ sha256, bytes }) => ({
       bytes,
-      received: present.has(sha256) ? bytes : 0,
+      received: storedHashes.has(sha256) ? bytes : 0,
     }));
   }
 
-  async write(file: number, offset: number, bytes: Uint8Array): Promise<void> {
-    if (offset === 0) this.#upload = this.#startUpload(this.#segment(file));
-    assert(this.#upload !== undefined, 'a file must be written from its beginning');
+  async write(fileIndex: number, offset: number, bytes: Uint8Array): Promise<void> {
+    if (offset === 0) this.#currentUpload = this.#startUpload(this.#segment(fileIndex));
+    assert(this.#currentUpload !== undefined, 'a file must be written from its beginning');
     this.#sentBytes += bytes.length;
-    await this.#upload.parts.write(bytes);
+    await this.#currentUpload.parts.write(bytes);
   }
 
   /** Completes the upload of the current file. Returns false if its content does not match the manifest. */
   async finish(): Promise<boolean> {
-    const upload = this.#upload;
-    this.#upload = undefined;
+    const upload = this.#currentUpload;
+    this.#currentUpload = undefined;
     if (upload === undefined) return true;
     upload.parts.end();
     const error = await upload.done;
@@ -161,8 +171,8 @@ class IncomingFiles implements IncomingSnapshot {
 
   /** Aborts the current upload, which would otherwise wait forever. */
   async abandon(): Promise<void> {
-    const upload = this.#upload;
-    this.#upload = undefined;
+    const upload = this.#currentUpload;
+    this.#currentUpload = undefined;
     upload?.parts.fail(new Error('the backup was aborted'));
     await upload?.done;
   }
@@ -176,8 +186,8 @@ class IncomingFiles implements IncomingSnapshot {
     return Promise.resolve();
   }
 
-  #segment(file: number): SnapshotSegment {
-    const segment = this.#segments[file];
+  #segment(fileIndex: number): SnapshotSegment {
+    const segment = this.#segments[fileIndex];
     assert(segment !== undefined, 'the file must belong to the snapshot');
     return segment;
   }

@@ -82,7 +82,7 @@ export interface CopyState {
 }
 
 /** State that a full round passes on to later rounds. */
-interface Progress {
+interface FullRoundState {
   readonly source: CopySource;
   readonly copy: Repository;
   readonly claim: WriterClaim;
@@ -96,39 +96,39 @@ interface Progress {
   from: number;
 }
 
-const ROUND_MS = 5_000;
+const ROUND_INTERVAL_MS = 5_000;
 /** Poll interval while there is nothing to copy yet. */
 const IDLE_POLL_MS = 250;
-const FULL_ROUND_MS = 3_600_000;
+const FULL_ROUND_INTERVAL_MS = 3_600_000;
 const NOTHING_PRUNED: Pruned = { backups: [], objects: 0, unreadable: [] };
 
 export class BackupCopier {
   readonly #options: BackupCopierOptions;
-  #progress: Progress | undefined;
+  #lastFullRound: FullRoundState | undefined;
   #round: Promise<void> = Promise.resolve();
   /** The timer for the next round. Undefined while a round runs. */
   #timer: Timer | undefined;
   #isStopped = false;
-  #failures = 0;
+  #consecutiveFailures = 0;
   /** A pending `verify` call. The next round re-reads the copy and then resolves it. */
-  #verification: PromiseWithResolvers<void> | undefined;
+  #pendingVerification: PromiseWithResolvers<void> | undefined;
   /** Start time of the last round that skipped nothing, on the monotonic clock. */
-  #completeAtMs: number;
-  #newest: BackupRecord | undefined;
+  #caughtUpAtMs: number;
+  #newestInCopy: BackupRecord | undefined;
   #error: BackupError | undefined;
 
   constructor(options: BackupCopierOptions) {
     this.#options = options;
-    this.#completeAtMs = options.clock.monotonicMs();
+    this.#caughtUpAtMs = options.clock.monotonicMs();
   }
 
   get state(): CopyState {
     const { target, clock, health } = this.#options;
-    const lagMs = clock.monotonicMs() - this.#completeAtMs;
+    const lagMs = clock.monotonicMs() - this.#caughtUpAtMs;
     return {
       target: target.name,
       lagMs,
-      newest: this.#newest,
+      newest: this.#newestInCopy,
       error: target.stall ?? this.#error,
       health: health?.state,
     };
@@ -136,19 +136,21 @@ export class BackupCopier {
 
   /** Runs one round, and schedules the next call of this method. */
   start(): void {
-    const verification = this.#verification;
-    this.#timer = this.#verification = undefined;
-    this.#round = this.#attempt(verification !== undefined).then((ms) => {
+    const verification = this.#pendingVerification;
+    this.#timer = this.#pendingVerification = undefined;
+    this.#round = this.#runRoundAndReport(verification !== undefined).then((ms) => {
       verification?.resolve();
       if (this.#isStopped) return;
-      this.#timer = this.#options.timers.after(this.#verification ? 0 : ms, () => this.start());
+      this.#timer = this.#options.timers.after(this.#pendingVerification ? 0 : ms, () =>
+        this.start(),
+      );
     }, this.#options.onFatal);
   }
 
   /** Resolves after a full round that has read the newest backup of the copy and its log. */
   verify(): Promise<void> {
     if (this.#isStopped) return Promise.resolve();
-    const { promise } = (this.#verification ??= Promise.withResolvers());
+    const { promise } = (this.#pendingVerification ??= Promise.withResolvers());
     if (this.#timer !== undefined) {
       this.#timer.cancel();
       this.start();
@@ -164,31 +166,31 @@ export class BackupCopier {
     this.#isStopped = true;
     this.#timer?.cancel();
     await this.#round;
-    if (this.#progress !== undefined) await this.#attempt();
+    if (this.#lastFullRound !== undefined) await this.#runRoundAndReport();
   }
 
   /**
    * Runs one round, and records and reports its error, if any. Returns the delay in milliseconds
    * until the next round.
    */
-  async #attempt(isVerification = false): Promise<number> {
+  async #runRoundAndReport(isVerification = false): Promise<number> {
     const { clock, health, onNotice } = this.#options;
     const source = this.#options.source();
     if (source === undefined) return IDLE_POLL_MS;
     const startedMs = clock.monotonicMs();
     const previousError = this.#error;
-    let delayMs = ROUND_MS;
+    let delayMs = ROUND_INTERVAL_MS;
     try {
       this.#error = await this.#runRound(source, isVerification);
-      this.#failures = 0;
+      this.#consecutiveFailures = 0;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
-      [this.#error, this.#progress] = [error, undefined];
+      [this.#error, this.#lastFullRound] = [error, undefined];
       health?.recordOutage(error);
-      delayMs = backoffMs(JOB_RETRY, this.#failures++);
+      delayMs = backoffMs(JOB_RETRY, this.#consecutiveFailures++);
     }
     const error = this.#error;
-    if (error === undefined) this.#completeAtMs = startedMs;
+    if (error === undefined) this.#caughtUpAtMs = startedMs;
     else if (error.message !== previousError?.message) onNotice({ kind: 'copy-failed', error });
     if (previousError && !error)
       onNotice({ kind: 'copy-resumed', target: this.#options.target.name });
@@ -201,15 +203,15 @@ export class BackupCopier {
    */
   async #runRound(source: CopySource, isVerification: boolean): Promise<BackupError | undefined> {
     const { health } = this.#options;
-    const last = this.#progress;
+    const last = this.#lastFullRound;
     const isLastFullRoundValid =
       last?.source.repository === source.repository &&
       last.source.newest === source.newest &&
       last.source.proven === source.proven &&
-      this.#options.clock.monotonicMs() - last.sinceMs < FULL_ROUND_MS;
+      this.#options.clock.monotonicMs() - last.sinceMs < FULL_ROUND_INTERVAL_MS;
     if (!isLastFullRoundValid || isVerification) {
-      this.#progress = await this.#runFullRound(source, isVerification);
-      return this.#progress.skipped;
+      this.#lastFullRound = await this.#runFullRound(source, isVerification);
+      return this.#lastFullRound.skipped;
     }
     await last.claim.check();
     const transfer = new Transfer(source.repository, last.copy);
@@ -218,7 +220,7 @@ export class BackupCopier {
       const wasRestorable = health.state.isRestorable;
       await health.check(last.copy);
       // Force a full round to repair the new fault.
-      if (wasRestorable && health.state.fault !== undefined) this.#progress = undefined;
+      if (wasRestorable && health.state.fault !== undefined) this.#lastFullRound = undefined;
     }
     return last.skipped ?? transfer.skipped;
   }
@@ -227,7 +229,7 @@ export class BackupCopier {
    * Claims the copy, and transfers what it lacks: the newest missing backup, then the log, then
    * older backups. Finally verifies, repairs and prunes the copy.
    */
-  async #runFullRound(source: CopySource, isVerification: boolean): Promise<Progress> {
+  async #runFullRound(source: CopySource, isVerification: boolean): Promise<FullRoundState> {
     const { clock, health, onNotice } = this.#options;
     const { repository, sharedTo } = source;
     // Check first that this service is still the writer of the source. A service that has been
@@ -239,15 +241,15 @@ export class BackupCopier {
     // reached the pruning at its end, and the copy would stay full even after its retention was
     // lowered.
     if (this.#error?.code === 'TARGET_FULL') await this.#prune(copy, sharedTo);
-    const stored = (await copy.backups.list()).backups;
-    this.#newest = stored[0];
+    const backupsInCopy = (await copy.backups.list()).backups;
+    this.#newestInCopy = backupsInCopy[0];
     const missing = (await repository.backups.list()).backups.filter(
-      ({ id }) => !stored.some((each) => each.id === id),
+      ({ id }) => !backupsInCopy.some((each) => each.id === id),
     );
     const { rule, nowMs } = await this.#retention();
     // Copy only the backups that retention keeps. Others would be copied and removed again in every
     // round.
-    const kept = retainedBackups([...stored, ...missing], rule, nowMs, sharedTo);
+    const kept = retainedBackups([...backupsInCopy, ...missing], rule, nowMs, sharedTo);
     const [newest, ...older] = missing.filter((backup) => kept.has(backup));
     // `kept` includes backups that only a forked history needs. This second call omits `sharedTo`,
     // and so returns just the backups that the retention rule itself keeps.
@@ -266,7 +268,7 @@ export class BackupCopier {
     const isProven = health === undefined || source.proven === health.state.point?.backup;
     const pruned = isProven ? await this.#prune(copy, sharedTo) : NOTHING_PRUNED;
     const remaining = (await copy.backups.list()).backups;
-    this.#newest = remaining[0];
+    this.#newestInCopy = remaining[0];
     const added = remaining
       .map(({ id }) => id)
       .filter((id) => missing.some((each) => each.id === id));
@@ -289,12 +291,12 @@ export class BackupCopier {
     // advancing.
     let lastReplacedIndex = 0;
     while (health.state.fault !== undefined) {
-      // Without a verified point, `next` is 0, which ends the repair.
-      const next = (health.state.point?.position.index ?? -1) + 1;
-      if (next <= lastReplacedIndex) return;
-      await transfer.replacePieces(next);
+      // Without a verified point, `firstUnverifiedIndex` is 0, which ends the repair.
+      const firstUnverifiedIndex = (health.state.point?.position.index ?? -1) + 1;
+      if (firstUnverifiedIndex <= lastReplacedIndex) return;
+      await transfer.replacePieces(firstUnverifiedIndex);
       await health.check(copy);
-      lastReplacedIndex = next;
+      lastReplacedIndex = firstUnverifiedIndex;
     }
   }
 
@@ -309,8 +311,9 @@ export class BackupCopier {
     if (health !== undefined) {
       const { backups } = await copy.backups.list();
       const kept = retainedBackups(backups, rule, nowMs, sharedTo);
-      const isProofOld = clock.wallMs() - (health.state.verifiedAtMs ?? 0) > FULL_ROUND_MS;
-      await health.check(copy, { isFull: isProofOld && kept.size < backups.length });
+      const isVerificationOld =
+        clock.wallMs() - (health.state.verifiedAtMs ?? 0) > FULL_ROUND_INTERVAL_MS;
+      await health.check(copy, { isFull: isVerificationOld && kept.size < backups.length });
       if (health.state.isRestorable !== true) return NOTHING_PRUNED;
     }
     return prune(copy, rule, () => nowMs, sharedTo);
@@ -326,7 +329,10 @@ export class BackupCopier {
    * Becomes the writer of the copy. Throws if the copy is at the same location as the source, or
    * holds another log (invariant 2).
    */
-  async #claimCopy({ repository, newest }: CopySource): Promise<Pick<Progress, 'copy' | 'claim'>> {
+  async #claimCopy({
+    repository,
+    newest,
+  }: CopySource): Promise<Pick<FullRoundState, 'copy' | 'claim'>> {
     const { target, location } = this.#options;
     const { clusterId: history, keys } = repository.folder;
     const unclaimedCopy = new Repository(target, history, keys);

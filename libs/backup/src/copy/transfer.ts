@@ -5,7 +5,7 @@
  * Invariants
  *   1. A backup's record is written after all its files. Pieces are written in log order.
  *   2. An object that fails its checksums is not stored.
- *   3. A piece of the copy is removed only if another piece of the copy has all its entries.
+ *   3. A piece is removed from the destination only if another piece there has all its entries.
  */
 import { BackupError } from '../backup-error.ts';
 import { open } from '../objects/open.ts';
@@ -21,7 +21,7 @@ import { fileName } from '../repository/stored-files.ts';
  * fewer pieces than this, so the listing includes the merged piece.
  */
 const RECENT_PIECES = 128;
-const UNREADABLE = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);
+const UNREADABLE_CODES = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);
 
 export class Transfer {
   readonly #source: Repository;
@@ -32,9 +32,9 @@ export class Transfer {
    */
   skipped: BackupError | undefined;
 
-  constructor(source: Repository, copy: Repository) {
+  constructor(source: Repository, destination: Repository) {
     this.#source = source;
-    this.#destination = copy;
+    this.#destination = destination;
   }
 
   /**
@@ -75,9 +75,9 @@ export class Transfer {
     if (hasGap(outermost([...copiedPieces, ...pieces]))) pieces = await this.#source.log.list(from);
     // The set compares by identity. That is enough: if both repositories have a piece, `outermost`
     // keeps the first object, which is the one from `copiedPieces`.
-    const alreadyCopied = new Set(copiedPieces);
+    const inDestination = new Set(copiedPieces);
     for (const piece of outermost([...copiedPieces, ...pieces.filter(isWanted)])) {
-      if (alreadyCopied.has(piece)) continue;
+      if (inDestination.has(piece)) continue;
       try {
         await this.#copyObject(pieceName(piece));
         await folder.confirm(pieceName(piece));
@@ -94,7 +94,7 @@ export class Transfer {
     return pieces.at(-RECENT_PIECES)?.first ?? from;
   }
 
-  /** Re-copies the pieces that contain this entry. Throws `BackupError` if a target fails. */
+  /** Re-copies the pieces that contain the log entry at `index`. Throws `BackupError` if a target fails. */
   async replacePieces(index: number): Promise<void> {
     for await (const piece of this.#source.log.pieces()) {
       if (piece.first > index) return;
@@ -134,7 +134,7 @@ export class Transfer {
 
   #skipOrRethrow(error: unknown): void {
     const isObjectError =
-      error instanceof BackupError && (isNotFound(error) || UNREADABLE.has(error.code));
+      error instanceof BackupError && (isNotFound(error) || UNREADABLE_CODES.has(error.code));
     if (!isObjectError) throw error;
     this.skipped ??= error;
   }

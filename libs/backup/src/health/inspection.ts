@@ -58,7 +58,7 @@ export class Inspection {
    * destination fails.
    */
   async run(
-    { isFull = false, archived = 0, trial }: CheckOptions,
+    { isFull = false, archived: requiredLogIndex = 0, trial }: CheckOptions,
     nowMs: number,
   ): Promise<HealthRecord> {
     const { files, log } = this.#repository;
@@ -69,31 +69,32 @@ export class Inspection {
     if (isFull && newest !== undefined) await this.#readFiles(newest);
     // Continue from the point up to which the previous check verified the log. But if the newest
     // backup has just been read in full, verify its log from the start too.
-    const known = this.#hasReadAllFiles(newest) ? undefined : this.#previous.point;
-    const intactBackup = await this.#firstIntact(backups, known?.backup);
+    const previouslyKnown = this.#hasReadAllFiles(newest) ? undefined : this.#previous.point;
+    const intactBackup = await this.#newestIntactBackup(backups, previouslyKnown?.backup);
     // Verify the log after the intact backup. The previous check's point applies only if it belongs
     // to the same backup.
-    const proof =
+    const logVerification =
       intactBackup &&
       (await proveLog(
         log,
         intactBackup,
-        archived,
-        known?.backup === intactBackup.id ? known : undefined,
+        requiredLogIndex,
+        previouslyKnown?.backup === intactBackup.id ? previouslyKnown : undefined,
       ));
-    const fault = newest === undefined ? NO_BACKUP : (this.#faultOfBackup(newest) ?? proof?.fault);
-    const damageKeysInUse = new Set(backups.flatMap(damageKeysOf));
+    const fault =
+      newest === undefined ? NO_BACKUP : (this.#faultOfBackup(newest) ?? logVerification?.fault);
+    const damageIdsInUse = new Set(backups.flatMap(damageIdsOf));
     const resolvedFault = fault === undefined ? this.#previous.fault : undefined;
     return {
       verifiedAtMs: this.#hasReadAllFiles(newest) ? nowMs : this.#previous.verifiedAtMs,
       keyIds: this.#previous.keyIds,
-      point: proof?.point,
+      point: logVerification?.point,
       fault,
       damage: Object.fromEntries(
-        [...this.#damage].filter(([damageKey]) => damageKeysInUse.has(damageKey)),
+        [...this.#damage].filter(([damageId]) => damageIdsInUse.has(damageId)),
       ),
       damagedBackups: backups.filter((each) => this.#faultOfBackup(each)).map(({ id }) => id),
-      damagedEntries: this.#damagedEntries(proof),
+      damagedEntries: this.#damagedEntries(logVerification),
       repaired: resolvedFault
         ? { atMs: nowMs, message: resolvedFault.message }
         : this.#previous.repaired,
@@ -101,19 +102,20 @@ export class Inspection {
   }
 
   /**
-   * Returns the log indexes known to be damaged. `proof` is the result of verifying the log, and
-   * its `point` is the last intact entry. If the verification stopped at damage, the index after
-   * that point is added.
+   * Returns the log indexes known to be damaged. If the verification stopped at damage, the index
+   * after its `point` (the last intact entry) is added.
    */
-  #damagedEntries(proof: LogProof | undefined): number[] | undefined {
-    const known = this.#previous.damagedEntries;
-    if (proof?.fault?.code !== 'DAMAGED') return known;
-    return [...new Set(known).add(proof.point.position.index + 1)].slice(-DAMAGED_ENTRIES_MAX);
+  #damagedEntries(logVerification: LogProof | undefined): number[] | undefined {
+    const previouslyKnown = this.#previous.damagedEntries;
+    if (logVerification?.fault?.code !== 'DAMAGED') return previouslyKnown;
+    return [...new Set(previouslyKnown).add(logVerification.point.position.index + 1)].slice(
+      -DAMAGED_ENTRIES_MAX,
+    );
   }
 
   async #applyTrial({ backup, error }: Trial): Promise<void> {
     if (error === undefined) {
-      for (const damageKey of damageKeysOf(backup)) this.#damage.delete(damageKey);
+      for (const damageId of damageIdsOf(backup)) this.#damage.delete(damageId);
       for (const sha256 of filesOf(backup)) this.#checkedFiles.add(sha256);
       return;
     }
@@ -127,16 +129,16 @@ export class Inspection {
   }
 
   /**
-   * Returns the newest backup without a fault. `provenId` names the backup that an earlier check
+   * Returns the newest backup without a fault. `verifiedBackupId` names the backup that an earlier check
    * has verified, whose files are not read again.
    */
-  async #firstIntact(
+  async #newestIntactBackup(
     backups: readonly BackupRecord[],
-    provenId: string | undefined,
+    verifiedBackupId: string | undefined,
   ): Promise<BackupRecord | undefined> {
     for (const backup of backups) {
       if (this.#faultOfBackup(backup) !== undefined) continue;
-      if (backup.id !== provenId) await this.#readFiles(backup);
+      if (backup.id !== verifiedBackupId) await this.#readFiles(backup);
       if (this.#faultOfBackup(backup) === undefined) return backup;
     }
     return undefined;
@@ -160,12 +162,12 @@ export class Inspection {
   }
 
   #faultOfBackup(backup: BackupRecord): Fault | undefined {
-    const bad = damageKeysOf(backup).find(
-      (damageKey) => this.#damage.has(damageKey) || this.#missingFiles.has(damageKey),
+    const faultyId = damageIdsOf(backup).find(
+      (damageId) => this.#damage.has(damageId) || this.#missingFiles.has(damageId),
     );
-    if (bad === undefined) return undefined;
-    const path = this.#repository.folder.pathOf(fileName(bad));
-    return this.#damage.get(bad) ?? { code: 'NOT_FOUND', message: `${path} is missing` };
+    if (faultyId === undefined) return undefined;
+    const path = this.#repository.folder.pathOf(fileName(faultyId));
+    return this.#damage.get(faultyId) ?? { code: 'NOT_FOUND', message: `${path} is missing` };
   }
 }
 
@@ -173,7 +175,7 @@ export class Inspection {
  * The ids under which `HealthRecord.damage` may list a backup's faults: the backup's id, and the
  * SHA-256 of each of its files.
  */
-function damageKeysOf(backup: BackupRecord): readonly string[] {
+function damageIdsOf(backup: BackupRecord): readonly string[] {
   return [backup.id, ...filesOf(backup)];
 }
 

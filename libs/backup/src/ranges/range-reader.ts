@@ -25,12 +25,12 @@ const PASSES_MAX = 8;
 
 export class RangeReader {
   /**
-   * Caches entry timestamps by piece name and log index, for the current `read`. `#earlierStamps`
+   * Caches entry timestamps by piece name and log index, for the current `read`. `#stampsOfPreviousRead`
    * is the cache of the previous `read`.
    */
   #stamps = new Map<string, number>();
-  #earlierStamps = new Map<string, number>();
-  readonly #unreadable = new Set<string>();
+  #stampsOfPreviousRead = new Map<string, number>();
+  readonly #unreadablePieces = new Set<string>();
 
   /**
    * Returns the ranges, oldest first, or undefined if too many pieces are unreadable. Must not be
@@ -40,21 +40,21 @@ export class RangeReader {
     repository: Repository,
     damage: KnownDamage | undefined,
   ): Promise<readonly RestoreRange[] | undefined> {
-    this.#earlierStamps = this.#stamps;
+    this.#stampsOfPreviousRead = this.#stamps;
     this.#stamps = new Map();
-    this.#unreadable.clear();
+    this.#unreadablePieces.clear();
     const backups = await usableBackups(repository, damage);
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const pieces = await repository.log.listWithSizes();
       for (const index of damage?.damagedEntries ?? []) {
         const suspects = pieces.filter(({ first, last }) => first <= index && index <= last);
-        // Read only for the side effect: a piece that is still damaged is added to `#unreadable`.
-        for (const piece of suspects) await this.#stampOf(repository, piece, index);
+        // Read only for the side effect: a piece that is still damaged is added to `#unreadablePieces`.
+        for (const piece of suspects) await this.#readStamp(repository, piece, index);
       }
-      const unreadableBefore = this.#unreadable.size;
+      const unreadableBefore = this.#unreadablePieces.size;
       // A piece that is no larger than a header cannot hold any entry.
       const usable = pieces.filter(
-        (piece) => piece.bytes > HEADER_BYTES_MIN && !this.#unreadable.has(pieceName(piece)),
+        (piece) => piece.bytes > HEADER_BYTES_MIN && !this.#unreadablePieces.has(pieceName(piece)),
       );
       const archiveEndIndex = pieces.reduce((highest, { last }) => Math.max(highest, last), 0);
       const ranges: RestoreRange[] = [];
@@ -63,7 +63,7 @@ export class RangeReader {
       }
       // If `#rangeOf` has found another unreadable piece, these ranges are wrong. The next pass
       // leaves that piece out.
-      if (this.#unreadable.size === unreadableBefore) return ranges;
+      if (this.#unreadablePieces.size === unreadableBefore) return ranges;
     }
     return undefined;
   }
@@ -76,7 +76,7 @@ export class RangeReader {
   /**
    * Converts a span (a backup, and the log that continues it without a gap) to a time range.
    * `pieces` holds the span's first and last piece, and is undefined if no log continues the
-   * backup. A piece's own `first` and `last` are log indexes.
+   * backup. So `pieces.last.last` is the last log index of the last piece.
    */
   async #rangeOf(
     repository: Repository,
@@ -87,21 +87,21 @@ export class RangeReader {
       return { backup: backup.id, fromMs: createdMs, toMs: createdMs, endsAtGap };
     // A backup may contain writes made after its recorded time. So the range starts no earlier than
     // the first log entry after the backup.
-    const nextMs = await this.#stampOf(repository, pieces.first, backup.position.index + 1);
-    const lastMs = await this.#stampOf(repository, pieces.last, pieces.last.last);
-    const fromMs = Math.max(createdMs, nextMs);
+    const firstEntryMs = await this.#readStamp(repository, pieces.first, backup.position.index + 1);
+    const lastEntryMs = await this.#readStamp(repository, pieces.last, pieces.last.last);
+    const fromMs = Math.max(createdMs, firstEntryMs);
     // A restore to a time needs all entries with that timestamp. If a gap follows, the first
-    // missing entry may also have the timestamp `lastMs`, so the range ends 1 ms earlier.
-    const toMs = Math.max(fromMs, endsAtGap ? lastMs - 1 : lastMs);
+    // missing entry may also have the timestamp `lastEntryMs`, so the range ends 1 ms earlier.
+    const toMs = Math.max(fromMs, endsAtGap ? lastEntryMs - 1 : lastEntryMs);
     return { backup: backup.id, fromMs, toMs, endsAtGap };
   }
 
   /** Returns the timestamp of an entry. If the piece is unreadable, records that and returns 0. */
-  async #stampOf({ log }: Repository, piece: LogPiece, index: number): Promise<number> {
+  async #readStamp({ log }: Repository, piece: LogPiece, index: number): Promise<number> {
     const name = pieceName(piece);
-    if (this.#unreadable.has(name)) return 0;
+    if (this.#unreadablePieces.has(name)) return 0;
     const key = `${name} ${index}`;
-    let stamp = this.#stamps.get(key) ?? this.#earlierStamps.get(key);
+    let stamp = this.#stamps.get(key) ?? this.#stampsOfPreviousRead.get(key);
     if (stamp === undefined) {
       try {
         // `false`: the piece is not required to be encrypted.
@@ -116,7 +116,7 @@ export class RangeReader {
         stamp = undefined;
       }
     }
-    if (stamp === undefined) this.#unreadable.add(name);
+    if (stamp === undefined) this.#unreadablePieces.add(name);
     else this.#stamps.set(key, stamp);
     return stamp ?? 0;
   }

@@ -61,7 +61,7 @@ const EMPTY = new Uint8Array(0);
 /** Origin of store-wide commands. The namespace is a placeholder, because every write must name one. */
 const STORE_ORIGIN = { ...ORIGIN, namespace: 'default' } as const;
 /**
- * A store above this revision is never considered new. Even without user writes, a store uses a few
+ * `isNew` is false for any store above this revision. Even without user writes, a store uses a few
  * revisions: two for each gateway whose etcd port is used, and one for an index.
  */
 const INTERNAL_REVISIONS_MAX = 256;
@@ -95,7 +95,7 @@ export class ClusterTarget implements RestoreTarget {
 
   async requirePrimary(): Promise<void> {
     const role = await this.#retrier.run(async () =>
-      this.#isBelowLevel(MIRRORS_LEVEL)
+      this.#isHeldBelowLevel(MIRRORS_LEVEL)
         ? 'primary'
         : (await ask(this.#client, { kind: 'mirror' })).role,
     );
@@ -115,15 +115,19 @@ export class ClusterTarget implements RestoreTarget {
       action: { kind: 'restore' },
     } as const;
     await this.#retrier.run(async () => {
-      if (!this.#isBelowLevel(MIRRORS_LEVEL)) await write(this.#client, request, 'mirrored');
+      if (!this.#isHeldBelowLevel(MIRRORS_LEVEL)) await write(this.#client, request, 'mirrored');
     });
   }
 
-  /** Returns the store's revision. The count is requested only for the revision at which it is read. */
+  /** Returns the store's revision. It is taken from the result of a count query, whose count is ignored. */
   async revision(): Promise<Revision> {
     return (await this.#countIn('default', EMPTY)).revision;
   }
 
+  /**
+   * Whether the store shows no sign of user writes: it has no keys, and the only changes in its
+   * history are the etcd port's own.
+   */
   async isNew(): Promise<boolean> {
     const current = await this.revision();
     if (current === 0) return true;
@@ -147,7 +151,7 @@ export class ClusterTarget implements RestoreTarget {
     const { namespace, prefix = EMPTY } = selection;
     const names =
       namespace === undefined ? (await this.#namespaces()).map(({ name }) => name) : [namespace];
-    let kept = 0;
+    let keptCount = 0;
     // A namespace may appear on several pages of the listing.
     for (const name of new Set(names)) {
       let resumeAt: Uint8Array | undefined;
@@ -158,23 +162,28 @@ export class ClusterTarget implements RestoreTarget {
         const page: RangeResult = await this.#retrier.run(() => ask(this.#client, query));
         const keys = page.entries.map(({ key }) => key);
         const removed = await this.#retrier.run(() => removeUnleased(this.#client, name, keys));
-        kept += keys.length - removed;
+        keptCount += keys.length - removed;
         onRemoved(removed);
         ({ resumeAt } = page);
       } while (resumeAt !== undefined);
     }
-    return kept;
+    return keptCount;
   }
 
   /**
-   * Raises the cluster's revision to `to`, and its counter for new ids (such as lease ids) to
+   * Raises the cluster's revision to `targetRevision`, and its counter for new ids (such as lease ids) to
    * `idBase`. Returns false, without effect, if the cluster's feature level is too low for the
    * `skip-ahead` command.
    */
-  skipAhead(to: Revision, idBase: number): Promise<boolean> {
-    const request = { kind: 'skip-ahead', ...STORE_ORIGIN, revision: to, idBase } as const;
+  skipAhead(targetRevision: Revision, idBase: number): Promise<boolean> {
+    const request = {
+      kind: 'skip-ahead',
+      ...STORE_ORIGIN,
+      revision: targetRevision,
+      idBase,
+    } as const;
     return this.#retrier.run(async () => {
-      if (this.#isBelowLevel(ID_BASE_LEVEL)) return false;
+      if (this.#isHeldBelowLevel(ID_BASE_LEVEL)) return false;
       await write(this.#client, request, 'retained');
       return true;
     });
@@ -184,10 +193,11 @@ export class ClusterTarget implements RestoreTarget {
    * The fallback for `skipAhead` while processes of an older version run. Returns false if the
    * cluster has any key that is not attached to a lease.
    */
-  advanceRevision(to: Revision): Promise<boolean> {
+  advanceRevision(targetRevision: Revision): Promise<boolean> {
     // Read first, because an attempt that timed out may have succeeded.
     return this.#retrier.run(
-      async () => (await this.revision()) >= to || advance(this.#client, to),
+      async () =>
+        (await this.revision()) >= targetRevision || advance(this.#client, targetRevision),
     );
   }
 
@@ -219,7 +229,7 @@ export class ClusterTarget implements RestoreTarget {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!isFailure(found)) return found;
       // A cluster that is too old for this kind of definition has none.
-      if (this.#isBelowLevel(this.#client.definitionKinds.of(kind).level(undefined))) return [];
+      if (this.#isHeldBelowLevel(this.#client.definitionKinds.of(kind).level(undefined))) return [];
       throw unavailable(found);
     });
   }
@@ -251,18 +261,18 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   /**
-   * Returns the reason if the cluster refuses the definition for good. An existing definition with
-   * the same id is kept, and counts as success.
+   * Adds a definition. Returns undefined on success, or the reason if the cluster refuses it
+   * permanently. An existing definition with the same id is kept, and counts as success.
    */
   addDefinition({ id, body }: FoundDefinition): Promise<string | undefined> {
     return this.#retrier.run(async () => {
       // The expected version 0 requires that the definition does not exist yet.
-      const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
-      if (!isFailure(done) || done.code === 'CONDITION_FAILED') return undefined;
-      const isFinal = done.code === 'QUOTA_EXCEEDED' || done.code === 'INVALID_ARGUMENT';
+      const result = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
+      if (!isFailure(result) || result.code === 'CONDITION_FAILED') return undefined;
+      const isPermanent = result.code === 'QUOTA_EXCEEDED' || result.code === 'INVALID_ARGUMENT';
       const kind = this.#client.definitionKinds.of(id.kind);
-      if (isFinal || this.#isBelowLevel(kind.level(body))) return done.detail;
-      throw unavailable(done);
+      if (isPermanent || this.#isHeldBelowLevel(kind.level(body))) return result.detail;
+      throw unavailable(result);
     });
   }
 
@@ -303,14 +313,14 @@ export class ClusterTarget implements RestoreTarget {
       if (found === undefined) return 0;
       if (isFailure(found)) throw unavailable(found);
       const body = pause.pausedBody(found.body);
-      const done = await this.#definitions.set(id, body, found.version, TIMEOUT_MS);
-      if (isFailure(done)) throw unavailable(done);
+      const result = await this.#definitions.set(id, body, found.version, TIMEOUT_MS);
+      if (isFailure(result)) throw unavailable(result);
       return found.claim?.expiresAt ?? 0;
     });
   }
 
   /** Whether older processes keep the cluster below this feature level. */
-  #isBelowLevel(level: number): boolean {
+  #isHeldBelowLevel(level: number): boolean {
     const { featureLevel, upgradePending } = this.#client;
     return featureLevel < level && upgradePending.length > 0;
   }
@@ -322,9 +332,10 @@ export class ClusterTarget implements RestoreTarget {
    * The first try requires the key to be absent. If the key exists without a lease, the next try
    * requires it to still have the revision that was just read (`replaces`).
    */
-  async #restoreKey(live: LiveKey): Promise<boolean> {
-    const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } = live;
-    const keepsMetadata = !this.#isBelowLevel(RESTORED_METADATA_LEVEL);
+  async #restoreKey(backupKey: LiveKey): Promise<boolean> {
+    const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } =
+      backupKey;
+    const keepsMetadata = !this.#isHeldBelowLevel(RESTORED_METADATA_LEVEL);
     this.hasResetMetadata ||= !keepsMetadata;
     let replaces: Revision | undefined;
     for (let tries = 1; tries <= PUT_TRIES_MAX; tries++) {
@@ -339,25 +350,25 @@ export class ClusterTarget implements RestoreTarget {
         tags,
         ...(contentEncoding !== undefined && { contentEncoding }),
         ttlMs: keepsMetadata ? undefined : ttlMs,
-        restored: keepsMetadata ? live : undefined,
+        restored: keepsMetadata ? backupKey : undefined,
       };
-      const done =
+      const result =
         value instanceof Uint8Array
           ? await writeIf(this.#client, { kind: 'put', ...request, value }, 'put')
           : await this.#putChunks(request, value, bytes);
-      if (done === undefined) {
-        const current = await entryOf(this.#client, live);
+      if (result === undefined) {
+        const current = await entryOf(this.#client, backupKey);
         if (current?.lease !== undefined) return false;
-        if (current !== undefined && isAlreadyWritten(current, live)) return true;
+        if (current !== undefined && isAlreadyWritten(current, backupKey)) return true;
         replaces = current?.modRevision;
         continue;
       }
-      if (keepsMetadata || expiresAt === undefined || done.expiresAt === undefined) return true;
+      if (keepsMetadata || expiresAt === undefined || result.expiresAt === undefined) return true;
       // An older cluster takes only a relative TTL. If the resulting expiry is too far off, write
       // again with the measured clock skew.
-      this.#clockSkewMs = done.updatedAt - sentMs;
-      if (Math.abs(done.expiresAt - expiresAt) <= EXPIRY_TOLERANCE_MS) return true;
-      replaces = done.revision;
+      this.#clockSkewMs = result.updatedAt - sentMs;
+      if (Math.abs(result.expiresAt - expiresAt) <= EXPIRY_TOLERANCE_MS) return true;
+      replaces = result.revision;
     }
     // Give up without an error. The restore ends by comparing all keys with the backup, and reports
     // this key if it differs.

@@ -76,9 +76,9 @@ export async function writeIf<Kind extends OutcomeKind>(
 }
 
 async function submit(client: ClusterCalls, request: WriteRequest): Promise<Outcome> {
-  const done = await client.write(request, TIMEOUT_MS);
-  if (isFailure(done)) throw unavailable(done);
-  return done.outcome;
+  const reply = await client.write(request, TIMEOUT_MS);
+  if (isFailure(reply)) throw unavailable(reply);
+  return reply.outcome;
 }
 
 /**
@@ -105,8 +105,8 @@ function expectOutcome<Kind extends OutcomeKind>(
 }
 
 function remedyFor(code: RejectCode, kinds: DefinitionKinds): string | undefined {
-  const refusing = kinds.all.find(({ restore }) => code in restore.remedies);
-  return refusing?.restore.remedies[code] ?? REMEDIES[code];
+  const refusingKind = kinds.all.find(({ restore }) => code in restore.remedies);
+  return refusingKind?.restore.remedies[code] ?? REMEDIES[code];
 }
 
 export async function ask<Asked extends Query>(
@@ -154,11 +154,11 @@ export async function removeUnleased(
       const removed = await removeUnleased(client, namespace, keys.slice(0, half));
       return removed + (await removeUnleased(client, namespace, keys.slice(half)));
     }
-    const { succeeded, failed } = expectOutcome(client, outcome, 'transaction');
+    const { succeeded, failed: failedCompares } = expectOutcome(client, outcome, 'transaction');
     if (succeeded) break;
     // `place` is the index of a failed comparison, and so of a leased key. Retry without those
     // keys.
-    const leased = new Set(failed.map(({ place }) => place));
+    const leased = new Set(failedCompares.map(({ place }) => place));
     keys = keys.filter((_, place) => !leased.has(place));
   }
   return keys.length;
@@ -166,9 +166,9 @@ export async function removeUnleased(
 
 /** Raises the cluster's revision to `to`. Returns false if that is refused because the cluster has keys. */
 export async function advance(client: ClusterCalls, to: Revision): Promise<boolean> {
-  const done = await client.advanceRevision(to, TIMEOUT_MS);
-  if (isFailure(done) && done.code !== 'CONDITION_FAILED') throw unavailable(done);
-  return !isFailure(done);
+  const reply = await client.advanceRevision(to, TIMEOUT_MS);
+  if (isFailure(reply) && reply.code !== 'CONDITION_FAILED') throw unavailable(reply);
+  return !isFailure(reply);
 }
 
 /**
@@ -178,13 +178,13 @@ export async function advance(client: ClusterCalls, to: Revision): Promise<boole
 export async function retainedChanges(
   client: ClusterCalls,
 ): Promise<readonly Change[] | undefined> {
-  const { oldest, revision: present } = await ask(client, { kind: 'retention' });
-  if (oldest === present) return undefined;
+  const { oldest, revision: currentRevision } = await ask(client, { kind: 'retention' });
+  if (oldest === currentRevision) return undefined;
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 64 * 1024 };
   // `taken` is the number of changes to skip within that revision.
   const at = { revision: revision(oldest + 1), taken: 0 };
   const { changes, next } = await ask(client, { kind: 'changes', ...all, at });
-  return next.revision > present ? changes : undefined;
+  return next.revision > currentRevision ? changes : undefined;
 }
 
 interface Upload extends Pick<GetRequest, 'namespace' | 'key'> {
@@ -208,36 +208,40 @@ export async function uploadValue(
   const { upload } = begun;
   /** Chunks in flight, in order. */
   const inFlight: Promise<void>[] = [];
-  const send = async (n: number, piece: Uint8Array): Promise<void> => {
-    const chunk = { kind: 'upload-chunk', ...origin, upload, n, bytes: piece } as const;
-    const { chunks } = await write(client, chunk, 'upload');
-    // `chunks` is the number of chunks that the cluster has accepted, so chunk `n` is stored only
-    // if `chunks > n`. The cluster accepts chunks only in order, so it drops a chunk that has
-    // overtaken an earlier one, e.g. after a leader change. The retry then sends the whole value
-    // again.
-    if (chunks <= n) {
+  const send = async (chunkIndex: number, chunkBytes: Uint8Array): Promise<void> => {
+    const command = {
+      kind: 'upload-chunk',
+      ...origin,
+      upload,
+      n: chunkIndex,
+      bytes: chunkBytes,
+    } as const;
+    const { chunks: acceptedChunks } = await write(client, command, 'upload');
+    // The cluster accepts chunks only in order, so it drops a chunk that has overtaken an earlier
+    // one, e.g. after a leader change. The retry then sends the whole value again.
+    if (acceptedChunks <= chunkIndex) {
       const reason = 'the cluster received the chunks of a value out of order';
       throw new BackupError('NO_SOURCE', reason, 'Restore again.');
     }
   };
-  let [n, checksum] = [0, 0];
+  let [chunkIndex, checksum] = [0, 0];
   try {
     for await (const part of parts) {
       checksum = crc32c(part, checksum);
       for (let at = 0; at < part.length; at += CHUNK_BYTES_MAX) {
         if (inFlight.length === CHUNK_CONCURRENCY) await inFlight.shift();
-        const done = send(n, part.subarray(at, at + CHUNK_BYTES_MAX));
+        const reply = send(chunkIndex, part.subarray(at, at + CHUNK_BYTES_MAX));
         // Avoid an unhandled rejection if the promise rejects before it is awaited.
-        done.catch(() => undefined);
-        inFlight.push(done);
-        n += 1;
+        reply.catch(() => undefined);
+        inFlight.push(reply);
+        chunkIndex += 1;
       }
     }
-    for (const done of inFlight) await done;
+    for (const reply of inFlight) await reply;
   } finally {
     await Promise.allSettled(inFlight);
   }
-  return { upload, count: n, bytes, checksum };
+  return { upload, count: chunkIndex, bytes, checksum };
 }
 
 export function unavailable({ code, detail }: Failure): BackupError {

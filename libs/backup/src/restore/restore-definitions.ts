@@ -38,8 +38,8 @@ export async function planDefinitions(
     if (restore.setting === undefined) continue;
     const existing = byId(await cluster.definitions(kind), kinds);
     const backedUp = [...pagesOf(scratch, [kind])].flat();
-    const added = backedUp.filter(({ id }) => !existing.has(kinds.describe(id)));
-    outcomes[restore.setting] = outcomeOf(added.length, existing.size, isFullRestore);
+    const toAdd = backedUp.filter(({ id }) => !existing.has(kinds.describe(id)));
+    outcomes[restore.setting] = outcomeOf(toAdd.length, existing.size, isFullRestore);
   }
   return outcomes;
 }
@@ -70,10 +70,10 @@ export async function copyDefinitions(
   for (const { name: kind, restore } of kinds.all) {
     // Skip the kinds that users do not define, which have no `isEquivalent`.
     if (restore.isEquivalent === undefined) continue;
-    const present = byId(await cluster.definitions(kind), kinds);
+    const inCluster = byId(await cluster.definitions(kind), kinds);
     let equivalentCount = 0;
     for (const backedUp of [...pagesOf(scratch, [kind])].flat()) {
-      const existing = present.get(kinds.describe(backedUp.id));
+      const existing = inCluster.get(kinds.describe(backedUp.id));
       if (existing === undefined) continue;
       if (restore.isEquivalent(backedUp.body, existing.body)) equivalentCount += 1;
       else differing.push(backedUp);
@@ -82,7 +82,7 @@ export async function copyDefinitions(
     // the cluster has none of the backup's definitions of this kind.
     const isNoneRestored = equivalentCount === 0 && refused.some(({ id }) => id.kind === kind);
     if (isNoneRestored && restore.setting !== undefined) {
-      outcomes[restore.setting] = present.size > 0 ? 'kept' : 'skipped';
+      outcomes[restore.setting] = inCluster.size > 0 ? 'kept' : 'skipped';
     }
   }
   if (differing.length > 0) {

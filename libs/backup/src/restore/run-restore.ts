@@ -87,17 +87,24 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     );
     const { id, name: cluster } = source;
     const time = new Date(rebuilt.logTime).toISOString();
-    const { backup, revision: at } = rebuilt;
+    const { backup, revision: restoreRevision } = rebuilt;
     warnings.push(...rebuilt.warnings, ...encryptionWarnings(backup, options.isEncrypted));
-    const keys = countLive(scratch, at, range);
+    const keys = countLive(scratch, restoreRevision, range);
     if (keys === 0) await expectNoOtherSource();
     progress.update({
-      source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
+      source: {
+        clusterId: id,
+        cluster,
+        backup: backup.id,
+        revision: restoreRevision,
+        time,
+        ...state.source,
+      },
     });
-    // The last revision and id that the backup's cluster issued, which this cluster must skip past,
-    // because clients may still remember them. Not needed if the backup is this cluster's own,
-    // because a cluster never reuses its own revisions and ids. Also not needed once the range is
-    // emptied, because `makeRoom` has then already run.
+    // The last revision and id that the backup's cluster issued. This cluster must skip past them,
+    // because clients may still remember them. They are looked up only for another cluster's
+    // backup, because a cluster never reuses its own revisions and ids, and only until the range is
+    // emptied, because `makeRoom` has then already skipped them.
     const issuedBySource =
       isEmptied === true || id === options.clusterId
         ? undefined
@@ -108,8 +115,14 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isUntouched) {
       await expectEmpty(options, range);
       const nowMs = scratchOptions.clock.wallMs();
-      await expectWithinRules({ cluster: options.cluster, scratch, at, range, nowMs });
-      const restored = new LiveKeys(scratch, at, range);
+      await expectWithinRules({
+        cluster: options.cluster,
+        scratch,
+        at: restoreRevision,
+        range,
+        nowMs,
+      });
+      const restored = new LiveKeys(scratch, restoreRevision, range);
       // Save the version numbers of the existing keys before they are removed, because a restored
       // key must get a higher version than the key that it replaces.
       await saveReplacedVersions(scratchOptions.folder, restored, options.cluster, range);
@@ -117,18 +130,18 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     // Restore users and roles before keys, so that keys that need credentials are never readable
     // without them. The other settings are restored with them.
     if (isEmptied !== true || state.settings === undefined) {
-      const planned = await planDefinitions(
+      const plannedDefinitions = await planDefinitions(
         scratch,
         options.cluster,
         range.namespace === undefined,
       );
-      await restoreSettings(settingsOf(scratch), options.cluster, progress, planned);
+      await restoreSettings(settingsOf(scratch), options.cluster, progress, plannedDefinitions);
     }
     // `makeRoom` removes the existing keys in the range, and skips the revisions and ids of
     // `issuedBySource`.
     if (isEmptied !== true) await makeRoom(options, range, issuedBySource);
     progress.begin('copying', keys);
-    await copy(options, scratch, at, range);
+    await copyToCluster(options, scratch, restoreRevision, range);
     if (options.cluster.hasResetMetadata) warnings.push(METADATA_WARNING);
     if (range.namespace === undefined) {
       const copied = await copyDefinitions(scratch, options.cluster);
@@ -140,7 +153,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       );
     }
     expectNoneRefused(progress, warnings);
-    await compare(options, scratch, at, range);
+    await compareWithCluster(options, scratch, restoreRevision, range);
   } finally {
     await scratch.close();
   }
@@ -150,14 +163,17 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
 }
 
 /**
- * `held` lists the backup's keys that were skipped, because the cluster has a leased key of the
- * same name.
+ * Returns the checkpoint's warnings, and adds one if keys of the backup were skipped because the
+ * cluster has leased keys of the same names.
  */
-function warningsOf({ state: { warnings = [] }, held = [] }: RestoreCheckpoint): readonly string[] {
-  if (held.length === 0) return warnings;
+function warningsOf({
+  state: { warnings = [] },
+  held: blockedByLease = [],
+}: RestoreCheckpoint): readonly string[] {
+  if (blockedByLease.length === 0) return warnings;
   return [
     ...warnings,
-    `Live leases hold keys with the same names as ${held.length} of the backup's keys, which were not restored. To get them, restore again when these leases have expired.`,
+    `Live leases hold keys with the same names as ${blockedByLease.length} of the backup's keys, which were not restored. To get them, restore again when these leases have expired.`,
   ];
 }
 
@@ -176,8 +192,12 @@ function rangeOf({ namespace, prefix }: RestoreRequest): KeySelection {
  * own backups, provided that they have matching keys at that point.
  */
 function looksLikeRollback(request: RestoreRequest): boolean {
-  const { namespace, from, time, revision: at, backup } = request;
-  return namespace !== undefined && from === undefined && (time ?? at ?? backup) !== undefined;
+  const { namespace, from, time, revision: restoreRevision, backup } = request;
+  return (
+    namespace !== undefined &&
+    from === undefined &&
+    (time ?? restoreRevision ?? backup) !== undefined
+  );
 }
 
 async function sourceOf({ cluster, progress, ...options }: RestoreOptions, prefersOwn: boolean) {
@@ -212,30 +232,31 @@ export function settingsOf(scratch: ScratchStore): Settings {
   return { access: scratch.ask({ kind: 'access' }), retention: scratch.machine.retained };
 }
 
-async function copy(
+async function copyToCluster(
   { cluster: target, progress, scratch: { clock, folder }, signal }: RestoreOptions,
   scratch: ScratchStore,
-  at: Revision,
+  restoreRevision: Revision,
   range: KeySelection,
 ): Promise<void> {
-  const keys = new LiveKeys(scratch, at, range);
+  const keys = new LiveKeys(scratch, restoreRevision, range);
   const { keys: restored, expiredKeys: expired } = progress.note.state;
-  const held = new Set(progress.note.held);
+  const blockedByLease = new Set(progress.note.held);
   const { refused } = await copyKeys(withReplacedVersions(folder, keys), {
     target,
-    held,
+    held: blockedByLease,
     before: { restored, expired, refused: progress.note.refused },
     nowMs: () => clock.wallMs(),
     onCopied: async (copied) => {
       signal.throwIfAborted();
-      const done = copied.restored + copied.expired + held.size + keys.leftOut.keys;
+      const done = copied.restored + copied.expired + blockedByLease.size + keys.leftOut.keys;
       progress.update({ keys: copied.restored, expiredKeys: copied.expired, done });
-      if (progress.isSaveDue) await progress.save({ held: [...held], refused: copied.refused });
+      if (progress.isSaveDue)
+        await progress.save({ held: [...blockedByLease], refused: copied.refused });
     },
   });
   // `leftOut.keys` counts the keys that had a lease in the backup. Such keys are not restored.
   progress.update({ leasedKeys: keys.leftOut.keys });
-  await progress.save({ held: [...held], refused });
+  await progress.save({ held: [...blockedByLease], refused });
 }
 
 function expectNoneRefused(progress: RestoreProgress, warnings: readonly string[]): void {
@@ -254,18 +275,18 @@ function expectNoneRefused(progress: RestoreProgress, warnings: readonly string[
   );
 }
 
-async function compare(
+async function compareWithCluster(
   { cluster: target, progress, scratch: { clock }, signal }: RestoreOptions,
   scratch: ScratchStore,
-  at: Revision,
+  restoreRevision: Revision,
   range: KeySelection,
 ): Promise<void> {
   const { keys, expiredKeys } = progress.note.state;
-  const held = new Set(progress.note.held);
-  progress.begin('comparing', keys + expiredKeys + held.size);
-  const { differing, example } = await compareKeys(new LiveKeys(scratch, at, range), {
+  const blockedByLease = new Set(progress.note.held);
+  progress.begin('comparing', keys + expiredKeys + blockedByLease.size);
+  const { differing, example } = await compareKeys(new LiveKeys(scratch, restoreRevision, range), {
     target,
-    held,
+    held: blockedByLease,
     nowMs: () => clock.wallMs(),
     onCompared: (done) => {
       signal.throwIfAborted();

@@ -24,11 +24,11 @@ export interface Pruned {
 }
 
 /**
- * Objects removed between two checks for backups in progress. Kept small, because a backup that
- * begins meanwhile may rely on files that are about to be removed. Such a backup detects the
- * missing files when it finishes.
+ * The number of objects that are removed between two checks for backups in progress. Kept small,
+ * because a backup that begins meanwhile may rely on files that are about to be removed. Such a
+ * backup detects the missing files when it finishes.
  */
-const BATCH = 1_000;
+const OBJECTS_PER_BATCH = 1_000;
 /**
  * Backups younger than this are kept, whatever the rule says. Otherwise the second backup of a day
  * would delete the first, which may have been made as a safeguard before a risky change.
@@ -37,7 +37,7 @@ const RECENT_MS = 24 * 3_600_000;
 
 /**
  * Prunes one history, which is a sequence of backups with their archived log. If another history
- * has forked from this one, `sharedTo` is the log index of the fork, and otherwise -1. The other
+ * has forked from this one, `forkIndex` is the log index of the fork, and otherwise -1. The other
  * history still needs the backups and the log up to that index, so they are kept. Throws
  * `BackupError` if the backup destination fails.
  */
@@ -45,27 +45,27 @@ export async function prune(
   repository: Repository,
   rule: RetentionRule,
   nowMs: () => number,
-  sharedTo = -1,
+  forkIndex = -1,
 ): Promise<Pruned> {
   const { backups, unreadable } = await repository.backups.list();
-  const kept = retainedBackups(backups, rule, nowMs(), sharedTo);
-  const removed = backups.filter((backup) => !kept.has(backup)).map(({ id }) => id);
+  const kept = retainedBackups(backups, rule, nowMs(), forkIndex);
+  const removedIds = backups.filter((backup) => !kept.has(backup)).map(({ id }) => id);
   // Remove the oldest first, so that a crash here leaves the newer backups.
-  await repository.backups.remove(removed.toReversed());
+  await repository.backups.remove(removedIds.toReversed());
   const objects =
-    unreadable.length > 0 ? 0 : await removeUnneeded(repository, rule, nowMs, sharedTo);
-  return { backups: removed, objects, unreadable };
+    unreadable.length > 0 ? 0 : await removeUnneeded(repository, rule, nowMs, forkIndex);
+  return { backups: removedIds, objects, unreadable };
 }
 
 /**
  * Returns the backups that `prune` does not remove: those that the rule selects (`keptBackups`),
- * the recent ones, and those that a fork needs. Without `sharedTo`, forks are ignored.
+ * the recent ones, and those that a fork needs. Without `forkIndex`, forks are ignored.
  */
 export function retainedBackups(
   backups: readonly BackupRecord[],
   rule: RetentionRule,
   nowMs: number,
-  sharedTo = -1,
+  forkIndex = -1,
 ): ReadonlySet<BackupRecord> {
   const oldestMs = Math.min(...backups.map(({ time }) => Date.parse(time)));
   const jumps = (rule.jumps ?? []).filter(({ atMs }) => atMs > oldestMs);
@@ -82,7 +82,7 @@ export function retainedBackups(
     ...keptBackups(backups, rule),
     ...(jumps.length === 0 ? [] : keptBackups(backups, rule, timeWithoutJumps)),
     ...backups.filter(
-      (each) => timeWithoutJumps(each) > recentFromMs || each.position.index <= sharedTo,
+      (each) => timeWithoutJumps(each) > recentFromMs || each.position.index <= forkIndex,
     ),
   ]);
 }
@@ -91,14 +91,14 @@ async function removeUnneeded(
   repository: Repository,
   rule: RetentionRule,
   nowMs: () => number,
-  sharedTo: number,
+  forkIndex: number,
 ): Promise<number> {
   let count = 0;
   for (;;) {
-    const names = await nextUnneeded(repository, rule, nowMs(), sharedTo);
+    const names = await nextUnneeded(repository, rule, nowMs(), forkIndex);
     await repository.folder.remove(names);
     count += names.length;
-    if (names.length < BATCH) return count;
+    if (names.length < OBJECTS_PER_BATCH) return count;
   }
 }
 
@@ -107,22 +107,22 @@ async function nextUnneeded(
   repository: Repository,
   rule: RetentionRule,
   nowMs: number,
-  sharedTo: number,
+  forkIndex: number,
 ): Promise<readonly string[]> {
   const names: string[] = [];
   // Read unfinished backups first, so that a backup that finishes between the two reads appears in
   // at least one.
-  const unfinished = await repository.backups.filesOfUnfinished(nowMs);
+  const filesOfUnfinished = await repository.backups.filesOfUnfinished(nowMs);
   const { backups, unreadable } = await repository.backups.list();
   if (unreadable.length > 0) return names;
-  // `sharedTo` is left out on purpose: a backup that is kept only for a fork does not need the log
-  // after `sharedTo`.
-  const keptByRule = retainedBackups(backups, rule, nowMs);
-  const isUnneeded = unneededObjects(backups, unfinished, sharedTo, keptByRule);
+  // `forkIndex` is left out on purpose: a backup that is kept only for a fork does not need the log
+  // after `forkIndex`.
+  const keptIgnoringFork = retainedBackups(backups, rule, nowMs);
+  const isUnneeded = unneededObjects(backups, filesOfUnfinished, forkIndex, keptIgnoringFork);
   for (const prefix of ['files/', 'log/']) {
     for await (const name of repository.folder.list(prefix)) {
       if (isUnneeded(name)) names.push(name);
-      if (names.length === BATCH) return names;
+      if (names.length === OBJECTS_PER_BATCH) return names;
     }
   }
   return names;

@@ -45,20 +45,22 @@ const BACKUP_SPECIFIC_CODES = ['DAMAGED', 'NOT_FOUND', 'OUT_OF_RANGE'];
  */
 export async function rebuild(scratch: ScratchStore, options: RebuildOptions): Promise<Rebuilt> {
   const { source, request } = options;
-  const point = pointOf(request);
-  const backups = await backupsBefore(source, request, point);
-  // `proven` is the position up to which the last health check found the log intact. If a replay to
-  // the end stops before that position, the log has lost entries. Read `proven` before the replay:
+  const restorePoint = restorePointOf(request);
+  const backups = await backupsBefore(source, request, restorePoint);
+  // `verifiedPoint` is the position up to which the last health check found the log intact. If a replay to
+  // the end stops before that position, the log has lost entries. Read `verifiedPoint` before the replay:
   // a later health check might cover entries that were archived after the replay, and cause a false
   // warning.
-  const isLatest = point.kind === 'end' && request.backup === undefined;
-  const proven = isLatest ? (await readHealth(source.repository.folder)).point : undefined;
+  const replaysToEnd = restorePoint.kind === 'end' && request.backup === undefined;
+  const verifiedPoint = replaysToEnd
+    ? (await readHealth(source.repository.folder)).point
+    : undefined;
   let firstError: unknown;
   const skipped: Skipped[] = [];
   for (const backup of backups) {
     try {
       await loadBackup(scratch, backup, options);
-      expectNotBefore(scratch, point);
+      expectNotBefore(scratch, restorePoint);
     } catch (error) {
       const isBackupSpecific =
         error instanceof BackupError && BACKUP_SPECIFIC_CODES.includes(error.code);
@@ -72,12 +74,12 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
       continue;
     }
     const entries = request.backup === undefined ? entriesAfter(backup, options) : NO_ENTRIES;
-    const replayed = await replay(scratch, await entries, point);
+    const replayed = await replay(scratch, await entries, restorePoint);
     const unreadable = request.backup === undefined ? source.unreadable.slice(0, LISTED_MAX) : [];
     const warnings = [
       ...skipped.slice(0, LISTED_MAX).map((each) => skippedWarning(each, replayed)),
       ...unreadable.map(({ message }) => `A backup that cannot be read was skipped: ${message}.`),
-      ...truncatedLogWarnings(proven, replayed),
+      ...truncatedLogWarnings(verifiedPoint, replayed),
     ];
     return { backup, warnings, ...replayed };
   }
@@ -97,28 +99,33 @@ function skippedWarning({ backup, error }: Skipped, { revision: reached }: Repla
  * reveals the loss.
  */
 function truncatedLogWarnings(
-  proven: ProvenPoint | undefined,
+  verifiedPoint: ProvenPoint | undefined,
   replayed: Replayed,
 ): readonly string[] {
-  if (proven === undefined || proven.position.index <= replayed.index) return [];
-  const [reached, known] = [replayed.logTime, proven.timeMs].map((ms) =>
+  if (verifiedPoint === undefined || verifiedPoint.position.index <= replayed.index) return [];
+  const [reached, verifiedTime] = [replayed.logTime, verifiedPoint.timeMs].map((ms) =>
     new Date(ms).toISOString(),
   );
   return [
-    `The log ends at ${reached} (revision ${replayed.revision}), but this destination had it up to ${known}: its end is lost, and writes between these times are missing. A copy of the backups may still have them.`,
+    `The log ends at ${reached} (revision ${replayed.revision}), but this destination had it up to ${verifiedTime}: its end is lost, and writes between these times are missing. A copy of the backups may still have them.`,
   ];
 }
 
-function pointOf({ time, revision: at }: RebuildOptions['request']): RestorePoint {
+function restorePointOf({
+  time,
+  revision: requestedRevision,
+}: RebuildOptions['request']): RestorePoint {
   if (time !== undefined) return { kind: 'time', time: logTimeMs(Date.parse(time)) };
-  return at === undefined ? { kind: 'end' } : { kind: 'revision', revision: revision(at) };
+  return requestedRevision === undefined
+    ? { kind: 'end' }
+    : { kind: 'revision', revision: revision(requestedRevision) };
 }
 
 /** Returns the backups from which the point can be reached, newest first. Never empty. */
 async function backupsBefore(
   { repository, backups }: SourceCluster,
   { backup, time }: RebuildOptions['request'],
-  point: RestorePoint,
+  restorePoint: RestorePoint,
 ): Promise<readonly BackupRecord[]> {
   if (backup !== undefined) {
     const wanted = backups.find(({ id }) => id === backup);
@@ -129,21 +136,21 @@ async function backupsBefore(
   }
   const found = backups.filter(
     (each) =>
-      point.kind === 'end' ||
-      (point.kind === 'time'
-        ? Date.parse(each.time) <= point.time
-        : each.revision <= point.revision),
+      restorePoint.kind === 'end' ||
+      (restorePoint.kind === 'time'
+        ? Date.parse(each.time) <= restorePoint.time
+        : each.revision <= restorePoint.revision),
   );
   if (found.length > 0) return found;
   const oldest = backups.at(-1) as BackupRecord;
-  const [wanted, begin] =
-    point.kind === 'revision'
-      ? [`revision ${point.revision}`, `revision ${oldest.revision}`]
+  const [wanted, earliest] =
+    restorePoint.kind === 'revision'
+      ? [`revision ${restorePoint.revision}`, `revision ${oldest.revision}`]
       : [time, oldest.time];
   throw new BackupError(
     'OUT_OF_RANGE',
-    `${wanted} is before the first backup, which is from ${begin}`,
-    `Restore ${begin}, or a later point.`,
+    `${wanted} is before the first backup, which is from ${earliest}`,
+    `Restore ${earliest}, or a later point.`,
   );
 }
 
@@ -171,12 +178,12 @@ async function loadBackup(
   let completedBytes = 0;
   // `installBackup` reads each file through this generator, starting at the byte offset `from`.
   await installBackup(scratch, repository.files, backup, async function* (sha256, from) {
-    let done = from;
+    let fileOffset = from;
     for await (const part of repository.files.getSegment(sha256, from)) {
       signal.throwIfAborted();
       yield part;
-      done += part.length;
-      progress.update({ done: completedBytes + done });
+      fileOffset += part.length;
+      progress.update({ done: completedBytes + fileOffset });
     }
     completedBytes += sizes.get(sha256) ?? 0;
   });

@@ -137,12 +137,12 @@ export class ScratchStore {
 
   /** The snapshot that the store was built from. Available only after `installSnapshot`. */
   get origin(): Origin {
-    return this.#installed.origin;
+    return this.#installedContent.origin;
   }
 
   /** The state after the last entry that was applied. Available only after `installSnapshot`. */
   get machine(): StateMachine {
-    return this.#installed.machine;
+    return this.#installedContent.machine;
   }
 
   /** The last entry that was applied. */
@@ -156,13 +156,13 @@ export class ScratchStore {
    */
   async installSnapshot(manifest: Uint8Array, read: ReadFile): Promise<void> {
     const manifestHash = createHash('sha256').update(manifest).digest('hex');
-    await this.#guarded(async () => {
+    await this.#runIfUsable(async () => {
       // The origin file names the installed snapshot by the hash of its manifest. The file is
       // removed before an installation and written afterwards, so an interrupted installation is
       // repeated.
       let origin = await readOrigin(this.#disk);
       if (origin?.manifest !== manifestHash) {
-        const snapshot = await this.#receive(manifest);
+        const snapshot = await this.#prepareToReceive(manifest);
         await receiveFiles(snapshot, read);
         await removeOrigin(this.#disk);
         this.#content = undefined;
@@ -183,10 +183,11 @@ export class ScratchStore {
    * Prepares the store to receive the snapshot's files. If the store is to become a node's storage,
    * the data keys in the manifest are first rewrapped with that node's master key.
    */
-  async #receive(manifest: Uint8Array): Promise<ReceivedSnapshot> {
-    const { storage, backupKeys = [] } = this.#options;
+  async #prepareToReceive(manifest: Uint8Array): Promise<ReceivedSnapshot> {
+    const { storage: nodeStorage, backupKeys = [] } = this.#options;
     try {
-      const rewrapped = storage && (await storeManifest(manifest, storage.keyring, backupKeys));
+      const rewrapped =
+        nodeStorage && (await storeManifest(manifest, nodeStorage.keyring, backupKeys));
       return await this.#store.receive(rewrapped ?? manifest);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
@@ -201,9 +202,9 @@ export class ScratchStore {
    * continue the log.
    */
   async apply(entry: LogEntry): Promise<void> {
-    const { applier } = this.#installed;
-    if (this.#store.stalled) await this.#awaitFlush(this.#store.whenWritable());
-    await this.#guarded(() => {
+    const { applier } = this.#installedContent;
+    if (this.#store.stalled) await this.#awaitStoreWork(this.#store.whenWritable());
+    await this.#runIfUsable(() => {
       try {
         applier.apply(entry);
       } catch (error) {
@@ -218,7 +219,7 @@ export class ScratchStore {
 
   /** Makes all applied entries durable. */
   flush(): Promise<void> {
-    return this.#awaitFlush(this.#store.flush());
+    return this.#awaitStoreWork(this.#store.flush());
   }
 
   /**
@@ -228,13 +229,13 @@ export class ScratchStore {
    */
   async startOver(start: NewStart): Promise<StartedOver> {
     const store = this.#store;
-    await this.#guarded(() => removeOrigin(this.#disk));
+    await this.#runIfUsable(() => removeOrigin(this.#disk));
     this.#content = undefined;
     const steps = startOver(store, this.#options.features, start);
-    // Each step is recorded as a synthetic log entry, and this body is hashed into the log's chain.
-    // The body contains the new cluster's first revision, which is random. So two restores of one
-    // backup get different chains, and cannot be mistaken for each other.
-    const body = encodeUtf8(`restored at ${start.revision}`);
+    // Each step of the conversion is recorded as a synthetic log entry, and this body is hashed
+    // into the log's chain. The body contains the new cluster's first revision, which is random. So
+    // two restores of one backup get different chains, and cannot be mistaken for each other.
+    const syntheticBody = encodeUtf8(`restored at ${start.revision}`);
     try {
       let step = steps.next();
       for (; step.done !== true; step = steps.next()) {
@@ -242,15 +243,15 @@ export class ScratchStore {
         const index = logIndex(last + 1);
         // The first 0 is the entry's kind (`EntryKind.opening`). The second is its size in the log,
         // to which a synthetic entry is never written.
-        store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, body) }, 0);
-        if (store.stalled) await this.#awaitFlush(store.whenWritable());
+        store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, syntheticBody) }, 0);
+        if (store.stalled) await this.#awaitStoreWork(store.whenWritable());
       }
       await this.flush();
       const keyring = this.#options.storage?.keyring;
       if (keyring && store.files.some(({ dataKey }) => dataKey === undefined)) {
         // A reseal rewrites the unencrypted files. The callback lists folders that were set aside,
         // and a scratch store has none.
-        await this.#awaitFlush(new SealedStore(store, keyring, () => []).reseal());
+        await this.#awaitStoreWork(new SealedStore(store, keyring, () => []).reseal());
       }
       this.#throwIfFailed();
       return step.value;
@@ -266,7 +267,7 @@ export class ScratchStore {
    */
   ask<Asked extends Query>(query: Asked, isTimeUp = (): boolean => false): ResultOf<Asked> {
     this.#throwIfFailed();
-    const { machine } = this.#installed;
+    const { machine } = this.#installedContent;
     try {
       const result = decodeResult<Asked>(query.kind, machine.query(query, isTimeUp));
       // Only an `Unreadable` result has a `kind`. It leads to the OUT_OF_RANGE error below.
@@ -296,7 +297,7 @@ export class ScratchStore {
     }
   }
 
-  get #installed(): Content {
+  get #installedContent(): Content {
     assert(
       this.#content !== undefined,
       'a snapshot must be installed before the scratch store is used',
@@ -305,22 +306,22 @@ export class ScratchStore {
   }
 
   /**
-   * Awaits `step`, which depends on the store's flushes or compactions. Rejects if those keep
+   * Awaits a promise that depends on the store's flushes or compactions. Rejects if those keep
    * failing, instead of waiting forever.
    */
-  async #awaitFlush(step: Promise<void>): Promise<void> {
+  async #awaitStoreWork(step: Promise<void>): Promise<void> {
     const failure = (): string | undefined => {
       const { flushError, compactionError } = this.#store.statistics;
       return flushError ?? compactionError;
     };
-    await this.#guarded(() => awaitUnlessFlushesFail(step, failure));
+    await this.#runIfUsable(() => awaitUnlessFlushesFail(step, failure));
   }
 
   /**
    * Runs `step` unless the content is unusable, and converts its errors into messages for the
    * operator.
    */
-  async #guarded(step: () => Promise<void> | void): Promise<void> {
+  async #runIfUsable(step: () => Promise<void> | void): Promise<void> {
     this.#throwIfFailed();
     try {
       await step();
@@ -338,14 +339,18 @@ export class ScratchStore {
 async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promise<Opened> {
   const { folder, timers, clock, config, thread, backupKeys = [] } = options;
   const {
-    storage = { directory: DIRECTORY, label: LABEL, keyring: BackupKeyring.of(backupKeys) },
+    storage: nodeStorage = {
+      directory: DIRECTORY,
+      label: LABEL,
+      keyring: BackupKeyring.of(backupKeys),
+    },
   } = options;
   const disk = new NodeDisk(folder);
   const health: Health = { failure: undefined };
   const store = await openLsmStore({
     disk,
     root: folder,
-    ...storage,
+    ...nodeStorage,
     timers,
     clock,
     keys: KEY_RULES,

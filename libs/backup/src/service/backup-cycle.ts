@@ -38,7 +38,7 @@ interface CycleOptions extends CycleSettings {
   readonly clock: Clock;
   readonly runner: JobRunner;
   readonly histories: Histories;
-  /** Undefined if verification is off. */
+  /** Tracks whether the backups in the target are restorable. Undefined if verification is off. */
   readonly health: DestinationHealth | undefined;
   /** Restores a backup as a trial. Throws `BackupError`. */
   readonly tryRestore: (id: string) => Promise<unknown>;
@@ -47,24 +47,24 @@ interface CycleOptions extends CycleSettings {
 }
 
 /**
- * The newest backup, if its verification was interrupted because the backup target (the folder or
- * bucket) was unreachable.
+ * A pending retry for the newest backup, whose verification was interrupted because the backup
+ * target (the folder or bucket) was unreachable.
  */
-interface Unverified {
+interface VerificationRetry {
   readonly backup: BackupRecord;
   readonly failures: number;
   /** When to retry the verification, on the monotonic clock. */
   readonly atMs: number;
 }
 
-const MISDATED_MS = 5 * 60_000;
+const FUTURE_DATE_TOLERANCE_MS = 5 * 60_000;
 /**
  * A backup that is due at once is scheduled this far in the past, so that it is also due for a
  * caller that read the clock a moment earlier, as `tick` does.
  */
 const OVERDUE_MS = 250;
 /** These pauses are longer than those of other jobs, because each attempt may read the whole backup. */
-const VERIFY_RETRY = { pauseMsMin: 1_000, pauseMsMax: 3_600_000 };
+const VERIFY_BACKOFF = { pauseMsMin: 1_000, pauseMsMax: 3_600_000 };
 
 export class BackupCycle {
   /** The last backup, whose time determines when the next is due. */
@@ -72,23 +72,24 @@ export class BackupCycle {
   /** Verification and retention after the last backup. */
   followUp: Promise<void> = Promise.resolve();
   /**
-   * Set when the backup target was found missing or invalid. It may have lost data meanwhile, so
-   * the service makes a backup once the target is back.
+   * Whether the backup target was found missing or invalid. It may have lost data meanwhile, so the
+   * service makes a backup once the target is back.
    */
   wasAway = false;
+  /** The number of backups made. */
   made = 0;
   sentBytes = 0;
   readonly #options: CycleOptions;
   /** A queued backup that has not started yet. */
-  #queued: Promise<BackupRecord> | undefined;
-  #unverified: Unverified | undefined;
+  #queuedBackup: Promise<BackupRecord> | undefined;
+  #verificationRetry: VerificationRetry | undefined;
 
   constructor(options: CycleOptions) {
     this.#options = options;
   }
 
   get awaitsVerification(): boolean {
-    return this.#unverified !== undefined;
+    return this.#verificationRetry !== undefined;
   }
 
   get nextAtMs(): number | undefined {
@@ -97,7 +98,7 @@ export class BackupCycle {
     const lastMs = this.last === undefined ? clock.wallMs() : Date.parse(this.last.time);
     // A backup dated in the future would postpone the next one, so back up now. Older versions
     // could write such a date if their clock was ahead.
-    const isMisdated = lastMs > clock.wallMs() + MISDATED_MS;
+    const isMisdated = lastMs > clock.wallMs() + FUTURE_DATE_TOLERANCE_MS;
     const nextMs = isMisdated ? clock.wallMs() - OVERDUE_MS : schedule.nextAt(lastMs);
     // After a failed job, no backup is due before the runner's backoff has ended.
     return nextMs && Math.max(nextMs, runner.retryAtMs);
@@ -106,11 +107,11 @@ export class BackupCycle {
   make(): Promise<BackupRecord> {
     // Callers share a backup only until it starts, because a running backup may miss a later
     // caller's writes.
-    this.#queued ??= this.#options.runner.run('backup', () => {
-      this.#queued = undefined;
-      return this.#make();
+    this.#queuedBackup ??= this.#options.runner.run('backup', () => {
+      this.#queuedBackup = undefined;
+      return this.#makeNow();
     });
-    return this.#queued;
+    return this.#queuedBackup;
   }
 
   /**
@@ -119,7 +120,7 @@ export class BackupCycle {
    */
   reset(): void {
     this.last = undefined;
-    this.#unverified = undefined;
+    this.#verificationRetry = undefined;
   }
 
   tick(): void {
@@ -129,14 +130,14 @@ export class BackupCycle {
     const isDue = this.last !== undefined && clock.wallMs() >= (this.nextAtMs ?? Infinity);
     // The job has already reported any error.
     if (isDue && jobs.isIdle) this.make().catch(() => undefined);
-    const unverified = this.#unverified;
-    if (unverified !== undefined && clock.monotonicMs() >= unverified.atMs && jobs.isIdle) {
-      this.#unverified = undefined;
-      this.#verifyAndPrune(unverified.backup, unverified.failures).catch(crash);
+    const retry = this.#verificationRetry;
+    if (retry !== undefined && clock.monotonicMs() >= retry.atMs && jobs.isIdle) {
+      this.#verificationRetry = undefined;
+      this.#verifyAndPrune(retry.backup, retry.failures).catch(crash);
     }
   }
 
-  async #make(): Promise<BackupRecord> {
+  async #makeNow(): Promise<BackupRecord> {
     const { maker, histories, health, clock, onNotice } = this.#options;
     const beganMs = clock.monotonicMs();
     const { repository } = await histories.verifiedCurrent();
@@ -146,7 +147,7 @@ export class BackupCycle {
     this.made += 1;
     this.sentBytes += sentBytes;
     this.last = record;
-    this.#unverified = undefined;
+    this.#verificationRetry = undefined;
     onNotice({ kind: 'made', backup: record, sentBytes, ms: clock.monotonicMs() - beganMs });
     this.followUp = this.#verifyAndPrune(record);
     return record;
@@ -165,12 +166,12 @@ export class BackupCycle {
       await this.#options.tryRestore(backup.id).catch((error: unknown) => {
         const code = error instanceof BackupError ? error.code : undefined;
         if (code !== 'TARGET_UNREACHABLE' || this.last !== backup) return;
-        const atMs = this.#options.clock.monotonicMs() + backoffMs(VERIFY_RETRY, failures);
-        this.#unverified = { backup, failures: failures + 1, atMs };
+        const atMs = this.#options.clock.monotonicMs() + backoffMs(VERIFY_BACKOFF, failures);
+        this.#verificationRetry = { backup, failures: failures + 1, atMs };
       });
     }
     // Skip retention: the target is unreachable, and the verification will be retried.
-    if (this.#unverified !== undefined) return;
+    if (this.#verificationRetry !== undefined) return;
     await this.#options.runner.run('retention', () => this.#prune()).catch(() => undefined);
   }
 

@@ -57,18 +57,20 @@ const SURVEY_TIMEOUT_MS = 1_500;
  * How long `stop` waits for the archive. The wait is short, so that the rest of the process has
  * time to stop.
  */
-const STOP_MS = 3_000;
+const STOP_ARCHIVE_MS = 3_000;
 const STOP_COPY_MS = 1_000;
 /** Interval between scans for histories that clones of the cluster have begun. */
 const FORK_SCAN_MS = 30_000;
 
 /**
- * Connects the parts that do the work: - `#cycle` schedules and makes backups. `#cycle.last` is the
- * newest known backup. - `#runner` runs the jobs, and records their errors. - `#archive` archives
- * the log, and `#progress` tracks how far it has come. - `#histories` chooses the history to write
- * to, and `#forks` looks for forks. - `#copier` copies to the second target. Each target has a
- * monitor of its restorable ranges. - `#health` checks the primary target. `#repairer` runs that
- * check, and repairs any fault. - `#verifier` runs the full verification of `verifyAll`.
+ * Connects the parts that do the work:
+ * - `#cycle` schedules and makes backups. `#cycle.last` is the newest known backup.
+ * - `#runner` runs the jobs, and records their errors.
+ * - `#archive` archives the log, and `#archiveProgress` tracks how far it has come.
+ * - `#histories` chooses the history to write to, and `#forkMonitor` looks for forks.
+ * - `#copier` copies to the second target. Each target has a monitor of its restorable ranges.
+ * - `#primaryHealth` checks the primary target. `#repairer` runs that check, and repairs any fault.
+ * - `#verifier` runs the full verification of `verifyAll`.
  */
 export class BackupService {
   readonly #options: BackupServiceOptions;
@@ -80,17 +82,17 @@ export class BackupService {
   readonly #copyMonitor: DestinationMonitor | undefined;
   readonly #runner: JobRunner;
   readonly #cycle: BackupCycle;
-  readonly #progress: ArchiveProgress;
-  readonly #forks: ForkMonitor;
+  readonly #archiveProgress: ArchiveProgress;
+  readonly #forkMonitor: ForkMonitor;
   readonly #cachedList: CachedList;
-  /** `#health` and `#repairer` are undefined if verification is off. */
-  readonly #health: DestinationHealth | undefined;
+  /** `#primaryHealth` and `#repairer` are undefined if verification is off. */
+  readonly #primaryHealth: DestinationHealth | undefined;
   readonly #repairer: Repairer | undefined;
   readonly #verifier: Verifier;
-  #timers: readonly Timer[] = [];
+  #periodicTimers: readonly Timer[] = [];
   /** The most recently chosen history. */
-  #history: History | undefined;
-  #archiving: Promise<void> = Promise.resolve();
+  #chosenHistory: History | undefined;
+  #archiveRun: Promise<void> = Promise.resolve();
 
   constructor(options: BackupServiceOptions) {
     this.#options = options;
@@ -102,24 +104,24 @@ export class BackupService {
       // backup to start from, so the archive keeps requesting one.
       nextTryAtMs: (earliestMs) => (this.#cycle.last ? this.#cycle.nextAtMs : earliestMs),
     });
-    this.#progress = new ArchiveProgress({
+    this.#archiveProgress = new ArchiveProgress({
       ...options,
       runner: this.#runner,
       onResumed: () => this.#onArchiveResumed(),
     });
     const historyId = async (): Promise<string> =>
       (await this.#histories.lastUsed()).folder.clusterId;
-    const monitoring = { ...options, history: historyId };
+    const monitorOptions = { ...options, history: historyId };
     this.#primaryMonitor = new DestinationMonitor(
       options.target,
-      monitoring,
-      () => this.#health?.state,
+      monitorOptions,
+      () => this.#primaryHealth?.state,
     );
     this.#copyMonitor =
       options.copy &&
-      new DestinationMonitor(options.copy.target, monitoring, () => this.#copier?.state.health);
-    const guarded = { ...options, guard: this.#primaryMonitor.guard };
-    this.#histories = new Histories(guarded, {
+      new DestinationMonitor(options.copy.target, monitorOptions, () => this.#copier?.state.health);
+    const guardedOptions = { ...options, guard: this.#primaryMonitor.guard };
+    this.#histories = new Histories(guardedOptions, {
       onChosen: (history, isEmpty) => this.#onHistoryChosen(history, isEmpty),
       onLost: (error) => {
         this.#runner.countFailure(error);
@@ -128,10 +130,10 @@ export class BackupService {
         this.#archive.restart();
       },
     });
-    this.#forks = new ForkMonitor({
+    this.#forkMonitor = new ForkMonitor({
       ...options,
       histories: this.#histories,
-      ownId: () => this.#history?.id,
+      ownId: () => this.#chosenHistory?.id,
     });
     const list = async (): Promise<BackupList> => (await this.#histories.lastUsed()).backups.list();
     this.#cachedList = new CachedList(list, options.target.name, options.timers);
@@ -140,34 +142,35 @@ export class BackupService {
       histories: this.#histories,
       backups: () => this.#loadBackups(),
       makeBackup: () => this.make(),
-      onArchived: (last, history) => {
-        if (history === this.#history) this.#onArchived(last);
+      onArchived: (lastArchivedIndex, history) => {
+        if (history === this.#chosenHistory) this.#onArchived(lastArchivedIndex);
       },
       onFailure: (error, againInMs) => {
-        this.#progress.recordFailure(error);
+        this.#archiveProgress.recordFailure(error);
         const isTargetError = error instanceof BackupError;
         // Periodic health checks run only once a backup is known (`#cycle.last`). Until then they
         // cannot notice an outage, so record it here.
-        if (isTargetError && this.#cycle.last === undefined) this.#health?.recordOutage(error);
+        if (isTargetError && this.#cycle.last === undefined)
+          this.#primaryHealth?.recordOutage(error);
         // A missing or invalid target may have lost data. Setting `wasAway` makes `#onArchived`
         // start a fresh backup once the target is back.
         if (isTargetError && error.code === 'TARGET_INVALID') this.#cycle.wasAway = true;
         options.onNotice({ kind: 'archive-failed', error, againInMs });
       },
     });
-    this.#health = options.verify && new DestinationHealth(options);
+    this.#primaryHealth = options.verify && new DestinationHealth(options);
     this.#cycle = new BackupCycle({
       ...options,
       runner: this.#runner,
       histories: this.#histories,
-      health: this.#health,
+      health: this.#primaryHealth,
       tryRestore: (id) => this.verify(id),
       updateHealth: () => this.#checkHealth(),
     });
     this.#repairer =
-      this.#health &&
+      this.#primaryHealth &&
       new Repairer({
-        health: this.#health,
+        health: this.#primaryHealth,
         timers: options.timers,
         check: () => this.#checkHealth(),
         rearchiveFromGap: () => this.#archive.restart(),
@@ -195,7 +198,7 @@ export class BackupService {
       copy: this.#copyMonitor,
       archive: {
         // While the archive's end is unknown, report -1, which is below every log index.
-        end: () => this.#progress.end ?? -1,
+        end: () => this.#archiveProgress.end ?? -1,
         error: () => this.#runner.errors.of('archive'),
         retryNow: () => this.#archive.retryNow(),
       },
@@ -205,11 +208,11 @@ export class BackupService {
 
   start(): void {
     const { timers, onFatal } = this.#options;
-    this.#archiving = this.#archive.run().catch(onFatal);
+    this.#archiveRun = this.#archive.run().catch(onFatal);
     this.#copier?.start();
-    this.#timers = [
+    this.#periodicTimers = [
       timers.every(TICK_MS, () => this.#tick()),
-      timers.every(FORK_SCAN_MS, () => void this.#forks.scan().catch(onFatal)),
+      timers.every(FORK_SCAN_MS, () => void this.#forkMonitor.scan().catch(onFatal)),
     ];
   }
 
@@ -219,32 +222,32 @@ export class BackupService {
    * being made is aborted.
    */
   async stop(): Promise<void> {
-    for (const timer of this.#timers) timer.cancel();
+    for (const timer of this.#periodicTimers) timer.cancel();
     this.#repairer?.stop();
     this.#verifier.stop();
     this.#archive.stop();
     const { timers } = this.#options;
-    await withTimeout(this.#archiving, STOP_MS, timers);
+    await withTimeout(this.#archiveRun, STOP_ARCHIVE_MS, timers);
     if (this.#copier) await withTimeout(this.#copier.stop(), STOP_COPY_MS, timers);
   }
 
   get state(): BackupState {
     return {
-      history: this.#history?.id,
-      forkedAtMs: this.#forks.newestAtMs,
+      history: this.#chosenHistory?.id,
+      forkedAtMs: this.#forkMonitor.newestAtMs,
       running: this.#jobs.running,
       nextAtMs: this.#cycle.nextAtMs,
       newest: this.#newestIntact,
-      archived: this.#progress.end,
-      archiveError: this.#progress.error,
-      lag: this.#progress.lag,
+      archived: this.#archiveProgress.end,
+      archiveError: this.#archiveProgress.error,
+      lag: this.#archiveProgress.lag,
       made: this.#cycle.made,
       failed:
         this.#runner.failed + this.#primaryMonitor.newGaps + (this.#copyMonitor?.newGaps ?? 0),
       ranges: this.#primaryMonitor.ranges,
       sentBytes: this.#cycle.sentBytes,
       error: this.#options.target.stall ?? this.#runner.errors.newest,
-      health: this.#health && this.#verifier.primaryHealth(this.#health.state),
+      health: this.#primaryHealth && this.#verifier.primaryHealth(this.#primaryHealth.state),
       isVerifyingAll: this.#verifier.isRunning,
       copy: this.#copyState,
     };
@@ -271,15 +274,15 @@ export class BackupService {
 
   /** Id of the history that has the cluster's own backups. */
   async ownHistoryId(): Promise<string> {
-    // Have a history chosen first, if possible, so that `lastUsed` returns it. Errors are ignored:
-    // the archive reports them, and a restore does not need write access.
+    // Call `current` first: it chooses a history if it can, so that `lastUsed` returns it. Errors
+    // are ignored: the archive reports them, and a restore does not need write access.
     await this.#histories.current().catch(ignoreBackupError);
     return (await this.#histories.lastUsed()).folder.clusterId;
   }
 
   /** Whether another backup service has served this cluster since this service last ran. */
   async wasTakenOver(): Promise<boolean> {
-    // This call has a history chosen, which sets `wasTakenOver`.
+    // Called for its side effect: choosing a history sets `wasTakenOver`.
     await this.ownHistoryId();
     return this.#histories.wasTakenOver === true;
   }
@@ -302,7 +305,7 @@ export class BackupService {
       const isNewest = [this.#cycle.last, this.#cachedList.last?.backups[0]].some(
         (each) => each?.id === id,
       );
-      const compared = await verifyBackup(backup, repository, this.#options).catch(
+      const comparison = await verifyBackup(backup, repository, this.#options).catch(
         async (error: unknown) => {
           if (error instanceof BackupError && isNewest) this.#verifier.recordTrialResult(error);
           if (error instanceof BackupError && error.code !== 'TARGET_UNREACHABLE') {
@@ -313,8 +316,8 @@ export class BackupService {
       );
       if (isNewest) this.#verifier.recordTrialResult();
       await this.#checkHealth({ trial: { backup } });
-      this.#options.onNotice({ kind: 'verified', backup, compared });
-      return compared;
+      this.#options.onNotice({ kind: 'verified', backup, compared: comparison });
+      return comparison;
     });
   }
 
@@ -339,13 +342,13 @@ export class BackupService {
 
   /** Throws `BackupError`. Starts a repair if it finds a fault. */
   async #checkHealth(options: CheckOptions = {}): Promise<void> {
-    const health = this.#health;
+    const health = this.#primaryHealth;
     if (health === undefined) return;
     const { repository } = await this.#histories.verifiedCurrent().catch((error: unknown) => {
       if (error instanceof BackupError) health.recordOutage(error);
       throw error;
     });
-    await health.check(repository, { ...options, archived: this.#progress.endMax });
+    await health.check(repository, { ...options, archived: this.#archiveProgress.endMax });
     if (health.state.fault === undefined) return;
     this.#repairer?.run().catch(this.#options.onFatal);
     // Refresh the cached list, from which `#newestIntact` picks an undamaged backup.
@@ -361,7 +364,7 @@ export class BackupService {
   /** The newest backup that is not known to be damaged. */
   get #newestIntact(): BackupRecord | undefined {
     if (this.#cycle.last === undefined) return undefined;
-    const damaged = this.#health?.state.damagedBackups ?? [];
+    const damaged = this.#primaryHealth?.state.damagedBackups ?? [];
     return [this.#cycle.last, ...(this.#cachedList.last?.backups ?? [])].find(
       ({ id }) => !damaged.includes(id),
     );
@@ -375,37 +378,36 @@ export class BackupService {
   }
 
   #copySource(): CopySource | undefined {
-    if (this.#history === undefined || this.#cycle.last === undefined) return undefined;
+    if (this.#chosenHistory === undefined || this.#cycle.last === undefined) return undefined;
     // The last log index that this history may share with a fork, or -1 if it has no forks.
-    const sharedTo = sharedEnd(this.#histories.forks, this.#history.id);
-    const health = this.#health?.state;
-    // The id of the backup that has passed verification.
-    const proven = health?.isRestorable === true ? health.point?.backup : undefined;
-    return { ...this.#history, newest: this.#cycle.last, sharedTo, proven };
+    const sharedTo = sharedEnd(this.#histories.forks, this.#chosenHistory.id);
+    const health = this.#primaryHealth?.state;
+    const verifiedBackupId = health?.isRestorable === true ? health.point?.backup : undefined;
+    return { ...this.#chosenHistory, newest: this.#cycle.last, sharedTo, proven: verifiedBackupId };
   }
 
   #onHistoryChosen(history: History, isEmpty: boolean): void {
-    const isNewHistory = isEmpty || history.id !== this.#history?.id;
-    this.#history = history;
+    const isNewHistory = isEmpty || history.id !== this.#chosenHistory?.id;
+    this.#chosenHistory = history;
     // `endMax` is the highest log index archived since a history was last chosen. It starts over
     // even if the same history is chosen again.
-    this.#progress.endMax = 0;
+    this.#archiveProgress.endMax = 0;
     if (!isNewHistory) return;
     this.#verifier.resetRequiredIndex();
     this.#cycle.reset();
-    this.#progress.reset();
+    this.#archiveProgress.reset();
   }
 
-  #onArchived(last: LogIndex): void {
+  #onArchived(lastArchivedIndex: LogIndex): void {
     // `recordArchived` returns true if the archive has advanced or caught up.
-    if (!this.#progress.recordArchived(last)) return;
+    if (!this.#archiveProgress.recordArchived(lastArchivedIndex)) return;
     // `wasAway` means that the target was invalid for a while, so a fresh backup is due. A
     // rejection is ignored, because the job has already reported the error.
     if (this.#cycle.wasAway && this.#jobs.isIdle) this.make().catch(() => undefined);
   }
 
   #onArchiveResumed(): void {
-    this.#health?.makeCheckDue();
+    this.#primaryHealth?.makeCheckDue();
     this.#verifier.retrySoon();
     this.#options.onNotice({ kind: 'archive-resumed', target: this.#options.target.name });
   }
@@ -414,14 +416,17 @@ export class BackupService {
     this.#cycle.tick();
     this.#primaryMonitor.tick(this.#cycle.last);
     this.#copyMonitor?.tick(this.#copier?.state.newest);
-    this.#progress.tick();
-    const mayRetry = this.#jobs.isIdle && !this.#cycle.awaitsVerification && !this.#progress.error;
-    if (mayRetry && this.#verifier.isRetryDue) this.#verifier.run().catch(this.#options.onFatal);
-    const mayCheck =
+    this.#archiveProgress.tick();
+    const mayRetryVerification =
+      this.#jobs.isIdle && !this.#cycle.awaitsVerification && !this.#archiveProgress.error;
+    if (mayRetryVerification && this.#verifier.isRetryDue)
+      this.#verifier.run().catch(this.#options.onFatal);
+    const mayCheckHealth =
       this.#cycle.last !== undefined && this.#jobs.isIdle && !this.#repairer?.isRunning;
     // The periodic health check runs through the repairer, which checks first and repairs only on a
     // fault.
-    if (mayCheck && this.#health?.isCheckDue) this.#repairer?.run().catch(this.#options.onFatal);
+    if (mayCheckHealth && this.#primaryHealth?.isCheckDue)
+      this.#repairer?.run().catch(this.#options.onFatal);
   }
 
   /** Lists the backups, newest first. Also sets `#cycle.last` if no backup was known yet. */

@@ -56,7 +56,7 @@ export class ContinuousArchive {
    */
   #lostEntry: { history: string; index: number; isBackedUp: boolean } | undefined;
   #isStopped = false;
-  #failures = 0;
+  #consecutiveFailures = 0;
   #endPause: () => void = () => undefined;
 
   constructor(options: ContinuousArchiveOptions) {
@@ -78,7 +78,7 @@ export class ContinuousArchive {
           error instanceof LogChainError;
         if (!isExpected) throw error;
         this.#hold.ensureHeld();
-        const againInMs = backoffMs(JOB_RETRY, this.#failures++);
+        const againInMs = backoffMs(JOB_RETRY, this.#consecutiveFailures++);
         this.#options.onFailure(error, againInMs);
         await this.#pause(againInMs);
         // After a gap or a broken chain, archiving can resume only from a backup that includes the
@@ -122,15 +122,15 @@ export class ContinuousArchive {
     const lostIndex = this.#lostEntry?.history === history.id ? this.#lostEntry.index : 0;
     // Ignore backups from before a lost entry, because archiving from there would run into the same
     // entry again.
-    const usable = older.filter(({ position }) => position.index >= lostIndex);
-    const end = await resumePoint(repository, newest, usable);
+    const usableOlderBackups = older.filter(({ position }) => position.index >= lostIndex);
+    const resumePosition = await resumePoint(repository, newest, usableOlderBackups);
     if (this.#isStopped) return;
-    this.#recordArchived(end.index, history);
-    const tail = new LogTail(end, this.#options);
+    this.#recordArchived(resumePosition.index, history);
+    const tail = new LogTail(resumePosition, this.#options);
     this.#tail = tail;
     const monitor = this.#startMonitor(history, tail);
     const onArchived = (last: LogIndex): void => {
-      this.#failures = 0;
+      this.#consecutiveFailures = 0;
       this.#recordArchived(last, history);
     };
     try {
@@ -162,18 +162,17 @@ export class ContinuousArchive {
    * by itself.
    */
   #startMonitor(history: History, tail: LogTail): Monitor {
-    const { histories, timers, marked } = this.#options;
+    const { histories, timers, marked: latestMark } = this.#options;
     const monitor: Monitor = { failure: undefined };
     let isChecking = false;
     const check = async (): Promise<void> => {
       const { index } = tail.position;
       // Throws if this service has lost its claim to be the history's writer.
       await history.claim.check();
-      this.#failures = 0;
-      // `marked()` returns the leader's latest mark, if any. A commit index below the entries
-      // already read means that the cluster was rolled back while this service kept running. The
-      // history must then be chosen again.
-      if ((marked()?.commitIndex ?? index) >= index) return;
+      this.#consecutiveFailures = 0;
+      // If the leader's commit index is below the entries already read, the cluster was rolled back
+      // while this service kept running. The history must then be chosen again.
+      if ((latestMark()?.commitIndex ?? index) >= index) return;
       histories.forget(history);
       tail.stop();
     };

@@ -41,7 +41,7 @@ export interface HistoriesOptions extends OwnLogOptions {
 export interface HistoryListener {
   /** `isEmpty` is true if the history has no backup yet. */
   onChosen(history: History, isEmpty: boolean): void;
-  /** The history in use is gone or was claimed by another service, or it could not be continued. */
+  /** Called if the history in use is gone, was claimed by another service, or could not be continued. */
   onLost(error: BackupError): void;
 }
 
@@ -79,10 +79,10 @@ export class Histories {
    * This service's identity in a claim. The token is new at each start, so a claim from the
    * previous run is recognized by the saved token.
    */
-  readonly #writer: Writer;
+  readonly #ownWriter: Writer;
   readonly #forkRegistry: Forks;
   #savedClaim: Promise<SavedClaim | undefined> | undefined;
-  #choice: Promise<History> | undefined;
+  #choicePromise: Promise<History> | undefined;
   #current: History | undefined;
   /** Why the last claim of this run was lost. */
   #lostClaimError: BackupError | undefined;
@@ -96,7 +96,7 @@ export class Histories {
   constructor(options: HistoriesOptions, listener: HistoryListener) {
     this.#options = options;
     this.#listener = listener;
-    this.#writer = { token: randomUUID(), location: options.location };
+    this.#ownWriter = { token: randomUUID(), location: options.location };
     this.#forkRegistry = new Forks(options.target, options.clusterId, options.keys);
   }
 
@@ -112,11 +112,11 @@ export class Histories {
 
   /** Returns the current history, choosing one if none is claimed. Throws `BackupError`. */
   current(): Promise<History> {
-    this.#choice ??= this.#choose().catch((error: unknown) => {
-      this.#choice = undefined;
+    this.#choicePromise ??= this.#choose().catch((error: unknown) => {
+      this.#choicePromise = undefined;
       throw error;
     });
-    return this.#choice;
+    return this.#choicePromise;
   }
 
   /** Like `current`, but chooses again if the claim is not in the target any more. */
@@ -126,21 +126,24 @@ export class Histories {
       await history.claim.check();
       return history;
     } catch (error) {
-      // If `check` finds the claim lost, the callback in `#claim` forgets the history. So if the
+      // If `check` finds the claim lost, the callback in `#takeClaim` forgets the history. So if the
       // history is still current, the check failed for another reason.
       if (this.#current === history) throw error;
       return this.current();
     }
   }
 
-  /** The history that was last in use, for reading. Works without the cluster and without write access. */
+  /**
+   * Opens the history that was last in use, for reading only. Works without the cluster and without
+   * write access.
+   */
   async lastUsed(): Promise<Repository> {
-    return this.#open((await this.#readSavedClaim())?.history ?? this.#options.clusterId);
+    return this.#openRepository((await this.#readSavedClaim())?.history ?? this.#options.clusterId);
   }
 
-  /** The next call of `current` compares the histories with the log again. */
+  /** Drops `history` if it is the current one, so that the next call of `current` chooses again. */
   forget(history: History): void {
-    if (this.#current === history) [this.#current, this.#choice] = [undefined, undefined];
+    if (this.#current === history) [this.#current, this.#choicePromise] = [undefined, undefined];
   }
 
   /**
@@ -148,7 +151,7 @@ export class Histories {
    * continued. Then saves the claim in the data directory.
    */
   async #choose(): Promise<History> {
-    const { clusterId, target, notePath } = this.#options;
+    const { clusterId, target, notePath: savedClaimPath } = this.#options;
     // After another service has taken the claim, choose again only if a leader confirms a commit
     // index. A node that is cut off from its cluster must not take the history back from its
     // successor.
@@ -161,24 +164,29 @@ export class Histories {
     for (const id of [clusterId, ...(await this.readForks()).map((fork) => fork.id)]) {
       candidates.push(await this.#examine(id));
     }
-    const previous = candidates.find(({ id }) => id === saved?.history);
+    const lastWritten = candidates.find(({ id }) => id === saved?.history);
     // The history that this data directory last wrote to has vanished: the target has neither its
     // claim nor any of its entries.
-    if (saved !== undefined && previous?.writer === undefined && previous?.end === undefined) {
-      this.#lostClaimError ??= this.#report(archiveLost(target.name, saved.history));
+    if (
+      saved !== undefined &&
+      lastWritten?.writer === undefined &&
+      lastWritten?.end === undefined
+    ) {
+      this.#lostClaimError ??= this.#reportLoss(archiveLost(target.name, saved.history));
     }
-    this.wasTakenOver ??= previous?.writer !== undefined && previous.writer.token !== saved?.token;
+    this.wasTakenOver ??=
+      lastWritten?.writer !== undefined && lastWritten.writer.token !== saved?.token;
     const best = this.#bestOf(candidates, saved);
-    const history = await this.#claim(best?.id ?? randomUUID());
-    if (best === undefined) await this.#fork(history, parentAmong(candidates, previous));
+    const history = await this.#takeClaim(best?.id ?? randomUUID());
+    if (best === undefined) await this.#recordFork(history, parentAmong(candidates, lastWritten));
     else await this.#expectUnchanged(best);
     const claimToSave = {
       place: target.name,
       clusterId,
       history: history.id,
-      token: this.#writer.token,
+      token: this.#ownWriter.token,
     };
-    await writeStateFile(notePath, claimToSave);
+    await writeStateFile(savedClaimPath, claimToSave);
     [this.#savedClaim, this.#current, this.#lostClaimError] = [
       Promise.resolve(claimToSave),
       history,
@@ -189,7 +197,7 @@ export class Histories {
   }
 
   async #examine(id: string): Promise<Candidate> {
-    const repository = this.#open(id);
+    const repository = this.#openRepository(id);
     const writer = await readWriter(repository.folder);
     const last = await lastEntryOf(repository);
     const end = last && { index: last.index, ancestry: await ancestryOf(last, this.#options) };
@@ -203,7 +211,9 @@ export class Histories {
    */
   #bestOf(candidates: readonly Candidate[], saved: SavedClaim | undefined): Candidate | undefined {
     const hasNoOtherWriter = ({ writer }: Candidate): boolean =>
-      writer === undefined || writer.token === saved?.token || writer.token === this.#writer.token;
+      writer === undefined ||
+      writer.token === saved?.token ||
+      writer.token === this.#ownWriter.token;
     const [furthest] = candidates
       .filter((each) => {
         const ancestry = each.end?.ancestry;
@@ -216,20 +226,22 @@ export class Histories {
     if (this.#lostClaimError?.code === 'SECOND_WRITER') return undefined;
     // Reuse an empty history that this data directory has begun. Failing that, use the first
     // history if all are empty.
-    const begun = candidates.find(({ id, writer, end }) => id === saved?.history && writer && !end);
-    return begun ?? (candidates.some(({ end }) => end) ? undefined : candidates[0]);
+    const ownEmptyHistory = candidates.find(
+      ({ id, writer, end }) => id === saved?.history && writer && !end,
+    );
+    return ownEmptyHistory ?? (candidates.some(({ end }) => end) ? undefined : candidates[0]);
   }
 
   /**
    * Takes the claim on a history. If the claim is lost while that history is current, the history
    * is forgotten and the loss is reported.
    */
-  async #claim(id: string): Promise<History> {
+  async #takeClaim(id: string): Promise<History> {
     const { target, keys } = this.#options;
-    const claim = new WriterClaim(this.#open(id).folder, this.#writer, (error) => {
+    const claim = new WriterClaim(this.#openRepository(id).folder, this.#ownWriter, (error) => {
       if (this.#current !== history) return;
       this.forget(history);
-      this.#lostClaimError = this.#report(error);
+      this.#lostClaimError = this.#reportLoss(error);
     });
     const history: History = { id, claim, repository: new Repository(target, id, keys, claim) };
     await claim.take();
@@ -237,12 +249,12 @@ export class Histories {
   }
 
   /**
-   * Throws if another writer has changed the history between `#examine` and `#claim`. A change is
+   * Throws if another writer has changed the history between `#examine` and `#takeClaim`. A change is
    * accepted if the history now ends with an entry of this cluster's log.
    */
-  async #expectUnchanged({ id, end: before }: Candidate): Promise<void> {
+  async #expectUnchanged({ id, end: endBeforeClaim }: Candidate): Promise<void> {
     const { end } = await this.#examine(id);
-    const isSame = end?.index === before?.index && end?.ancestry !== 'foreign';
+    const isSame = end?.index === endBeforeClaim?.index && end?.ancestry !== 'foreign';
     if (isSame || end?.ancestry === 'own') return;
     throw new BackupError(
       'SECOND_WRITER',
@@ -252,7 +264,7 @@ export class Histories {
   }
 
   /** Records a new history as a fork of `parent`, and reports why `parent` could not be continued. */
-  async #fork({ id }: History, parent: Candidate): Promise<void> {
+  async #recordFork({ id }: History, parent: Candidate): Promise<void> {
     const { clock, target } = this.#options;
     const fork = { id, parent: parent.id, parentEnd: parent.end?.index ?? 0 };
     await this.#forkRegistry.add({ ...fork, sinceMs: clock.wallMs() });
@@ -262,7 +274,7 @@ export class Histories {
         ? `ends with entry ${parent.end.index} of another log: the data directory was rolled back, or a copy of it is running`
         : 'has another writer, and nothing shows that it belongs to this log';
     const where = parent.writer ? ` (last written at ${parent.writer.location})` : '';
-    this.#report(
+    this.#reportLoss(
       new BackupError(
         'NEW_HISTORY',
         `the history ${parent.id} in ${target.name}${where} ${why}. The history ${id} begins with a full backup`,
@@ -271,12 +283,12 @@ export class Histories {
     );
   }
 
-  #report(error: BackupError): BackupError {
+  #reportLoss(error: BackupError): BackupError {
     this.#listener.onLost(error);
     return error;
   }
 
-  #open(id: string): Repository {
+  #openRepository(id: string): Repository {
     return new Repository(this.#options.target, id, this.#options.keys);
   }
 
@@ -285,8 +297,8 @@ export class Histories {
    * can outlive both.
    */
   async #readSavedClaim(): Promise<SavedClaim | undefined> {
-    const { notePath, target, clusterId } = this.#options;
-    const saved = await (this.#savedClaim ??= readStateFile(notePath, savedClaimSchema));
+    const { notePath: savedClaimPath, target, clusterId } = this.#options;
+    const saved = await (this.#savedClaim ??= readStateFile(savedClaimPath, savedClaimSchema));
     if (saved?.place !== target.name) return undefined;
     if (saved.clusterId !== undefined) return saved.clusterId === clusterId ? saved : undefined;
     // An old file names no cluster. Accept it if its history is one of this cluster's.
@@ -299,7 +311,10 @@ export class Histories {
  * Chooses the history that a new one is recorded as forking from. Prefers the history that this
  * data directory last wrote to, if it is still there.
  */
-function parentAmong(candidates: readonly Candidate[], previous: Candidate | undefined): Candidate {
-  if (previous?.writer !== undefined) return previous;
+function parentAmong(
+  candidates: readonly Candidate[],
+  lastWritten: Candidate | undefined,
+): Candidate {
+  if (lastWritten?.writer !== undefined) return lastWritten;
   return candidates.find(({ end }) => end) ?? (candidates[0] as Candidate);
 }

@@ -58,12 +58,12 @@ const RESUME_MS_MAX = 24 * 3_600_000;
  * A ticket lets a caller without credentials check a restore's progress. It stays valid this long
  * after the restore has ended.
  */
-const TICKET_MS = 10 * 60_000;
+const TICKET_VALID_MS = 10 * 60_000;
 /** How long `restore` waits before it returns, so that an early refusal reaches its caller as an error. */
-const REFUSAL_MS = 2_000;
+const REFUSAL_WAIT_MS = 2_000;
 const REFUSAL_POLL_MS = 20;
 /** Timeout for stopping: the target may hang, and the rest of the process also needs time to stop. */
-const STOP_MS = 3_000;
+const STOP_TIMEOUT_MS = 3_000;
 /** The phases in which a restore has not changed the cluster yet. */
 const READ_ONLY_PHASES: readonly RestorePhase[] = ['waiting', 'choosing', 'reading', 'replaying'];
 
@@ -76,10 +76,10 @@ export class RestoreService {
    * The interrupted restore that `start` has resumed. `#run` checks only this restore for a
    * takeover by another node.
    */
-  #resumed: RestoreProgress | undefined;
+  #resumedProgress: RestoreProgress | undefined;
   /** The checkpoint that `load` found. It stands in for `#progress` until `start` clears it. */
   #checkpointBeforeStart: RestoreCheckpoint | undefined;
-  #running: Promise<void> | undefined;
+  #restoreJob: Promise<void> | undefined;
 
   constructor(options: RestoreServiceOptions) {
     this.#options = options;
@@ -96,33 +96,37 @@ export class RestoreService {
   /** Resumes an interrupted restore. */
   async start(): Promise<void> {
     const { clock } = this.#options;
-    const saved = await this.#readCheckpoint();
+    const savedCheckpoint = await this.#readCheckpoint();
     this.#checkpointBeforeStart = undefined;
-    if (saved === undefined || this.#progress !== undefined) return;
-    const progress = new RestoreProgress(this.#checkpointPath, saved, clock);
+    if (savedCheckpoint === undefined || this.#progress !== undefined) return;
+    const progress = new RestoreProgress(this.#checkpointPath, savedCheckpoint, clock);
     this.#progress = progress;
-    if (hasEnded(saved)) return;
-    if (Math.abs(clock.wallMs() - saved.savedMs) < RESUME_MS_MAX) {
-      this.#resumed = progress;
+    if (hasEnded(savedCheckpoint)) return;
+    if (Math.abs(clock.wallMs() - savedCheckpoint.savedMs) < RESUME_MS_MAX) {
+      this.#resumedProgress = progress;
       this.#enqueue(progress);
-    } else await this.#end(progress, tooOldError(saved));
+    } else await this.#finishRestore(progress, tooOldError(savedCheckpoint));
   }
 
   /** A running restore resumes after the next start. */
   async stop(): Promise<void> {
     this.#stopping.abort(new Stopped());
     // Do not wait for a restore that is still queued, because the jobs ahead of it may take long.
-    if (this.state?.phase === 'waiting' || this.#running === undefined) return;
-    await withTimeout(this.#running, STOP_MS, this.#options.timers);
+    if (this.state?.phase === 'waiting' || this.#restoreJob === undefined) return;
+    await withTimeout(this.#restoreJob, STOP_TIMEOUT_MS, this.#options.timers);
   }
 
   /** The state of the running restore, or else of the last one. */
   get state(): RestoreState | undefined {
-    const saved = this.#progress?.note ?? this.#checkpointBeforeStart;
-    if (saved === undefined) return undefined;
+    const savedCheckpoint = this.#progress?.note ?? this.#checkpointBeforeStart;
+    if (savedCheckpoint === undefined) return undefined;
     const isTicketExpired =
-      hasEnded(saved) && this.#options.clock.wallMs() - saved.savedMs > TICKET_MS;
-    return { ...saved.state, ticketHash: isTicketExpired ? undefined : saved.request.ticketHash };
+      hasEnded(savedCheckpoint) &&
+      this.#options.clock.wallMs() - savedCheckpoint.savedMs > TICKET_VALID_MS;
+    return {
+      ...savedCheckpoint.state,
+      ticketHash: isTicketExpired ? undefined : savedCheckpoint.request.ticketHash,
+    };
   }
 
   /**
@@ -133,20 +137,20 @@ export class RestoreService {
     const { clock, clusterId } = this.#options;
     // The previous restore is reported as ended while it is still removing its files. Wait for that
     // cleanup, so that a request that follows at once is not refused as BUSY.
-    if (this.#progress !== undefined && hasEnded(this.#progress.note)) await this.#running;
+    if (this.#progress !== undefined && hasEnded(this.#progress.note)) await this.#restoreJob;
     // An interrupted restore that `start` has yet to resume also counts as running.
     const isInterrupted =
       this.#checkpointBeforeStart !== undefined && !hasEnded(this.#checkpointBeforeStart);
-    if (this.#running !== undefined || isInterrupted) {
+    if (this.#restoreJob !== undefined || isInterrupted) {
       throw new BackupError('BUSY', 'a restore is already running', 'Wait until it has finished.');
     }
     const savedMs = clock.wallMs();
-    const state = { ...WAITING, since: new Date(savedMs).toISOString() };
+    const state = { ...INITIAL_STATE, since: new Date(savedMs).toISOString() };
     const checkpoint = { clusterId, request, state, savedMs };
     const progress = new RestoreProgress(this.#checkpointPath, checkpoint, clock);
     this.#progress = progress;
     this.#enqueue(progress, () => removeScratch(this.#scratchPath));
-    const deadlineMs = clock.monotonicMs() + REFUSAL_MS;
+    const deadlineMs = clock.monotonicMs() + REFUSAL_WAIT_MS;
     const isPreparing = (): boolean => READ_ONLY_PHASES.includes(progress.note.state.phase);
     while (isPreparing() && clock.monotonicMs() < deadlineMs) await this.#pause();
     if (progress.refusal !== undefined) throw progress.refusal;
@@ -155,9 +159,9 @@ export class RestoreService {
   /** Returns undefined if there is no checkpoint, or if it belongs to a restore into another cluster. */
   async #readCheckpoint(): Promise<RestoreCheckpoint | undefined> {
     const { clusterId } = this.#options;
-    const saved = await readCheckpoint(this.#checkpointPath);
+    const savedCheckpoint = await readCheckpoint(this.#checkpointPath);
     // A checkpoint of version 0.3 or earlier has no cluster id, and counts as this cluster's.
-    return (saved?.clusterId ?? clusterId) === clusterId ? saved : undefined;
+    return (savedCheckpoint?.clusterId ?? clusterId) === clusterId ? savedCheckpoint : undefined;
   }
 
   get #checkpointPath(): string {
@@ -173,14 +177,14 @@ export class RestoreService {
   }
 
   #enqueue(progress: RestoreProgress, prepare?: () => Promise<void>): void {
-    this.#running = this.#options.jobs
+    this.#restoreJob = this.#options.jobs
       .run('restore', async () => {
         await prepare?.();
         await this.#run(progress);
       })
       .catch(this.#options.onFatal)
       .finally(() => {
-        this.#running = undefined;
+        this.#restoreJob = undefined;
       });
   }
 
@@ -192,7 +196,7 @@ export class RestoreService {
     const beganMs = clock.monotonicMs();
     try {
       signal.throwIfAborted();
-      if (progress === this.#resumed && (await this.#options.wasTakenOver()))
+      if (progress === this.#resumedProgress && (await this.#options.wasTakenOver()))
         throw supersededError();
       await progress.save();
       progress.begin('choosing');
@@ -214,16 +218,16 @@ export class RestoreService {
         },
         signal,
       });
-      await this.#end(progress);
+      await this.#finishRestore(progress);
       onNotice({ kind: 'restored', state: progress.note.state, ms: clock.monotonicMs() - beganMs });
     } catch (error) {
       if (error instanceof Stopped) return;
       if (!(error instanceof BackupError)) throw error;
-      await this.#end(progress, error);
+      await this.#finishRestore(progress, error);
     }
   }
 
-  async #end(progress: RestoreProgress, error?: BackupError): Promise<void> {
+  async #finishRestore(progress: RestoreProgress, error?: BackupError): Promise<void> {
     if (error !== undefined) {
       progress.fail(error);
       this.#options.onNotice(
@@ -243,8 +247,8 @@ class Stopped extends Error {
   override readonly name = 'Stopped';
 }
 
-/** The initial state of a restore. The current phase has completed `done` out of `of` units. */
-const WAITING = {
+/** `done` counts the units that the current phase has completed, and `of` is their total. */
+const INITIAL_STATE = {
   phase: 'waiting',
   done: 0,
   of: undefined,

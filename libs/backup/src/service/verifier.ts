@@ -52,7 +52,7 @@ const IDLE_POLLS_MAX = 180;
 /** The attempts to get a commit index from the leader. Together they outlast an election. */
 const COMMIT_TRIES = 5;
 /** The pauses are long, because each attempt may read the whole backup. */
-const RETRY = { pauseMsMin: 30_000, pauseMsMax: 3_600_000 };
+const TRIAL_RETRY_BACKOFF = { pauseMsMin: 30_000, pauseMsMax: 3_600_000 };
 
 export class Verifier {
   readonly #options: VerifierOptions;
@@ -66,7 +66,7 @@ export class Verifier {
   #requiredIndex = 0;
   /** The error that prevented a trial restore of the newest backup, or left `#requiredIndex` unknown. */
   #blockingError: BackupError | undefined;
-  #failures = 0;
+  #failedTrials = 0;
   #retryAtMs = Infinity;
 
   constructor(options: VerifierOptions) {
@@ -101,12 +101,13 @@ export class Verifier {
   recordTrialResult(error?: BackupError): void {
     if (error === undefined || isFault(error)) {
       this.#blockingError = undefined;
-      this.#failures = 0;
+      this.#failedTrials = 0;
       this.#retryAtMs = Infinity;
       return;
     }
     this.#blockingError = error;
-    this.#retryAtMs = this.#options.clock.monotonicMs() + backoffMs(RETRY, this.#failures++);
+    this.#retryAtMs =
+      this.#options.clock.monotonicMs() + backoffMs(TRIAL_RETRY_BACKOFF, this.#failedTrials++);
   }
 
   /** Makes the retry of a failed trial restore due now. Called when the destination works again. */
@@ -145,7 +146,7 @@ export class Verifier {
     const error =
       target.stall ??
       cause ??
-      (unverifiedEntries > 0 ? archiveBehind(target, unverifiedEntries) : undefined);
+      (unverifiedEntries > 0 ? archiveBehindError(target, unverifiedEntries) : undefined);
     return error === undefined ? health : { ...health, isRestorable: false, error };
   }
 
@@ -166,7 +167,7 @@ export class Verifier {
     // Recording the previous error again postpones the next retry. Otherwise a run that fails
     // before its trial restore would be repeated immediately.
     this.recordTrialResult(this.#blockingError);
-    const requiredIndex = await this.#commitIndex();
+    const requiredIndex = await this.#fetchCommitIndex();
     await this.#untilArchived(requiredIndex ?? 0);
     await this.#runUnlessStalled([target], runTrialRestore);
     if (copy && copier) {
@@ -180,11 +181,11 @@ export class Verifier {
         await copy.survey.rescan();
       });
     }
-    if (requiredIndex === undefined) this.recordTrialResult(noLeader());
+    if (requiredIndex === undefined) this.recordTrialResult(noLeaderError());
     else this.#requiredIndex = requiredIndex;
   }
 
-  async #commitIndex(): Promise<number | undefined> {
+  async #fetchCommitIndex(): Promise<number | undefined> {
     for (let tries = 1; ; tries++) {
       const index = await this.#options.confirmedCommit();
       if (index !== undefined || tries === COMMIT_TRIES || this.#isStopped) return index;
@@ -201,8 +202,8 @@ export class Verifier {
       const end = archive.end();
       const error = archive.error();
       // `errorBefore` is from an attempt before `retryNow`, so only a new error ends the wait.
-      const isSettled = error === undefined ? end >= requiredIndex : error !== errorBefore;
-      if (isSettled || target.stall !== undefined) return;
+      const isWaitOver = error === undefined ? end >= requiredIndex : error !== errorBefore;
+      if (isWaitOver || target.stall !== undefined) return;
       await this.#pause();
       // A running backup counts as progress, because the archive may be waiting for it.
       const hasProgressed = archive.end() > end || jobs.running?.kind === 'backup';
@@ -237,7 +238,7 @@ function lastVerifiedIndex({ point }: HealthState): number {
   return point?.position.index ?? 0;
 }
 
-function archiveBehind({ name }: BackupTarget, entries: number): BackupError {
+function archiveBehindError({ name }: BackupTarget, entries: number): BackupError {
   return new BackupError(
     'ARCHIVE_BEHIND',
     `${name} is not proven to have the last ${entries} log entries from before the verification`,
@@ -245,7 +246,7 @@ function archiveBehind({ name }: BackupTarget, entries: number): BackupError {
   );
 }
 
-function noLeader(): BackupError {
+function noLeaderError(): BackupError {
   return new BackupError(
     'NO_SOURCE',
     'no leader says what is committed, so the backups may lack the latest writes',

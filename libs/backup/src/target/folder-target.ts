@@ -35,13 +35,13 @@ export class FolderTarget implements BackupTarget {
   readonly name: string;
   readonly #root: string;
   readonly #unfinished: UnfinishedFiles;
-  readonly #mount: MountGuard | undefined;
+  readonly #mountGuard: MountGuard | undefined;
   readonly #calls = new FileCalls();
 
   constructor(folder: string, mount?: MountGuardOptions) {
     this.#root = resolve(folder);
     this.name = this.#root;
-    this.#mount = mount && new MountGuard(this.#root, mount);
+    this.#mountGuard = mount && new MountGuard(this.#root, mount);
     this.#unfinished = new UnfinishedFiles(this.#root);
   }
 
@@ -55,11 +55,11 @@ export class FolderTarget implements BackupTarget {
       try {
         await this.#write(file, parts);
       } finally {
-        await this.#close(file);
+        await this.#closeFile(file);
       }
       const directories = await this.#makeDirectories(dirname(path));
       await this.#runFileCall('write to', () => rename(temporary, join(this.#root, path)));
-      for (const directory of directories) await this.#sync(directory);
+      for (const directory of directories) await this.#syncDirectory(directory);
     } catch (error) {
       await this.#calls.run(() => unlink(temporary)).catch(() => undefined);
       throw error;
@@ -81,18 +81,18 @@ export class FolderTarget implements BackupTarget {
         yield bytes.subarray(0, bytesRead);
       }
     } finally {
-      await this.#close(file);
+      await this.#closeFile(file);
     }
   }
 
   async *list(prefix: string, after = ''): AsyncGenerator<StoredObject> {
     checkPathPrefix(prefix);
-    // The offset at which the prefix's last component begins. For `logs/ab`, this method lists the
-    // names in `logs/` that begin with `ab`.
+    // Split the prefix after its last slash. For `logs/ab`, this method lists the names in `logs/`
+    // that begin with `ab`.
     const name = prefix.lastIndexOf('/') + 1;
     const directory = prefix.slice(0, name);
     if (await this.#hasDirectory(directory))
-      yield* this.#list(directory, prefix.slice(name), after);
+      yield* this.#listRecursively(directory, prefix.slice(name), after);
   }
 
   async remove(path: string): Promise<void> {
@@ -107,7 +107,7 @@ export class FolderTarget implements BackupTarget {
     }
     // Make the removal durable. Otherwise a power failure could bring back a backup's record after
     // its files were removed.
-    await this.#sync(dirname(absolute));
+    await this.#syncDirectory(dirname(absolute));
   }
 
   /**
@@ -134,7 +134,11 @@ export class FolderTarget implements BackupTarget {
    * Recursively lists the entries of `directory` whose names begin with `namePrefix`. `directory`
    * is '' or ends with a slash. Only files whose path sorts after `after` are listed.
    */
-  async *#list(directory: string, namePrefix: string, after: string): AsyncGenerator<StoredObject> {
+  async *#listRecursively(
+    directory: string,
+    namePrefix: string,
+    after: string,
+  ): AsyncGenerator<StoredObject> {
     const absolute = join(this.#root, directory);
     const entries = await this.#runFileCall('list', () =>
       readdir(absolute, { withFileTypes: true }),
@@ -151,7 +155,7 @@ export class FolderTarget implements BackupTarget {
     for (const name of names) {
       const path = directory + name;
       if (name.endsWith('/')) {
-        yield* this.#list(path, '', after);
+        yield* this.#listRecursively(path, '', after);
         continue;
       }
       const bytes = path > after ? await this.#size(path) : undefined;
@@ -182,15 +186,15 @@ export class FolderTarget implements BackupTarget {
   async #checkRoot(): Promise<void> {
     try {
       await this.#calls.run(async () => {
-        const found = await stat(this.#root);
-        if (found.isDirectory()) return this.#mount?.check(found);
+        const stats = await stat(this.#root);
+        if (stats.isDirectory()) return this.#mountGuard?.check(stats);
         const remedy = 'Specify a folder for the backups.';
         throw new BackupError('TARGET_INVALID', `${this.name} is not a folder`, remedy);
       });
     } catch (error) {
       // Unmounting would have left the mount point, so the folder was deleted. The guard may then
       // accept a new folder at this path.
-      if (systemCodeOf(error) === 'ENOENT') this.#mount?.recordMissing();
+      if (systemCodeOf(error) === 'ENOENT') this.#mountGuard?.recordMissing();
       throw error instanceof BackupError ? error : folderError(error, `cannot use ${this.name}`);
     }
   }
@@ -244,7 +248,7 @@ export class FolderTarget implements BackupTarget {
     await this.#runFileCall('write to', () => file.datasync());
   }
 
-  async #close(file: FileHandle): Promise<void> {
+  async #closeFile(file: FileHandle): Promise<void> {
     try {
       await this.#runFileCall('close a file of', () => file.close());
     } catch (error) {
@@ -255,16 +259,16 @@ export class FolderTarget implements BackupTarget {
     }
   }
 
-  #sync(directory: string): Promise<void> {
+  #syncDirectory(directory: string): Promise<void> {
     return this.#runFileCall('sync', () => syncDirectory(directory));
   }
 
-  /** Like `#calls.run`, but turns a failure into a `BackupError`. `what` is the verb for its message. */
-  async #runFileCall<Result>(what: string, call: () => Promise<Result>): Promise<Result> {
+  /** Like `#calls.run`, but turns a failure into a `BackupError`. */
+  async #runFileCall<Result>(verb: string, call: () => Promise<Result>): Promise<Result> {
     try {
       return await this.#calls.run(call);
     } catch (error) {
-      throw folderError(error, `cannot ${what} ${this.name}`);
+      throw folderError(error, `cannot ${verb} ${this.name}`);
     }
   }
 
@@ -275,10 +279,10 @@ export class FolderTarget implements BackupTarget {
 }
 
 async function writeAll(file: FileHandle, bytes: Uint8Array): Promise<void> {
-  for (let done = 0; done < bytes.length;) {
-    const { bytesWritten } = await file.write(bytes, done);
+  for (let writtenBytes = 0; writtenBytes < bytes.length;) {
+    const { bytesWritten } = await file.write(bytes, writtenBytes);
     if (bytesWritten === 0) throw new Error('nothing was written');
-    done += bytesWritten;
+    writtenBytes += bytesWritten;
   }
 }
 

@@ -9,7 +9,7 @@ import { BackupError, type BackupErrorCode } from '../backup-error.ts';
 
 type Diagnosis = readonly [code: BackupErrorCode, message: string, remedy: string];
 
-const CREDENTIALS: Diagnosis = [
+const BAD_CREDENTIALS: Diagnosis = [
   'TARGET_DENIED',
   'the credentials are refused',
   'Correct the access key and its secret, or renew them.',
@@ -19,7 +19,7 @@ const NO_CREDENTIALS: Diagnosis = [
   'there are no credentials',
   'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the machine a role.',
 ];
-const PERMISSION: Diagnosis = [
+const NO_PERMISSION: Diagnosis = [
   'TARGET_DENIED',
   'a permission is missing',
   'Allow s3:ListBucket, s3:GetObject, s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload.',
@@ -29,7 +29,7 @@ const NO_BUCKET: Diagnosis = [
   'there is no such bucket',
   'Create the bucket, or correct its name.',
 ];
-const REGION: Diagnosis = [
+const WRONG_REGION: Diagnosis = [
   'TARGET_INVALID',
   'the bucket is in another region',
   'Set the region of the bucket.',
@@ -54,7 +54,7 @@ const CERTIFICATE: Diagnosis = [
   'the certificate of the server is not trusted',
   'Set NODE_EXTRA_CA_CERTS to the file that contains its CA certificate.',
 ];
-const CLOCK: Diagnosis = [
+const CLOCK_SKEW: Diagnosis = [
   'TARGET_DENIED',
   'the clocks of this machine and of the server differ',
   'Set the clock of this machine.',
@@ -75,7 +75,7 @@ const UNREACHABLE: Diagnosis = [
   'Check that it is running and reachable from this machine.',
 ];
 /** Swift answers 503 when its disks are full, as it does when it is overloaded. */
-const FAILING: Diagnosis = [
+const SERVER_ERROR: Diagnosis = [
   'TARGET_UNREACHABLE',
   'the server is not responding correctly',
   'Check its log: it may be overloaded, or out of space.',
@@ -92,19 +92,19 @@ const REFUSED: Diagnosis = [
 ];
 
 const DIAGNOSES: ReadonlyMap<string, Diagnosis> = new Map([
-  ['InvalidAccessKeyId', CREDENTIALS],
-  ['SignatureDoesNotMatch', CREDENTIALS],
-  ['InvalidToken', CREDENTIALS],
-  ['ExpiredToken', CREDENTIALS],
-  ['TokenRefreshRequired', CREDENTIALS],
+  ['InvalidAccessKeyId', BAD_CREDENTIALS],
+  ['SignatureDoesNotMatch', BAD_CREDENTIALS],
+  ['InvalidToken', BAD_CREDENTIALS],
+  ['ExpiredToken', BAD_CREDENTIALS],
+  ['TokenRefreshRequired', BAD_CREDENTIALS],
   ['CredentialsProviderError', NO_CREDENTIALS],
   ['TokenProviderError', NO_CREDENTIALS],
   ['NoSuchBucket', NO_BUCKET],
   ['InvalidBucketName', NO_BUCKET],
-  ['PermanentRedirect', REGION],
-  ['AuthorizationHeaderMalformed', REGION],
-  ['IllegalLocationConstraintException', REGION],
-  ['RequestTimeTooSkewed', CLOCK],
+  ['PermanentRedirect', WRONG_REGION],
+  ['AuthorizationHeaderMalformed', WRONG_REGION],
+  ['IllegalLocationConstraintException', WRONG_REGION],
+  ['RequestTimeTooSkewed', CLOCK_SKEW],
   ['PreconditionFailed', REPLACED],
   ['InvalidObjectState', ARCHIVED],
   // The request was damaged or delayed in transit. OperationAborted and NoSuchUpload occur when a
@@ -152,16 +152,16 @@ export function s3Status(error: unknown): number | undefined {
 
 function diagnose(error: unknown): Diagnosis {
   const { name, code, message } = error as Partial<Record<'name' | 'code' | 'message', unknown>>;
-  for (const word of [name, code, systemCodeOf(error)]) {
-    const known = typeof word === 'string' ? DIAGNOSES.get(word) : undefined;
+  for (const identifier of [name, code, systemCodeOf(error)]) {
+    const known = typeof identifier === 'string' ? DIAGNOSES.get(identifier) : undefined;
     if (known) return known;
   }
   if (/^(Region is missing|Invalid region)/.test(String(message))) return NO_REGION;
   const status = s3Status(error);
   if (status === 507) return FULL;
-  if (status === 401 || status === 403) return PERMISSION;
+  if (status === 401 || status === 403) return NO_PERMISSION;
   if (status === 501) return REFUSED;
-  if (status === 500 || status === 503) return FAILING;
+  if (status === 500 || status === 503) return SERVER_ERROR;
   if (status === undefined || status >= 500 || status === 408 || status === 429) return UNREACHABLE;
   return hasS3Code(error) ? REFUSED : NOT_S3;
 }
@@ -178,8 +178,8 @@ function detailOf(error: unknown): string {
   // status is more useful.
   if (status !== undefined && !hasS3Code(error)) return `HTTP ${status}`;
   const { name, message } = error as Partial<Record<'name' | 'message', unknown>>;
-  const words = [name, message].filter((text) => typeof text === 'string' && text !== '');
+  const nameAndMessage = [name, message].filter((text) => typeof text === 'string' && text !== '');
   // An aggregate error for several addresses of a host has a code but no message.
-  const text = [...words, ...(message === '' ? [systemCodeOf(error)] : [])].join(': ');
+  const text = [...nameAndMessage, ...(message === '' ? [systemCodeOf(error)] : [])].join(': ');
   return text.replaceAll(/\s+/g, ' ').slice(0, MESSAGE_LENGTH_MAX);
 }

@@ -52,25 +52,25 @@ class S3Target implements BackupTarget {
   readonly #bucket: string;
   /** Empty, or ends with a slash. */
   readonly #prefix: string;
-  readonly #attempts: number;
+  readonly #attemptsMax: number;
   readonly #abandonedUploads: AbandonedUploads;
 
   constructor(access: S3Access, bucket: string, folders: readonly string[], attempts: number) {
     this.#access = access;
     this.#bucket = bucket;
     this.#prefix = folders.map((name) => `${name}/`).join('');
-    this.#attempts = attempts;
+    this.#attemptsMax = attempts;
     this.#abandonedUploads = new AbandonedUploads(access, bucket);
     this.name = `s3://${[bucket, ...folders].join('/')}`;
   }
 
-  /** `bytes` is the estimated size of the object, from which the size of the upload's parts is chosen. */
-  async put(path: string, chunks: AsyncIterable<Uint8Array>, bytes = 0): Promise<void> {
+  /** `estimatedBytes` determines the size of the upload's parts. */
+  async put(path: string, chunks: AsyncIterable<Uint8Array>, estimatedBytes = 0): Promise<void> {
     checkObjectPath(path);
-    const [folder, ...names] = path.split('/');
+    const [folder, ...restOfPath] = path.split('/');
     // If the path is in a folder, remove the uploads that killed processes left there (invariant
     // 1). `clean` does nothing unless a scan is due.
-    if (names.length > 0) await this.#abandonedUploads.clean(`${this.#prefix}${folder}/`);
+    if (restOfPath.length > 0) await this.#abandonedUploads.clean(`${this.#prefix}${folder}/`);
     let sourceFailure: unknown;
     async function* source(): AsyncGenerator<Uint8Array> {
       try {
@@ -86,7 +86,7 @@ class S3Target implements BackupTarget {
         ...this.#locationOf(path),
         Body: Readable.from(source(), { highWaterMark: 1 }),
       },
-      partSize: Math.max(PART_BYTES, Math.ceil(bytes / PARTS_MAX)),
+      partSize: Math.max(PART_BYTES, Math.ceil(estimatedBytes / PARTS_MAX)),
       queueSize: PART_CONCURRENCY,
     });
     let etag: string | undefined;
@@ -110,7 +110,7 @@ class S3Target implements BackupTarget {
       yield* download(
         (range) => client.send(new sdk.GetObjectCommand({ ...this.#locationOf(path), ...range })),
         offset,
-        this.#attempts,
+        this.#attemptsMax,
       );
     } catch (error) {
       if (!(error instanceof sdk.NoSuchKey)) throw s3Error(error, this.name);
@@ -122,7 +122,7 @@ class S3Target implements BackupTarget {
   async *list(prefix: string, after = ''): AsyncGenerator<StoredObject> {
     checkPathPrefix(prefix);
     const { client, sdk } = this.#access;
-    const where = {
+    const listParams = {
       Bucket: this.#bucket,
       Prefix: this.#prefix + prefix,
       ...(after && { StartAfter: this.#prefix + after }),
@@ -130,7 +130,7 @@ class S3Target implements BackupTarget {
     let ContinuationToken: string | undefined;
     let previousPath = '';
     do {
-      const command = new sdk.ListObjectsV2Command({ ...where, ContinuationToken });
+      const command = new sdk.ListObjectsV2Command({ ...listParams, ContinuationToken });
       const page = await this.#withS3Errors(client.send(command));
       // The SDK parses a response from a non-S3 server as a listing with all fields absent.
       if (page.IsTruncated === undefined) throw notS3Error(this.name);
@@ -142,11 +142,11 @@ class S3Target implements BackupTarget {
         previousPath = path;
         if (path > after) yield { path, bytes: Size };
       }
-      const { IsTruncated, NextContinuationToken: next } = page;
-      if (IsTruncated && (!next || next === ContinuationToken)) {
+      const { IsTruncated, NextContinuationToken: nextToken } = page;
+      if (IsTruncated && (!nextToken || nextToken === ContinuationToken)) {
         throw this.#badListingError('its listing does not advance to the next page');
       }
-      ContinuationToken = IsTruncated ? next : undefined;
+      ContinuationToken = IsTruncated ? nextToken : undefined;
     } while (ContinuationToken !== undefined);
   }
 
