@@ -57,17 +57,17 @@ export const DISK_MUTANTS: readonly Mutant[] = [
       ),
       inDisk(
         'log-recovery',
-        'if (this.#nextSequence <= this.#durableSequence) {\n      throw this.#corrupt(segment.path',
-        'if (this.#offset < 0) {\n      throw this.#corrupt(segment.path',
+        'if (this.#nextSequence <= this.#durableSequence) {\n      throw this.#corruptionError(segment.path',
+        'if (this.#offset < 0) {\n      throw this.#corruptionError(segment.path',
       ),
       inDisk(
         'log-recovery',
-        'if (this.#nextSequence <= this.#durableSequence) {\n      throw this.#corrupt(this.#directory',
-        'if (this.#offset < 0) {\n      throw this.#corrupt(this.#directory',
+        'if (this.#nextSequence <= this.#durableSequence) {\n      throw this.#corruptionError(this.#directory',
+        'if (this.#offset < 0) {\n      throw this.#corruptionError(this.#directory',
       ),
       inDisk(
         'log-recovery',
-        'if (this.#acknowledged > this.#entryIndex.last.index) {',
+        'if (this.#lastAcknowledged > this.#entryIndex.last.index) {',
         'if (this.#offset < 0) {',
       ),
     ],
@@ -159,7 +159,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
         file: 'libs/storage/lsm/src/lsm-engine.ts',
         find: 'this.#withinEntry = false;\n    this.#logBytes += logBytes;',
         replace:
-          'this.#withinEntry = false;\n    this.#live.watermark = this.#ownerState().watermark;\n    this.#logBytes += logBytes;',
+          'this.#withinEntry = false;\n    this.#liveSegments.watermark = this.#readOwnerState().watermark;\n    this.#logBytes += logBytes;',
       },
     ],
   },

@@ -19,8 +19,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/consensus/raft/src/leader.ts',
-        find: 'if (this.#transfer !== undefined || !this.#steering.hasCommitted) return undefined;\n    const { time }',
-        replace: 'if (!this.#steering.hasCommitted) return undefined;\n    const { time }',
+        find: 'if (this.#transfer !== undefined || !this.#membershipChanges.hasCommitted) return undefined;\n    const { time }',
+        replace: 'if (!this.#membershipChanges.hasCommitted) return undefined;\n    const { time }',
       },
       { file: 'libs/consensus/raft/src/leader.ts', find: 'this.#lease.giveUp();', replace: '' },
     ],
@@ -31,7 +31,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/consensus/sequencer/src/sequencer.ts',
-        find: '// member to lead.\n    this.#leases?.publish();',
+        find: '// member to lead.\n    this.#leaseKeeper?.publish();',
         replace: '// member to lead.',
       },
     ],

@@ -54,7 +54,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       // Both checks are removed, because either one alone prevents the bug.
       {
         file: 'libs/consensus/sequencer/src/members/member-requests.ts',
-        find: 'if (!(await this.#of.confirm(deadlineMs - clock.monotonicMs()))) return this.#notLeader;',
+        find: 'if (!(await this.#sequencer.confirm(deadlineMs - clock.monotonicMs()))) return this.#notLeaderReply;',
         replace: '',
       },
     ],

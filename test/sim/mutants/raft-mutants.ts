@@ -159,7 +159,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'leader',
-        'return this.#reads.canStart && this.#steering.hasCommitted;',
+        'return this.#reads.canStart && this.#membershipChanges.hasCommitted;',
         'return this.#reads.canStart;',
       ),
     ],

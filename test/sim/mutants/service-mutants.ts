@@ -112,9 +112,9 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
       },
       {
         file: 'libs/model/state-machine/src/session-table.ts',
-        find: 'readonly #changed: Session[] = [];',
+        find: 'readonly #changedSessions: Session[] = [];',
         replace:
-          'readonly #changed: Session[] = [];\n  #kept: Map<string, Uint8Array> | undefined;',
+          'readonly #changedSessions: Session[] = [];\n  #kept: Map<string, Uint8Array> | undefined;',
       },
     ],
   },
@@ -196,9 +196,9 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/runtime/cluster-client/src/writer.ts',
-        find: 'if (batch.committedAt === undefined) this.#propose(batch);\n    else this.#query(batch, this.#session);',
+        find: 'if (batch.committedAt === undefined) this.#propose(batch);\n    else this.#queryNextStorage(batch, this.#session);',
         replace:
-          'if (batch.committedAt === undefined) {\n      const again = batch.waiting.filter((each) => each !== undefined);\n      this.#end(batch);\n      this.#heldBytes += bytesOf(again);\n      this.#queue.push(...again);\n      this.#gathering.begin();\n    } else this.#query(batch, this.#session);',
+          'if (batch.committedAt === undefined) {\n      const again = batch.waiting.filter((each) => each !== undefined);\n      this.#removeFromWindow(batch);\n      this.#heldBytes += bytesOf(again);\n      this.#queue.push(...again);\n      this.#gathering.begin();\n    } else this.#queryNextStorage(batch, this.#session);',
       },
     ],
   },
@@ -270,9 +270,9 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/model/state-machine/src/queries/range.ts',
-        find: 'new KeyWalk(store, bounds, this.#at, slice)',
+        find: 'new KeyWalk(store, bounds, this.#readPoint, slice)',
         replace:
-          'new KeyWalk(store, bounds, { ...this.#at, revision: Number.MAX_SAFE_INTEGER as Revision }, slice)',
+          'new KeyWalk(store, bounds, { ...this.#readPoint, revision: Number.MAX_SAFE_INTEGER as Revision }, slice)',
       },
     ],
   },

@@ -72,7 +72,7 @@ export async function openHardState(options: HardStateOptions): Promise<HardStat
     );
     return new HardStateFile(created, options, initial, 1);
   }
-  return openSlotFile(disk, path, identity, decodeExtended, async (slots, newest) => {
+  return openSlotFile(disk, path, identity, decodeWithTornTail, async (slots, newest) => {
     if (newest === undefined) throw corrupt(path, 'both copies are damaged');
     const { generation, slot, value } = newest;
     const file = new HardStateFile(slots, options, value, generation);
@@ -99,7 +99,7 @@ export class HardStateFile implements HardStateStore {
   #generation: number;
   #failure: LogError | undefined;
   #closed = false;
-  readonly #retry: SpaceRetry;
+  readonly #fullDiskRetry: SpaceRetry;
   #queueTail: Promise<void> = Promise.resolve();
 
   constructor(
@@ -110,7 +110,7 @@ export class HardStateFile implements HardStateStore {
   ) {
     this.#slots = slots;
     this.#path = joinPath(directory, HARD_STATE_FILE);
-    this.#retry = new SpaceRetry(timers);
+    this.#fullDiskRetry = new SpaceRetry(timers);
     this.#recovered = stored;
     this.#state = stored.state;
     this.#generation = generation;
@@ -129,12 +129,13 @@ export class HardStateFile implements HardStateStore {
   }
 
   /**
-   * Called before a damaged or rolled-back log is repaired. Advances to the term `max(current term,
-   * above) + 1`, and clears the vote. The new term is also stored as `repairTerm`.
+   * Called before a damaged or rolled-back log is repaired. Advances to the first term that is
+   * higher than both the current term and `termToExceed`, and clears the vote. The new term is also stored
+   * as `repairTerm`.
    */
-  async beginRepair(above = this.#state.term): Promise<void> {
+  async beginRepair(termToExceed = this.#state.term): Promise<void> {
     assert(this.#state === this.#recovered.state, 'a repair must begin before any state is saved');
-    const repairTerm = term(Math.max(this.#state.term, above) + 1);
+    const repairTerm = term(Math.max(this.#state.term, termToExceed) + 1);
     this.#recovered = {
       ...this.#recovered,
       state: { term: repairTerm, vote: undefined },
@@ -173,24 +174,26 @@ export class HardStateFile implements HardStateStore {
     // Write slot 0 first (invariant 1). Retry on a full disk, because a copy-on-write file system
     // needs room even for an overwrite. The vote waits for the write.
     return this.#enqueue(() =>
-      this.#retry.run(() => this.#slots.writeBoth(generation, payload, 0, extension)),
+      this.#fullDiskRetry.run(() => this.#slots.writeBoth(generation, payload, 0, extension)),
     );
   }
 
   /**
-   * Writes the recovered state into both slots, beginning with `source`, the slot that it was read
-   * from (invariant 3). Unrelated to the repair of the log in `beginRepair`.
+   * Repairs this file (not the log): writes the recovered state into both slots, beginning with the
+   * slot that it was read from (invariant 3).
    */
-  repair(source: 0 | 1): Promise<void> {
+  repair(recoveredSlot: 0 | 1): Promise<void> {
     const payload = this.#payloadOf(this.#state);
     const extension = encodeTornTail(this.tornTail);
-    return this.#enqueue(() => this.#slots.writeBoth(this.#generation, payload, source, extension));
+    return this.#enqueue(() =>
+      this.#slots.writeBoth(this.#generation, payload, recoveredSlot, extension),
+    );
   }
 
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    this.#retry.stop();
+    this.#fullDiskRetry.stop();
     await this.#queueTail.catch(() => undefined);
     await this.#slots.close();
   }
@@ -200,12 +203,12 @@ export class HardStateFile implements HardStateStore {
   }
 
   #enqueue(write: () => Promise<void>): Promise<void> {
-    const saved = this.#queueTail.then(() => this.#write(write));
+    const saved = this.#queueTail.then(() => this.#writeUnlessFailed(write));
     this.#queueTail = saved.catch(() => undefined);
     return saved;
   }
 
-  async #write(write: () => Promise<void>): Promise<void> {
+  async #writeUnlessFailed(write: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
       await write();
@@ -253,7 +256,7 @@ function encodeTornTail(end: LogEnd | undefined): Uint8Array {
 }
 
 /** Throws `DecodeError`. */
-function decodeExtended(payload: Uint8Array, extension: Uint8Array): Stored {
+function decodeWithTornTail(payload: Uint8Array, extension: Uint8Array): Stored {
   const stored = decodeStored(payload);
   if (extension.length === 0) return stored;
   const reader = new ByteReader(extension);

@@ -34,7 +34,7 @@ export const RECORD_ALIGNMENT = 8;
 export const BODY_BYTES_MAX = 1 << 20;
 export const RECORD_BYTES_MAX = RECORD_HEADER_BYTES + BODY_BYTES_MAX;
 const MAGIC = 0x4b56_5231;
-const CHECKED_FROM = 8;
+const HEADER_CHECKSUM_FROM = 8;
 const BODY_LENGTH_MASK = 0xff_ffff;
 const TWO_32 = 0x1_0000_0000;
 const U64_FIELDS_OFFSET = 16;
@@ -65,7 +65,7 @@ export type DecodedRecord =
   | { readonly kind: 'incomplete'; readonly bytes: number }
   /** 64 zero bytes, as in the unused part of a segment. */
   | { readonly kind: 'unused' }
-  /** `header` is set if only the body is damaged. It says which record is lost. */
+  /** If only the body is damaged, `header` holds the intact header, which says which record is lost. */
   | { readonly kind: 'bad'; readonly reason: string; readonly header?: RecordHeader };
 
 /** Size of a record with a body of this length. */
@@ -91,7 +91,7 @@ export function encodeRecord(
   target: Uint8Array,
   offset: number,
   entry: Entry,
-  marks: RecordMarks,
+  counters: RecordMarks,
   fingerprint: number,
 ): number {
   const bytes = recordBytes(entry.body.length);
@@ -100,9 +100,9 @@ export function encodeRecord(
   view.setUint32(0, MAGIC);
   // The multiplication shifts the kind into the high byte.
   view.setUint32(8, entry.kind * (BODY_LENGTH_MASK + 1) + entry.body.length);
-  putU64(view, 16, marks.sequence);
-  putU64(view, 24, marks.synced);
-  putU64(view, 32, marks.acknowledged);
+  putU64(view, 16, counters.sequence);
+  putU64(view, 24, counters.synced);
+  putU64(view, 32, counters.acknowledged);
   putU64(view, 40, entry.index);
   putU64(view, 48, entry.term);
   putU64(view, 56, entry.chain);
@@ -134,15 +134,15 @@ export function decodeRecord(
   }
   const kind = view.getUint8(8);
   const bodyBytes = view.getUint32(8) & BODY_LENGTH_MASK;
-  const known =
+  const isKnownKind =
     kind === EntryKind.opening || kind === EntryKind.data || kind === EntryKind.configuration;
-  if (!known || bodyBytes > BODY_BYTES_MAX) {
+  if (!isKnownKind || bodyBytes > BODY_BYTES_MAX) {
     return { kind: 'bad', reason: `kind ${kind} with ${bodyBytes} bytes is unknown` };
   }
-  const length = recordBytes(bodyBytes);
-  if (available < length) return { kind: 'incomplete', bytes: length };
-  const padded = bytes.subarray(offset + RECORD_HEADER_BYTES, offset + length);
-  if (crc32c(padded, fingerprint) !== view.getUint32(12)) {
+  const recordSize = recordBytes(bodyBytes);
+  if (available < recordSize) return { kind: 'incomplete', bytes: recordSize };
+  const paddedBody = bytes.subarray(offset + RECORD_HEADER_BYTES, offset + recordSize);
+  if (crc32c(paddedBody, fingerprint) !== view.getUint32(12)) {
     const reason = 'the checksum of the body does not match';
     return { kind: 'bad', reason, header: readHeader(view) };
   }
@@ -151,11 +151,11 @@ export function decodeRecord(
     term: term(getU64(view, 48)),
     kind,
     chain: chain(getU64(view, 56)),
-    body: padded.subarray(0, bodyBytes),
+    body: paddedBody.subarray(0, bodyBytes),
   };
   const acknowledged = logIndex(getU64(view, 32));
   const { sequence, synced } = readHeader(view);
-  return { kind: 'record', record: { sequence, synced, acknowledged, entry, bytes: length } };
+  return { kind: 'record', record: { sequence, synced, acknowledged, entry, bytes: recordSize } };
 }
 
 /** The header of the record that begins at `offset`, even if its body is damaged. */
@@ -192,7 +192,7 @@ function hasSafeIntegers(view: DataView): boolean {
 }
 
 function headerChecksum(header: Uint8Array, fingerprint: number): number {
-  return crc32c(header.subarray(CHECKED_FROM, RECORD_HEADER_BYTES), fingerprint);
+  return crc32c(header.subarray(HEADER_CHECKSUM_FROM, RECORD_HEADER_BYTES), fingerprint);
 }
 
 function isZero(byte: number): boolean {

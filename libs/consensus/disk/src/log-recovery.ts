@@ -79,21 +79,21 @@ interface LogFiles {
 export async function recoverSegments(
   files: LogFiles,
   durableSequence: number,
-  stored: StoredBase,
+  storedBase: StoredBase,
   damage: Damage,
 ): Promise<RecoveredSegments> {
   const { disk, directory } = files;
-  const all = (await disk.list(directory)).filter(isSegmentName);
-  const names = all.filter((name) => firstSequenceOf(name) >= stored.firstSequence);
-  if (names.length < all.length) {
-    const leftovers = all.slice(0, all.length - names.length);
+  const allNames = (await disk.list(directory)).filter(isSegmentName);
+  const names = allNames.filter((name) => firstSequenceOf(name) >= storedBase.firstSequence);
+  if (names.length < allNames.length) {
+    const leftovers = allNames.slice(0, allNames.length - names.length);
     for (const name of leftovers) await disk.unlink(joinPath(directory, name));
     await disk.syncDirectory(directory);
   }
-  const recovery = new LogRecovery(files, durableSequence, stored, damage);
+  const recovery = new LogRecovery(files, durableSequence, storedBase, damage);
   try {
-    for (const [number, name] of names.entries()) {
-      await recovery.readSegment(name, names[number + 1]);
+    for (const [i, name] of names.entries()) {
+      await recovery.readSegment(name, names[i + 1]);
     }
     recovery.checkDurableSequenceReached();
   } catch (error) {
@@ -114,21 +114,21 @@ class LogRecovery {
   readonly #segments: LogSegment[] = [];
   readonly #entryIndex: EntryIndex;
   #nextSequence: number;
-  #acknowledged = 0;
+  #lastAcknowledged = 0;
   /**
-   * `#synced` is the `synced` field of the last accepted record. A group is the records of one
-   * write, which all have the same `synced`. `#groupOffset` is the offset at which that value last
+   * `#lastSynced` is the `synced` field of the last accepted record. A group is the records of one
+   * write, which all have the same `synced`. `#lastGroupOffset` is the offset at which that value last
    * changed, that is, the start of the last group.
    */
-  #synced = 0;
-  #groupOffset = 0;
+  #lastSynced = 0;
+  #lastGroupOffset = 0;
   #offset = 0;
   #tornTail: RecoveredLog['cut'];
 
   constructor(
     { disk, directory, label, keys }: LogFiles,
     knownDurableSequence: number,
-    stored: StoredBase,
+    storedBase: StoredBase,
     damage: Damage,
   ) {
     this.#damage = damage;
@@ -137,8 +137,8 @@ class LogRecovery {
     this.#label = label;
     this.#keys = keys;
     this.#durableSequence = knownDurableSequence;
-    this.#entryIndex = new EntryIndex(PLACE_SPACING_BYTES, basePosition(stored));
-    this.#nextSequence = stored.firstSequence;
+    this.#entryIndex = new EntryIndex(PLACE_SPACING_BYTES, basePosition(storedBase));
+    this.#nextSequence = storedBase.firstSequence;
   }
 
   async readSegment(name: string, nextName: string | undefined): Promise<void> {
@@ -148,15 +148,15 @@ class LogRecovery {
       const segment = await this.#readHeader(file, path, name);
       this.#segments.push(segment);
       this.#offset = SEGMENT_HEADER_BYTES;
-      this.#groupOffset = SEGMENT_HEADER_BYTES;
-      this.#synced = this.#nextSequence - 1;
+      this.#lastGroupOffset = SEGMENT_HEADER_BYTES;
+      this.#lastSynced = this.#nextSequence - 1;
       const window = new RecordWindow(file, segment.fingerprint, SCAN_CHUNK_BYTES);
-      const until = nextName === undefined ? Infinity : firstSequenceOf(nextName);
-      const end = await this.#readRecords(segment, window, until);
-      if (nextName === undefined) await this.#finishTail(segment, file, window, end);
-      else if (this.#nextSequence !== until) {
-        const gap = `the next segment begins with record ${until}: one is damaged or missing`;
-        throw this.#corrupt(path, `${describe(end)}, but ${gap}`);
+      const endSequence = nextName === undefined ? Infinity : firstSequenceOf(nextName);
+      const stoppedAt = await this.#readRecords(segment, window, endSequence);
+      if (nextName === undefined) await this.#finishTail(segment, file, window, stoppedAt);
+      else if (this.#nextSequence !== endSequence) {
+        const gap = `the next segment begins with record ${endSequence}: one is damaged or missing`;
+        throw this.#corruptionError(path, `${describe(stoppedAt)}, but ${gap}`);
       }
     } finally {
       await file.close();
@@ -165,7 +165,7 @@ class LogRecovery {
 
   checkDurableSequenceReached(): void {
     if (this.#nextSequence <= this.#durableSequence) {
-      throw this.#corrupt(this.#directory, this.#endsTooEarlyMessage());
+      throw this.#corruptionError(this.#directory, this.#endsTooEarlyMessage());
     }
   }
 
@@ -204,23 +204,27 @@ class LogRecovery {
 
   async #readHeader(file: DiskFile, path: string, name: string): Promise<LogSegment> {
     const decoded = decodeHeader(await file.read(0, SEGMENT_HEADER_BYTES));
-    if (decoded.kind === 'bad') throw this.#corrupt(path, decoded.reason, 0);
-    if (decoded.kind === 'foreign') throw foreign(path, decoded.reason);
+    if (decoded.kind === 'bad') throw this.#corruptionError(path, decoded.reason, 0);
+    if (decoded.kind === 'foreign') throw foreignLogError(path, decoded.reason);
     const { header, fingerprint } = decoded;
     const bytes = await file.size();
     if (header.label !== this.#label) {
       const owner = `the segment belongs to "${header.label}", this node to "${this.#label}"`;
-      throw foreign(path, owner);
+      throw foreignLogError(path, owner);
     }
     if (header.segmentBytes !== bytes) {
       const what = `the file has ${bytes} bytes instead of ${header.segmentBytes}`;
-      throw this.#corrupt(path, what, 0);
+      throw this.#corruptionError(path, what, 0);
     }
     if (header.firstSequence !== firstSequenceOf(name)) {
-      throw this.#corrupt(path, `the file holds the segment of record ${header.firstSequence}`, 0);
+      throw this.#corruptionError(
+        path,
+        `the file holds the segment of record ${header.firstSequence}`,
+        0,
+      );
     }
     if (header.firstSequence !== this.#nextSequence) {
-      throw this.#corrupt(
+      throw this.#corruptionError(
         path,
         `record ${this.#nextSequence} should come first: a file is missing`,
         0,
@@ -231,57 +235,58 @@ class LogRecovery {
     const cipher = header.seal && LogCipher.open(this.#keys, header.seal, path);
     const previous = { ...header.previous, ...(cipher && { chain: cipher.chain }) };
     if (!samePosition(previous, this.#entryIndex.last)) {
-      throw this.#corrupt(path, 'the segment does not continue the one before', 0);
+      throw this.#corruptionError(path, 'the segment does not continue the one before', 0);
     }
     const { firstSequence } = header;
     return { path, firstSequence, previous, fingerprint, cipher, bytes, lowestIndex: Infinity };
   }
 
   /**
-   * Accepts records up to the sequence `until` (exclusive), or up to the first one that cannot be
+   * Accepts records up to the sequence `endSequence` (exclusive), or up to the first one that cannot be
    * decoded. Returns what was found after the last accepted record.
    */
   async #readRecords(
     segment: LogSegment,
     window: RecordWindow,
-    until: number,
+    endSequence: number,
   ): Promise<DecodedRecord> {
-    while (this.#nextSequence < until) {
+    while (this.#nextSequence < endSequence) {
       if (segment.bytes - this.#offset < RECORD_HEADER_BYTES) break;
       const decoded = window.peek(this.#offset) ?? (await window.load(this.#offset));
       if (decoded.kind !== 'record') return decoded;
       const entry = entryOf(decoded.record, segment);
       // This must be damage: the key is right, because it has decrypted the segment's header, and a
       // torn record would have failed its checksum.
-      if (entry === undefined) throw this.#corrupt(segment.path, 'the record cannot be decrypted');
+      if (entry === undefined)
+        throw this.#corruptionError(segment.path, 'the record cannot be decrypted');
       // In an encrypted segment, `entry` is a decrypted copy, which replaces the stored entry.
       const record = entry === decoded.record.entry ? decoded.record : { ...decoded.record, entry };
       // A record may go back to an earlier index: Raft's overwriting of the log's end is stored by
       // appending the new entries.
-      const follows = entry.index === this.#entryIndex.last.index + 1;
-      const previous = follows
+      const isNextIndex = entry.index === this.#entryIndex.last.index + 1;
+      const previous = isNextIndex
         ? this.#entryIndex.last
         : await this.#positionBefore(segment, entry.index);
-      this.#check(segment, record, previous);
+      this.#checkRecord(segment, record, previous);
       this.#acceptRecord(record, segment);
     }
     return { kind: 'unused' };
   }
 
   #acceptRecord(record: LogRecord, segment: LogSegment): void {
-    if (record.synced !== this.#synced) {
-      this.#synced = record.synced;
-      this.#groupOffset = this.#offset;
+    if (record.synced !== this.#lastSynced) {
+      this.#lastSynced = record.synced;
+      this.#lastGroupOffset = this.#offset;
     }
-    this.#acknowledged = record.acknowledged;
+    this.#lastAcknowledged = record.acknowledged;
     this.#entryIndex.add(record.entry, segment, this.#offset, record.bytes);
     this.#nextSequence += 1;
     this.#offset += record.bytes;
   }
 
-  #check(segment: LogSegment, record: LogRecord, previous: LogPosition | undefined): void {
+  #checkRecord(segment: LogSegment, record: LogRecord, previous: LogPosition | undefined): void {
     const { entry, sequence, synced } = record;
-    const fail = (what: string): LogError => this.#corrupt(segment.path, what);
+    const fail = (what: string): LogError => this.#corruptionError(segment.path, what);
     if (sequence !== this.#nextSequence) throw fail(`record ${sequence} is out of sequence here`);
     if (synced >= sequence)
       throw fail('the record claims to have been durable before it was written');
@@ -298,11 +303,18 @@ class LogRecovery {
     const { base, last } = this.#entryIndex;
     if (index === base.index + 1) return base;
     if (index <= base.index || index > last.index) return undefined;
-    const before = (index - 1) as LogIndex;
+    const previousIndex = (index - 1) as LogIndex;
     // A byte limit of 0 is enough, because the first entry is always returned.
-    const { entries } = await readEntries(this.#disk, this.#entryIndex, before, before, 0);
+    const { entries } = await readEntries(
+      this.#disk,
+      this.#entryIndex,
+      previousIndex,
+      previousIndex,
+      0,
+    );
     const entry = entries[0];
-    if (entry === undefined) throw this.#corrupt(segment.path, `entry ${before} cannot be found`);
+    if (entry === undefined)
+      throw this.#corruptionError(segment.path, `entry ${previousIndex} cannot be found`);
     return { index: entry.index, term: entry.term, chain: entry.chain };
   }
 
@@ -314,7 +326,7 @@ class LogRecovery {
     segment: LogSegment,
     file: DiskFile,
     window: RecordWindow,
-    end: DecodedRecord,
+    stoppedAt: DecodedRecord,
   ): Promise<void> {
     let proof: RecordHeader | undefined;
     let lastReadable = { index: this.#entryIndex.last.index, end: this.#offset };
@@ -327,15 +339,18 @@ class LogRecovery {
       return true;
     });
     if (proof !== undefined) {
-      const what = `${describe(end)}, but record ${proof.sequence} after it says that it was durable`;
-      throw this.#corrupt(segment.path, what);
+      const what = `${describe(stoppedAt)}, but record ${proof.sequence} after it says that it was durable`;
+      throw this.#corruptionError(segment.path, what);
     }
     if (this.#nextSequence <= this.#durableSequence) {
-      throw this.#corrupt(segment.path, `${describe(end)}; ${this.#endsTooEarlyMessage()}`);
+      throw this.#corruptionError(
+        segment.path,
+        `${describe(stoppedAt)}; ${this.#endsTooEarlyMessage()}`,
+      );
     }
-    if (this.#acknowledged > this.#entryIndex.last.index) {
-      const what = `${describe(end)}, but entry ${this.#acknowledged} had been acknowledged`;
-      throw this.#corrupt(segment.path, what);
+    if (this.#lastAcknowledged > this.#entryIndex.last.index) {
+      const what = `${describe(stoppedAt)}, but entry ${this.#lastAcknowledged} had been acknowledged`;
+      throw this.#corruptionError(segment.path, what);
     }
     await this.#rewriteLastGroup(file);
     const bytes = usedEnd - this.#offset;
@@ -360,7 +375,7 @@ class LogRecovery {
    */
   async #rewriteLastGroup(file: DiskFile): Promise<void> {
     if (this.#durableSequence >= this.#nextSequence - 1) return;
-    for (let at = this.#groupOffset; at < this.#offset; at += REWRITE_CHUNK_BYTES) {
+    for (let at = this.#lastGroupOffset; at < this.#offset; at += REWRITE_CHUNK_BYTES) {
       const length = Math.min(REWRITE_CHUNK_BYTES, this.#offset - at);
       await file.write(at, await file.read(at, length));
     }
@@ -373,7 +388,7 @@ class LogRecovery {
     );
   }
 
-  #corrupt(path: string, what: string, offset = this.#offset): LogError {
+  #corruptionError(path: string, what: string, offset = this.#offset): LogError {
     return new LogError(
       'LOG_CORRUPT',
       `the log is damaged in ${path} at byte ${offset}, record ${this.#nextSequence} ` +
@@ -382,16 +397,18 @@ class LogRecovery {
   }
 }
 
-function foreign(path: string, what: string): LogError {
+function foreignLogError(path: string, what: string): LogError {
   return new LogError('LOG_FOREIGN', `${path} cannot be used: ${what}`);
 }
 
-function describe(end: DecodedRecord): string {
-  switch (end.kind) {
+function describe(stoppedAt: DecodedRecord): string {
+  switch (stoppedAt.kind) {
     case 'unused':
       return 'there is no record here';
     case 'bad':
-      return end.header === undefined ? end.reason : `${end.reason} (entry ${end.header.index})`;
+      return stoppedAt.header === undefined
+        ? stoppedAt.reason
+        : `${stoppedAt.reason} (entry ${stoppedAt.header.index})`;
     case 'record':
     case 'incomplete':
       return 'a record begins here';

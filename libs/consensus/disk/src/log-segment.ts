@@ -86,16 +86,16 @@ export async function beginSegment(
 /**
  * Returns the newest segment such that all segments before it can be deleted, or undefined. The
  * segment must meet three conditions:
- *   - The entries before it end at or below the index `limit`.
- *   - It and the later segments total at least `keptBytes`. Of the last segment only the used part,
+ *   - The entries before it end at or below the index `maxDeletedIndex`.
+ *   - It and the later segments total at least `minKeptBytes`. Of the last segment only the used part,
  *     `activeBytes`, counts.
  *   - Neither it nor a later segment overwrites (after a Raft conflict) an entry from before it.
  */
 export function firstToKeep(
   segments: readonly LogSegment[],
   activeBytes: number,
-  limit: number,
-  keptBytes: number,
+  maxDeletedIndex: number,
+  minKeptBytes: number,
 ): LogSegment | undefined {
   let bytes = 0;
   let lowestIndex = Infinity;
@@ -104,15 +104,16 @@ export function firstToKeep(
     bytes += at === segments.length - 1 ? activeBytes : segment.bytes;
     lowestIndex = Math.min(lowestIndex, segment.lowestIndex);
     const { index } = segment.previous;
-    if (bytes >= keptBytes && index <= limit && lowestIndex > index) return segment;
+    if (bytes >= minKeptBytes && index <= maxDeletedIndex && lowestIndex > index) return segment;
   }
   return undefined;
 }
 
 /**
- * Returns the oldest segment, from `segments[from]` on, such that neither it nor a later segment
- * overwrites an entry from before it. Returns undefined if there is none. The segments before it
- * can be deleted once their entries are committed.
+ * Finds the earliest boundary at which the log can be cut, and returns the segment after it: the
+ * oldest one, from `segments[from]` on, such that neither it nor a later segment overwrites an
+ * entry from before it. Returns undefined if there is none. The segments before the boundary can be
+ * deleted once their entries are committed.
  */
 export function firstCuttable(
   segments: readonly LogSegment[],

@@ -70,7 +70,7 @@ export class NodeDisk implements Disk {
   }
 
   syncDirectory(directory: string): Promise<void> {
-    return this.#syncAbsolute(this.#resolve(directory));
+    return this.#syncDirectoryAt(this.#resolve(directory));
   }
 
   async list(directory: string): Promise<readonly string[]> {
@@ -92,10 +92,10 @@ export class NodeDisk implements Disk {
     for (const part of checkedParts(directory)) {
       const parent = path;
       path = join(path, part);
-      await this.#makeOne(path);
+      await this.#makeOneDirectory(path);
       // Sync even if the directory existed: the process that created it may have been killed before
       // this sync.
-      await this.#syncAbsolute(parent);
+      await this.#syncDirectoryAt(parent);
     }
   }
 
@@ -104,16 +104,16 @@ export class NodeDisk implements Disk {
    * access the parent, the sync is skipped.
    */
   async #makeRoot(): Promise<void> {
-    const made = await this.#makeOne(this.#root);
+    const wasCreated = await this.#makeOneDirectory(this.#root);
     try {
-      await this.#syncAbsolute(dirname(this.#root));
+      await this.#syncDirectoryAt(dirname(this.#root));
     } catch (error) {
-      if (made || !(error instanceof DiskError && error.code === 'NOT_WRITABLE')) throw error;
+      if (wasCreated || !(error instanceof DiskError && error.code === 'NOT_WRITABLE')) throw error;
     }
   }
 
   /** Returns false if the directory already existed. */
-  async #makeOne(absolute: string): Promise<boolean> {
+  async #makeOneDirectory(absolute: string): Promise<boolean> {
     try {
       await callWithRetries<unknown>(`make directory ${absolute}`, (done) =>
         this.#fs.mkdir(absolute, { mode: 0o700 }, done),
@@ -125,7 +125,7 @@ export class NodeDisk implements Disk {
     }
   }
 
-  async #syncAbsolute(absolute: string): Promise<void> {
+  async #syncDirectoryAt(absolute: string): Promise<void> {
     const descriptor = await callWithRetries<number>(`open directory ${absolute}`, (done) =>
       this.#fs.open(absolute, 'r', done),
     );
@@ -150,7 +150,7 @@ export class NodeDisk implements Disk {
 }
 
 /** Flags of a descriptor whose writes are durable when they return, as after `fdatasync`. */
-const DURABLE = nodeFileSystem.constants.O_RDWR | nodeFileSystem.constants.O_DSYNC;
+const DURABLE_FLAGS = nodeFileSystem.constants.O_RDWR | nodeFileSystem.constants.O_DSYNC;
 
 class NodeFile implements DiskFile {
   readonly path: string;
@@ -219,7 +219,7 @@ class NodeFile implements DiskFile {
     const reopenPath = descriptorPath(this.#descriptor);
     if (reopenPath === undefined) return undefined;
     return callWithRetries<number>(`open ${this.#absolute} again`, (done) =>
-      this.#fs.open(reopenPath, DURABLE, done),
+      this.#fs.open(reopenPath, DURABLE_FLAGS, done),
     ).catch(() => undefined);
   }
 
@@ -227,7 +227,7 @@ class NodeFile implements DiskFile {
     let written = 0;
     while (written < bytes.length) {
       this.#assertOpen();
-      this.#assertSyncable();
+      this.#assertNoSyncFailure();
       const count = await this.#transfer('write', descriptor, bytes, written, offset);
       if (count === 0) throw new DiskError('IO', `write ${this.#absolute}: nothing written`);
       written += count;
@@ -236,7 +236,7 @@ class NodeFile implements DiskFile {
 
   async truncate(length: number): Promise<void> {
     this.#assertOpen();
-    this.#assertSyncable();
+    this.#assertNoSyncFailure();
     await this.#callWhileOpen('truncate', (done) =>
       this.#fs.ftruncate(this.#descriptor, length, done),
     );
@@ -244,7 +244,7 @@ class NodeFile implements DiskFile {
 
   async sync(): Promise<void> {
     this.#assertOpen();
-    this.#assertSyncable();
+    this.#assertNoSyncFailure();
     try {
       await callOnce(`sync ${this.#absolute}`, (done) =>
         this.#fs.fdatasync(this.#descriptor, done),
@@ -265,9 +265,9 @@ class NodeFile implements DiskFile {
   }
 
   /**
-   * Makes one system call for the rest of `bytes`, of which `done` bytes are already transferred.
-   * `offset` is the file position of `bytes[0]`. Resolves with the number of bytes that this call
-   * transferred.
+   * Makes one system call for the rest of `bytes`. `done` is the number of bytes already
+   * transferred. `offset` is the file position of `bytes[0]`. Resolves with the number of bytes
+   * that this call transferred.
    */
   #transfer(
     name: 'read' | 'write',
@@ -276,12 +276,12 @@ class NodeFile implements DiskFile {
     done: number,
     offset: number,
   ): Promise<number> {
-    const rest = bytes.length - done;
+    const remainingBytes = bytes.length - done;
     return this.#callWhileOpen<number>(name, (finish) => {
       if (name === 'read') {
-        this.#fs.read(descriptor, bytes, done, rest, offset + done, finish);
+        this.#fs.read(descriptor, bytes, done, remainingBytes, offset + done, finish);
       } else {
-        this.#fs.write(descriptor, bytes, done, rest, offset + done, finish);
+        this.#fs.write(descriptor, bytes, done, remainingBytes, offset + done, finish);
       }
     });
   }
@@ -311,7 +311,7 @@ class NodeFile implements DiskFile {
     if (this.#closed) throw new DiskError('IO', `${this.#absolute} is closed`);
   }
 
-  #assertSyncable(): void {
+  #assertNoSyncFailure(): void {
     if (this.#syncFailure === undefined) return;
     throw new DiskError('IO', `${this.#absolute}: an earlier sync failed`, this.#syncFailure);
   }

@@ -64,10 +64,10 @@ export class SegmentFiles {
     if (base !== undefined) files.push({ seal, bytes: BASE_FILE_BYTES });
     const bytesByMasterKey: Record<string, number> = {};
     let plaintextBytes = 0;
-    for (const { seal: each, bytes } of files) {
-      const name = each?.key.masterKey;
-      if (name === undefined) plaintextBytes += bytes;
-      else bytesByMasterKey[name] = (bytesByMasterKey[name] ?? 0) + bytes;
+    for (const { seal: fileSeal, bytes } of files) {
+      const masterKeyName = fileSeal?.key.masterKey;
+      if (masterKeyName === undefined) plaintextBytes += bytes;
+      else bytesByMasterKey[masterKeyName] = (bytesByMasterKey[masterKeyName] ?? 0) + bytes;
     }
     return { plaintextBytes, bytesByMasterKey };
   }
@@ -76,7 +76,7 @@ export class SegmentFiles {
   get keys(): readonly WrappedKey[] {
     const { base, seal } = this.#baseFile.stored;
     const seals = [base && seal, ...this.#segments.map(({ cipher }) => cipher?.seal)];
-    return seals.flatMap((each) => each?.key ?? []);
+    return seals.flatMap((fileSeal) => fileSeal?.key ?? []);
   }
 
   /**
@@ -87,7 +87,9 @@ export class SegmentFiles {
    * result is 'new-segment' if no suitable segment follows the stale ones yet.
    */
   get staleUpTo(): LogIndex | 'none' | 'new-segment' {
-    const lastStale = this.#segments.findLastIndex(({ cipher }) => this.#isStale(cipher?.seal));
+    const lastStale = this.#segments.findLastIndex(({ cipher }) =>
+      this.#hasStaleEncryption(cipher?.seal),
+    );
     if (lastStale < 0) return 'none';
     return firstCuttable(this.#segments, lastStale + 1)?.previous.index ?? 'new-segment';
   }
@@ -95,10 +97,11 @@ export class SegmentFiles {
   /** Saves the base again if it is not under the current master key. */
   async encryptBase(): Promise<void> {
     const { base, firstSequence, seal } = this.#baseFile.stored;
-    if (base !== undefined && this.#isStale(seal)) await this.#saveBase(base, firstSequence);
+    if (base !== undefined && this.#hasStaleEncryption(seal))
+      await this.#saveBase(base, firstSequence);
   }
 
-  #isStale(seal: Seal | undefined): boolean {
+  #hasStaleEncryption(seal: Seal | undefined): boolean {
     const { key, keyring } = this.#options;
     return seal === undefined ? key() !== undefined : keyring?.isCurrentMaster(seal.key) !== true;
   }
@@ -113,8 +116,12 @@ export class SegmentFiles {
       this.#segments = this.#segments.slice(0, -1);
       this.#bytes -= newest.bytes;
     }
-    const follows = this.newest === undefined || this.newest.firstSequence < segment.firstSequence;
-    assert(follows, 'a new segment must start at a higher sequence number than the newest one');
+    const startsAfterNewest =
+      this.newest === undefined || this.newest.firstSequence < segment.firstSequence;
+    assert(
+      startsAfterNewest,
+      'a new segment must start at a higher sequence number than the newest one',
+    );
     this.#segments = [...this.#segments, segment];
     this.#bytes += segment.bytes;
   }
@@ -162,8 +169,8 @@ export class SegmentFiles {
   ): Promise<void> {
     // A segment is named after its first sequence number. If an empty old segment already has the
     // next number, skip that number, so that the new segment gets a different name.
-    const isTailEmpty = this.newest?.firstSequence === nextSequence;
-    const firstSequence = isTailEmpty ? nextSequence + 1 : nextSequence;
+    const isNewestEmpty = this.newest?.firstSequence === nextSequence;
+    const firstSequence = isNewestEmpty ? nextSequence + 1 : nextSequence;
     await this.#saveBase(base, firstSequence);
     onDurable(firstSequence);
     await this.#dropBefore(firstSequence);
@@ -182,9 +189,9 @@ export class SegmentFiles {
   async #dropBefore(sequence: number): Promise<void> {
     const { disk, directory, retry } = this.#options;
     const isBefore = ({ firstSequence }: LogSegment): boolean => firstSequence < sequence;
-    const gone = this.#segments.filter(isBefore);
+    const dropped = this.#segments.filter(isBefore);
     this.#segments = this.#segments.filter((segment) => !isBefore(segment));
-    for (const { path, bytes } of gone) {
+    for (const { path, bytes } of dropped) {
       await retry.run(() => disk.unlink(path));
       this.#bytes -= bytes;
     }

@@ -56,7 +56,10 @@ export interface SegmentedLogOptions extends DamageHandlers {
   readonly segmentBytes?: number;
   /** True if this log has held entries before. Then an empty directory is damage. */
   readonly mustExist?: boolean;
-  /** Opens encrypted files. A log without encrypted files stays plain text until `encrypt` is called. */
+  /**
+   * The keys for encrypted files. A log without encrypted files stays plain text until `encrypt` is
+   * called.
+   */
   readonly keyring?: Keyring | undefined;
 }
 
@@ -88,7 +91,7 @@ export class SegmentedLog implements LogStore {
   readonly recovered: RecoveredLog;
   onSynced?: (seconds: number) => void;
   readonly #options: SegmentedLogOptions & { readonly segmentBytes: number };
-  readonly #retry: SpaceRetry;
+  readonly #spaceRetry: SpaceRetry;
   readonly #spare: SpareSegment;
   /** The in-memory table of where each durable entry is in the segment files. */
   readonly #entryTable: EntryIndex;
@@ -112,13 +115,13 @@ export class SegmentedLog implements LogStore {
   #pendingSegmentBytes = 0;
   /** The offset at which writing resumes in the newest segment after recovery. */
   readonly #tailOffset: number;
-  readonly #note: DurableNote;
-  readonly #mark: DurableMark;
+  readonly #durableNote: DurableNote;
+  readonly #durableMark: DurableMark;
   #markTimer: Timer | undefined;
   #markSave: Promise<void> = Promise.resolve();
   #writeLoop: Promise<void> | undefined;
-  /** The cuts and installations in progress. They run one after another. */
-  #rebasing: Promise<void> = Promise.resolve();
+  /** Resolves when all work queued by `#runExclusively` has ended. */
+  #exclusiveWork: Promise<void> = Promise.resolve();
   #isEncrypting: boolean;
   /** Callers that wait for a new segment, although the active one has room. */
   #segmentWaiters: (() => void)[] = [];
@@ -132,20 +135,20 @@ export class SegmentedLog implements LogStore {
     damage: string | undefined,
   ) {
     this.#options = options;
-    this.#retry = new SpaceRetry(options.timers);
-    this.#spare = new SpareSegment({ ...options, retry: this.#retry });
+    this.#spaceRetry = new SpaceRetry(options.timers);
+    this.#spare = new SpareSegment({ ...options, retry: this.#spaceRetry });
     this.#entryTable = recovered.index;
     this.#queue = new AppendQueue(options.keyring === undefined ? 0 : CIPHER_OVERHEAD_BYTES);
-    const files = { ...options, retry: this.#retry, key: () => this.#key() };
-    this.#files = new SegmentFiles(files, base, recovered.segments);
+    const fileOptions = { ...options, retry: this.#spaceRetry, key: () => this.#currentDataKey() };
+    this.#files = new SegmentFiles(fileOptions, base, recovered.segments);
     // Keep encrypting if any existing file is encrypted (invariant 7).
     this.#isEncrypting = Object.keys(this.#files.usage.bytesByMasterKey).length > 0;
     this.#terms = new TermSpans(recovered.index.base, recovered.index.spans);
     this.#lastIndex = recovered.index.last.index;
     this.#nextSequence = recovered.nextSequence;
     this.#tailOffset = recovered.tailOffset;
-    this.#mark = mark;
-    this.#note = note;
+    this.#durableMark = mark;
+    this.#durableNote = note;
     this.recovered = {
       base: base.stored.base,
       last: recovered.index.last,
@@ -164,7 +167,7 @@ export class SegmentedLog implements LogStore {
       if (segment !== undefined) {
         const file = await this.#options.disk.open(segment.path);
         this.#active = { segment, file, offset: this.#tailOffset };
-        if (this.#mark.sequence < this.#nextSequence - 1) this.#saveMark();
+        if (this.#durableMark.sequence < this.#nextSequence - 1) this.#saveDurableMark();
       }
       await this.#spare.adoptExisting();
       await this.#markSave;
@@ -184,20 +187,22 @@ export class SegmentedLog implements LogStore {
    * `RECORD_BYTES_MAX` before the next segment may stay unused, and are not counted.
    */
   get roomBytes(): number {
-    const rest = this.#active === undefined ? 0 : this.#active.segment.bytes - this.#active.offset;
+    const activeBytesLeft =
+      this.#active === undefined ? 0 : this.#active.segment.bytes - this.#active.offset;
     const next = this.#pendingSegmentBytes > 0 ? this.#pendingSegmentBytes : this.#spare.readyBytes;
     const spare = Math.max(0, next - SEGMENT_HEADER_BYTES);
-    const usable = spare === 0 ? rest : spare + Math.max(0, rest - RECORD_BYTES_MAX);
+    const usable =
+      spare === 0 ? activeBytesLeft : spare + Math.max(0, activeBytesLeft - RECORD_BYTES_MAX);
     return Math.max(0, usable - this.#queue.bytes);
   }
 
   get sizeBytes(): number {
-    // The two slots are the file of the durable mark.
+    // The file of the durable mark consists of two slots.
     return this.#spare.readyBytes + 2 * SLOT_BYTES + this.#files.bytes;
   }
 
   get spaceError(): string | undefined {
-    return this.#retry.spaceError;
+    return this.#spaceRetry.spaceError;
   }
 
   /** Whether new files are encrypted. */
@@ -220,17 +225,18 @@ export class SegmentedLog implements LogStore {
    * rewritten: those in plain text or under an old key are stale, and must be compacted away. Safe
    * to repeat.
    *
-   * Resolves to the index up to which to compact, to 'none' if no segment is stale, or to
-   * 'new-segment' if there is no space for the new segment that must be started first.
+   * The result is `#files.staleUpTo`, which is one of:
+   *   an index       compacting up to it removes the stale segments
+   *   'none'         no segment is stale
+   *   'new-segment'  a new segment must be started first, and there was no space for it
    */
   async encrypt(): Promise<LogIndex | 'none' | 'new-segment'> {
     assert(this.#options.keyring !== undefined, 'encryption needs a keyring');
     this.#isEncrypting = true;
     if (this.#files.staleUpTo === 'new-segment') await this.requestSpace();
     let segmentBegun: Promise<void> | undefined;
-    // Run through `#rebase`, one at a time with cuts and installations, because no segment may
-    // begin during an installation.
-    await this.#rebase(async () => {
+    // Run exclusively, because no segment may begin during an installation.
+    await this.#runExclusively(async () => {
       await this.#files.encryptBase();
       if (this.#files.staleUpTo !== 'new-segment') return;
       segmentBegun = new Promise((resolve) => this.#segmentWaiters.push(resolve));
@@ -241,15 +247,15 @@ export class SegmentedLog implements LogStore {
     return this.#files.staleUpTo;
   }
 
-  #key(): DataKey | undefined {
+  #currentDataKey(): DataKey | undefined {
     return this.#isEncrypting ? this.#options.keyring?.current() : undefined;
   }
 
   /** Tries again to create the next segment. Resolves when that is done or has been refused. */
   async requestSpace(): Promise<void> {
     if (this.#closing !== undefined || this.#failure !== undefined) return;
-    this.#retry.retryNow();
-    await this.#retry.waitUntilDoneOrPaused(this.#prepareSpare());
+    this.#spaceRetry.retryNow();
+    await this.#spaceRetry.waitUntilDoneOrPaused(this.#prepareSpare());
   }
 
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void> {
@@ -305,7 +311,7 @@ export class SegmentedLog implements LogStore {
   }
 
   cut(base: LogBase): Promise<void> {
-    return this.#rebase(async () => {
+    return this.#runExclusively(async () => {
       const { position } = base;
       if (position.index <= this.#entryTable.base.index) return;
       await this.#files.cut(base, (first) => {
@@ -314,13 +320,13 @@ export class SegmentedLog implements LogStore {
         else this.#terms.reset(position);
       });
       // Retry now, because an append may be waiting for the space that was just freed.
-      this.#retry.retryNow();
+      this.#spaceRetry.retryNow();
     });
   }
 
   install(base: LogBase): Promise<void> {
     assert(this.#queue.isEmpty, 'a base must not be installed while an append is in progress');
-    return this.#rebase(async () => {
+    return this.#runExclusively(async () => {
       await this.#writeLoop;
       const { position } = base;
       await this.#files.install(base, this.#nextSequence, (firstSequence) => {
@@ -332,7 +338,7 @@ export class SegmentedLog implements LogStore {
       const active = this.#active;
       this.#active = undefined;
       await active?.file.close();
-      this.#retry.retryNow();
+      this.#spaceRetry.retryNow();
     });
   }
 
@@ -342,21 +348,21 @@ export class SegmentedLog implements LogStore {
   }
 
   async #close(): Promise<void> {
-    this.#retry.stop();
+    this.#spaceRetry.stop();
     await this.#writeLoop;
-    await this.#rebasing;
+    await this.#exclusiveWork;
     this.#markTimer?.cancel();
     await this.#markSave;
-    const durable = this.#nextSequence - 1;
-    if (this.#failure === undefined && this.#mark.sequence < durable) {
-      this.#saveMark();
+    const lastDurableSequence = this.#nextSequence - 1;
+    if (this.#failure === undefined && this.#durableMark.sequence < lastDurableSequence) {
+      this.#saveDurableMark();
       await this.#markSave;
     }
     await this.#spare.close();
     await this.#active?.file.close();
-    await this.#note.close();
+    await this.#durableNote.close();
     await this.#files.close();
-    await this.#mark.close();
+    await this.#durableMark.close();
   }
 
   /**
@@ -413,11 +419,11 @@ export class SegmentedLog implements LogStore {
   // --- compaction -------------------------------------------------------------------------------
 
   /**
-   * Runs changes of the base one at a time. An error fails the whole log, because the state on disk
-   * is then uncertain.
+   * Runs changes of the base (cuts, installations and its encryption) one at a time. An error fails
+   * the whole log, because the state on disk is then uncertain.
    */
-  #rebase(work: () => Promise<void>): Promise<void> {
-    const done = this.#rebasing.then(async () => {
+  #runExclusively(work: () => Promise<void>): Promise<void> {
+    const done = this.#exclusiveWork.then(async () => {
       this.#assertUsable();
       try {
         await work();
@@ -426,7 +432,7 @@ export class SegmentedLog implements LogStore {
         throw this.#failure ?? error;
       }
     });
-    this.#rebasing = done.catch(() => undefined);
+    this.#exclusiveWork = done.catch(() => undefined);
     return done;
   }
 
@@ -465,7 +471,7 @@ export class SegmentedLog implements LogStore {
     if (this.#group.length === 0)
       assert(this.#fillGroup(), 'an entry must fit into a fresh segment');
     const group = this.#group;
-    await this.#retry.run(() => this.#writeDurably(active, group.bytes));
+    await this.#spaceRetry.run(() => this.#writeDurably(active, group.bytes));
     if (this.#failure !== undefined) throw this.#failure;
     for (const { entry, offset, bytes } of group.records) {
       this.#entryTable.add(entry, active.segment, active.offset + offset, bytes);
@@ -474,7 +480,7 @@ export class SegmentedLog implements LogStore {
     this.#nextSequence += group.records.length;
     this.#queue.complete(group.records.length);
     group.clear();
-    this.#note.write(this.#nextSequence - 1);
+    this.#durableNote.write(this.#nextSequence - 1);
     this.#scheduleMarkSave();
   }
 
@@ -487,16 +493,17 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * Encodes the waiting entries that fit into this segment. False if not even the first one fits.
+   * Encodes into `#group` the queued entries that fit into the active segment. Returns false if not
+   * even the first one fits.
    */
   #fillGroup(): boolean {
     const active = this.#active;
     if (active === undefined) return false;
-    const rest = active.segment.bytes - active.offset;
+    const activeBytesLeft = active.segment.bytes - active.offset;
     const synced = this.#nextSequence - 1;
     let sequence = this.#nextSequence;
     for (const { entry, acknowledged } of this.#queue.pendingEntries()) {
-      if (!this.#group.fits(entry, active.segment, rest)) break;
+      if (!this.#group.fits(entry, active.segment, activeBytesLeft)) break;
       // Recovery uses these fields to tell damage from a torn write. `synced` is the sequence
       // number of the last durable record, and `acknowledged` the highest log index that this
       // member has acknowledged. The format requires `acknowledged` to be below the record's own
@@ -528,11 +535,11 @@ export class SegmentedLog implements LogStore {
         label,
         firstSequence: this.#nextSequence,
         previous: this.#entryTable.last,
-        key: this.#key(),
+        key: this.#currentDataKey(),
       },
-      (operation) => this.#retry.run(operation),
+      (operation) => this.#spaceRetry.run(operation),
     );
-    const file = await this.#retry.run(() => disk.open(segment.path));
+    const file = await this.#spaceRetry.run(() => disk.open(segment.path));
     await spare.file.close();
     await this.#active?.file.close();
     this.#files.add(segment);
@@ -554,16 +561,16 @@ export class SegmentedLog implements LogStore {
   #scheduleMarkSave(): void {
     this.#markTimer ??= this.#options.timers.after(MARK_DELAY_MS, () => {
       this.#markTimer = undefined;
-      this.#saveMark();
+      this.#saveDurableMark();
     });
   }
 
-  #saveMark(): void {
+  #saveDurableMark(): void {
     const sequence = this.#nextSequence - 1;
-    const mark = this.#mark;
+    const mark = this.#durableMark;
     this.#markSave = this.#markSave
       .then(() =>
-        this.#retry.run(async () => {
+        this.#spaceRetry.run(async () => {
           if (mark.sequence < sequence) await mark.save(sequence);
         }),
       )
@@ -578,9 +585,9 @@ export class SegmentedLog implements LogStore {
   fail(error: unknown): void {
     const isClosed = error instanceof LogError && error.code === 'LOG_CLOSED';
     if (!isClosed) {
-      const isDisk = error instanceof DiskError;
-      this.#failure ??= isDisk ? notDurable(this.#options.directory, error) : error;
-      this.#retry.stop();
+      const isDiskError = error instanceof DiskError;
+      this.#failure ??= isDiskError ? notDurable(this.#options.directory, error) : error;
+      this.#spaceRetry.stop();
     }
     this.#queue.rejectAll(this.#failure ?? error);
   }
@@ -591,6 +598,6 @@ function logClosedError(): LogError {
 }
 
 function notDurable(directory: string, cause: DiskError): LogError {
-  const what = `the log in ${directory} cannot be made durable: ${cause.message}`;
-  return new LogError('FSYNC_FAILED', what, cause);
+  const message = `the log in ${directory} cannot be made durable: ${cause.message}`;
+  return new LogError('FSYNC_FAILED', message, cause);
 }

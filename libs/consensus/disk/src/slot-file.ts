@@ -116,28 +116,31 @@ export async function openSlotFile<Value, Opened>(
   path: string,
   identity: SlotIdentity,
   decode: (payload: Uint8Array, extension: Uint8Array) => Value,
-  use: (slots: SlotFile, newest: Copy<Value> | undefined) => Promise<Opened>,
+  use: (slotFile: SlotFile, newest: Copy<Value> | undefined) => Promise<Opened>,
 ): Promise<Opened> {
-  const slots = new SlotFile(await disk.open(path), identity);
+  const slotFile = new SlotFile(await disk.open(path), identity);
   try {
-    const both = await slots.read();
-    if (both.some(({ kind }) => kind === 'foreign')) {
+    const bothSlots = await slotFile.read();
+    if (bothSlots.some(({ kind }) => kind === 'foreign')) {
       const owner = `another cluster, group or node, not ${identity.label}`;
       throw new LogError('LOG_FOREIGN', `${path} belongs to ${owner}`);
     }
-    const [first, second] = [copyOf(both[0], 0, decode), copyOf(both[1], 1, decode)];
-    if (first === undefined || second === undefined) return await use(slots, first ?? second);
-    return await use(slots, second.generation > first.generation ? second : first);
+    const [first, second] = [
+      decodeCopy(bothSlots[0], 0, decode),
+      decodeCopy(bothSlots[1], 1, decode),
+    ];
+    if (first === undefined || second === undefined) return await use(slotFile, first ?? second);
+    return await use(slotFile, second.generation > first.generation ? second : first);
   } catch (error) {
-    await slots.close();
+    await slotFile.close();
     throw error;
   }
 }
 
 /** Undefined if the slot is damaged. */
-function copyOf<Value>(
+function decodeCopy<Value>(
   slot: Slot,
-  number: 0 | 1,
+  slotNumber: 0 | 1,
   decode: (payload: Uint8Array, extension: Uint8Array) => Value,
 ): Copy<Value> | undefined {
   if (slot.kind !== 'valid') return undefined;
@@ -145,7 +148,7 @@ function copyOf<Value>(
     return {
       value: decode(slot.payload, slot.extension),
       generation: slot.generation,
-      slot: number,
+      slot: slotNumber,
     };
   } catch (error) {
     if (error instanceof DecodeError) return undefined;
@@ -162,18 +165,18 @@ export async function createSlotFile(
   payload: Uint8Array,
 ): Promise<SlotFile> {
   const path = joinPath(directory, name);
-  const unfinished = `${path}.tmp`;
+  const temporaryPath = `${path}.tmp`;
   const names = await disk.list(directory);
-  if (names.includes(`${name}.tmp`)) await disk.unlink(unfinished);
+  if (names.includes(`${name}.tmp`)) await disk.unlink(temporaryPath);
   const slot = encodeSlot(identity, 1, payload);
-  const both = new Uint8Array(2 * slot.length);
-  both.set(slot);
-  both.set(slot, slot.length);
-  const file = await disk.create(unfinished);
+  const bothSlots = new Uint8Array(2 * slot.length);
+  bothSlots.set(slot);
+  bothSlots.set(slot, slot.length);
+  const file = await disk.create(temporaryPath);
   try {
-    await file.write(0, both);
+    await file.write(0, bothSlots);
     await file.sync();
-    await disk.rename(unfinished, path);
+    await disk.rename(temporaryPath, path);
     await disk.syncDirectory(directory);
   } catch (error) {
     await file.close();
@@ -223,10 +226,12 @@ export function decodeSlot(bytes: Uint8Array, identity: SlotIdentity): Slot {
     const payload = reader.bytes16();
     // A payload that fills the slot leaves no room even for the extension's length.
     const extension = reader.remaining < 2 ? NO_EXTENSION : reader.bytes16();
-    const ours =
+    const matchesIdentity =
       equalBytes(magic, encodeUtf8(identity.magic)) &&
       equalBytes(label, encodeUtf8(identity.label));
-    return ours ? { kind: 'valid', generation, payload, extension } : { kind: 'foreign' };
+    return matchesIdentity
+      ? { kind: 'valid', generation, payload, extension }
+      : { kind: 'foreign' };
   } catch (error) {
     if (error instanceof DecodeError) return { kind: 'bad' };
     throw error;

@@ -3,8 +3,8 @@
  * restored from an older copy) can be detected. See `disk-starts.ts` in the sequencer.
  *
  * Each start is identified by a mark: a counter (`at`) and a random token. These marks are
- * unrelated to the leader's marks. A member announces its mark at each start. If another member
- * remembers a start of this member that the disk does not know, the disk was rolled back.
+ * unrelated to the leader's marks. A member announces its mark at each start. This member's disk
+ * was rolled back if it has no record of a start that another member remembers.
  *
  * The file stores its content twice, in two checksummed slots. If the newer slot is damaged, the
  * older slot is used, so this start may be announced under an older mark. The other members then
@@ -77,7 +77,7 @@ export async function openStarts(options: StartFileOptions): Promise<StartStore>
     const slots = await createSlotFile(disk, directory, START_FILE, identity, payload).catch(
       // A full disk is tolerated, so that a directory from an earlier version still opens. The next
       // start creates the file.
-      undefinedWhenFull,
+      ignoreDiskFull,
     );
     // `createSlotFile` has written generation 1.
     return new StartFile(slots, newToken, stored, 1);
@@ -97,12 +97,12 @@ function withNextMark(
   stored: StoredStarts,
   { incarnation, newToken }: Pick<StartFileOptions, 'incarnation' | 'newToken'>,
 ): StoredStarts {
-  const { mark: after } = stored;
-  const mark = { at: Math.max(after.at + 1, incarnation), token: newToken() };
-  return { ...stored, mark, after, tookPart: false };
+  const { mark: earlierMark } = stored;
+  const mark = { at: Math.max(earlierMark.at + 1, incarnation), token: newToken() };
+  return { ...stored, mark, after: earlierMark, tookPart: false };
 }
 
-function undefinedWhenFull(error: unknown): undefined {
+function ignoreDiskFull(error: unknown): undefined {
   if (!(error instanceof DiskError) || error.code !== 'DISK_FULL') throw error;
 }
 
@@ -110,7 +110,7 @@ class StartFile implements StartStore {
   /** Undefined if the file could not be created. Nothing is stored then. */
   readonly #slots: SlotFile | undefined;
   readonly #newToken: () => string;
-  #stored: StoredStarts;
+  #starts: StoredStarts;
   /** Counts the saves. Each slot is stored with this number, which tells the newer slot from the older. */
   #generation: number;
   #queueTail: Promise<void> = Promise.resolve();
@@ -123,25 +123,25 @@ class StartFile implements StartStore {
   ) {
     this.#slots = slots;
     this.#newToken = newToken;
-    this.#stored = stored;
+    this.#starts = stored;
     this.#generation = generation;
   }
 
   get ownStart(): StartStore['ownStart'] {
-    const { mark, after } = this.#stored;
-    return { mark, after };
+    const { mark, after: earlierMark } = this.#starts;
+    return { mark, after: earlierMark };
   }
 
   get isDoubted(): boolean {
-    return this.#stored.isDoubted;
+    return this.#starts.isDoubted;
   }
 
   of(node: NodeId): StartMark | undefined {
-    return this.#stored.others.get(node);
+    return this.#starts.others.get(node);
   }
 
   recordMark(node: NodeId, mark: StartMark): Promise<void> {
-    const others = new Map(this.#stored.others);
+    const others = new Map(this.#starts.others);
     others.delete(node);
     // Keep the most recently updated nodes, leaving room for `node`.
     const kept = [...others].slice(1 - NODES_MAX);
@@ -149,12 +149,12 @@ class StartFile implements StartStore {
   }
 
   /**
-   * Gives this disk a mark later than the given one, unless it has such a mark already. The stored
-   * field `after` does not change. Called before a rolled-back disk is repaired.
+   * Makes this disk's mark later than `earlierMark`, unless it is later already. Called before a
+   * rolled-back disk is repaired. The stored previous mark (`after`) does not change.
    */
-  advanceMarkPast(after: StartMark): Promise<void> {
-    if (after.at < this.#stored.mark.at) return Promise.resolve();
-    return this.save({ mark: { at: after.at + 1, token: this.#newToken() } });
+  advanceMarkPast(earlierMark: StartMark): Promise<void> {
+    if (earlierMark.at < this.#starts.mark.at) return Promise.resolve();
+    return this.save({ mark: { at: earlierMark.at + 1, token: this.#newToken() } });
   }
 
   recordParticipation(): Promise<void> {
@@ -166,7 +166,7 @@ class StartFile implements StartStore {
    * too.
    */
   advanceMark(): Promise<void> {
-    const { mark } = this.#stored;
+    const { mark } = this.#starts;
     const next = { at: mark.at + 1, token: this.#newToken() };
     return this.save({ mark: next, after: mark, tookPart: true });
   }
@@ -176,14 +176,14 @@ class StartFile implements StartStore {
   }
 
   save(changes: Partial<StoredStarts>): Promise<void> {
-    this.#stored = { ...this.#stored, ...changes };
+    this.#starts = { ...this.#starts, ...changes };
     this.#generation += 1;
-    const [payload, generation] = [encodeStarts(this.#stored), this.#generation];
+    const [payload, generation] = [encodeStarts(this.#starts), this.#generation];
     // Even this overwrite can fail on a full disk, if the file system is copy-on-write. That
     // failure is ignored, because a start that is not recorded costs a repair at most.
     const saved = this.#queueTail
       .then(() => this.#slots?.writeBoth(generation, payload))
-      .catch(undefinedWhenFull);
+      .catch(ignoreDiskFull);
     this.#queueTail = saved.catch(() => undefined);
     return saved;
   }
@@ -205,13 +205,13 @@ class StartFile implements StartStore {
  * A mark is a u64 counter and a token. Tokens and nodes have a u8 length prefix.
  */
 export function encodeStarts(stored: StoredStarts): Uint8Array {
-  const { mark, after, tookPart, isDoubted, others } = stored;
+  const { mark, after: earlierMark, tookPart, isDoubted, others } = stored;
   const writer = new ByteWriter(256).u8(Number(tookPart) + 2 * Number(isDoubted));
   const writeMark = ({ at, token }: StartMark): void =>
     void writer.u64(at).bytes8(encodeUtf8(token));
   writeMark(mark);
-  writer.u8(after === undefined ? 0 : 1);
-  if (after !== undefined) writeMark(after);
+  writer.u8(earlierMark === undefined ? 0 : 1);
+  if (earlierMark !== undefined) writeMark(earlierMark);
   assert(others.size <= NODES_MAX, 'the number of recorded nodes must not exceed the member limit');
   writer.u8(others.size);
   for (const [node, each] of others) {
@@ -226,7 +226,7 @@ export function decodeStarts(payload: Uint8Array): StoredStarts {
   const reader = new ByteReader(payload);
   const flags = readBoundedU8(reader, 3);
   const mark = readMark(reader);
-  const after = readBoundedU8(reader, 1) === 0 ? undefined : readMark(reader);
+  const earlierMark = readBoundedU8(reader, 1) === 0 ? undefined : readMark(reader);
   const others = new Map<NodeId, StartMark>();
   const count = readBoundedU8(reader, NODES_MAX);
   while (others.size < count) {
@@ -235,7 +235,13 @@ export function decodeStarts(payload: Uint8Array): StoredStarts {
     others.set(node, readMark(reader));
   }
   reader.end();
-  return { mark, after, tookPart: (flags & 1) !== 0, isDoubted: (flags & 2) !== 0, others };
+  return {
+    mark,
+    after: earlierMark,
+    tookPart: (flags & 1) !== 0,
+    isDoubted: (flags & 2) !== 0,
+    others,
+  };
 }
 
 function readBoundedU8(reader: ByteReader, max: number): number {

@@ -45,11 +45,11 @@ export class Leader {
    * Carries out membership changes. Its `hasCommitted` says whether an entry of this term is
    * committed.
    */
-  readonly #steering: Steering;
+  readonly #membershipChanges: Steering;
   /** Chooses a voter that should lead instead of this replica. */
-  readonly #preference: Preference;
+  readonly #leaderPreference: Preference;
   #transfer: Transfer | undefined;
-  #tick = 0;
+  #currentTick = 0;
   #tickedAtMs: number;
   /** The number of the latest heartbeat round. */
   #round = 0;
@@ -61,8 +61,8 @@ export class Leader {
     this.#tracker = new Tracker(config);
     this.#replication = new Replication(state, this.#tracker);
     this.#lease = new Lease(config.electionTicks, config.tickMs);
-    this.#steering = new Steering(state, this.#tracker);
-    this.#preference = new Preference(state, this.#tracker);
+    this.#membershipChanges = new Steering(state, this.#tracker);
+    this.#leaderPreference = new Preference(state, this.#tracker);
     this.#tickedAtMs = tickedAtMs;
     membership.beginLeading(log.last.index);
     // Followers are probed from the end of the log. Tick 0, which is now, counts as their last
@@ -76,17 +76,17 @@ export class Leader {
    * have elected another leader by then, and requests to this one would wait in vain.
    */
   tick(nowMs: number): boolean {
-    this.#tick++;
+    this.#currentTick++;
     this.#tickedAtMs = nowMs;
     const { membership, config } = this.#state;
-    const isHeard = (voter: NodeId): boolean => this.#tracker.isActive(voter, this.#tick);
+    const isHeard = (voter: NodeId): boolean => this.#tracker.isActive(voter, this.#currentTick);
     if (!membership.quorum.isReached(isHeard)) return false;
-    if (this.#transfer?.isOverAt(this.#tick) === true) this.#transfer = undefined;
+    if (this.#transfer?.isOverAt(this.#currentTick) === true) this.#transfer = undefined;
     if (this.#transfer === undefined) {
-      this.#steering.tick(this.#tick);
+      this.#membershipChanges.tick(this.#currentTick);
       this.#maybeStartTransfer();
     }
-    if (this.#tick % config.heartbeatTicks === 0) this.#sendHeartbeats();
+    if (this.#currentTick % config.heartbeatTicks === 0) this.#sendHeartbeats();
     return true;
   }
 
@@ -95,8 +95,11 @@ export class Leader {
     const { config, log } = this.#state;
     // An entry is unsettled until it is both committed and durable on this leader's disk. If no
     // entry is unsettled, a proposal of any size is accepted.
-    const held = log.unsettledBytes;
-    if (held > 0 && held + body.length + ENTRY_OVERHEAD_BYTES > config.uncommittedBytesMax) {
+    const unsettledBytes = log.unsettledBytes;
+    if (
+      unsettledBytes > 0 &&
+      unsettledBytes + body.length + ENTRY_OVERHEAD_BYTES > config.uncommittedBytesMax
+    ) {
       return { kind: 'overloaded' };
     }
     const { index, term } = log.appendNew(this.#term, EntryKind.data, body);
@@ -105,15 +108,15 @@ export class Leader {
 
   changeMembers(changes: readonly Change[]): ChangeProposed {
     if (this.#transfer !== undefined) return { kind: 'refused', reason: 'transferring' };
-    return this.#steering.change(changes);
+    return this.#membershipChanges.change(changes);
   }
 
   transferTo(to: NodeId): TransferStarted {
     const { config, membership } = this.#state;
     if (this.#transfer !== undefined) return this.#transfer.to === to ? 'started' : 'transferring';
     if (to === config.id || !membership.configuration.voters.includes(to)) return 'not-a-voter';
-    this.#transfer = new Transfer(to, this.#tick + config.electionTicks);
-    this.#preference.resetKeepUpCounts();
+    this.#transfer = new Transfer(to, this.#currentTick + config.electionTicks);
+    this.#leaderPreference.resetKeepUpCounts();
     this.#maybeSendTimeoutNow();
     return 'started';
   }
@@ -125,10 +128,10 @@ export class Leader {
   /** Commits what a quorum has made durable, if that reaches an entry of this term. */
   maybeCommit(): void {
     const { log, membership } = this.#state;
-    const reached = logIndex(membership.quorum.reached((voter) => this.#matchOf(voter)));
+    const reached = logIndex(membership.quorum.reached((voter) => this.#matchIndexOf(voter)));
     if (reached <= log.commitIndex || log.termAt(reached) !== this.#term) return;
     log.commitTo(reached);
-    this.#steering.onCommit();
+    this.#membershipChanges.onCommit();
   }
 
   /**
@@ -147,15 +150,15 @@ export class Leader {
     let best: Progress | undefined;
     for (const voter of membership.configuration.voters) {
       const progress = this.#tracker.of(voter);
-      if (progress === undefined || !this.#tracker.isActive(voter, this.#tick)) continue;
+      if (progress === undefined || !this.#tracker.isActive(voter, this.#currentTick)) continue;
       if (best === undefined || this.#isBetterSuccessor(progress, best)) best = progress;
     }
     if (best !== undefined) this.#sendTimeoutNow(best.node);
   }
 
   /**
-   * Prefers a voter that is not reluctant (fit to lead only as a last resort, as with a full disk),
-   * then the longer log.
+   * Prefers a voter that is not reluctant, and then the one with the longer log. A "reluctant"
+   * voter should lead only as a last resort, for example because its disk is full.
    */
   #isBetterSuccessor(one: Progress, other: Progress): boolean {
     const { reluctant } = this.#state;
@@ -173,10 +176,11 @@ export class Leader {
     const { index } = log.last;
     if (log.commitIndex !== index || log.durableIndex !== index) return false;
     if (this.#transfer !== undefined || !this.#reads.isEmpty) return false;
-    if (this.#steering.isInProgress || this.#preference.hasPendingCandidate) return false;
+    if (this.#membershipChanges.isInProgress || this.#leaderPreference.hasPendingCandidate)
+      return false;
     for (const { node, matchIndex, confirmedRound } of this.#tracker.followers) {
-      const isSettled = matchIndex === index && confirmedRound === this.#round;
-      if (!isSettled && this.#tracker.isActive(node, this.#tick)) return false;
+      const isCaughtUp = matchIndex === index && confirmedRound === this.#round;
+      if (!isCaughtUp && this.#tracker.isActive(node, this.#currentTick)) return false;
     }
     return true;
   }
@@ -190,7 +194,7 @@ export class Leader {
   }
 
   get lease(): HeldLease | undefined {
-    if (this.#transfer !== undefined || !this.#steering.hasCommitted) return undefined;
+    if (this.#transfer !== undefined || !this.#membershipChanges.hasCommitted) return undefined;
     const { time } = this.#lease;
     return (
       time && {
@@ -215,8 +219,8 @@ export class Leader {
       // `hintIndex` and `hintTerm` name the follower's last entry that may match. Terms never
       // decrease along a log, so up to that index the follower has no term above `hintTerm`. So
       // this leader's entries with a higher term cannot match, and are all skipped at once.
-      const agreed = log.lastIndexWithTermAtMost(result.hintIndex, result.hintTerm);
-      progress.rejected(result.rejectedIndex, agreed);
+      const lastPossibleMatch = log.lastIndexWithTermAtMost(result.hintIndex, result.hintTerm);
+      progress.rejected(result.rejectedIndex, lastPossibleMatch);
     } else if (
       result.matchIndex <= log.last.index &&
       progress.recordAcknowledgement(result.matchIndex)
@@ -231,14 +235,16 @@ export class Leader {
     const progress = this.#recordContact(from);
     if (progress === undefined) return false;
     // A round that this leader has not sent confirms nothing.
-    const sent = round <= this.#round ? round : 0;
-    progress.recordHeartbeatResponse(sent, this.#state.log.last.index, this.#tick);
+    const answeredRound = round <= this.#round ? round : 0;
+    progress.recordHeartbeatResponse(answeredRound, this.#state.log.last.index, this.#currentTick);
     this.#confirmRounds();
     return true;
   }
 
   hasSent(to: NodeId, index: LogIndex): boolean {
-    return this.#tracker.of(to)?.hasSent(index) === true && this.#tracker.isActive(to, this.#tick);
+    return (
+      this.#tracker.of(to)?.hasSent(index) === true && this.#tracker.isActive(to, this.#currentTick)
+    );
   }
 
   onLoaded(to: NodeId, previous: LogPosition, entries: readonly Entry[]): void {
@@ -272,16 +278,16 @@ export class Leader {
     return replicasOf(configuration).map((node) => ({
       node,
       votes: votesIn(configuration, node),
-      matchIndex: this.#matchOf(node),
-      recentlyActive: this.#tracker.isActive(node, this.#tick),
+      matchIndex: this.#matchIndexOf(node),
+      recentlyActive: this.#tracker.isActive(node, this.#currentTick),
       isReluctant: this.#state.reluctant.has(node),
-      keptUpTicks: this.#preference.keptUpTicks(node, this.#tick),
+      keptUpTicks: this.#leaderPreference.keptUpTicks(node, this.#currentTick),
     }));
   }
 
   inspect(): readonly unknown[] {
     const followers = [...this.#tracker.followers].map((progress) => progress.inspect());
-    return [this.#tick, this.#round, this.#transfer, followers];
+    return [this.#currentTick, this.#round, this.#transfer, followers];
   }
 
   checkInvariants(): void {
@@ -291,11 +297,11 @@ export class Leader {
   }
 
   #maybeStartTransfer(): void {
-    const preferred = this.#preference.tick(this.#tick);
+    const preferred = this.#leaderPreference.tick(this.#currentTick);
     // `chooseHandoverTarget` names a successor if this leader is reluctant. That outranks `preferred`, a voter of
     // higher priority.
-    const handoverTarget = this.#steering.hasCommitted
-      ? this.#preference.chooseHandoverTarget(this.#tick)
+    const handoverTarget = this.#membershipChanges.hasCommitted
+      ? this.#leaderPreference.chooseHandoverTarget(this.#currentTick)
       : undefined;
     const to = handoverTarget ?? preferred;
     if (to !== undefined) this.transferTo(to);
@@ -305,7 +311,7 @@ export class Leader {
   #maybeSendTimeoutNow(): void {
     const transfer = this.#transfer;
     if (transfer === undefined || transfer.isSent) return;
-    if (this.#matchOf(transfer.to) !== this.#state.log.last.index) return;
+    if (this.#matchIndexOf(transfer.to) !== this.#state.log.last.index) return;
     transfer.isSent = true;
     this.#sendTimeoutNow(transfer.to);
   }
@@ -342,27 +348,27 @@ export class Leader {
    */
   #confirmRounds(): void {
     const { membership, outbox } = this.#state;
-    const confirmed = membership.quorum.reached((voter) => this.#confirmedRound(voter));
+    const confirmed = membership.quorum.reached((voter) => this.#roundConfirmedBy(voter));
     this.#lease.confirm(confirmed);
     outbox.grantReads(this.#reads.confirm(confirmed));
   }
 
-  #confirmedRound(voter: NodeId): number {
+  #roundConfirmedBy(voter: NodeId): number {
     if (voter === this.#state.config.id) return this.#round;
     return this.#tracker.of(voter)?.confirmedRound ?? 0;
   }
 
   get #canStartReads(): boolean {
-    return this.#reads.canStart && this.#steering.hasCommitted;
+    return this.#reads.canStart && this.#membershipChanges.hasCommitted;
   }
 
   #recordContact(follower: NodeId): Progress | undefined {
     const progress = this.#tracker.of(follower);
-    progress?.recordContact(this.#tick);
+    progress?.recordContact(this.#currentTick);
     return progress;
   }
 
-  #matchOf(node: NodeId): LogIndex {
+  #matchIndexOf(node: NodeId): LogIndex {
     const { config, log } = this.#state;
     if (node === config.id) return log.durableIndex;
     return this.#tracker.of(node)?.matchIndex ?? logIndex(0);

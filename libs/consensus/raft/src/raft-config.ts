@@ -40,18 +40,21 @@ export interface RaftConfig {
   /** Body of the entry that opens a term, asked for once at the moment of becoming leader. */
   readonly openingBody: (term: Term) => Uint8Array;
   readonly configurations: ConfigurationCodec;
-  /** Bytes of entries in one append message. One entry is always sent, however large. */
+  /** The maximum bytes of entries in one append message. One entry is always sent, however large. */
   readonly appendBytesMax: number;
-  /** Bytes of entries sent to one follower and not yet acknowledged; at least `appendBytesMax`. */
+  /**
+   * The maximum bytes of entries sent to one follower and not yet acknowledged; at least
+   * `appendBytesMax`.
+   */
   readonly inflightBytesMax: number;
-  /** Appends sent to one follower and not yet acknowledged; at least 1. */
+  /** The maximum number of appends sent to one follower and not yet acknowledged; at least 1. */
   readonly inflightAppendsMax: number;
   /**
    * The limit on the bytes of entries that are not yet committed or not yet durable on this
    * replica. `propose` refuses an entry that would exceed it, unless no other entry is pending.
    */
   readonly uncommittedBytesMax: number;
-  /** Bytes of durable and committed entries that are kept in memory for followers. */
+  /** The maximum bytes of durable and committed entries that are kept in memory for followers. */
   readonly tailBytesMax: number;
 }
 

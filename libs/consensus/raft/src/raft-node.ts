@@ -39,8 +39,8 @@ export class RaftNode {
   readonly #state: ReplicaState;
   readonly #roles: Roles;
   /** The role, term and leader as of the last `ready()`, kept to detect a change. */
-  #softStateTaken: SoftState;
-  #configurationTaken: Configuration;
+  #lastReportedSoftState: SoftState;
+  #lastReportedConfiguration: Configuration;
 
   constructor(config: RaftConfig, restored: RestoredState) {
     assertConfig(config);
@@ -61,8 +61,8 @@ export class RaftNode {
       reluctant: new Set(),
     };
     this.#roles = new Roles(this.#state);
-    this.#softStateTaken = this.#softState();
-    this.#configurationTaken = this.#state.membership.configuration;
+    this.#lastReportedSoftState = this.#softState();
+    this.#lastReportedConfiguration = this.#state.membership.configuration;
   }
 
   /** Advances time by one tick; `nowMs` is the caller's monotonic time. Missed ticks are not made up for. */
@@ -118,8 +118,9 @@ export class RaftNode {
   }
 
   /**
-   * Requests the index that a linearizable read has to wait for. When pending, `context` comes back in
-   * `Ready.reads` or `Ready.abandonedReads`. It is opaque to the core.
+   * Requests the index that a linearizable read has to wait for. If the result is 'pending',
+   * `context` later comes back in `Ready.reads` or `Ready.abandonedReads`. The core does not
+   * interpret `context`.
    */
   requestRead(context: number): 'pending' | 'not-leader' | 'overloaded' {
     const leader = this.#roles.leaderRole;
@@ -155,8 +156,9 @@ export class RaftNode {
   }
 
   /**
-   * Reports that the `Ready.append` or `Ready.install` that ended at `index` of `term`, and every
-   * earlier one, is durable. Reports of entries that were overwritten meanwhile are ignored.
+   * Reports that a log write (`Ready.append` or `Ready.install`) is durable, along with all earlier
+   * ones. `index` and `term` are the position at which that write ended. Reports of entries that
+   * were overwritten meanwhile are ignored.
    */
   reportLogPersisted(index: LogIndex, term: Term): void {
     if (this.#state.log.markPersisted(index, term)) this.#roles.onLogDurable();
@@ -238,11 +240,11 @@ export class RaftNode {
   ready(): Ready {
     const { outbox, hardState, log, membership } = this.#state;
     this.#roles.leaderRole?.fillOutbox();
-    this.#check();
+    this.#checkInvariants();
     const softState = this.#hasNewSoftState ? this.#softState() : undefined;
-    if (softState !== undefined) this.#softStateTaken = softState;
+    if (softState !== undefined) this.#lastReportedSoftState = softState;
     const configuration = this.#hasNewConfiguration ? membership.latest : undefined;
-    this.#configurationTaken = membership.configuration;
+    this.#lastReportedConfiguration = membership.configuration;
     const { messages, reads, abandonedReads, loads } = outbox.take();
     const ready: Ready = {
       hardState: hardState.takeChange(),
@@ -322,11 +324,11 @@ export class RaftNode {
   }
 
   get #hasNewConfiguration(): boolean {
-    return this.#configurationTaken !== this.#state.membership.configuration;
+    return this.#lastReportedConfiguration !== this.#state.membership.configuration;
   }
 
   get #hasNewSoftState(): boolean {
-    const { role, term, leader } = this.#softStateTaken;
+    const { role, term, leader } = this.#lastReportedSoftState;
     return (
       role !== this.#roles.current.kind ||
       term !== this.#state.hardState.term ||
@@ -343,7 +345,7 @@ export class RaftNode {
   }
 
   /** Checks the invariants across the parts before a `Ready` is handed out. O(members). */
-  #check(): void {
+  #checkInvariants(): void {
     const { log, hardState } = this.#state;
     assert(
       log.last.term <= hardState.term,

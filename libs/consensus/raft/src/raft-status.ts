@@ -101,7 +101,10 @@ export interface RaftStatus {
   readonly isUnderRepair: boolean;
   /** The size of the entries in memory that are not yet committed or not yet durable on this replica. */
   readonly uncommittedBytes: number;
-  /** The configuration in effect on this replica. It is committed once its index is. */
+  /**
+   * The configuration in effect on this replica. The configuration is committed once `commitIndex`
+   * reaches its index.
+   */
   readonly configuration: ConfigurationAt;
   /**
    * Logs may be compacted up to this index, because a quorum of storages has everything up to it on

@@ -42,7 +42,7 @@ export class Roles {
   readonly #voter: Voter;
   #role: Follower | Candidate | Leader;
   /** Monotonic time of the last tick. */
-  #tickedAtMs = 0;
+  #lastTickMs = 0;
   /**
    * Counts of dropped messages, by reason. `strangers` counts responses from nodes that are not
    * members.
@@ -80,19 +80,19 @@ export class Roles {
 
   /**
    * Advances the election timer. A leader checks that it still has a majority. Any other replica
-   * campaigns when the timer expires, if it may lead. A voter that a torn tail keeps from
-   * campaigning reports its log end instead.
+   * campaigns when the timer expires, if it may lead. If a voter may not campaign because of a torn
+   * tail, it reports its log end instead.
    */
   tick(nowMs: number): void {
     const { timer } = this.#state;
-    this.#tickedAtMs = nowMs;
+    this.#lastTickMs = nowMs;
     timer.tick();
     if (this.#role.kind === 'leader') {
       // The leader's `tick` returns false once it has lost contact with a majority.
       if (!this.#role.tick(nowMs)) this.#becomeFollower(this.#term, undefined);
-    } else if ((timer.isExpired || this.#wasAlwaysAlone) && this.#mayLead) {
+    } else if ((timer.isExpired || this.#wasAlwaysAlone) && this.#mayCampaign) {
       this.#campaign();
-    } else if (timer.isExpired && this.#isVoter && !this.#coversTornTail) {
+    } else if (timer.isExpired && this.#mayBeVoter && !this.#coversTornTail) {
       this.#reportLogEnd([]);
     }
   }
@@ -148,8 +148,9 @@ export class Roles {
    * election was started.
    */
   forceReelection(): boolean {
-    const leads = this.#role.kind === 'leader' && this.#role.transferringTo === undefined;
-    if (!leads || !this.#mayLead) return false;
+    const leadsWithoutTransfer =
+      this.#role.kind === 'leader' && this.#role.transferringTo === undefined;
+    if (!leadsWithoutTransfer || !this.#mayCampaign) return false;
     this.#becomeCandidate(true);
     return true;
   }
@@ -195,16 +196,15 @@ export class Roles {
     return this.#isSoleVoter && this.#state.membership.configuration.removed.length === 0;
   }
 
-  get #mayLead(): boolean {
-    return !this.#state.log.isUnderRepair && this.#isVoter && this.#coversTornTail;
+  get #mayCampaign(): boolean {
+    return !this.#state.log.isUnderRepair && this.#mayBeVoter && this.#coversTornTail;
   }
 
   /**
    * True for a current voter, and for a former one whose removal or demotion is not known to be
-   * committed (thesis 4.2.2). Unlike `#mayLead`, `membership.mayLead` looks only at the
-   * configuration.
+   * committed (thesis 4.2.2). `membership.mayLead` looks only at the configuration.
    */
-  get #isVoter(): boolean {
+  get #mayBeVoter(): boolean {
     const { config, log, membership } = this.#state;
     return membership.mayLead(config.id, log.commitIndex);
   }
@@ -295,7 +295,7 @@ export class Roles {
 
   #becomeLeader(): void {
     assert(this.#state.hardState.isVoteDurable, "a leader's own vote must be durable");
-    this.#setRole(new Leader(this.#state, this.#tickedAtMs));
+    this.#setRole(new Leader(this.#state, this.#lastTickMs));
   }
 
   #setRole(role: Follower | Candidate | Leader): void {
@@ -317,8 +317,11 @@ export class Roles {
     this.#becomeFollower(this.#term, undefined);
   }
 
-  /** A response with a later term makes this replica a follower. One with an earlier term is ignored. */
-  #isForThisTerm(response: Message): boolean {
+  /**
+   * Makes this replica a follower if the response has a later term. Returns false if the response
+   * has an earlier term, and must be ignored.
+   */
+  #observeResponseTerm(response: Message): boolean {
     if (response.term > this.#term) this.#becomeFollower(response.term, undefined);
     return response.term === this.#term;
   }
@@ -334,8 +337,9 @@ export class Roles {
     // current term.
     if (request.term >= this.#term && this.#ignoresVoteRequests) return;
     this.#voter.answerPreVote(request, this.leader);
-    // The sender may need this replica's log end, which no campaign of this replica will tell it.
-    if (timer.isExpired && this.#role.kind !== 'leader' && !this.#mayLead)
+    // The sender may need this replica's log end. A campaign would announce it, but this replica
+    // may not campaign.
+    if (timer.isExpired && this.#role.kind !== 'leader' && !this.#mayCampaign)
       this.#reportLogEnd([from]);
   }
 
@@ -343,7 +347,7 @@ export class Roles {
     // A grant names the term that this replica would campaign in. A refusal names the voter's
     // current term.
     const isGrant = response.granted && response.term === this.#term + 1;
-    const isRefusal = !response.granted && this.#isForThisTerm(response);
+    const isRefusal = !response.granted && this.#observeResponseTerm(response);
     if (this.#role.kind !== 'pre-candidate' || !(isGrant || isRefusal)) return;
     this.#applyVoteResult(this.#role.recordVote(response.from, isGrant));
   }
@@ -356,14 +360,17 @@ export class Roles {
   }
 
   #onVoteResponse(response: VoteResponse): void {
-    if (!this.#isForThisTerm(response) || this.#role.kind !== 'candidate') return;
+    if (!this.#observeResponseTerm(response) || this.#role.kind !== 'candidate') return;
     this.#applyVoteResult(this.#role.recordVote(response.from, response.granted));
   }
 
-  /** Only the leader of this term may ask for an election, and only of a replica that may lead. */
+  /**
+   * Starts a forced election (invariant 3), if the request comes from the leader of this term and
+   * this replica may lead.
+   */
   #onTimeoutNow({ from, term }: TimeoutNow): void {
     if (term !== this.#term || this.#role.kind !== 'follower') return;
-    if (this.#role.leader !== from || !this.#mayLead) return;
+    if (this.#role.leader !== from || !this.#mayCampaign) return;
     this.#becomeCandidate(true);
   }
 
@@ -411,13 +418,13 @@ export class Roles {
   // Leading.
 
   #onAppendResponse(response: AppendResponse): void {
-    if (!this.#isForThisTerm(response) || this.#role.kind !== 'leader') return;
+    if (!this.#observeResponseTerm(response) || this.#role.kind !== 'leader') return;
     if (!this.#role.onAppendResponse(response)) this.#dropped.strangers++;
     this.#stepDownIfDismissed();
   }
 
   #onHeartbeatResponse(response: HeartbeatResponse): void {
-    if (!this.#isForThisTerm(response) || this.#role.kind !== 'leader') return;
+    if (!this.#observeResponseTerm(response) || this.#role.kind !== 'leader') return;
     if (!this.#role.onHeartbeatResponse(response)) this.#dropped.strangers++;
   }
 }

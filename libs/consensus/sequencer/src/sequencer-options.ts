@@ -33,7 +33,7 @@ export interface SequencerOptions {
    * restart ends the hold.
    */
   readonly backupHold?: BackupHoldStore;
-  /** The disk of the log is checked with test writes. `fault` is the problem that they have found, if any. */
+  /** The result of test writes to the log's disk. `fault` is the problem that they have found, if any. */
   readonly probe?: { readonly fault: DiskFault | undefined };
   readonly clock: Clock;
   readonly timers: Timers;
@@ -48,7 +48,10 @@ export interface SequencerOptions {
    * process must stop.
    */
   readonly onFatal: (error: unknown) => void;
-  /** Called for each frame that `sender` has sent as a member of another cluster of the same name. */
+  /**
+   * Called for each frame from another store, which is a separately founded cluster with the same
+   * name as ours.
+   */
   readonly onOtherStore?: (sender: string) => void;
   /** Events for an operator, once per cause. */
   readonly onNotice?: (notice: SequencerNotice) => void;

@@ -9,7 +9,7 @@ export interface SequencerCounters {
   proposalsRefused: number;
   readIndexRequests: number;
   pullsServed: number;
-  /** Reconnects because commits stalled. */
+  /** Times that this leader reconnected because commits stalled. */
   reconnects: number;
   /** Times that this leader stepped down because commits or its own disk stalled. */
   resignations: number;
@@ -18,8 +18,8 @@ export interface SequencerCounters {
   /** Followers, storages and archives that still needed entries which were compacted away. */
   readersOvertaken: number;
   /**
-   * Times that this replica fell behind the start (base) of the leader's log, and had to replace
-   * its whole log.
+   * Times that this member fell behind the start (base) of the leader's log, and had to replace its
+   * whole log.
    */
   basesInstalled: number;
   /** Number of startups that found the log damaged or rolled back to an older copy. */
@@ -81,7 +81,7 @@ export type SequencerNotice =
       readonly leader: NodeId;
       readonly lostMs: number;
     }
-  /** A member's process has been silent for this long. Reported once, by the leader. */
+  /** A member's process has been silent for `silentMs`. Reported once, by the leader. */
   | {
       readonly kind: 'silent';
       readonly node: NodeId;
@@ -107,7 +107,7 @@ export type SequencerNotice =
   | { readonly kind: 'foreign-member'; readonly node: string }
   /** Entries did not reach the followers although heartbeats did. `action` is how this leader reacts. */
   | { readonly kind: 'commit-stalled'; readonly action: 'reconnect' | 'resign' }
-  /** The disk of this leader made no progress for two election timeouts. It has given up leadership. */
+  /** This leader has stepped down, because its disk made no progress for two election timeouts. */
   | { readonly kind: 'disk-stalled' }
   /** This leader's disk is full, so it hands leadership over to `to`, whose disk is not known to be full. */
   | { readonly kind: 'disk-full-hands-over'; readonly to: NodeId }
@@ -150,10 +150,10 @@ export type SequencerNotice =
    * flushed enough entries yet.
    */
   | { readonly kind: 'log-full'; readonly bytes: number; readonly cutPoint: LogIndex }
-  /** The entries that a damaged log may have lost have been recovered. This replica votes as before. */
+  /** The entries that a damaged log may have lost have been recovered. This member votes as before. */
   | { readonly kind: 'log-repaired' }
   /**
-   * The leader had compacted away the entries that this replica needed next. So this replica has
+   * The leader had compacted away the entries that this member needed next. So this member has
    * discarded its log, and continues from the leader's base at `index`.
    */
   | { readonly kind: 'base-installed'; readonly index: LogIndex };

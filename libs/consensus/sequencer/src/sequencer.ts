@@ -104,34 +104,34 @@ export class Sequencer {
   readonly #raft: RaftNode;
   readonly #members: Members;
   readonly #memberRequests: MemberRequests;
-  readonly #writer: LogWriter;
+  readonly #logWriter: LogWriter;
   readonly #headers: EntryHeaders;
   readonly #committedLog: CommittedLog;
   readonly #proposer: Proposer;
   readonly #commitTimer: CommitTimer;
   readonly #storages: Storages;
   /**
-   * Gets committed entries to the storages of other processes, and may buffer them. Undefined if
-   * this process has no storage. Each committed entry is then published immediately.
+   * Gets committed entries to the storages of other processes, and may buffer them. A process
+   * without a storage has no `LiveLane`, and publishes each committed entry immediately.
    */
   readonly #liveLane: LiveLane | undefined;
   /** On a follower, passes committed entries from the local log to the storage of this process. */
-  readonly #feed: StorageFeed;
+  readonly #storageFeed: StorageFeed;
   readonly #cutter: LogCutter;
   readonly #leaderMonitor: LeaderMonitor;
   readonly #clockMonitor: ClockMonitor;
   readonly #fullDisk: FullDisk;
   readonly #disks: MemberDisks;
-  readonly #progress: ProgressMonitor;
+  readonly #progressMonitor: ProgressMonitor;
   readonly #clusterMonitor: ClusterMonitor;
   readonly #silenceMonitor: SilenceMonitor;
-  readonly #succession: SuccessionMonitor;
+  readonly #successionMonitor: SuccessionMonitor;
   readonly #markPace = new MarkPace();
   /** Undefined if no gateway in this process uses lease reads. */
-  readonly #leases: LeaseKeeper | undefined;
+  readonly #leaseKeeper: LeaseKeeper | undefined;
   /** Id of the cluster that this member belongs to; known from `start` on. */
   #clusterId: string | undefined;
-  readonly #reportedForeign = new Set<string>();
+  readonly #reportedForeignNodes = new Set<string>();
   readonly #reads: ReadRequests;
   readonly #readBarrier: ReadBarrier<BarrierRequest & { readonly answer: ReadAnswer }>;
   readonly #ticker: Ticker;
@@ -139,7 +139,7 @@ export class Sequencer {
   #softState: SoftState;
   #commitIndex: LogIndex = logIndex(0);
   /** Marks ask the storages to flush their memtables up to this index. */
-  #flushTo: LogIndex = logIndex(0);
+  #storageFlushIndex: LogIndex = logIndex(0);
   /** Callback of the archiver while it waits for new entries. */
   #wakeArchiver: (() => void) | undefined;
   #advancing = false;
@@ -155,7 +155,7 @@ export class Sequencer {
     const { clock, timers, random } = options;
     const { tickMs } = this.#config;
     this.#ticker = new Ticker({ clock, timers, random, tickMs, onTick: () => this.#tick() });
-    this.archive = this.#archiveSource();
+    this.archive = this.#newArchiveSource();
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
     this.#reads = new ReadRequests(this.#raft);
     this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
@@ -168,7 +168,7 @@ export class Sequencer {
       this.#requestReads(requests.map(({ answer }) => answer));
     });
     const { leaseBoard } = options;
-    this.#leases =
+    this.#leaseKeeper =
       leaseBoard && new LeaseKeeper(leaseBoard, this.#raft, this.#config.electionTicks);
     this.#members = new Members(this.#raft.status().configuration);
     this.#leaderMonitor = new LeaderMonitor(
@@ -186,12 +186,12 @@ export class Sequencer {
       transmit: (message) => this.#wire.send(message, this.#ticker.restMs, this.#fullDisk.state),
     });
     this.#clusterMonitor = new ClusterMonitor({ node, members: this.#members, onNotice });
-    this.#succession = new SuccessionMonitor(this.#config, onNotice);
+    this.#successionMonitor = new SuccessionMonitor(this.#config, onNotice);
     this.#disks = new MemberDisks(this.#raft, this.#members);
     this.#fullDisk = new FullDisk(options, this.#raft, this.#disks, this.#config);
     this.#storages = new Storages(this.#members);
     this.#silenceMonitor = this.#newSilenceMonitor();
-    this.#progress = new ProgressMonitor({
+    this.#progressMonitor = new ProgressMonitor({
       positions: () => this.#positions(),
       onNotice: (notice) => onNotice?.(notice),
     });
@@ -201,14 +201,14 @@ export class Sequencer {
     this.#memberRequests = this.#newMemberRequests();
     this.#committedLog = new CommittedLog(options.log, this.#raft);
     this.#liveLane = options.storageLanes && this.#newLiveLane(options.storageLanes.gateway);
-    this.#feed = new StorageFeed({
+    this.#storageFeed = new StorageFeed({
       raft: this.#raft,
       log: this.#committedLog,
       deliver: (entry, routes) => this.#wire.publishLive('near', entry, routes),
       onError: (error) => this.#handleReadError(error),
     });
     this.#cutter = this.#newCutter();
-    this.#writer = new LogWriter(
+    this.#logWriter = new LogWriter(
       this.#raft,
       { log: options.log, hardStates: options.hardStates },
       { onDurable: () => this.#onDurable(), onFatal: options.onFatal },
@@ -274,14 +274,14 @@ export class Sequencer {
   async start(clusterId: string): Promise<void> {
     this.#clusterId = clusterId;
     await this.#restoreLastHeader();
-    this.#wire.start(clusterId, this.#listener());
+    this.#wire.start(clusterId, this.#newWireListener());
     this.#ticker.start();
   }
 
   /** Stops taking part, finishes pending writes and closes the stores. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#leases?.withdraw();
+    this.#leaseKeeper?.withdraw();
     this.#ticker.stop();
     this.#readBarrier.flush();
     this.#outgoing.flush();
@@ -289,7 +289,7 @@ export class Sequencer {
     this.#wire.stop();
     this.#proposer.stop();
     this.#memberRequests.stop();
-    await this.#writer.whenIdle();
+    await this.#logWriter.whenIdle();
     this.#proposer.abandon();
     await this.#options.log.close();
     await this.#options.hardStates.close();
@@ -318,8 +318,8 @@ export class Sequencer {
         healthy: each.recentlyActive && this.#canStore(each.node),
         // `isReluctant` marks a member whose disk is full or faulty.
         isDiskFull: each.isReluctant && this.#disks.faultOf(each.node) === undefined,
-        isStuck: this.#progress.isStuck('consensus', each.node),
-        isStorageStuck: this.#progress.isStuck('storage', each.node),
+        isStuck: this.#progressMonitor.isStuck('consensus', each.node),
+        isStorageStuck: this.#progressMonitor.isStuck('storage', each.node),
       })),
     };
   }
@@ -358,8 +358,8 @@ export class Sequencer {
    * is not committed yet.
    */
   flushStorages(index: LogIndex): void {
-    if (index <= this.#flushTo || index > this.#commitIndex) return;
-    this.#flushTo = index;
+    if (index <= this.#storageFlushIndex || index > this.#commitIndex) return;
+    this.#storageFlushIndex = index;
     this.#publishMark();
   }
 
@@ -377,7 +377,9 @@ export class Sequencer {
   }
 
   #canStore(node: NodeId): boolean {
-    return this.#disks.faultOf(node) === undefined && !this.#progress.isStuck('consensus', node);
+    return (
+      this.#disks.faultOf(node) === undefined && !this.#progressMonitor.isStuck('consensus', node)
+    );
   }
 
   /**
@@ -454,7 +456,7 @@ export class Sequencer {
       wallsAheadMs: () =>
         this.#storages.wallClockOffsetsMs(node, clock.wallMs(), clock.monotonicMs()),
       hasClocksSince: (sinceMs) => this.#storages.hasClocksSince(node, sinceMs),
-      confirmLeadership: (timeoutMs) => this.#confirm(timeoutMs),
+      confirmLeadership: (timeoutMs) => this.#confirmLeadership(timeoutMs),
       advance: () => this.#advance(),
       onNotice: (notice) => {
         if (notice.kind !== 'clock-skew') this.counters.clockJumps += 1;
@@ -493,7 +495,7 @@ export class Sequencer {
       clock,
       timers,
       config: this.#config,
-      confirm: (timeoutMs) => this.#confirm(timeoutMs),
+      confirm: (timeoutMs) => this.#confirmLeadership(timeoutMs),
       canStore: (member) => this.#canStore(member),
       requestHello: (other) => this.#wire.requestHello(other),
       advance: () => {
@@ -504,7 +506,7 @@ export class Sequencer {
   }
 
   /** Resolves to true if a majority confirms this node as leader within `timeoutMs`. */
-  async #confirm(timeoutMs: number): Promise<boolean> {
+  async #confirmLeadership(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const timeout = this.#options.timers.after(timeoutMs, () => resolve(false));
       const answer: ReadAnswer = (reply) => {
@@ -539,7 +541,7 @@ export class Sequencer {
     // commit nothing.
     if (this.#softState.role === Role.leader || !this.#leaderMonitor.isCutOff) {
       const nowMs = this.#options.clock.monotonicMs();
-      this.#leases?.recordTick(nowMs);
+      this.#leaseKeeper?.recordTick(nowMs);
       this.#raft.tick(nowMs);
     }
     if (this.#softState.role === Role.leader) {
@@ -547,9 +549,9 @@ export class Sequencer {
       this.#leaderMonitor.tick();
       this.#clockMonitor.tick();
       this.#silenceMonitor.tick(this.#options.clock.monotonicMs());
-      this.#progress.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
+      this.#progressMonitor.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
       this.#proposer.tick();
-      this.#succession.tick(this.#raft.status(), this.#options.clock.monotonicMs());
+      this.#successionMonitor.tick(this.#raft.status(), this.#options.clock.monotonicMs());
     }
     this.#advance();
     this.#outgoing.flush();
@@ -593,7 +595,7 @@ export class Sequencer {
     while (this.#raft.hasReady()) this.#processReady(this.#raft.ready());
     // Write the lease to the lease board even if there was no `Ready`: heartbeat responses extend
     // the lease without producing one.
-    this.#leases?.publish();
+    this.#leaseKeeper?.publish();
     this.#advancing = false;
     this.#checkRepair();
     this.#memberRequests.wake();
@@ -613,25 +615,26 @@ export class Sequencer {
   #processReady(ready: Ready): void {
     // Update the lease board before any message announces the new commit index, or asks another
     // member to lead.
-    this.#leases?.publish();
+    this.#leaseKeeper?.publish();
     // Handle the role change first: the new entries may overwrite proposals of an earlier
     // leadership that are still pending, which must not be answered as committed.
     if (ready.softState !== undefined) this.#onSoftStateChange(ready.softState);
     if (ready.append.length > 0 || ready.softState !== undefined) this.#ticker.wake();
     if (ready.install !== undefined) this.#onBaseInstalled(ready.install);
     for (const entry of ready.append) this.#headers.appended(entry);
-    this.#writer.write(ready);
+    this.#logWriter.write(ready);
     for (const message of ready.messages) this.#outgoing.send(message);
     this.#members.follow(ready.configuration, ready.commitIndex ?? this.#commitIndex);
     this.#clusterMonitor.reportMemberChanges();
-    if (ready.commitIndex !== undefined) this.#commit(ready.commitIndex, ready.committed);
+    if (ready.commitIndex !== undefined) this.#onCommitted(ready.commitIndex, ready.committed);
     for (const { context, index } of ready.reads) {
       this.#reads.answer(context, { kind: 'granted', index });
     }
     for (const context of ready.abandonedReads) {
       this.#reads.answer(context, { kind: 'not-leader', leader: undefined });
     }
-    for (const load of ready.loads) this.#load(load.to, load.from, load.maxBytes).catch(crash);
+    for (const load of ready.loads)
+      this.#loadEntriesForFollower(load.to, load.from, load.maxBytes).catch(crash);
   }
 
   /** This replica was behind the base of its leader's log. The base replaces its own log. */
@@ -641,12 +644,11 @@ export class Sequencer {
     this.#options.onNotice?.({ kind: 'base-installed', index: position.index });
   }
 
-  #commit(commitIndex: LogIndex, entries: readonly Entry[]): void {
+  #onCommitted(commitIndex: LogIndex, entries: readonly Entry[]): void {
     const { role, term } = this.#softState;
     const isLeader = role === Role.leader;
-    // Whether this is the leader's first commit in its own term. `#commitIndex` still has its
-    // previous value here.
-    const first = isLeader && this.#raft.termAt(this.#commitIndex) !== term;
+    // `#commitIndex` still has its previous value here.
+    const isFirstCommitOfTerm = isLeader && this.#raft.termAt(this.#commitIndex) !== term;
     this.#commitIndex = commitIndex;
     this.counters.entriesCommitted += entries.length;
     for (const entry of entries) {
@@ -660,47 +662,47 @@ export class Sequencer {
       this.#wire.publishLive(this.#liveLane === undefined ? 'far' : 'near', entry, routes);
       this.#liveLane?.publish(entry, routes);
     }
-    if (first) this.#publishMark();
+    if (isFirstCommitOfTerm) this.#publishMark();
     if (!isLeader) return;
-    const tell = this.#wakeArchiver;
+    const wakeArchiver = this.#wakeArchiver;
     this.#wakeArchiver = undefined;
-    tell?.();
+    wakeArchiver?.();
   }
 
-  #onSoftStateChange(soft: SoftState): void {
+  #onSoftStateChange(newState: SoftState): void {
     const wasLeader = this.#softState.role === Role.leader;
     this.#outgoing.reset();
     this.#liveLane?.reset();
-    this.#softState = soft;
-    this.#clusterMonitor.onSoftStateChange(soft, this.#options.clock.monotonicMs());
-    if ((soft.role === Role.leader) !== wasLeader) {
+    this.#softState = newState;
+    this.#clusterMonitor.onSoftStateChange(newState, this.#options.clock.monotonicMs());
+    if ((newState.role === Role.leader) !== wasLeader) {
       this.#silenceMonitor.reset();
-      this.#progress.reset();
+      this.#progressMonitor.reset();
     }
-    if (soft.role === Role.leader && !wasLeader) {
+    if (newState.role === Role.leader && !wasLeader) {
       this.counters.electionsWon += 1;
       this.#proposer.onBecameLeader();
       this.#leaderMonitor.reset();
       this.#clockMonitor.onBecomeLeader();
       this.#markPace.reset();
-      this.#succession.reset();
-      this.#options.onNotice?.({ kind: 'leads', term: soft.term });
+      this.#successionMonitor.reset();
+      this.#options.onNotice?.({ kind: 'leads', term: newState.term });
     }
-    if (soft.role !== Role.leader && wasLeader) this.#proposer.abandon();
+    if (newState.role !== Role.leader && wasLeader) this.#proposer.abandon();
   }
 
   /**
    * Reads entries from disk that the core has asked for, so that it can send them to the follower
    * `to`.
    */
-  async #load(to: NodeId, from: LogIndex, maxBytes: number): Promise<void> {
+  async #loadEntriesForFollower(to: NodeId, from: LogIndex, maxBytes: number): Promise<void> {
     const previousIndex = logIndex(from - 1);
     const { log } = this.#options;
     try {
       const entries = await log.read(from, maxBytes);
-      const place = await log.position(previousIndex);
-      if (place === undefined || this.#stopped) return;
-      const { term, chain } = place;
+      const previousPosition = await log.position(previousIndex);
+      if (previousPosition === undefined || this.#stopped) return;
+      const { term, chain } = previousPosition;
       this.#raft.provideLoadedEntries(to, { index: previousIndex, term, chain }, entries);
       this.#advance();
     } catch (error) {
@@ -708,7 +710,7 @@ export class Sequencer {
       // The core waits for an answer, so the read is retried until the machine has resources again.
       this.#options.timers.after(
         READ_RETRY_MS,
-        () => void this.#load(to, from, maxBytes).catch(crash),
+        () => void this.#loadEntriesForFollower(to, from, maxBytes).catch(crash),
       );
     }
   }
@@ -745,7 +747,7 @@ export class Sequencer {
       commitIndex: this.#commitIndex,
       chain,
       cutPoint,
-      flushTo: logIndex(Math.max(flushForMemberChange, this.#flushTo)),
+      flushTo: logIndex(Math.max(flushForMemberChange, this.#storageFlushIndex)),
       epoch: this.#headers.epoch,
       archiveFrom,
       restMs: this.#ticker.restMs,
@@ -764,7 +766,7 @@ export class Sequencer {
 
   // --- the archive --------------------------------------------------------------------------------
 
-  #archiveSource(): ArchiveSource {
+  #newArchiveSource(): ArchiveSource {
     const state = (): ArchiveState | undefined => this.#archiveState();
     return {
       get state() {
@@ -772,8 +774,8 @@ export class Sequencer {
       },
       read: (from, maxBytes) => this.#readForArchive(from, maxBytes),
       startIndexOfLastBytes: (bytes) => {
-        const before = this.#options.log.findCutIndex(this.#commitIndex, bytes);
-        return logIndex((before ?? this.#raft.status().baseIndex) + 1);
+        const cutIndex = this.#options.log.findCutIndex(this.#commitIndex, bytes);
+        return logIndex((cutIndex ?? this.#raft.status().baseIndex) + 1);
       },
       beginEpoch: () => this.#beginEpoch(),
       onNextCommit: (callback) => {
@@ -809,7 +811,7 @@ export class Sequencer {
 
   // --- incoming messages -------------------------------------------------------------------------
 
-  #listener(): WireListener {
+  #newWireListener(): WireListener {
     const { clock } = this.#options;
     return {
       propose: (propose, reply) => {
@@ -848,19 +850,19 @@ export class Sequencer {
         if (disk !== undefined) this.#disks.set(message.from, disk);
         if (feedsStorage !== undefined) this.#liveLane?.setFeedsStorage(message.from, feedsStorage);
         if (message.term === this.#softState.term) this.#outgoing.onMessage(message);
-        if (!this.#step(message)) return;
+        if (!this.#stepCore(message)) return;
         this.#advance();
-        // Only a member's pre-vote request ends the rest of an idle cluster. A removed node may not
-        // know this leader, so it would keep asking for votes, and wake the members each time.
+        // Only a member's pre-vote request wakes an idle cluster. A removed node may not know this
+        // leader, so it would keep asking for votes, and wake the members each time.
         const isMember = this.#members.all.includes(message.from);
-        if (message.kind === 'pre-vote-request' && isMember) this.#missed();
+        if (message.kind === 'pre-vote-request' && isMember) this.#onLeaderSuspected();
         // With a positive `restMs`, an idle leader announces that it will be silent for that long.
         if (restMs === 0 || message.from !== this.#softState.leader) return;
         this.#ticker.restWithLeader(restMs);
         this.#cutter.tick(clock.monotonicMs(), this.#commitIndex);
       },
       onCommitNotice: (notice, leaderTerm) => {
-        this.#feed.onCommitNotice(notice, leaderTerm);
+        this.#storageFeed.onCommitNotice(notice, leaderTerm);
         this.#advance();
       },
       onForeignCluster: (name) => this.reportForeign(name),
@@ -871,7 +873,7 @@ export class Sequencer {
    * Passes a message to the core, and returns whether the sequencer is still running. If the
    * message shows that this log lacks entries that it has acknowledged, the process stops.
    */
-  #step(message: Message): boolean {
+  #stepCore(message: Message): boolean {
     try {
       this.#raft.step(message);
       return !this.#stopped;
@@ -891,13 +893,13 @@ export class Sequencer {
    * still pass on the control lane. An idle leader would not notice that, so the data lane is
    * probed.
    */
-  #missed(): void {
+  #onLeaderSuspected(): void {
     this.#ticker.wake();
     this.#options.lanes.data.probe();
   }
 
   /**
-   * Requests a read index from the core for each callback. Ends this node's rest even if it is a
+   * Requests a read index from the core for each callback. Wakes this node even if it is a
    * follower: a gateway that asks a follower may have had no answer from the leader.
    */
   #requestReads(answers: readonly ReadAnswer[]): void {
@@ -912,15 +914,15 @@ export class Sequencer {
     { from, maxBytes }: Pull,
     reply: (reply: Omit<PullReply, 'clusterTag'>) => void,
   ): Promise<void> {
-    // A pull from index 0 is only a signal (see `#listener`), and gets no answer.
+    // A pull from index 0 is only a signal (see `#newWireListener`), and gets no answer.
     if (from === 0) return;
     try {
-      const held = await this.#committedLog.read(
+      const pulled = await this.#committedLog.read(
         from,
         Math.min(maxBytes, this.#config.pullBytesMax),
       );
       this.counters.pullsServed += 1;
-      if (!this.#stopped) reply(held);
+      if (!this.#stopped) reply(pulled);
     } catch (error) {
       this.#handleReadError(error);
     }
@@ -932,8 +934,9 @@ export class Sequencer {
    */
   reportForeign(node: string): void {
     this.#options.onOtherStore?.(node);
-    if (this.#reportedForeign.has(node) || !this.#members.all.some((each) => each === node)) return;
-    this.#reportedForeign.add(node);
+    if (this.#reportedForeignNodes.has(node) || !this.#members.all.some((each) => each === node))
+      return;
+    this.#reportedForeignNodes.add(node);
     this.#options.onNotice?.({ kind: 'foreign-member', node });
   }
 }

@@ -17,7 +17,7 @@ import { Alarm, type Clock, type Random, type Timers } from '@kvstore/std';
 export const REST_MS = 1_000;
 /** How early a timer may fire (`Alarm`). */
 export const TICK_EARLY_MS = 1;
-/** The number of idle ticks before a leader rests, so that occasional writes find it awake. */
+/** The number of idle ticks before a leader rests, which keeps it awake between occasional writes. */
 const IDLE_TICKS = 5;
 
 export interface TickerOptions {
@@ -31,14 +31,14 @@ export interface TickerOptions {
 export class Ticker {
   readonly #options: TickerOptions;
   readonly #alarm: Alarm;
-  #tickedAtMs = 0;
+  #lastTickMs = 0;
   /** Consecutive idle ticks as leader. */
   #idleTicks = 0;
-  #restMs = 0;
+  #leaderRestMs = 0;
   /** The time at which the rest ends, or 0 when not resting. */
   #restsUntilMs = 0;
   /** True while a tick is running or is scheduled for the end of the event-loop turn. */
-  #isTicking = false;
+  #isTickInProgress = false;
   #stopped = false;
 
   constructor(options: TickerOptions) {
@@ -58,7 +58,7 @@ export class Ticker {
 
   /** How long this leader will be silent, as announced in its heartbeats. 0 if it is not resting. */
   get restMs(): number {
-    return this.#restMs;
+    return this.#leaderRestMs;
   }
 
   /**
@@ -67,12 +67,12 @@ export class Ticker {
    */
   decideRest(isIdle: boolean): void {
     this.#idleTicks = isIdle ? this.#idleTicks + 1 : 0;
-    this.#restMs = this.#idleTicks > IDLE_TICKS ? REST_MS : 0;
+    this.#leaderRestMs = this.#idleTicks > IDLE_TICKS ? REST_MS : 0;
   }
 
   /** Called when the heartbeats that announce the rest have been sent. */
   beginRest(): void {
-    if (this.#restMs > 0) this.#restFor(this.#restMs);
+    if (this.#leaderRestMs > 0) this.#restFor(this.#leaderRestMs);
   }
 
   /**
@@ -88,9 +88,9 @@ export class Ticker {
    * same moment, so each resumes after random jitter. A leader resumes without jitter.
    */
   wake(): void {
-    const isRestingLeader = this.#restMs > 0;
+    const isRestingLeader = this.#leaderRestMs > 0;
     this.#idleTicks = 0;
-    this.#restMs = 0;
+    this.#leaderRestMs = 0;
     if (this.#restsUntilMs === 0) return;
     this.#restsUntilMs = 0;
     this.#schedule(this.#options.clock.monotonicMs() + (isRestingLeader ? 0 : this.#jitterMs()));
@@ -106,12 +106,12 @@ export class Ticker {
   }
 
   /**
-   * Sets the alarm for the next tick. Does nothing while `#isTicking`, because the alarm is then
+   * Sets the alarm for the next tick. Does nothing while `#isTickInProgress`, because the alarm is then
    * set afterwards, from `#restsUntilMs`.
    */
   #schedule(earliestMs: number): void {
-    if (this.#isTicking || this.#stopped) return;
-    this.#alarm.set(Math.max(this.#tickedAtMs + this.#options.tickMs, earliestMs));
+    if (this.#isTickInProgress || this.#stopped) return;
+    this.#alarm.set(Math.max(this.#lastTickMs + this.#options.tickMs, earliestMs));
   }
 
   /**
@@ -120,20 +120,20 @@ export class Ticker {
    * `restWithLeader` sets `#restsUntilMs` again, which postpones the tick.
    */
   #onAlarm(): void {
-    this.#isTicking = true;
+    this.#isTickInProgress = true;
     this.#restsUntilMs = 0;
     this.#options.timers.endOfTurn(() => {
-      this.#isTicking = false;
+      this.#isTickInProgress = false;
       if (this.#restsUntilMs > 0) this.#schedule(this.#restsUntilMs);
       else if (!this.#stopped) this.#tick();
     });
   }
 
   #tick(): void {
-    this.#isTicking = true;
-    this.#tickedAtMs = this.#options.clock.monotonicMs();
+    this.#isTickInProgress = true;
+    this.#lastTickMs = this.#options.clock.monotonicMs();
     this.#options.onTick();
-    this.#isTicking = false;
+    this.#isTickInProgress = false;
     this.#schedule(this.#restsUntilMs);
   }
 }

@@ -1,6 +1,7 @@
 /**
  * The log of one Raft node (thesis 3.5). It holds the base, the terms of all later entries, and the
- * newest entries in full (the tail). `cut` drops the oldest entries, and `truncate` the newest.
+ * newest entries in full (the tail). `cut` removes the oldest entries from the log, and `truncate`
+ * the newest. `trim` only evicts entries from memory.
  *
  * `before` is the position just before the tail. An entry is "settled" once it is both durable and
  * committed. It then stays in memory only as a cache for followers. An entry is "handed out" once a
@@ -40,7 +41,7 @@ import { PendingWrites } from './pending-writes.ts';
 import { TermSpans } from './term-spans.ts';
 
 /** How many emptied slots may accumulate at the front of `#tail` before the array is copied without them. */
-const SLACK_ENTRIES_MAX = 1024;
+const EMPTY_SLOTS_MAX = 1024;
 
 export interface LogOptions {
   readonly tailBytesMax: number;
@@ -59,7 +60,7 @@ export class RaftLog {
   readonly #repairTerm: Term;
   /** `#tail[#head]` is the entry after `#before`. */
   #tail: (Entry | undefined)[] = [];
-  #head = 0;
+  #tailOffset = 0;
   #base: LogBase;
   #before: LogPosition;
   #last: LogPosition;
@@ -67,8 +68,8 @@ export class RaftLog {
   #durableIndex: LogIndex;
   #settledIndex: LogIndex;
   /** The indexes up to which `takeAppend` and `takeCommitted` have handed out entries. */
-  #appendTaken: LogIndex;
-  #commitTaken: LogIndex;
+  #appendTakenIndex: LogIndex;
+  #commitTakenIndex: LogIndex;
   #isInstallPending = false;
   #settledBytes = 0;
   #unsettledBytes = 0;
@@ -86,11 +87,11 @@ export class RaftLog {
     this.#base = base;
     this.#commitIndex = index;
     this.#settledIndex = index;
-    this.#commitTaken = index;
+    this.#commitTakenIndex = index;
     this.#before = restored.last;
     this.#last = restored.last;
     this.#durableIndex = restored.last.index;
-    this.#appendTaken = restored.last.index;
+    this.#appendTakenIndex = restored.last.index;
   }
 
   get last(): LogPosition {
@@ -151,7 +152,7 @@ export class RaftLog {
       if (bytes > maxBytes) break;
       to++;
     }
-    return this.#slice(logIndex(from - 1), logIndex(to));
+    return this.#entriesAfter(logIndex(from - 1), logIndex(to));
   }
 
   /**
@@ -222,7 +223,7 @@ export class RaftLog {
     this.#pendingWrites.truncate(last.index);
     this.configurations.truncate(last.index);
     this.#durableIndex = logIndex(Math.min(this.#durableIndex, last.index));
-    this.#appendTaken = logIndex(Math.min(this.#appendTaken, last.index));
+    this.#appendTakenIndex = logIndex(Math.min(this.#appendTakenIndex, last.index));
   }
 
   /**
@@ -234,13 +235,13 @@ export class RaftLog {
     const { index } = position;
     assert(index > this.#base.position.index, 'a cut must be above the base');
     assert(
-      index <= this.#durableIndex && index <= this.#commitTaken,
+      index <= this.#durableIndex && index <= this.#commitTakenIndex,
       'a cut must drop only entries that are durable and handed out as committed',
     );
     assert(this.termAt(index) === position.term, 'the term of a cut must match the log');
-    const known = this.chainAt(index);
+    const knownChain = this.chainAt(index);
     assert(
-      known === undefined || known === position.chain,
+      knownChain === undefined || knownChain === position.chain,
       'the chain of a cut must match the log',
     );
     const { configuration } = this.configurations.at(index);
@@ -248,7 +249,7 @@ export class RaftLog {
     if (index < this.#last.index) this.#termSpans.cut(position);
     else this.#termSpans.reset(position);
     this.configurations.compactTo(index);
-    while (this.#before.index < index) this.#dropFirst();
+    while (this.#before.index < index) this.#evictOldest();
     return this.#base;
   }
 
@@ -257,7 +258,7 @@ export class RaftLog {
     const { position, configuration } = base;
     assert(position.index > this.#commitIndex, 'an installed base must be above the commit index');
     this.#tail = [];
-    this.#head = 0;
+    this.#tailOffset = 0;
     this.#settledBytes = 0;
     this.#unsettledBytes = 0;
     this.#base = base;
@@ -269,7 +270,7 @@ export class RaftLog {
     // Nothing of the new log counts as durable until the driver has written the base
     // (`takeInstall`, then `markPersisted`).
     this.#durableIndex = LOG_START.index;
-    this.#appendTaken = position.index;
+    this.#appendTakenIndex = position.index;
     this.#settledIndex = position.index;
     this.#commitIndex = position.index;
     this.#isInstallPending = true;
@@ -304,7 +305,7 @@ export class RaftLog {
     const durableUpTo = this.#pendingWrites.complete(index, term);
     if (durableUpTo === undefined || durableUpTo <= this.#durableIndex) return false;
     assert(
-      durableUpTo <= this.#appendTaken,
+      durableUpTo <= this.#appendTakenIndex,
       'entries must be handed out before they become durable',
     );
     this.#durableIndex = durableUpTo;
@@ -317,27 +318,27 @@ export class RaftLog {
   }
 
   get hasAppend(): boolean {
-    return this.#appendTaken < this.#last.index;
+    return this.#appendTakenIndex < this.#last.index;
   }
 
   /** Entries to make durable, handed out once. */
   takeAppend(): readonly Entry[] {
     if (!this.hasAppend) return [];
-    const entries = this.#slice(this.#appendTaken, this.#last.index);
-    this.#appendTaken = this.#last.index;
+    const entries = this.#entriesAfter(this.#appendTakenIndex, this.#last.index);
+    this.#appendTakenIndex = this.#last.index;
     this.#pendingWrites.add(this.#last.index, this.#last.term);
     return entries;
   }
 
   get hasCommitted(): boolean {
-    return this.#commitTaken < this.#commitIndex;
+    return this.#commitTakenIndex < this.#commitIndex;
   }
 
   /** Newly committed entries that are in memory, handed out once. */
   takeCommitted(): readonly Entry[] {
-    const from = logIndex(Math.max(this.#commitTaken, this.#before.index));
-    this.#commitTaken = this.#commitIndex;
-    return from < this.#commitIndex ? this.#slice(from, this.#commitIndex) : [];
+    const from = logIndex(Math.max(this.#commitTakenIndex, this.#before.index));
+    this.#commitTakenIndex = this.#commitIndex;
+    return from < this.#commitIndex ? this.#entriesAfter(from, this.#commitIndex) : [];
   }
 
   /**
@@ -347,12 +348,12 @@ export class RaftLog {
   trim(): void {
     const { tailBytesMax } = this.#options;
     while (this.#settledBytes > tailBytesMax && this.#before.index < this.#settledIndex) {
-      if (this.#before.index >= this.#commitTaken) break;
-      this.#dropFirst();
+      if (this.#before.index >= this.#commitTakenIndex) break;
+      this.#evictOldest();
     }
-    if (this.#head > SLACK_ENTRIES_MAX && this.#head * 2 > this.#tail.length) {
-      this.#tail = this.#tail.slice(this.#head);
-      this.#head = 0;
+    if (this.#tailOffset > EMPTY_SLOTS_MAX && this.#tailOffset * 2 > this.#tail.length) {
+      this.#tail = this.#tail.slice(this.#tailOffset);
+      this.#tailOffset = 0;
     }
   }
 
@@ -361,22 +362,22 @@ export class RaftLog {
     assert(this.#base.position.index <= this.#before.index, 'the tail begins below the base');
     assert(this.#base.position.index <= this.#commitIndex, 'the base must be committed');
     assert(this.#before.index <= this.#last.index, 'the tail ends before it begins');
-    const held = this.#tail.length - this.#head;
-    assert(held === this.#last.index - this.#before.index, 'the tail has a gap');
+    const tailLength = this.#tail.length - this.#tailOffset;
+    assert(tailLength === this.#last.index - this.#before.index, 'the tail has a gap');
     assert(
       this.#commitIndex <= this.#last.index,
       'the commit index must not exceed the last index',
     );
     assert(
-      this.#durableIndex <= this.#appendTaken,
+      this.#durableIndex <= this.#appendTakenIndex,
       'the durable index must not exceed what was handed out',
     );
     assert(
-      this.#appendTaken <= this.#last.index,
+      this.#appendTakenIndex <= this.#last.index,
       'the entries handed out must not exceed the last index',
     );
     assert(
-      this.#commitTaken <= this.#commitIndex,
+      this.#commitTakenIndex <= this.#commitIndex,
       'the entries reported as committed must not exceed the commit index',
     );
     assert(
@@ -408,11 +409,11 @@ export class RaftLog {
   }
 
   /** Drops the oldest entry in memory, which is settled. */
-  #dropFirst(): void {
+  #evictOldest(): void {
     const entry = this.#entry(logIndex(this.#before.index + 1));
     this.#settledBytes -= entryBytes(entry);
     this.#before = positionOf(entry);
-    this.#tail[this.#head++] = undefined;
+    this.#tail[this.#tailOffset++] = undefined;
   }
 
   #dropLast(): void {
@@ -421,12 +422,12 @@ export class RaftLog {
   }
 
   /** Entries after `from` up to and including `to`. */
-  #slice(from: LogIndex, to: LogIndex): Entry[] {
-    const offset = this.#head - this.#before.index;
+  #entriesAfter(from: LogIndex, to: LogIndex): Entry[] {
+    const offset = this.#tailOffset - this.#before.index;
     return this.#tail.slice(from + offset, to + offset) as Entry[];
   }
 
   #entry(index: number): Entry {
-    return this.#tail[this.#head + index - this.#before.index - 1] as Entry;
+    return this.#tail[this.#tailOffset + index - this.#before.index - 1] as Entry;
   }
 }

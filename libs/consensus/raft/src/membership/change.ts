@@ -36,7 +36,7 @@ export type Change =
  * A mutable copy of a configuration. Each member is in exactly one of `voters`, `learners` and
  * `joining`.
  */
-interface Lists {
+interface DraftConfiguration {
   readonly voters: Set<NodeId>;
   readonly learners: Set<NodeId>;
   readonly joining: Set<NodeId>;
@@ -53,10 +53,10 @@ export function withChanges(
   changes: readonly Change[],
 ): Configuration | undefined {
   if (isJoint(configuration)) return undefined;
-  const lists = listsOf(configuration);
+  const draft = draftOf(configuration);
   for (const change of changes)
-    if (!applyChange(lists, configuration.removed, change)) return undefined;
-  return buildConfiguration(configuration, lists);
+    if (!applyChange(draft, configuration.removed, change)) return undefined;
+  return buildConfiguration(configuration, draft);
 }
 
 /** Returns the configuration in which these joining learners are voters. */
@@ -84,17 +84,21 @@ export function leaveJoint(joint: Configuration): Configuration {
   };
 }
 
-/** Applies the change to `lists`. Returns false if it is not allowed or would have no effect. */
-function applyChange(lists: Lists, removed: readonly NodeId[], change: Change): boolean {
-  const { voters, learners, joining, priorities, disks } = lists;
+/** Applies the change to `draft`. Returns false if it is not allowed or would have no effect. */
+function applyChange(
+  draft: DraftConfiguration,
+  removed: readonly NodeId[],
+  change: Change,
+): boolean {
+  const { voters, learners, joining, priorities, disks } = draft;
   const { node } = change;
-  const isKnown = voters.has(node) || learners.has(node) || joining.has(node);
+  const isMember = voters.has(node) || learners.has(node) || joining.has(node);
   switch (change.kind) {
     case 'add-voter':
       if (voters.has(node) || joining.has(node) || removed.includes(node)) return false;
       learners.delete(node);
       joining.add(node);
-      if (change.disk !== undefined && !isKnown) disks.set(node, change.disk);
+      if (change.disk !== undefined && !isMember) disks.set(node, change.disk);
       return true;
     case 'promote':
       if (!joining.delete(node) && !learners.delete(node)) return false;
@@ -111,29 +115,32 @@ function applyChange(lists: Lists, removed: readonly NodeId[], change: Change): 
       learners.delete(node);
       joining.delete(node);
       priorities.delete(node);
-      return isKnown;
+      return isMember;
     case 'set-priority':
-      if (!isKnown || (priorities.get(node) ?? 0) === change.priority) return false;
+      if (!isMember || (priorities.get(node) ?? 0) === change.priority) return false;
       if (change.priority === 0) priorities.delete(node);
       else priorities.set(node, change.priority);
       return true;
   }
 }
 
-function buildConfiguration(before: Configuration, lists: Lists): Configuration | undefined {
-  const voters = [...lists.voters];
-  const remaining = new Set([...voters, ...lists.learners, ...lists.joining]);
+function buildConfiguration(
+  before: Configuration,
+  draft: DraftConfiguration,
+): Configuration | undefined {
+  const voters = [...draft.voters];
+  const remaining = new Set([...voters, ...draft.learners, ...draft.joining]);
   // Outgoing voters are not counted as removed yet, because their votes count until the joint
   // configuration is left. They also keep their entries in `disks` until then.
   const departed = [...before.learners, ...before.joining].filter((node) => !remaining.has(node));
   const after: Configuration = {
     voters,
     outgoing: haveSameNodes(before.voters, voters) ? [] : before.voters,
-    learners: [...lists.learners],
-    joining: [...lists.joining],
+    learners: [...draft.learners],
+    joining: [...draft.joining],
     removed: [...before.removed, ...departed].slice(-REMOVED_MAX),
-    priorities: prioritiesOf(lists),
-    disks: [...lists.disks]
+    priorities: prioritiesOf(draft),
+    disks: [...draft.disks]
       .filter(([node]) => remaining.has(node) || before.voters.includes(node))
       .map(([node, disk]) => ({ node, disk })),
   };
@@ -153,11 +160,17 @@ function isSameConfiguration(before: Configuration, after: Configuration): boole
   );
 }
 
-function prioritiesOf({ priorities }: Lists): Priority[] {
+function prioritiesOf({ priorities }: DraftConfiguration): Priority[] {
   return [...priorities].map(([node, priority]) => ({ node, priority }));
 }
 
-function listsOf({ voters, learners, joining, priorities, disks }: Configuration): Lists {
+function draftOf({
+  voters,
+  learners,
+  joining,
+  priorities,
+  disks,
+}: Configuration): DraftConfiguration {
   return {
     voters: new Set(voters),
     learners: new Set(learners),

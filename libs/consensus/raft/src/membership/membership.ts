@@ -99,6 +99,7 @@ export class Membership {
     }
   }
 
+  /** Returns the durable index that the storage of `node` last reported, or 0. */
   storageOf(node: NodeId): LogIndex {
     return this.#durableIndexes.get(node) ?? logIndex(0);
   }
@@ -109,8 +110,8 @@ export class Membership {
    * the only record of earlier cut points.
    */
   cutPoint({ base, commitIndex }: LogBounds): LogIndex {
-    const held = Math.min(commitIndex, this.#indexStoredBy(this.quorum));
-    this.#cutPoint = logIndex(Math.max(this.#cutPoint, base.position.index, held));
+    const storedIndex = Math.min(commitIndex, this.#indexStoredBy(this.quorum));
+    this.#cutPoint = logIndex(Math.max(this.#cutPoint, base.position.index, storedIndex));
     return this.#cutPoint;
   }
 

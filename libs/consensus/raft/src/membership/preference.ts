@@ -9,8 +9,8 @@
  * bounce.
  *
  * A reluctant leader (one that should lead only as a last resort, as with a full disk) does not
- * wait that long: it hands over to any voter that keeps up and is not reluctant. If all voters are
- * reluctant, it keeps leading.
+ * wait that long: it transfers leadership to any voter that keeps up. Such a transfer is called a
+ * handover here. If all voters are reluctant, it keeps leading.
  */
 import { logIndex, type NodeId } from '@kvstore/std';
 import type { ReplicaState } from '../replica-state.ts';
@@ -23,7 +23,7 @@ const HANDOVER_PAUSE_TIMEOUTS = 10;
 export class Preference {
   readonly #state: ReplicaState;
   readonly #tracker: Tracker;
-  readonly #keepsUpSince = new Map<NodeId, number>();
+  readonly #keepsUpSinceTick = new Map<NodeId, number>();
   #previousCommitIndex = logIndex(0);
   /** The last attempt of a reluctant leader to hand over. */
   #lastHandover: { readonly to: NodeId; readonly atTick: number } | undefined;
@@ -43,7 +43,7 @@ export class Preference {
     if (config.yieldTicks === 0 || configuration.priorities.length === 0) {
       // Nothing is measured while priorities are off. Drop the old measurements, which would be
       // stale when priorities are set again.
-      this.#keepsUpSince.clear();
+      this.#keepsUpSinceTick.clear();
       return undefined;
     }
     let best: NodeId | undefined;
@@ -75,13 +75,13 @@ export class Preference {
         return false;
       return progress.matchIndex >= log.commitIndex && this.#tracker.isActive(node, tick);
     });
-    const to = eligible.sort((a, b) => this.#rank(b) - this.#rank(a))[0];
+    const to = eligible.sort((a, b) => this.#handoverRank(b) - this.#handoverRank(a))[0];
     if (to !== undefined) this.#lastHandover = { to, atTick: tick };
     return to;
   }
 
   /** Ranks by priority, except that the target of the last failed handover comes last. */
-  #rank(node: NodeId): number {
+  #handoverRank(node: NodeId): number {
     return node === this.#lastHandover?.to
       ? -1
       : priorityOf(this.#state.membership.configuration, node);
@@ -92,7 +92,7 @@ export class Preference {
     const { config, membership } = this.#state;
     const { configuration } = membership;
     const ownPriority = priorityOf(configuration, config.id);
-    return [...this.#keepsUpSince.keys()].some(
+    return [...this.#keepsUpSinceTick.keys()].some(
       (node) => priorityOf(configuration, node) > ownPriority,
     );
   }
@@ -102,7 +102,7 @@ export class Preference {
     const { config, membership } = this.#state;
     if (config.yieldTicks === 0 || node === config.id) return undefined;
     if (!membership.configuration.voters.includes(node)) return undefined;
-    const since = this.#keepsUpSince.get(node);
+    const since = this.#keepsUpSinceTick.get(node);
     if (since !== undefined) return tick - since;
     // No count is running for this voter. If the voter keeps up, its count would start now, at 0.
     return this.#failsToKeepUp(node, tick) ? undefined : 0;
@@ -113,7 +113,7 @@ export class Preference {
    * again before the next.
    */
   resetKeepUpCounts(): void {
-    this.#keepsUpSince.clear();
+    this.#keepsUpSinceTick.clear();
   }
 
   #failsToKeepUp(node: NodeId, tick: number): boolean {
@@ -128,11 +128,11 @@ export class Preference {
    */
   #trackAndCheckKeepUp(node: NodeId, tick: number): boolean {
     if (this.#failsToKeepUp(node, tick)) {
-      this.#keepsUpSince.delete(node);
+      this.#keepsUpSinceTick.delete(node);
       return false;
     }
-    const since = this.#keepsUpSince.get(node) ?? tick;
-    this.#keepsUpSince.set(node, since);
+    const since = this.#keepsUpSinceTick.get(node) ?? tick;
+    this.#keepsUpSinceTick.set(node, since);
     return tick - since >= this.#state.config.yieldTicks;
   }
 }

@@ -27,7 +27,7 @@ export class Progress {
   #matchIndex = logIndex(0);
   #nextIndex: LogIndex;
   /** The position before `next`, if the last append determined it. Otherwise it is looked up in the log. */
-  #previous: LogPosition | undefined;
+  #positionBeforeNext: LogPosition | undefined;
   /** An append is due even without entries: to find the match, or to find out whether appends were lost. */
   #isAppendDue = true;
   /**
@@ -55,7 +55,7 @@ export class Progress {
   }
 
   get previous(): LogPosition | undefined {
-    return this.#previous;
+    return this.#positionBeforeNext;
   }
 
   /** The newest round of heartbeats that this follower answered. */
@@ -97,14 +97,14 @@ export class Progress {
   recordAppendSent(previous: LogPosition, entries: readonly Entry[]): void {
     assert(previous.index + 1 === this.#nextIndex, 'an append must begin at the next index');
     this.#isAppendDue = false;
-    this.#previous = previous;
+    this.#positionBeforeNext = previous;
     const last = entries[entries.length - 1];
     // Only pipelined entries advance `next` when they are sent. A probe waits for its answer.
     if (this.#mode === 'probe' || last === undefined) return;
     let bytes = 0;
     for (const entry of entries) bytes += entryBytes(entry);
     this.#inflights.add(last.index, bytes);
-    this.#previous = positionOf(last);
+    this.#positionBeforeNext = positionOf(last);
     this.#nextIndex = logIndex(last.index + 1);
   }
 
@@ -120,7 +120,7 @@ export class Progress {
     // Probing ends only when the probed index is acknowledged. A lower match answers an earlier
     // append, or one that is only partly durable.
     if (this.#mode === 'probe' && match + 1 >= this.#nextIndex) this.#becomeReplicate();
-    else if (match >= this.#nextIndex) this.#moveNext(logIndex(match + 1));
+    else if (match >= this.#nextIndex) this.#setNextIndex(logIndex(match + 1));
     return hasAdvanced;
   }
 
@@ -174,15 +174,23 @@ export class Progress {
     return this.#nextIndex;
   }
 
-  /** Entries from `from` on were loaded. Returns whether this follower waits for them. */
-  finishLoading(from: LogIndex): boolean {
-    if (this.#loadingFrom !== from) return false;
+  /**
+   * Records that a load of entries has finished, which began at `firstIndex`. Returns whether this
+   * follower was waiting for that load.
+   */
+  finishLoading(firstIndex: LogIndex): boolean {
+    if (this.#loadingFrom !== firstIndex) return false;
     this.#loadingFrom = undefined;
     return true;
   }
 
   inspect(): readonly unknown[] {
-    const positions = [this.#matchIndex, this.#nextIndex, this.#previous, this.#loadingFrom];
+    const positions = [
+      this.#matchIndex,
+      this.#nextIndex,
+      this.#positionBeforeNext,
+      this.#loadingFrom,
+    ];
     const ticks = [this.#contactTick, this.#retriedAtTick, this.#confirmedRound];
     const inflight = [this.#inflights.count, this.#inflights.bytes];
     return [this.#mode, this.#isAppendDue, ...positions, ...ticks, ...inflight];
@@ -197,22 +205,22 @@ export class Progress {
 
   #becomeReplicate(): void {
     this.#mode = 'replicate';
-    this.#moveNext(logIndex(this.#matchIndex + 1));
+    this.#setNextIndex(logIndex(this.#matchIndex + 1));
     this.#isAppendDue = false;
   }
 
   #becomeProbe(next: LogIndex): void {
     this.#mode = 'probe';
-    this.#moveNext(next);
+    this.#setNextIndex(next);
     this.#inflights.clear();
     this.#loadingFrom = undefined;
     this.#isAppendDue = true;
   }
 
-  #moveNext(next: LogIndex): void {
+  #setNextIndex(next: LogIndex): void {
     if (next === this.#nextIndex) return;
     this.#nextIndex = next;
-    this.#previous = undefined;
+    this.#positionBeforeNext = undefined;
     this.#loadingFrom = undefined;
   }
 }

@@ -65,7 +65,7 @@ export class ClockMonitor {
    * Wall clock minus monotonic clock at the last check. This difference changes when the wall clock
    * jumps.
    */
-  #offsetMs = 0;
+  #wallMinusMonotonicMs = 0;
   /**
    * How far the local wall clock is already known to be ahead of log time. The leader asks the
    * other voters only if the clock gets more than `JUMP_MS` further ahead.
@@ -74,7 +74,7 @@ export class ClockMonitor {
    * machines then sleep for ten minutes, the jump is noticed, although the local clock is still
    * behind log time.
    */
-  #knownAheadMs = 0;
+  #knownLocalAheadMs = 0;
   /** A token bucket that enforces invariant 3. */
   #electionTokens = ELECTIONS_MAX;
   #tokensRefilledAtMs = 0;
@@ -82,9 +82,9 @@ export class ClockMonitor {
    * When each kind of notice was reported. Cleared when log time follows a jump. A condition is
    * reported once while it lasts, and at most every ten minutes.
    */
-  readonly #reported = new Map<ClockNotice['kind'], number>();
+  readonly #reportedAtMs = new Map<ClockNotice['kind'], number>();
   readonly #skew: ClockSkewMonitor;
-  readonly #clients = new ClientClocks();
+  readonly #clientClocks = new ClientClocks();
 
   constructor(options: MonitoredClocks) {
     this.#options = options;
@@ -101,19 +101,19 @@ export class ClockMonitor {
   onBecomeLeader(): void {
     this.#skew.reset();
     this.#timeRequest = undefined;
-    this.#knownAheadMs = 0;
+    this.#knownLocalAheadMs = 0;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Called on each tick while this node leads. */
   tick(): void {
     this.#skew.check(this.aheadMs, this.#options.clock.monotonicMs());
-    if (!this.#awaitsAnswers()) this.#check();
+    if (!this.#pollTimeRequest()) this.#checkClocks();
   }
 
-  /** How far the clock of each member, gateway and backup service is ahead of a majority's. */
+  /** How far the clock of each member, gateway and backup service is ahead of the majority's time. */
   get aheadMs(): ReadonlyMap<string, number> {
-    const clients = this.#clients.aheadMs(this.#options.clock.monotonicMs());
+    const clients = this.#clientClocks.aheadMs(this.#options.clock.monotonicMs());
     return new Map([...clients, ...this.#options.wallsAheadMs()]);
   }
 
@@ -128,7 +128,7 @@ export class ClockMonitor {
    */
   exchangeTime(client: ProcessClock): ClusterTime {
     const { time } = this;
-    this.#clients.recordReport(
+    this.#clientClocks.recordReport(
       client,
       time.logTimeMs - time.aheadMs,
       this.#options.clock.monotonicMs(),
@@ -147,12 +147,12 @@ export class ClockMonitor {
 
   /** Whether writes have to wait for a moment. Called before each entry, so it usually reads only two clocks. */
   get holdsWrites(): boolean {
-    if (this.#awaitsAnswers()) return true;
+    if (this.#pollTimeRequest()) return true;
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const wallJumpMs = Math.abs(clock.wallMs() - nowMs - this.#offsetMs);
+    const wallJumpMs = Math.abs(clock.wallMs() - nowMs - this.#wallMinusMonotonicMs);
     if (wallJumpMs < UNCHECKED_MS_MAX && nowMs - this.#checkedAtMs < UNCHECKED_MS_MAX) return false;
-    return this.#check();
+    return this.#checkClocks();
   }
 
   /**
@@ -162,19 +162,19 @@ export class ClockMonitor {
    *   - If the majority's time is behind, that is only reported.
    *   - If only the local clock has jumped ahead, the other voters are asked for their time.
    */
-  #check(): boolean {
+  #checkClocks(): boolean {
     const { clusterClock, clock } = this.#options;
     const logMs = clusterClock.now();
     const wallMs = clock.wallMs();
     this.#checkedAtMs = clock.monotonicMs();
-    this.#offsetMs = wallMs - this.#checkedAtMs;
+    this.#wallMinusMonotonicMs = wallMs - this.#checkedAtMs;
     const { aheadMs } = clusterClock;
     if (aheadMs > JUMP_MS) return this.#followJump(aheadMs);
-    const ownAheadMs = wallMs - logMs;
+    const localAheadMs = wallMs - logMs;
     if (-aheadMs > JUMP_MS) this.#reportOnce({ kind: 'clocks-behind', behindMs: -aheadMs });
     else if (-aheadMs < JUMP_MS / 2) this.#rearmNotice('clocks-behind');
-    this.#knownAheadMs = Math.min(this.#knownAheadMs, ownAheadMs);
-    if (ownAheadMs - this.#knownAheadMs <= JUMP_MS) return false;
+    this.#knownLocalAheadMs = Math.min(this.#knownLocalAheadMs, localAheadMs);
+    if (localAheadMs - this.#knownLocalAheadMs <= JUMP_MS) return false;
     this.#askOthers().catch(crash);
     return true;
   }
@@ -194,8 +194,8 @@ export class ClockMonitor {
   }
 
   /**
-   * Whether the request for the other voters' time is still open. Closes the request once enough is
-   * known.
+   * Returns true if the request for the other voters' time is still open. Closes the request once
+   * enough is known.
    *
    * If the first majority to answer confirms the jump, that is enough. Otherwise the remaining
    * voters are awaited until the timeout. For example, three voters have slept, and the first to
@@ -204,38 +204,39 @@ export class ClockMonitor {
    *
    * `clusterClock.now()` is called only to refresh `clusterClock.aheadMs`.
    */
-  #awaitsAnswers(): boolean {
+  #pollTimeRequest(): boolean {
     if (this.#timeRequest === undefined) return false;
     const { askedAtMs, isConfirmed } = this.#timeRequest;
     if (!isConfirmed) return true;
     const { clock, clusterClock } = this.#options;
     clusterClock.now();
-    const isLate = clock.monotonicMs() - askedAtMs >= REPLY_TIMEOUT_MS;
-    const isKnown = clusterClock.aheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
-    if (!isKnown && !isLate) return true;
+    const hasTimedOut = clock.monotonicMs() - askedAtMs >= REPLY_TIMEOUT_MS;
+    const hasEnoughAnswers =
+      clusterClock.aheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
+    if (!hasEnoughAnswers && !hasTimedOut) return true;
     this.#timeRequest = undefined;
     // Accept the local clock as it is now, so that the same jump is not asked about twice. The
-    // `Math.min` in `#check` replaces this infinity with how far the clock is actually ahead.
-    this.#knownAheadMs = Number.POSITIVE_INFINITY;
+    // `Math.min` in `#checkClocks` replaces this infinity with how far the clock is actually ahead.
+    this.#knownLocalAheadMs = Number.POSITIVE_INFINITY;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
     return false;
   }
 
   /** Starts an election, so that log time steps forward. Returns true if one was started. */
   #followJump(aheadMs: number): boolean {
-    if (!this.#mayElect()) {
+    if (!this.#hasElectionToken()) {
       this.#reportOnce({ kind: 'clocks-ahead', aheadMs, isFollowed: false });
       return false;
     }
     if (!this.#options.raft.campaignForNextTerm()) return false;
     this.#electionTokens -= 1;
-    this.#reported.clear();
+    this.#reportedAtMs.clear();
     this.#options.onNotice({ kind: 'clocks-ahead', aheadMs, isFollowed: true });
     this.#options.advance();
     return true;
   }
 
-  #mayElect(): boolean {
+  #hasElectionToken(): boolean {
     const nowMs = this.#options.clock.monotonicMs();
     const earned = (nowMs - this.#tokensRefilledAtMs) / ELECTION_EVERY_MS;
     this.#electionTokens = Math.min(ELECTIONS_MAX, this.#electionTokens + earned);
@@ -244,8 +245,8 @@ export class ClockMonitor {
   }
 
   #reportOnce(notice: ClockNotice): void {
-    if (this.#reported.has(notice.kind)) return;
-    this.#reported.set(notice.kind, this.#options.clock.monotonicMs());
+    if (this.#reportedAtMs.has(notice.kind)) return;
+    this.#reportedAtMs.set(notice.kind, this.#options.clock.monotonicMs());
     this.#options.onNotice(notice);
   }
 
@@ -254,7 +255,7 @@ export class ClockMonitor {
    * `REPORT_EVERY_MS` old.
    */
   #rearmNotice(kind: ClockNotice['kind']): void {
-    const reportedAtMs = this.#reported.get(kind) ?? this.#checkedAtMs;
-    if (this.#checkedAtMs - reportedAtMs >= REPORT_EVERY_MS) this.#reported.delete(kind);
+    const reportedAtMs = this.#reportedAtMs.get(kind) ?? this.#checkedAtMs;
+    if (this.#checkedAtMs - reportedAtMs >= REPORT_EVERY_MS) this.#reportedAtMs.delete(kind);
   }
 }

@@ -6,8 +6,9 @@
  * leader knows the positions of its followers and of the archiver, and publishes the archiver's
  * position in its marks. All nodes learn the storages' positions from beacons.
  *
- * A backup service is "absent" if it does not report its position: it may come back, or backups may
- * have been turned off. An absent service is forgotten once it is certainly overtaken.
+ * A reader is "overtaken" once entries that it needs have been dropped. A backup service is
+ * "absent" if it does not report its position: it may come back, or backups may have been turned
+ * off. An absent service is forgotten once it is certainly overtaken.
  *
  * Invariants
  *   1. No entry is dropped above the cut point that a leader has published, nor above this node's
@@ -49,7 +50,7 @@ export interface LogCutterOptions {
   readonly onError: (error: unknown) => void;
 }
 
-const NEARLY_FULL = 0.75;
+const NEARLY_FULL_FRACTION = 0.75;
 
 export class LogCutter {
   readonly #options: LogCutterOptions;
@@ -58,14 +59,14 @@ export class LogCutter {
   #cutPoint: LogIndex = logIndex(0);
   #archiveFrom: LogIndex = logIndex(0);
   /** The index last passed to `cutWithoutReserve`, or 0 if it was never called. */
-  #withoutReserveTo: LogIndex = logIndex(0);
+  #ignoreReserveUpTo: LogIndex = logIndex(0);
   /**
-   * The last durable index when the backup service was found absent. The service cannot have
-   * archived anything later, so a cut beyond this index certainly overtakes it.
+   * The last durable index when the backup service was found absent. The service cannot have backed
+   * up anything later, so a cut beyond this index certainly overtakes it.
    */
-  #absentAfter: LogIndex | undefined;
+  #durableIndexAtBackupAbsence: LogIndex | undefined;
   /** The readers that have been reported as overtaken, and have not caught up since. */
-  readonly #overtaken = new Set<string>();
+  readonly #overtakenReaders = new Set<string>();
   #isFull = false;
   #isCutting = false;
   #nextCheckAtMs = 0;
@@ -89,7 +90,7 @@ export class LogCutter {
     this.#archiveFrom = from;
   }
 
-  /** Records that a backup service has archived all entries before `from`. */
+  /** Records that a backup service has backed up all entries before `from`. */
   recordBackupPosition(service: string, from: LogIndex, nowMs: number): void {
     this.#backups.recordReport(service, from, nowMs);
     this.#saveBackupHold(nowMs);
@@ -112,7 +113,7 @@ export class LogCutter {
    * reader that still needs one of these entries, if any.
    */
   cutWithoutReserve(index: LogIndex, nowMs: number): LogReader | undefined {
-    this.#withoutReserveTo = index;
+    this.#ignoreReserveUpTo = index;
     return this.#readers(nowMs).find(({ needs }) => needs <= index);
   }
 
@@ -133,10 +134,10 @@ export class LogCutter {
     if (this.#isCutting || nowMs < this.#nextCheckAtMs) return;
     const { config, log, raft } = this.#options;
     this.#nextCheckAtMs = nowMs + config.cutPeriodMs;
-    this.#releaseIfOvertaken(nowMs);
+    this.#releaseAbsentBackupIfOvertaken(nowMs);
     this.#saveBackupHold(nowMs);
     const readers = this.#readers(nowMs);
-    const limit = this.#limit(commitIndex);
+    const limit = this.#highestDroppableIndex(commitIndex);
     const index =
       cutIndex(log, this.#effectiveConfig(nowMs), limit, readers) ??
       this.#cutIndexInReserve(limit, readers, nowMs);
@@ -155,16 +156,16 @@ export class LogCutter {
 
   /**
    * Stops retaining entries for an absent backup service once the log has been cut beyond
-   * `#absentAfter`.
+   * `#durableIndexAtBackupAbsence`.
    */
-  #releaseIfOvertaken(nowMs: number): void {
+  #releaseAbsentBackupIfOvertaken(nowMs: number): void {
     if (!this.#backups.isAbsent(nowMs)) {
-      this.#absentAfter = undefined;
+      this.#durableIndexAtBackupAbsence = undefined;
       return;
     }
     const { raft } = this.#options;
-    this.#absentAfter ??= raft.durableIndex;
-    if (raft.status().baseIndex > this.#absentAfter) this.#backups.release();
+    this.#durableIndexAtBackupAbsence ??= raft.durableIndex;
+    if (raft.status().baseIndex > this.#durableIndexAtBackupAbsence) this.#backups.release();
   }
 
   /**
@@ -182,7 +183,7 @@ export class LogCutter {
   #effectiveConfig(nowMs: number): SequencerConfig {
     const { config, log } = this.#options;
     // Do not fill the log, and so block writes, for a backup service that may not exist.
-    const isNearlyFull = log.sizeBytes >= config.logBytesMax * NEARLY_FULL;
+    const isNearlyFull = log.sizeBytes >= config.logBytesMax * NEARLY_FULL_FRACTION;
     if (!this.#backups.isAbsent(nowMs) || isNearlyFull) return config;
     return { ...config, logReserveBytes: Math.max(config.logReserveBytes, config.logLagBytesMax) };
   }
@@ -196,17 +197,17 @@ export class LogCutter {
     readers: readonly LogReader[],
     nowMs: number,
   ): LogIndex | undefined {
-    if (this.#withoutReserveTo === 0 || this.#backups.isAbsent(nowMs)) return undefined;
+    if (this.#ignoreReserveUpTo === 0 || this.#backups.isAbsent(nowMs)) return undefined;
     const lastUnneeded = Math.min(
       limit,
-      this.#withoutReserveTo,
+      this.#ignoreReserveUpTo,
       ...readers.map(({ needs }) => needs - 1),
     );
     return this.#options.log.findCutIndex(logIndex(Math.max(0, lastUnneeded)), 0);
   }
 
   /** The highest index that invariant 1 allows to be dropped. */
-  #limit(commitIndex: LogIndex): LogIndex {
+  #highestDroppableIndex(commitIndex: LogIndex): LogIndex {
     return logIndex(Math.min(this.#cutPoint, commitIndex, this.#options.raft.durableIndex));
   }
 
@@ -214,21 +215,21 @@ export class LogCutter {
     const { node, raft, storages } = this.#options;
     const { baseIndex, progress } = raft.status();
     // A reader whose position is unknown may need everything.
-    const everything = logIndex(baseIndex + 1);
+    const firstLogIndex = logIndex(baseIndex + 1);
     const readers: LogReader[] = [];
     if (this.#archiveFrom > 0) {
       readers.push({ kind: 'archive', node: undefined, needs: this.#archiveFrom });
     }
-    const backup = this.#backups.lowestNeededIndex(nowMs);
-    if (backup !== undefined) {
-      const needs = backup === 'everything' ? everything : backup;
+    const backupNeeds = this.#backups.lowestNeededIndex(nowMs);
+    if (backupNeeds !== undefined) {
+      const needs = backupNeeds === 'everything' ? firstLogIndex : backupNeeds;
       readers.push({ kind: 'backup', node: undefined, needs });
     }
     for (const { node: follower, matchIndex } of progress) {
-      const needs = matchIndex === 0 ? everything : logIndex(matchIndex + 1);
+      const needs = matchIndex === 0 ? firstLogIndex : logIndex(matchIndex + 1);
       if (follower !== node) readers.push({ kind: 'consensus', node: follower, needs });
     }
-    for (const [storage, needs = everything] of storages.neededIndexes()) {
+    for (const [storage, needs = firstLogIndex] of storages.neededIndexes()) {
       readers.push({ kind: 'storage', node: storage, needs });
     }
     for (const [storage, needs] of storages.snapshotHolds(nowMs)) {
@@ -253,13 +254,13 @@ export class LogCutter {
   }
 
   #reportIfOvertaken({ kind, node, needs }: LogReader, beginsAt: LogIndex): void {
-    const who = `${kind} ${node}`;
+    const readerKey = `${kind} ${node}`;
     if (needs >= beginsAt) {
-      this.#overtaken.delete(who);
+      this.#overtakenReaders.delete(readerKey);
       return;
     }
-    if (this.#overtaken.has(who)) return;
-    this.#overtaken.add(who);
+    if (this.#overtakenReaders.has(readerKey)) return;
+    this.#overtakenReaders.add(readerKey);
     this.#options.counters.readersOvertaken += 1;
     this.#options.onNotice({ kind: 'overtaken', reader: kind, node, needs, beginsAt });
   }
@@ -278,7 +279,7 @@ export class LogCutter {
  * Returns the index at which to cut, or undefined if nothing can be cut. The result is at most
  * `limit`, and is the higher of two candidates:
  *   `sparingCut`  keeps the reserve, and every entry that a reader needs
- *   `hard`        ignores the readers, and keeps `logLagBytesMax`, or the reserve if that is larger
+ *   `forcedCut`   ignores the readers, and keeps `logLagBytesMax`, or the reserve if that is larger
  */
 export function cutIndex(
   log: Pick<LogStore, 'findCutIndex'>,
@@ -286,11 +287,13 @@ export function cutIndex(
   limit: LogIndex,
   readers: readonly LogReader[],
 ): LogIndex | undefined {
-  const needed = Math.min(...readers.map(({ needs }) => needs));
-  const lastUnneeded = logIndex(Math.max(0, Math.min(limit, needed - 1)));
+  const lowestNeeded = Math.min(...readers.map(({ needs }) => needs));
+  const lastUnneeded = logIndex(Math.max(0, Math.min(limit, lowestNeeded - 1)));
   // `findCutIndex(index, bytes)` returns the highest possible cut, up to `index`, that leaves at
   // least `bytes` in the log.
   const sparingCut = log.findCutIndex(lastUnneeded, logReserveBytes);
-  const hard = log.findCutIndex(limit, Math.max(logReserveBytes, logLagBytesMax));
-  return hard === undefined || (sparingCut !== undefined && sparingCut > hard) ? sparingCut : hard;
+  const forcedCut = log.findCutIndex(limit, Math.max(logReserveBytes, logLagBytesMax));
+  return forcedCut === undefined || (sparingCut !== undefined && sparingCut > forcedCut)
+    ? sparingCut
+    : forcedCut;
 }

@@ -56,10 +56,10 @@ export interface LogStore {
     index: LogIndex,
   ): Promise<{ readonly term: Entry['term']; readonly chain: Chain } | undefined>;
   /**
-   * Returns the highest index, at or below `limit`, up to which compaction (`cut`) frees disk space
-   * and leaves at least `keptBytes` of files. Returns undefined if there is none. The result stays
-   * valid unless entries at or below it are truncated, and the core never truncates committed
-   * entries.
+   * Returns the highest index up to which the log can be compacted with `cut`. The index is at most
+   * `limit`, and compacting there must free disk space but leave at least `keptBytes` of files.
+   * Returns undefined if there is none. The result stays valid unless entries at or below it are
+   * truncated, and the core never truncates committed entries.
    */
   findCutIndex(limit: LogIndex, keptBytes: number): LogIndex | undefined;
   /**
@@ -72,7 +72,8 @@ export interface LogStore {
   cut(base: LogBase): Promise<void>;
   /**
    * Replaces the whole log by `base`. Resolves when that is durable. The caller makes sure that no
-   * append is in flight or queued. A crash leaves the old log or the base alone.
+   * append is in flight or queued. After a crash, the store has either the old log or only the new
+   * base.
    */
   install(base: LogBase): Promise<void>;
   /** Waits for pending appends and closes the files. */

@@ -56,26 +56,25 @@ export interface MemberSequencer {
   readonly canStore: (node: NodeId) => boolean;
   /** Sends a hello request to the consensus process of `node`, and returns its reply. */
   requestHello(node: NodeId): Promise<MemberHello | undefined>;
-  /** Processes the core's pending effects. */
+  /** Processes the Raft core's pending effects. */
   advance(): void;
 }
 
 const WAIT_MS_MAX = 60_000;
-/** Maximum number of waiting requests. */
-const WAITING_MAX = 64;
+const WAITING_REQUESTS_MAX = 64;
 const RETRY_AFTER_MS = 1_000;
 const HELLO_RETRY_MS = 100;
 
 export class MemberRequests {
-  readonly #of: MemberSequencer;
+  readonly #sequencer: MemberSequencer;
   #wakers: (() => void)[] = [];
-  #pendingCount = 0;
+  #waitingCount = 0;
   #stopped = false;
   /** The number of requests that are waiting for storages to flush. */
-  #awaitingStorages = 0;
+  #awaitingStoragesCount = 0;
 
   constructor(sequencer: MemberSequencer) {
-    this.#of = sequencer;
+    this.#sequencer = sequencer;
   }
 
   /** Ends all waiting requests. */
@@ -93,27 +92,28 @@ export class MemberRequests {
   }
 
   get isAwaitingStorages(): boolean {
-    return this.#awaitingStorages > 0;
+    return this.#awaitingStoragesCount > 0;
   }
 
   async answer({ request, waitMs }: MemberQuestion): Promise<MemberReply> {
-    const invalid = checkMemberRequest(request);
-    if (invalid !== undefined) return invalid;
-    if (this.#pendingCount >= WAITING_MAX)
+    const validationFailure = checkMemberRequest(request);
+    if (validationFailure !== undefined) return validationFailure;
+    if (this.#waitingCount >= WAITING_REQUESTS_MAX)
       return busy('Too many membership requests are already waiting.');
-    this.#pendingCount += 1;
-    const { clock, timers } = this.#of;
+    this.#waitingCount += 1;
+    const { clock, timers } = this.#sequencer;
     const deadlineMs = clock.monotonicMs() + Math.min(Math.max(waitMs, 0), WAIT_MS_MAX);
     // Wake the request at its deadline. If no other event came, it would not notice its timeout.
-    const end = timers.after(deadlineMs - clock.monotonicMs(), () => this.wake());
+    const deadlineTimer = timers.after(deadlineMs - clock.monotonicMs(), () => this.wake());
     try {
-      if (!(await this.#of.confirm(deadlineMs - clock.monotonicMs()))) return this.#notLeader;
-      if (request.kind === 'list') return this.#list();
+      if (!(await this.#sequencer.confirm(deadlineMs - clock.monotonicMs())))
+        return this.#notLeaderReply;
+      if (request.kind === 'list') return this.#memberListReply();
       if (request.kind === 'transfer') return await this.#transfer(request.node, deadlineMs);
       return await this.#ensureRequestedState(request, deadlineMs);
     } finally {
-      end.cancel();
-      this.#pendingCount -= 1;
+      deadlineTimer.cancel();
+      this.#waitingCount -= 1;
     }
   }
 
@@ -124,31 +124,33 @@ export class MemberRequests {
     // proposes the change, or waits for the next event. The change is appended at most once, which
     // sets `hasStarted`. From then on, the loop only waits for the outcome (invariant 3).
     let hasStarted = false;
-    let disk: string | undefined;
+    let diskId: string | undefined;
     // The answer if the deadline passes before the change is appended. The loop updates it to name
     // the obstacle.
     let timeoutFailure = busy('Another membership change is in progress.');
     for (;;) {
-      const step = this.#nextStep(request, disk);
+      const step = this.#nextStep(request, diskId);
       // The kind 'so' ("it is already so") means that the requested state is reached.
-      if (step.kind === 'so') return this.#list();
+      if (step.kind === 'so') return this.#memberListReply();
       // This check must follow the success check above: a removed leader no longer leads once its
       // removal is committed.
-      if (!this.#isLeader) return hasStarted ? { kind: 'unsettled' } : this.#notLeader;
+      if (!this.#isLeader) return hasStarted ? { kind: 'unsettled' } : this.#notLeaderReply;
       if (isFailure(step) && !hasStarted) return step;
-      if (this.#of.clock.monotonicMs() >= deadlineMs) {
+      if (this.#sequencer.clock.monotonicMs() >= deadlineMs) {
         return hasStarted ? { kind: 'unsettled' } : timeoutFailure;
       }
       // `greet` means that the node must first report its disk id.
       if (step.kind === 'greet') {
-        const diskOrFailure = await this.#fetchDiskId(request.node);
-        if (typeof diskOrFailure === 'object') return diskOrFailure;
-        disk = diskOrFailure;
-        if (diskOrFailure === undefined) {
+        const diskIdOrFailure = await this.#fetchDiskId(request.node);
+        if (typeof diskIdOrFailure === 'object') return diskIdOrFailure;
+        diskId = diskIdOrFailure;
+        if (diskIdOrFailure === undefined) {
           timeoutFailure = busy(
             `${request.node} has not reached any member yet: check its initial_cluster.`,
           );
-          await new Promise<void>((resolve) => this.#of.timers.after(HELLO_RETRY_MS, resolve));
+          await new Promise<void>((resolve) =>
+            this.#sequencer.timers.after(HELLO_RETRY_MS, resolve),
+          );
         }
         continue;
       }
@@ -156,17 +158,17 @@ export class MemberRequests {
         const refusal = this.#propose(step.change);
         if (refusal === undefined) {
           hasStarted = true;
-          this.#of.advance();
+          this.#sequencer.advance();
           continue;
         }
         if (refusal === 'storages-behind') {
-          timeoutFailure = storagesBehind(this.#of.raft.status());
+          timeoutFailure = storagesBehind(this.#sequencer.raft.status());
           await this.#waitForStorages();
           continue;
         }
         if (refusal !== 'later') return refusal;
       }
-      await this.#woken();
+      await this.#waitForNextEvent();
     }
   }
 
@@ -176,23 +178,23 @@ export class MemberRequests {
    * ask storages to flush.
    */
   async #waitForStorages(): Promise<void> {
-    this.#awaitingStorages += 1;
-    await this.#woken();
-    this.#awaitingStorages -= 1;
+    this.#awaitingStoragesCount += 1;
+    await this.#waitForNextEvent();
+    this.#awaitingStoragesCount -= 1;
   }
 
   /**
-   * Chooses the next step only from a settled (committed, not joint) configuration, so that changes
-   * run one after another.
+   * Chooses the next step only from a configuration that is committed and not joint, so that
+   * changes run one after another.
    */
-  #nextStep(request: ChangeRequest, disk: string | undefined): Step {
-    const settled = this.#of.members.settled;
+  #nextStep(request: ChangeRequest, diskId: string | undefined): Step {
+    const settled = this.#sequencer.members.settled;
     if (settled === undefined) return { kind: 'wait' };
-    const status = this.#of.raft.status();
+    const status = this.#sequencer.raft.status();
     // Leave out members that answer but cannot store entries, so that they do not count toward the
     // majority of the new configuration.
-    const progress = status.progress.filter(({ node }) => this.#of.canStore(node));
-    return stepTo(request, settled.configuration, { ...status, progress }, disk);
+    const progress = status.progress.filter(({ node }) => this.#sequencer.canStore(node));
+    return stepTo(request, settled.configuration, { ...status, progress }, diskId);
   }
 
   /**
@@ -200,10 +202,10 @@ export class MemberRequests {
    * caller should wait and retry.
    */
   #propose(change: Change): MemberReply | 'later' | 'storages-behind' | undefined {
-    const proposed = this.#of.raft.changeMembers([change]);
+    const proposed = this.#sequencer.raft.changeMembers([change]);
     if (proposed.kind === 'appended') return undefined;
-    if (proposed.kind === 'not-leader') return this.#notLeader;
-    return refusalOf(proposed.reason, change.node, this.#of.raft.status());
+    if (proposed.kind === 'not-leader') return this.#notLeaderReply;
+    return refusalOf(proposed.reason, change.node, this.#sequencer.raft.status());
   }
 
   /**
@@ -211,7 +213,7 @@ export class MemberRequests {
    * still starting.
    */
   async #fetchDiskId(node: NodeId): Promise<string | Failure | undefined> {
-    const hello = await this.#of.requestHello(node);
+    const hello = await this.#sequencer.requestHello(node);
     if (hello === undefined) {
       return failure(
         'UNAVAILABLE',
@@ -230,15 +232,15 @@ export class MemberRequests {
   // --- leadership -------------------------------------------------------------------------------
 
   async #transfer(to: NodeId, deadlineMs: number): Promise<MemberReply> {
-    const { raft, clock } = this.#of;
+    const { raft, clock } = this.#sequencer;
     let hasStarted = false;
     for (;;) {
       const status = raft.status();
-      if (status.leader === to) return this.#list();
+      if (status.leader === to) return this.#memberListReply();
       // Give up if this node is stopping, or a third node leads. While no leader is known, keep
       // waiting, because the target may still be elected.
       if (this.#stopped || (!this.#isLeader && status.leader !== undefined)) {
-        return hasStarted ? { kind: 'unsettled' } : this.#notLeader;
+        return hasStarted ? { kind: 'unsettled' } : this.#notLeaderReply;
       }
       // This node still leads, and the Raft core has given up the transfer.
       if (hasStarted && this.#isLeader && status.transferringTo !== to) {
@@ -254,36 +256,40 @@ export class MemberRequests {
           : busy('A leadership transfer is already in progress.');
       }
       if (this.#isLeader && !hasStarted) {
-        const refused = refusalToTransfer(to, status, this.#of.canStore(to));
+        const refused = refusalToTransfer(to, status, this.#sequencer.canStore(to));
         if (refused !== undefined) return refused;
         hasStarted = raft.transferLeadership(to) === 'started';
         if (hasStarted) {
           // Advance only after starting a transfer. `advance` wakes all waiting requests, so if it
           // ran on every pass, they would wake each other for ever.
-          this.#of.advance();
+          this.#sequencer.advance();
           continue;
         }
       }
-      await this.#woken();
+      await this.#waitForNextEvent();
     }
   }
 
   // --- answers ----------------------------------------------------------------------------------
 
   get #isLeader(): boolean {
-    return !this.#stopped && this.#of.raft.status().role === 'leader';
+    return !this.#stopped && this.#sequencer.raft.status().role === 'leader';
   }
 
-  get #notLeader(): MemberReply {
-    const { leader } = this.#of.raft.status();
-    return { kind: 'not-leader', leader: leader === this.#of.node ? undefined : leader };
+  get #notLeaderReply(): MemberReply {
+    const { leader } = this.#sequencer.raft.status();
+    return { kind: 'not-leader', leader: leader === this.#sequencer.node ? undefined : leader };
   }
 
-  #list(): MemberList {
-    return memberList(this.#of.raft.status(), this.#of.config, this.#of.canStore);
+  #memberListReply(): MemberList {
+    return memberList(
+      this.#sequencer.raft.status(),
+      this.#sequencer.config,
+      this.#sequencer.canStore,
+    );
   }
 
-  #woken(): Promise<void> {
+  #waitForNextEvent(): Promise<void> {
     return new Promise((resolve) => this.#wakers.push(resolve));
   }
 }

@@ -28,7 +28,7 @@ export type ChangeRequest = Exclude<MemberRequest, { kind: 'list' | 'transfer' }
 
 export type Step =
   | { readonly kind: 'wait' }
-  /** `so` means "already so": the configuration is in the requested state. */
+  /** Nothing to do: the configuration is already as requested. */
   | { readonly kind: 'so' }
   | { readonly kind: 'change'; readonly change: Change }
   /** The node must first report its disk id. */
@@ -38,15 +38,18 @@ export type Step =
 const DONE: Step = { kind: 'so' };
 const RETRY_AFTER_MS = 1_000;
 
-/** `disk`: the disk id of a node to be added, once the node has reported it. */
+/**
+ * Returns the next step for a request. The disk id is that of a node to be added, and is undefined
+ * until the node has reported it.
+ */
 export function stepTo(
   request: ChangeRequest,
   configuration: Configuration,
   status: RaftStatus,
-  disk: string | undefined,
+  diskId: string | undefined,
 ): Step {
   const { node } = request;
-  if (request.kind === 'add') return stepToAdd(configuration, node, disk);
+  if (request.kind === 'add') return stepToAdd(configuration, node, diskId);
   if (request.kind === 'remove' && configuration.removed.includes(node)) return DONE;
   if (!replicasOf(configuration).includes(node)) return unknownMember(node);
   switch (request.kind) {
@@ -64,7 +67,7 @@ export function stepTo(
   }
 }
 
-function stepToAdd(configuration: Configuration, node: NodeId, disk: string | undefined): Step {
+function stepToAdd(configuration: Configuration, node: NodeId, diskId: string | undefined): Step {
   if (replicasOf(configuration).includes(node)) return DONE;
   if (configuration.removed.includes(node)) {
     return failure(
@@ -72,8 +75,8 @@ function stepToAdd(configuration: Configuration, node: NodeId, disk: string | un
       `${node} was removed, and an id cannot be reused: add the node under another name.`,
     );
   }
-  if (disk === undefined) return { kind: 'greet' };
-  return { kind: 'change', change: { kind: 'add-voter', node, disk } };
+  if (diskId === undefined) return { kind: 'greet' };
+  return { kind: 'change', change: { kind: 'add-voter', node, disk: diskId } };
 }
 
 function stepToRemove({ voters }: Configuration, node: NodeId, status: RaftStatus): Step {
@@ -110,33 +113,34 @@ function checkMajority(
   );
 }
 
-/**
- * Returns why leadership cannot be transferred to `to`, or undefined if it can. `canStore` is
- * whether `to` can write its log.
- */
+/** Returns why leadership cannot be transferred to `targetNode`, or undefined if it can. */
 export function refusalToTransfer(
-  to: NodeId,
+  targetNode: NodeId,
   { progress, configuration, leader }: RaftStatus,
-  canStore: boolean,
+  canWriteLog: boolean,
 ): Failure | undefined {
   const { voters } = configuration.configuration;
-  if (!replicasOf(configuration.configuration).includes(to)) return unknownMember(to);
-  if (!voters.includes(to)) {
-    return failure('CONDITION_FAILED', `${to} is not a voter: only a voter can lead.`);
+  if (!replicasOf(configuration.configuration).includes(targetNode))
+    return unknownMember(targetNode);
+  if (!voters.includes(targetNode)) {
+    return failure('CONDITION_FAILED', `${targetNode} is not a voter: only a voter can lead.`);
   }
-  const target = progress.find(({ node }) => node === to);
+  const target = progress.find(({ node }) => node === targetNode);
   if (target?.recentlyActive !== true) {
-    return failure('CONDITION_FAILED', `${to} does not answer: it cannot take over.`);
+    return failure('CONDITION_FAILED', `${targetNode} does not answer: it cannot take over.`);
   }
-  if (!canStore) {
-    return failure('CONDITION_FAILED', `${to} cannot write its log: see its health in the status.`);
+  if (!canWriteLog) {
+    return failure(
+      'CONDITION_FAILED',
+      `${targetNode} cannot write its log: see its health in the status.`,
+    );
   }
   // A member with a full disk is "reluctant" to lead, and would hand leadership straight back. Such
   // a target is accepted only if the leader's disk is full too, because leadership then stays with
   // the target.
   const leaderStatus = progress.find(({ node }) => node === leader);
   if (!target.isReluctant || leaderStatus?.isReluctant === true) return undefined;
-  return failure('CONDITION_FAILED', `The disk of ${to} is full: it would refuse writes.`);
+  return failure('CONDITION_FAILED', `The disk of ${targetNode} is full: it would refuse writes.`);
 }
 
 function unknownMember(node: NodeId): Failure {
@@ -197,7 +201,7 @@ export function refusalOf(
 export function memberList(
   status: RaftStatus,
   time: YieldTime,
-  canStore: (node: NodeId) => boolean,
+  canWriteLog: (node: NodeId) => boolean,
 ): MemberList {
   const { term, leader, progress } = status;
   const { index, configuration } = status.configuration;
@@ -212,14 +216,14 @@ export function memberList(
     leader,
     members: replicasOf(configuration).map((node) => {
       const memberProgress = progress.find((each) => each.node === node);
-      const isVoter = voters.includes(node) || outgoing.includes(node);
+      const isVoterOrOutgoing = voters.includes(node) || outgoing.includes(node);
       return {
         node,
-        role: isVoter ? 'voter' : 'learner',
-        change: changeOf(node, voters, joining, isVoter),
+        role: isVoterOrOutgoing ? 'voter' : 'learner',
+        change: changeOf(node, voters, joining, isVoterOrOutgoing),
         priority: priorityOf(configuration, node),
         matchIndex: memberProgress?.matchIndex ?? 0,
-        healthy: (memberProgress?.recentlyActive ?? node === leader) && canStore(node),
+        healthy: (memberProgress?.recentlyActive ?? node === leader) && canWriteLog(node),
         ...prospectOf(predictions.get(node)),
       };
     }),
@@ -234,15 +238,15 @@ function prospectOf(
 }
 
 /**
- * Returns the change that a member is going through. `isVoter` is also true for the outgoing voters
- * of a joint configuration, so a voter that is not in `voters` is leaving.
+ * Returns the change that a member is going through. In a joint configuration, `voters` has only
+ * the new voters, so an outgoing voter that is not among them is leaving.
  */
 function changeOf(
   node: NodeId,
   voters: readonly NodeId[],
   joining: readonly NodeId[],
-  isVoter: boolean,
+  isVoterOrOutgoing: boolean,
 ): 'joining' | 'leaving' | undefined {
   if (joining.includes(node)) return 'joining';
-  return isVoter && !voters.includes(node) ? 'leaving' : undefined;
+  return isVoterOrOutgoing && !voters.includes(node) ? 'leaving' : undefined;
 }

@@ -62,7 +62,7 @@ export interface ProposingSequencer {
 }
 
 export class Proposer {
-  readonly #of: ProposingSequencer;
+  readonly #sequencer: ProposingSequencer;
   readonly #room: LogRoom;
   readonly #proposals: Proposals;
   /** When the oldest batch in the queue arrived. */
@@ -74,31 +74,35 @@ export class Proposer {
 
   constructor(sequencer: ProposingSequencer) {
     const { log, clock, config } = sequencer;
-    this.#of = sequencer;
+    this.#sequencer = sequencer;
     this.#room = new LogRoom(log, clock, config.logBytesMax);
     this.#proposals = new Proposals(config.queueBytesMax);
     this.#clockEntryAlarm = new Alarm(clock, sequencer.timers, () => {
       this.tick();
-      this.#of.advance();
+      this.#sequencer.advance();
     });
   }
 
   /** Queues a batch for the entry of this event-loop turn. */
-  enqueue(propose: Propose, respond: (reply: ProposeReply) => void): void {
-    const { counters, clock, timers } = this.#of;
+  enqueue(request: Propose, respond: (reply: ProposeReply) => void): void {
+    const { counters, clock, timers } = this.#sequencer;
     const answer = (reply: ProposeReply): void => {
       if (reply.kind === 'refused') counters.proposalsRefused += 1;
       respond(reply);
     };
-    if (!isProposableBatch(propose.batch)) {
+    if (!isProposableBatch(request.batch)) {
       answer({ kind: 'refused', reason: RefusalReason.malformed });
       return;
     }
-    const first = this.#proposals.enqueue({ route: propose.route, batch: propose.batch, answer });
-    // Only the first batch in the queue schedules `#propose`, which then takes all queued batches.
-    if (!first) return;
+    const isFirstInQueue = this.#proposals.enqueue({
+      route: request.route,
+      batch: request.batch,
+      answer,
+    });
+    // Only the first batch in the queue schedules `#proposeQueued`, which then takes all queued batches.
+    if (!isFirstInQueue) return;
     this.#queuedAtMs = clock.monotonicMs();
-    timers.endOfTurn(() => this.#propose());
+    timers.endOfTurn(() => this.#proposeQueued());
   }
 
   /**
@@ -106,7 +110,7 @@ export class Proposer {
    * the storages where to send the outcomes.
    */
   onCommitted(index: LogIndex): readonly OutcomeRoute[] {
-    this.#of.commitTimer.recordCommitted(index);
+    this.#sequencer.commitTimer.recordCommitted(index);
     return this.#proposals.committed(index);
   }
 
@@ -121,7 +125,7 @@ export class Proposer {
   /** Called when leadership is lost or the node stops. Pending proposals are answered with 'unknown'. */
   abandon(): void {
     this.#clockEntryAlarm.cancel();
-    this.#of.commitTimer.discardPending();
+    this.#sequencer.commitTimer.discardPending();
     this.#proposals.abandon();
   }
 
@@ -137,9 +141,9 @@ export class Proposer {
 
   /** Once per tick of a leader: proposes a clock entry if one is due. */
   tick(): void {
-    const { clock, clusterClock, storages } = this.#of;
+    const { clock, clusterClock, storages } = this.#sequencer;
     const nowMs = clock.monotonicMs();
-    const commitIndex = this.#of.commitIndex();
+    const commitIndex = this.#sequencer.commitIndex();
     // At most one clock entry is uncommitted at a time.
     if (commitIndex < this.#lastClockEntryIndex || commitIndex === 0) return;
     const expiry = storages.expiryStatus(clusterClock.now(), this.#lastClockEntryIndex, nowMs);
@@ -147,7 +151,7 @@ export class Proposer {
     // 'unheard' means that no storage has sent a beacon recently. The next expiry is then unknown,
     // so clock entries are proposed at a fixed interval.
     if (expiry === 'unheard' && nowMs - this.#lastClockEntryAtMs < CLOCK_ENTRY_PERIOD_MS) return;
-    const index = this.#proposeEmpty(() => this.#of.headers.nextHeader());
+    const index = this.#proposeEmpty(() => this.#sequencer.headers.nextHeader());
     if (index === undefined) return;
     this.#lastClockEntryIndex = index;
     this.#lastClockEntryAtMs = nowMs;
@@ -158,7 +162,7 @@ export class Proposer {
    * not wait for the next tick.
    */
   onBeacon(): void {
-    const { clock, clusterClock, storages } = this.#of;
+    const { clock, clusterClock, storages } = this.#sequencer;
     const nowMs = clock.monotonicMs();
     if (storages.expiryStatus(clusterClock.now(), this.#lastClockEntryIndex, nowMs) !== 'due')
       return;
@@ -167,43 +171,46 @@ export class Proposer {
 
   /** Whether no clock entry will be due within `ms`. */
   isIdleFor(ms: number): boolean {
-    const { clock, clusterClock, storages } = this.#of;
-    const then = logTimeMs(clusterClock.now() + ms);
-    return storages.expiryStatus(then, this.#lastClockEntryIndex, clock.monotonicMs()) === 'idle';
+    const { clock, clusterClock, storages } = this.#sequencer;
+    const futureLogTime = logTimeMs(clusterClock.now() + ms);
+    return (
+      storages.expiryStatus(futureLogTime, this.#lastClockEntryIndex, clock.monotonicMs()) ===
+      'idle'
+    );
   }
 
   /** Called on a leader that has committed in its term. Does nothing if a new epoch is already pending. */
   beginEpoch(): void {
-    const { headers } = this.#of;
+    const { headers } = this.#sequencer;
     if (headers.hasPendingEpoch) return;
     this.#proposeEmpty(() => headers.headerForNewEpoch());
-    this.#of.advance();
+    this.#sequencer.advance();
   }
 
   /** Proposes an entry without batches. Returns undefined if it was not appended. */
-  #proposeEmpty(header: () => EntryHeader): LogIndex | undefined {
+  #proposeEmpty(createHeader: () => EntryHeader): LogIndex | undefined {
     if (!this.#room.hasRoomForEmptyEntry) return undefined;
-    const proposed = this.#of.raft.propose(encodeEntryBody(header(), []));
+    const proposed = this.#sequencer.raft.propose(encodeEntryBody(createHeader(), []));
     return proposed.kind === 'appended' ? proposed.index : undefined;
   }
 
-  #propose(): void {
+  #proposeQueued(): void {
     if (this.#stopped) return;
-    const { role, leader } = this.#of.softState();
+    const { role, leader } = this.#sequencer.softState();
     if (role !== Role.leader) {
       this.#proposals.refuseQueue(leader);
       return;
     }
-    const { clockMonitor } = this.#of;
+    const { clockMonitor } = this.#sequencer;
     if (clockMonitor.holdsWrites || this.#room.shouldWaitForSpace(this.#proposals.queueBytes)) {
-      this.#of.timers.after(HOLD_POLL_MS, () => this.#propose());
+      this.#sequencer.timers.after(HOLD_POLL_MS, () => this.#proposeQueued());
       return;
     }
     let proposedBytes = 0;
     for (const proposals of this.#proposals.drain()) {
       proposedBytes += this.#proposeEntry(proposals, proposedBytes);
     }
-    this.#of.advance();
+    this.#sequencer.advance();
   }
 
   /**
@@ -212,13 +219,13 @@ export class Proposer {
    * so the check for room must add them.
    */
   #proposeEntry(proposals: readonly Proposal[], proposedBytes: number): number {
-    const { headers, raft, counters } = this.#of;
+    const { headers, raft, counters } = this.#sequencer;
     const body = encodeEntryBody(
       headers.nextHeader(),
       proposals.map((proposal) => proposal.batch),
     );
     const bytes = body.length + RECORD_OVERHEAD_BYTES;
-    const refusal = this.#refusal(proposedBytes + bytes);
+    const refusal = this.#refusalReasonFor(proposedBytes + bytes);
     if (refusal !== undefined) {
       answerAll(proposals, { kind: 'refused', reason: refusal });
       return 0;
@@ -227,23 +234,25 @@ export class Proposer {
     if (proposed.kind === 'appended') {
       counters.batchesProposed += proposals.length;
       this.#proposals.appended(proposed.index, proposals);
-      this.#of.commitTimer.recordProposed(proposed.index, this.#queuedAtMs);
+      this.#sequencer.commitTimer.recordProposed(proposed.index, this.#queuedAtMs);
       return bytes;
     }
     answerAll(proposals, refusalOf(proposed));
     return 0;
   }
 
-  #refusal(bytes: number): RefusalReason | undefined {
+  #refusalReasonFor(bytes: number): RefusalReason | undefined {
     // Refuse if no majority can be formed without a member whose data directory is gone, because
     // that member persists nothing.
-    if (this.#of.disks.dependsOnLostDirectory) return RefusalReason.directoryLost;
+    if (this.#sequencer.disks.dependsOnLostDirectory) return RefusalReason.directoryLost;
     const refusal = this.#room.refusalReasonFor(bytes);
     if (refusal !== undefined) return refusal;
     // Backpressure: refuse if the index that a majority of the storages has applied is too far
     // behind the commit index.
-    const applied = this.#of.storages.medianApplied();
-    const behind = applied === undefined ? 0 : this.#of.commitIndex() - applied;
-    return behind > this.#of.config.unappliedEntriesMax ? RefusalReason.overloaded : undefined;
+    const applied = this.#sequencer.storages.medianApplied();
+    const unappliedEntries = applied === undefined ? 0 : this.#sequencer.commitIndex() - applied;
+    return unappliedEntries > this.#sequencer.config.unappliedEntriesMax
+      ? RefusalReason.overloaded
+      : undefined;
   }
 }

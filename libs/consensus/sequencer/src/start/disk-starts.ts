@@ -33,7 +33,7 @@ export interface StartStore {
   /** The last start that a member has announced. */
   of(node: NodeId): StartMark | undefined;
   recordMark(node: NodeId, mark: StartMark): Promise<void>;
-  /** Gives this disk a mark later than `after`. Called before an older copy is repaired. */
+  /** Gives this disk a mark later than the given one. Called before an older copy is repaired. */
   advanceMarkPast(after: StartMark): Promise<void>;
   /**
    * Records that this start is about to take part in Raft. The next start gets a new mark, and
@@ -66,8 +66,8 @@ export async function answerStart(
 
 /**
  * Whether the announcing disk has forgotten `known`, the last of its starts that this member has
- * recorded. `mark` is that disk's current start, and `after` its previous one. A mark's `at`
- * increases with each start on the same disk.
+ * recorded. `mark` is that disk's current start. A mark's `at` increases with each start on the
+ * same disk.
  */
 function isForgotten(known: StartMark, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;

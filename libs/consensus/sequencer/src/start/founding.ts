@@ -20,8 +20,8 @@
  * A disk that already belongs to a cluster normally rejoins without asking. That is safe, because
  * it accepts only decisions of a majority of its own cluster. But a node that was once started
  * alone by mistake has founded a one-node cluster, in which it is the majority by itself. To catch
- * this case, a founder first asks the configured nodes if they differ from its cluster's founders
- * (`decideRejoin`).
+ * this case, a founder compares the configured nodes with its cluster's founders. If the two sets
+ * differ, it first asks the configured nodes which cluster they are in (`decideRejoin`).
  */
 import type { MemberHello } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
@@ -64,7 +64,7 @@ export function decideFounding(
   mayFound = true,
 ): Founding {
   const fromMembers = [...answers].flatMap(([node, hello]) =>
-    decideByMember(self, disk, node, hello),
+    decideFromAnswer(self, disk, node, hello),
   );
   // Prefer any other decision to 'not-a-member', which may come from a lagging member that has not
   // learned of this node's admission yet.
@@ -85,7 +85,7 @@ export function decideFounding(
  * Returns the decision that follows from one node's answer, or an empty list if that node
  * (`reporter`) belongs to no cluster yet.
  */
-function decideByMember(
+function decideFromAnswer(
   self: NodeId,
   disk: string,
   reporter: NodeId,
@@ -116,17 +116,17 @@ export type RejoinDecision =
  */
 export function decideRejoin(
   self: NodeId,
-  own: MemberHello,
+  ownHello: MemberHello,
   initial: readonly NodeId[],
   answers: ReadonlyMap<NodeId, MemberHello>,
 ): RejoinDecision {
-  const { disk, clusterId, founders = {} } = own;
+  const { disk, clusterId, founders = {} } = ownHello;
   const others = initial.filter((node) => node !== self);
   const foundersMatchConfig =
     Object.keys(founders).length === others.length + 1 &&
     others.every((node) => Object.hasOwn(founders, node));
-  // A disk that is no founder was admitted later, and is not checked. Its `initial` lists the
-  // members at the time of its admission, which need not be the founders.
+  // A disk that is not a founder was admitted later, and is not checked. For such a disk, `initial`
+  // lists the members at the time of its admission, which need not be the founders.
   if (foundersMatchConfig || founders[self] !== disk) return { kind: 'ours' };
   const fromMembers = [...answers].filter(([, hello]) => hello.clusterId !== undefined);
   if (fromMembers.some(([, hello]) => hello.clusterId === clusterId)) return { kind: 'ours' };

@@ -81,16 +81,16 @@ export async function renewStart(
 }
 
 /**
- * Announces this start to `member`, and returns its answer, if any. `isRepaired` says that this
+ * Announces this start to `member`, and returns its answer, if any. If the repair has begun, this
  * disk is already known to be an older copy, so `member` records the start without checking it.
  */
 async function announceStart(
   options: Parameters<typeof renewStart>[0],
   member: NodeId,
-  isRepaired: boolean,
+  hasBegunRepair: boolean,
 ): Promise<MemberHello | undefined> {
   const { node, clusterId, starts, bus, frames, subjects, process } = options;
-  const start: DiskStart = { ...starts.ownStart, node, clusterId, isRepaired };
+  const start: DiskStart = { ...starts.ownStart, node, clusterId, isRepaired: hasBegunRepair };
   const subject = subjects.control('consensus', member, ControlOperation.hello);
   const hello = await requestHello(bus, frames, subject, process, REPLY_TIMEOUT_MS, start);
   return hello?.member;
@@ -102,18 +102,18 @@ async function announceStart(
  */
 export async function takePart(options: TakePartOptions): Promise<void> {
   const { bus, subjects, frames, clusterId, timers, starts } = options;
-  const start = new MemberStart(options);
+  const start = new StartHandshake(options);
   const clusterTag = clusterTagOf(clusterId);
   // Learn the current members from the leader's commit announcements, because all members that this
   // disk knows may have been replaced.
-  const marks = bus.subscribe(subjects.mark, ({ payload }) => {
+  const markSubscription = bus.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
     if (mark?.clusterTag === clusterTag) start.addMembers(mark.members);
   });
   while (!(await start.pollMembers())) {
     await new Promise<void>((resolve) => void timers.after(PAUSE_MS, resolve));
   }
-  marks.unsubscribe();
+  markSubscription.unsubscribe();
   await starts.recordParticipation();
 }
 
@@ -125,21 +125,21 @@ interface Answer {
 }
 
 /** The state of one handshake: the members to ask, and their answers so far. */
-class MemberStart {
+class StartHandshake {
   readonly #options: TakePartOptions;
   readonly #members = new Set<NodeId>();
   readonly #removed = new Set<NodeId>();
   readonly #answers = new Map<NodeId, Answer>();
   readonly #reported = new Set<StartNotice['kind']>();
-  #isRepaired = false;
-  #isLate = false;
+  #hasBegunRepair = false;
+  #isReportDue = false;
 
   constructor(options: TakePartOptions) {
     this.#options = options;
     const { voters, outgoing, learners, joining, removed } = options.configuration;
     for (const node of removed) this.#removed.add(node);
     this.addMembers([...voters, ...outgoing, ...learners, ...joining, ...options.nodes]);
-    options.timers.after(REPORT_AFTER_MS, () => (this.#isLate = true));
+    options.timers.after(REPORT_AFTER_MS, () => (this.#isReportDue = true));
   }
 
   addMembers(members: readonly NodeId[]): void {
@@ -153,22 +153,23 @@ class MemberStart {
   async pollMembers(): Promise<boolean> {
     const { node, configuration, starts } = this.#options;
     const { voters, outgoing } = configuration;
-    await Promise.all(this.#missing.map((member) => this.#ask(member)));
+    await Promise.all(this.#unansweredMembers.map((member) => this.#ask(member)));
     const reporter = [...this.#answers].find(([, { forgotten }]) => forgotten !== undefined)?.[0];
     const isAlone = [...voters, ...outgoing].every((voter) => voter === node);
     // `isDoubted` means that this log was already found to lack entries that it had acknowledged.
     const isOlderCopy =
-      (reporter !== undefined || starts.isDoubted) && !this.#isRepaired && !isAlone;
+      (reporter !== undefined || starts.isDoubted) && !this.#hasBegunRepair && !isAlone;
     if (isOlderCopy) {
       this.#reportOnce({ kind: 'older-copy', reporter });
-      await this.#repair();
+      await this.#tryBeginRepair();
       return false;
     }
-    // Together with this member, that many answers make a majority: for example, 2 answers with 5
-    // voters. `outgoing` lists the old voters during a membership change.
+    // Check whether this member and those that have answered make a majority: for example, 2
+    // answers with 5 voters. `outgoing` lists the old voters during a membership change.
     if (this.#answers.size >= Math.floor(Math.max(voters.length, outgoing.length) / 2)) return true;
-    const isForeign = this.#reported.has('foreign-member');
-    if (!isForeign) this.#reportIfLate({ kind: 'start-waits', missing: this.#missing });
+    const hasSeenForeignMember = this.#reported.has('foreign-member');
+    if (!hasSeenForeignMember)
+      this.#reportIfDue({ kind: 'start-waits', missing: this.#unansweredMembers });
     return false;
   }
 
@@ -176,32 +177,33 @@ class MemberStart {
    * Begins the repair once every member has reported its term. Until then, only reports which
    * members are missing.
    */
-  async #repair(): Promise<void> {
+  async #tryBeginRepair(): Promise<void> {
     const { starts, hardStates } = this.#options;
     const answers = [...this.#answers];
     const withoutTerm = answers
       .filter(([, answer]) => answer.term === undefined)
       .map(([node]) => node);
-    const missing = [...this.#missing, ...withoutTerm];
-    if (missing.length > 0) return this.#reportIfLate({ kind: 'older-copy-waits', missing });
+    const missing = [...this.#unansweredMembers, ...withoutTerm];
+    if (missing.length > 0) return this.#reportIfDue({ kind: 'older-copy-waits', missing });
     const highestTerm = Math.max(...answers.map(([, answer]) => answer.term ?? 0));
     await hardStates.beginRepair(term(highestTerm));
     for (const [, { forgotten }] of answers) {
       if (forgotten !== undefined) await starts.advanceMarkPast(forgotten);
     }
-    this.#isRepaired = true;
-    // Ask all members again, now as a repaired disk, because they have not recorded this start yet.
+    this.#hasBegunRepair = true;
+    // Ask all members again, now as a disk under repair, because they have not recorded this start
+    // yet.
     this.#answers.clear();
   }
 
-  get #missing(): readonly NodeId[] {
+  get #unansweredMembers(): readonly NodeId[] {
     const isMissing = (member: NodeId): boolean =>
       member !== this.#options.node && !this.#answers.has(member) && !this.#removed.has(member);
     return [...this.#members].filter(isMissing);
   }
 
   async #ask(member: NodeId): Promise<void> {
-    const answer = await announceStart(this.#options, member, this.#isRepaired);
+    const answer = await announceStart(this.#options, member, this.#hasBegunRepair);
     const { clusterId } = this.#options;
     if (answer?.clusterId === clusterId) await this.#recordAnswer(member, answer);
     else if (answer?.clusterId !== undefined)
@@ -219,8 +221,8 @@ class MemberStart {
     await answerStart(starts, { ...start, node: member, clusterId, isRepaired: false });
   }
 
-  #reportIfLate(notice: StartNotice): void {
-    if (this.#isLate) this.#reportOnce(notice);
+  #reportIfDue(notice: StartNotice): void {
+    if (this.#isReportDue) this.#reportOnce(notice);
   }
 
   #reportOnce(notice: StartNotice): void {

@@ -24,13 +24,13 @@ import { Alarm, type Clock, type NodeId, type Timers } from '@kvstore/std';
  * The pause while a storage has readers. Shorter than the time after which a storage would pull the
  * missing entry.
  */
-const PAUSE_MS = 4;
+const READERS_PAUSE_MS = 4;
 const NO_READERS_PAUSE_MS = 25;
 /**
  * How long a storage's report of readers keeps the pause short. Several times the interval of those
  * reports.
  */
-const READERS_MS = 10_000;
+const READERS_REPORT_TTL_MS = 10_000;
 const BUFFERED_BYTES_MAX = 64 * 1024;
 
 export interface LiveLaneOptions {
@@ -54,7 +54,7 @@ export class LiveLane {
   readonly #options: LiveLaneOptions;
   readonly #flushAlarm: Alarm;
   /** The followers that feed their storages. */
-  readonly #feeders = new Set<NodeId>();
+  readonly #feedingFollowers = new Set<NodeId>();
   /** Buffered entries. They are consecutive and were committed during one leadership. */
   #buffered: BufferedEntry[] = [];
   #bufferedBytes = 0;
@@ -68,13 +68,18 @@ export class LiveLane {
     this.#flushAlarm = new Alarm(options.clock, options.timers, () => this.flush());
   }
 
+  /**
+   * Buffers a committed entry for delivery, and flushes the buffer if that is due. Each of `routes`
+   * says where the outcomes of a batch go.
+   */
   publish(entry: LogEntry, routes: readonly OutcomeRoute[]): void {
     const { node, clock } = this.#options;
     this.#buffered.push({ entry, routes });
     this.#bufferedBytes += entry.body.length;
     const nowMs = clock.monotonicMs();
     const dueMs =
-      this.#flushedAtMs + (nowMs < this.#hasReadersUntilMs ? PAUSE_MS : NO_READERS_PAUSE_MS);
+      this.#flushedAtMs +
+      (nowMs < this.#hasReadersUntilMs ? READERS_PAUSE_MS : NO_READERS_PAUSE_MS);
     if (dueMs <= nowMs || this.#bufferedBytes > BUFFERED_BYTES_MAX) return this.flush();
     if (this.#buffered.length === 1) this.#flushAlarm.set(dueMs);
     // Each route names the home storage of a gateway that has writes in this entry. These storages
@@ -82,34 +87,34 @@ export class LiveLane {
     for (const { home } of routes) {
       if (home === node) continue;
       if (!this.#canFeed(home, entry)) return this.flush();
-      this.#notify(home);
+      this.#sendCommitNotice(home);
     }
   }
 
   /** Records whether `follower` feeds its storage, as reported in each of its responses. */
   setFeedsStorage(follower: NodeId, feedsStorage: boolean): void {
-    if (feedsStorage) this.#feeders.add(follower);
-    else this.#feeders.delete(follower);
+    if (feedsStorage) this.#feedingFollowers.add(follower);
+    else this.#feedingFollowers.delete(follower);
   }
 
   /**
    * Called when a process requests a read index. A read on another node will wait for the buffered
    * entries, so they are sent now.
    */
-  onReadIndexRequest(process: string): void {
-    if (process !== this.#options.gateway) this.flush();
+  onReadIndexRequest(requester: string): void {
+    if (requester !== this.#options.gateway) this.flush();
   }
 
   /** Called when the storage of `node` reports readers. */
   onReadersReported(node: string): void {
     if (node === this.#options.node) return;
-    this.#hasReadersUntilMs = this.#options.clock.monotonicMs() + READERS_MS;
+    this.#hasReadersUntilMs = this.#options.clock.monotonicMs() + READERS_REPORT_TTL_MS;
     this.flush();
   }
 
   /** Called when the term or the role changes. */
   reset(): void {
-    this.#feeders.clear();
+    this.#feedingFollowers.clear();
     this.flush();
   }
 
@@ -122,10 +127,14 @@ export class LiveLane {
     if (last === undefined) return;
     const { node, clock, members, broadcast } = this.#options;
     const followers = members().filter((member) => member !== node);
-    const isFed = (each: NodeId): boolean => each === node || this.#canFeed(each, last.entry);
+    const canFeedOwnStorage = (each: NodeId): boolean =>
+      each === node || this.#canFeed(each, last.entry);
     // Check the homes too: a gateway may still use the storage of a member that was just removed.
-    if (followers.every(isFed) && last.routes.every(({ home }) => isFed(home))) {
-      for (const follower of followers) this.#notify(follower);
+    if (
+      followers.every(canFeedOwnStorage) &&
+      last.routes.every(({ home }) => canFeedOwnStorage(home))
+    ) {
+      for (const follower of followers) this.#sendCommitNotice(follower);
     } else {
       for (const { entry, routes } of this.#buffered) broadcast(entry, routes);
     }
@@ -138,10 +147,10 @@ export class LiveLane {
 
   /** Whether the follower can pass this entry to its storage from its own log (invariant 2). */
   #canFeed(follower: NodeId, { index }: LogEntry): boolean {
-    return this.#feeders.has(follower) && this.#options.raft.hasSent(follower, index);
+    return this.#feedingFollowers.has(follower) && this.#options.raft.hasSent(follower, index);
   }
 
-  #notify(follower: NodeId): void {
+  #sendCommitNotice(follower: NodeId): void {
     const first = this.#buffered[this.#notifiedCounts.get(follower) ?? 0];
     const last = this.#buffered.at(-1);
     if (first === undefined || last === undefined) return;
@@ -150,8 +159,8 @@ export class LiveLane {
       firstIndex: first.entry.index,
       lastIndex: last.entry.index,
       lastTerm: last.entry.term,
-      // A route says where a batch's outcomes go. Only the last entry's routes are needed:
-      // `publish` has already sent those of each earlier entry to the homes that they name.
+      // Only the last entry's routes are needed: `publish` has already sent those of each earlier
+      // entry to the homes that they name.
       routes: last.routes,
     });
   }

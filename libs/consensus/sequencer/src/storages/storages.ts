@@ -23,7 +23,7 @@ const HOLD_MS_MAX = 10 * 60_000;
  * Keeps the log from entry `needs` on, for a storage that is receiving a snapshot. `atMs` is the
  * time of its last beacon.
  */
-interface Hold {
+interface SnapshotHold {
   readonly needs: LogIndex;
   /** When the storage first reported that it needs this index. */
   readonly sinceMs: number;
@@ -33,7 +33,7 @@ interface Hold {
 export class Storages {
   readonly #members: Members;
   readonly #lastBeacons = new Map<NodeId, LastBeacon>();
-  readonly #holds = new Map<NodeId, Hold>();
+  readonly #holds = new Map<NodeId, SnapshotHold>();
   readonly #wallClocks = new Map<NodeId, { readonly wallMs: number; readonly atMs: number }>();
 
   constructor(members: Members) {
@@ -52,7 +52,10 @@ export class Storages {
     return this.#lastBeacons.get(node)?.atMs;
   }
 
-  /** The applied index of a storage. Undefined if it is silent, does not serve, or receives a snapshot. */
+  /**
+   * The applied index of a storage. Undefined if it is silent, does not serve, or is receiving a
+   * snapshot.
+   */
   appliedIndexOf(node: NodeId, nowMs: number): LogIndex | undefined {
     const heard = this.#lastBeacons.get(node);
     if (heard === undefined || !isFresh(heard.atMs, nowMs)) return undefined;
@@ -71,8 +74,8 @@ export class Storages {
   }
 
   /**
-   * For each storage that receives a snapshot, the first entry that it will need from the log. A storage that makes no
-   * progress for ten minutes is left out.
+   * For each storage that is receiving a snapshot, the first entry that it will need from the log.
+   * A storage that makes no progress for ten minutes is left out.
    */
   *snapshotHolds(nowMs: number): Generator<readonly [NodeId, LogIndex]> {
     for (const member of this.#members.all) {
@@ -92,10 +95,11 @@ export class Storages {
       this.#holds.delete(node);
       return;
     }
-    const held = this.#holds.get(node);
+    const previousHold = this.#holds.get(node);
     // Only a higher index restarts the timer. Otherwise an index that goes back and forth would
     // hold the log for ever.
-    const sinceMs = held === undefined || needs > held.needs ? nowMs : held.sinceMs;
+    const sinceMs =
+      previousHold === undefined || needs > previousHold.needs ? nowMs : previousHold.sinceMs;
     this.#holds.set(node, { needs, sinceMs, atMs: nowMs });
   }
 
@@ -120,11 +124,11 @@ export class Storages {
    * Undefined until enough storages have sent a beacon.
    */
   medianApplied(): LogIndex | undefined {
-    const reached = this.#members.reachedByMajority((voter) => {
+    const majorityValue = this.#members.reachedByMajority((voter) => {
       const beacon = this.#lastBeacons.get(voter)?.beacon;
       return beacon?.healthy === false ? 0 : beacon?.applied;
     });
-    return reached === undefined ? undefined : logIndex(reached);
+    return majorityValue === undefined ? undefined : logIndex(majorityValue);
   }
 
   /**
@@ -140,12 +144,12 @@ export class Storages {
 
   /** How far each known wall clock of a member is ahead of `majorityWallMs`. */
   wallClockOffsetsMs(self: NodeId, ownWallMs: number, nowMs: number): ReadonlyMap<NodeId, number> {
-    const reached = this.majorityWallMs(self, ownWallMs, nowMs);
-    if (reached === undefined) return new Map();
-    const aheadMs = new Map([[self, ownWallMs - reached]]);
+    const majorityValue = this.majorityWallMs(self, ownWallMs, nowMs);
+    if (majorityValue === undefined) return new Map();
+    const aheadMs = new Map([[self, ownWallMs - majorityValue]]);
     for (const node of this.#wallClocks.keys()) {
       const wallMs = this.#wallMsOf(node, nowMs);
-      if (node !== self && wallMs !== undefined) aheadMs.set(node, wallMs - reached);
+      if (node !== self && wallMs !== undefined) aheadMs.set(node, wallMs - majorityValue);
     }
     return aheadMs;
   }
@@ -159,9 +163,9 @@ export class Storages {
   }
 
   #wallMsOf(node: NodeId, nowMs: number): number | undefined {
-    const wall = this.#wallClocks.get(node);
-    if (wall === undefined || !isFresh(wall.atMs, nowMs)) return undefined;
-    return wall.wallMs + (nowMs - wall.atMs);
+    const reportedClock = this.#wallClocks.get(node);
+    if (reportedClock === undefined || !isFresh(reportedClock.atMs, nowMs)) return undefined;
+    return reportedClock.wallMs + (nowMs - reportedClock.atMs);
   }
 
   /**
@@ -190,9 +194,9 @@ export class Storages {
    */
   #isMember(node: NodeId): boolean {
     const { all } = this.#members;
-    for (const known of [this.#lastBeacons, this.#holds, this.#wallClocks]) {
-      if (known.size <= all.length) continue;
-      for (const each of known.keys()) if (!all.includes(each)) known.delete(each);
+    for (const byNode of [this.#lastBeacons, this.#holds, this.#wallClocks]) {
+      if (byNode.size <= all.length) continue;
+      for (const knownNode of byNode.keys()) if (!all.includes(knownNode)) byNode.delete(knownNode);
     }
     return all.includes(node);
   }

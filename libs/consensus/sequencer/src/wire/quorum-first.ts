@@ -10,7 +10,7 @@
  *   1. Appends reach the wire in order and completely. The first append after an idle period is not
  *      delayed.
  *   2. A message waits for at most `HOLD_MS_MAX`. A heartbeat, or an entry that is not committed,
- *      waits for at most `HOLD_RESPONSES` times the average response time. This bounds the delay
+ *      waits for at most `HOLD_RESPONSE_TIME_FACTOR` times the average response time. This bounds the delay
  *      when a fast follower stops answering, because another follower then answers first and takes
  *      its place.
  *   3. No message is delayed if it is for a learner, or while the configuration is joint.
@@ -21,11 +21,11 @@ import { Alarm, type Clock, type LogIndex, type NodeId, type Timers } from '@kvs
 type Append = Extract<Message, { kind: 'append-request' }>;
 
 /** The quorum's answers count as late after this multiple of its average response time. */
-const HOLD_RESPONSES = 8;
+const HOLD_RESPONSE_TIME_FACTOR = 8;
 /** Timers are not accurate below this delay. */
 const HOLD_MS_MIN = 2;
 const HOLD_MS_MAX = 20;
-const HELD_BYTES_MAX = 64 * 1024;
+const BUFFERED_BYTES_MAX = 64 * 1024;
 
 export interface QuorumFirstOptions {
   readonly node: NodeId;
@@ -42,7 +42,7 @@ export class QuorumFirst {
   readonly #appendAlarm: Alarm;
   readonly #heartbeatAlarm: Alarm;
   /** When each follower was last sent an append. */
-  readonly #sentAtMs = new Map<NodeId, number>();
+  readonly #lastAppendSentAtMs = new Map<NodeId, number>();
   /**
    * When the quorum was last seen to keep up: a new append found all earlier entries committed. The
    * spare followers are not needed to commit those entries, so their appends can stay buffered
@@ -68,14 +68,14 @@ export class QuorumFirst {
   }
 
   /**
-   * Sends or buffers a message. Appends are left to `#sendAppend`. A heartbeat is buffered if its
+   * Sends or buffers a message. Appends are left to `#sendOrBufferAppend`. A heartbeat is buffered if its
    * follower is spare, and replaces an older buffered one. Any other message goes out at once,
    * after everything that is buffered.
    */
   send(message: Message): void {
     if (this.#configuration !== this.#options.configuration()) this.reset();
     const nowMs = this.#options.clock.monotonicMs();
-    if (message.kind === 'append-request') this.#sendAppend(message, nowMs);
+    if (message.kind === 'append-request') this.#sendOrBufferAppend(message, nowMs);
     else if (message.kind !== 'heartbeat-request') {
       this.flush();
       this.#options.transmit(message);
@@ -110,7 +110,7 @@ export class QuorumFirst {
    * next append due at once (see `#dueMs`).
    */
   expedite(follower: NodeId): void {
-    this.#sentAtMs.delete(follower);
+    this.#lastAppendSentAtMs.delete(follower);
   }
 
   /** Sends the append buffered for `follower`, if it contains an entry at or below `index`. */
@@ -132,7 +132,10 @@ export class QuorumFirst {
     this.#heartbeatAlarm.cancel();
   }
 
-  /** Forgets who answered first: the term or the configuration has changed. */
+  /**
+   * Sends all buffered messages, and discards the rankings. Called when the term or the
+   * configuration has changed.
+   */
   reset(): void {
     this.flush();
     this.#configuration = this.#options.configuration();
@@ -141,10 +144,10 @@ export class QuorumFirst {
     // True if the configuration is not joint and this leader is a voter. Otherwise no follower is
     // spare.
     const isSimpleQuorum = outgoing.length === 0 && followers.length < voters.length;
-    const needed = isSimpleQuorum ? Math.floor(voters.length / 2) : followers.length;
-    this.#appendRanking = new Ranking(followers, needed);
-    this.#heartbeatRanking = new Ranking(followers, needed);
-    this.#sentAtMs.clear();
+    const quorumFollowerCount = isSimpleQuorum ? Math.floor(voters.length / 2) : followers.length;
+    this.#appendRanking = new Ranking(followers, quorumFollowerCount);
+    this.#heartbeatRanking = new Ranking(followers, quorumFollowerCount);
+    this.#lastAppendSentAtMs.clear();
   }
 
   /**
@@ -152,18 +155,20 @@ export class QuorumFirst {
    * they cannot be merged. The resulting append is buffered if the follower is spare, the deadline
    * has not passed, and the append is small enough. Otherwise it is sent.
    */
-  #sendAppend(next: Append, nowMs: number): void {
+  #sendOrBufferAppend(next: Append, nowMs: number): void {
     const { to } = next;
     const buffered = this.#bufferedAppends.get(to);
     this.#bufferedAppends.delete(to);
     const canMerge =
-      buffered !== undefined && areContiguous(buffered, next) && bytesOf(next) <= HELD_BYTES_MAX;
+      buffered !== undefined &&
+      areContiguous(buffered, next) &&
+      bytesOf(next) <= BUFFERED_BYTES_MAX;
     if (buffered !== undefined && !canMerge) this.#transmit(buffered);
     const append = canMerge ? mergeAppends(buffered, next) : next;
     if (canMerge && next.commitIndex >= next.previousIndex) this.#quorumKeptUpAtMs = nowMs;
     let dueMs = this.#dueMs(to);
     const isSpare = this.#appendRanking.isSpare(to);
-    if (isSpare && nowMs < dueMs && bytesOf(append) <= HELD_BYTES_MAX) {
+    if (isSpare && nowMs < dueMs && bytesOf(append) <= BUFFERED_BYTES_MAX) {
       // One alarm serves all followers, so set it to the earliest deadline.
       for (const other of this.#bufferedAppends.keys()) dueMs = Math.min(dueMs, this.#dueMs(other));
       this.#appendAlarm.set(dueMs);
@@ -181,7 +186,7 @@ export class QuorumFirst {
    * most `HOLD_MS_MAX` after that send.
    */
   #dueMs(follower: NodeId): number {
-    const sentAtMs = this.#sentAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;
+    const sentAtMs = this.#lastAppendSentAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;
     const lateAtMs = Math.max(sentAtMs, this.#quorumKeptUpAtMs) + this.#appendRanking.holdMs;
     return Math.min(lateAtMs, sentAtMs + HOLD_MS_MAX);
   }
@@ -194,7 +199,8 @@ export class QuorumFirst {
 
   #transmit(message: Message): void {
     const { clock, transmit } = this.#options;
-    if (message.kind === 'append-request') this.#sentAtMs.set(message.to, clock.monotonicMs());
+    if (message.kind === 'append-request')
+      this.#lastAppendSentAtMs.set(message.to, clock.monotonicMs());
     transmit(message);
   }
 }
@@ -204,32 +210,35 @@ export class QuorumFirst {
  * appends, and a round number for heartbeats.
  */
 class Ranking {
-  readonly #order: { readonly node: NodeId; reached: number }[];
-  readonly #needed: number;
+  readonly #followersByRank: { readonly node: NodeId; reached: number }[];
+  readonly #quorumFollowerCount: number;
   /** The request whose response time is being measured. */
   #timedRequest: { readonly value: number; readonly atMs: number } | undefined;
   /** Moving average of the quorum's response time. Each new sample has a weight of 1/8. */
-  #responseMs = 0;
+  #averageResponseMs = 0;
 
-  /** The first `needed` followers make a quorum with the leader. */
-  constructor(followers: readonly NodeId[], needed: number) {
-    this.#order = followers.map((node) => ({ node, reached: 0 }));
-    this.#needed = needed;
+  /** The first `quorumFollowerCount` followers make a quorum with the leader. */
+  constructor(followers: readonly NodeId[], quorumFollowerCount: number) {
+    this.#followersByRank = followers.map((node) => ({ node, reached: 0 }));
+    this.#quorumFollowerCount = quorumFollowerCount;
   }
 
   /** How long a message for a spare follower may be buffered before the quorum's answers count as late. */
   get holdMs(): number {
-    return Math.min(Math.max(HOLD_RESPONSES * this.#responseMs, HOLD_MS_MIN), HOLD_MS_MAX);
+    return Math.min(
+      Math.max(HOLD_RESPONSE_TIME_FACTOR * this.#averageResponseMs, HOLD_MS_MIN),
+      HOLD_MS_MAX,
+    );
   }
 
   /** The index or round that a quorum has reached. */
   get reached(): number {
-    return this.#order[this.#needed - 1]?.reached ?? 0;
+    return this.#followersByRank[this.#quorumFollowerCount - 1]?.reached ?? 0;
   }
 
   /** Whether the quorum does not need this follower. Always false until a quorum has answered. */
   isSpare(node: NodeId): boolean {
-    return this.reached > 0 && this.#rankOf(node) >= this.#needed;
+    return this.reached > 0 && this.#rankOf(node) >= this.#quorumFollowerCount;
   }
 
   recordRequest(value: number, atMs: number): void {
@@ -237,7 +246,7 @@ class Ranking {
   }
 
   recordResponse(node: NodeId, value: number, nowMs: number): void {
-    const order = this.#order;
+    const order = this.#followersByRank;
     const rank = this.#rankOf(node);
     const follower = order[rank];
     if (follower === undefined || value <= follower.reached) return;
@@ -246,12 +255,12 @@ class Ranking {
     if (rank > 0) order.sort((a, b) => b.reached - a.reached);
     if (this.#timedRequest === undefined || this.reached < this.#timedRequest.value) return;
     const tookMs = Math.min(nowMs - this.#timedRequest.atMs, HOLD_MS_MAX);
-    this.#responseMs += (tookMs - this.#responseMs) / 8;
+    this.#averageResponseMs += (tookMs - this.#averageResponseMs) / 8;
     this.#timedRequest = undefined;
   }
 
   #rankOf(node: NodeId): number {
-    return this.#order.findIndex((each) => each.node === node);
+    return this.#followersByRank.findIndex((each) => each.node === node);
   }
 }
 

@@ -37,7 +37,7 @@ const FORMAT = 3;
 /** Index, term, kind, chain and length of an entry. */
 const ENTRY_OVERHEAD_BYTES = 29;
 /** Enough for any message without entries, except for a `base-request` with a large configuration. */
-const HEAD_BYTES = 256;
+const BYTES_WITHOUT_ENTRIES = 256;
 
 const Kind = {
   preVoteRequest: 1,
@@ -127,7 +127,7 @@ export function encodeMessage(
  * append several times.
  */
 function capacityOf(message: Message): number {
-  let bytes = HEAD_BYTES;
+  let bytes = BYTES_WITHOUT_ENTRIES;
   if (message.kind !== 'append-request') return bytes;
   for (const { body } of message.entries) bytes += ENTRY_OVERHEAD_BYTES + body.length;
   return bytes;
@@ -153,40 +153,40 @@ export function decodeMessage(bytes: Uint8Array): TaggedMessage {
   const restMs = reader.u16();
   if (restMs > REST_MS) throw new DecodeError('the rest period of a leader is too long');
   const kind = reader.u8();
-  const address = { from: decodeNode(reader), to: decodeNode(reader), term: term(reader.u64()) };
-  const message = decodeFields(reader, kind, address);
+  const common = { from: decodeNode(reader), to: decodeNode(reader), term: term(reader.u64()) };
+  const message = decodeFields(reader, kind, common);
   reader.end();
   return { clusterTag, wallMs, restMs, message };
 }
 
-interface Address {
+interface CommonFields {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly term: Term;
 }
 
 /**
- * The frequent messages (appends and heartbeats) list the address fields instead of spreading
- * `address`, because V8 builds spread objects on a slow path.
+ * The frequent messages (appends and heartbeats) list `from`, `to` and `term` instead of spreading
+ * `common`, because V8 builds spread objects on a slow path.
  */
-function decodeFields(reader: ByteReader, kind: number, address: Address): Message {
-  const { from, to, term } = address;
+function decodeFields(reader: ByteReader, kind: number, common: CommonFields): Message {
+  const { from, to, term } = common;
   switch (kind) {
     case Kind.preVoteRequest:
-      return { kind: 'pre-vote-request', ...address, ...decodeLastPosition(reader) };
+      return { kind: 'pre-vote-request', ...common, ...decodeLastPosition(reader) };
     case Kind.preVoteResponse:
-      return { kind: 'pre-vote-response', ...address, granted: reader.flag() };
+      return { kind: 'pre-vote-response', ...common, granted: reader.flag() };
     case Kind.voteRequest:
       return {
         kind: 'vote-request',
-        ...address,
+        ...common,
         ...decodeLastPosition(reader),
         forced: reader.flag(),
       };
     case Kind.voteResponse:
-      return { kind: 'vote-response', ...address, granted: reader.flag() };
+      return { kind: 'vote-response', ...common, granted: reader.flag() };
     case Kind.appendRequest:
-      return decodeAppend(reader, address);
+      return decodeAppend(reader, common);
     case Kind.appendResponse:
       return { kind: 'append-response', from, to, term, result: decodeResult(reader) };
     case Kind.heartbeatRequest:
@@ -201,9 +201,9 @@ function decodeFields(reader: ByteReader, kind: number, address: Address): Messa
     case Kind.heartbeatResponse:
       return { kind: 'heartbeat-response', from, to, term, round: reader.u64() };
     case Kind.baseRequest:
-      return { kind: 'base-request', ...address, base: decodeLogBase(reader) };
+      return { kind: 'base-request', ...common, base: decodeLogBase(reader) };
     case Kind.timeoutNow:
-      return { kind: 'timeout-now', ...address };
+      return { kind: 'timeout-now', ...common };
     default:
       throw new DecodeError('unknown raft message');
   }
@@ -213,7 +213,7 @@ function decodeLastPosition(reader: ByteReader) {
   return { lastIndex: logIndex(reader.u64()), lastTerm: term(reader.u64()) };
 }
 
-function decodeAppend(reader: ByteReader, address: Address): Message {
+function decodeAppend(reader: ByteReader, common: CommonFields): Message {
   const previousIndex = logIndex(reader.u64());
   const previousTerm = term(reader.u64());
   const previousChain = chain(reader.u64());
@@ -221,9 +221,9 @@ function decodeAppend(reader: ByteReader, address: Address): Message {
   const entries = reader.list(reader.u16(), decodeEntry);
   return {
     kind: 'append-request',
-    from: address.from,
-    to: address.to,
-    term: address.term,
+    from: common.from,
+    to: common.to,
+    term: common.term,
     previousIndex,
     previousTerm,
     previousChain,

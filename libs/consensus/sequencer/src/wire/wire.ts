@@ -93,7 +93,7 @@ const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'directory-missing': 5,
   'directory-replaced': 6,
 };
-const DISK_STATES = new Map(
+const DISK_STATE_BY_CODE = new Map(
   Object.entries(DISK_CODES).map(([state, code]) => [code, state as DiskState]),
 );
 /**
@@ -118,7 +118,7 @@ type WireOptions = Pick<
 export class Wire {
   readonly frames: FrameCodec;
   readonly #options: WireOptions;
-  readonly #term: () => Term;
+  readonly #currentTerm: () => Term;
   readonly #subjects: Subjects;
   readonly #formerStarts = new FormerStarts();
   readonly #subscriptions: BusSubscription[] = [];
@@ -126,7 +126,7 @@ export class Wire {
 
   constructor(options: WireOptions, term: () => Term) {
     this.#options = options;
-    this.#term = term;
+    this.#currentTerm = term;
     this.frames = new FrameCodec({
       cluster: options.cluster,
       group: options.group,
@@ -168,9 +168,10 @@ export class Wire {
   }
 
   /**
-   * Entries and their answers go on their own lane, so that they never delay votes and heartbeats.
-   * `restMs` is sent with heartbeats, and says how long the leader will be silent. Answers to
-   * heartbeats carry `disk`.
+   * Sends a Raft message. Appends, their responses and base requests use the `data` lane, so that
+   * they never delay votes and heartbeats, which use `control` and the subject `vote`. `restMs` is
+   * sent with heartbeats, and says how long the leader will be silent. Responses to heartbeats
+   * carry `disk`.
    */
   send(message: Message, restMs: number, disk: DiskState): void {
     const isBulk =
@@ -201,7 +202,7 @@ export class Wire {
     const live = { clusterTag: this.#clusterTag, entry, routes };
     const { storageLanes, lanes } = this.#options;
     const bus = storageLanes?.[to] ?? lanes.data;
-    bus.publish(this.#subjects.live, this.frames.wrap(LIVE, this.#term(), live));
+    bus.publish(this.#subjects.live, this.frames.wrap(LIVE, this.#currentTerm(), live));
   }
 
   sendCommitNotice(follower: NodeId, notice: Omit<CommitNotice, 'clusterTag'>): void {
@@ -233,7 +234,7 @@ export class Wire {
     const propose = this.frames.unwrap(message.payload, PROPOSE)?.body;
     if (propose === undefined) return;
     listener.propose(propose, (reply) => {
-      message.respond(this.frames.wrap(PROPOSE_REPLY, this.#term(), reply));
+      message.respond(this.frames.wrap(PROPOSE_REPLY, this.#currentTerm(), reply));
     });
   }
 
@@ -245,7 +246,7 @@ export class Wire {
     );
     if (received === undefined) return;
     listener.readIndex(received.frame.sender.name, received.body.isBusy, (reply) => {
-      message.respond(this.#seal(FrameKind.readIndexReply, encodeReadIndexReply(reply)));
+      message.respond(this.#signedFrame(FrameKind.readIndexReply, encodeReadIndexReply(reply)));
     });
   }
 
@@ -255,7 +256,7 @@ export class Wire {
     const { sender } = received.frame;
     listener.pull(received.body, sender, (reply) => {
       const body = encodePullReply({ clusterTag: this.#clusterTag, ...reply });
-      message.respond(this.#seal(FrameKind.pullReply, body));
+      message.respond(this.#signedFrame(FrameKind.pullReply, body));
     });
   }
 
@@ -302,7 +303,9 @@ export class Wire {
       wallMs,
       restMs: isResponse ? 0 : restMs,
       disk:
-        raftMessage.kind === 'heartbeat-response' ? (DISK_STATES.get(restMs) ?? 'ok') : undefined,
+        raftMessage.kind === 'heartbeat-response'
+          ? (DISK_STATE_BY_CODE.get(restMs) ?? 'ok')
+          : undefined,
       feedsStorage: isResponse ? restMs === FEEDS_STORAGE : undefined,
     });
   }
@@ -314,11 +317,14 @@ export class Wire {
   #encodeRestField(message: Message, restMs: number, disk: DiskState): number {
     if (message.kind === 'heartbeat-request') return restMs;
     if (disk !== 'ok') return message.kind === 'heartbeat-response' ? DISK_CODES[disk] : 0;
-    const hasStorage = this.#options.storageLanes !== undefined;
-    return hasStorage && isFollowerResponse(message) ? FEEDS_STORAGE : 0;
+    const hasLocalStorage = this.#options.storageLanes !== undefined;
+    return hasLocalStorage && isFollowerResponse(message) ? FEEDS_STORAGE : 0;
   }
 
-  /** Whether the message is from this founded cluster. Others are counted. */
+  /**
+   * Whether the message is from this founded cluster. A message from another cluster is counted as
+   * refused.
+   */
   #isFromOurCluster({ clusterTag }: { readonly clusterTag: number }): boolean {
     if (clusterTag === this.#clusterTag) return true;
     this.frames.recordRefusal(FrameRefusal.foreign);
@@ -326,15 +332,15 @@ export class Wire {
   }
 
   #publish(lane: keyof Lanes, subject: string, kind: FrameKind, body: Uint8Array): void {
-    this.#options.lanes[lane].publish(subject, this.#seal(kind, body));
+    this.#options.lanes[lane].publish(subject, this.#signedFrame(kind, body));
   }
 
   /**
    * Builds a signed frame at once. In contrast, `frames.wrap` encodes and signs a frame only if it
    * leaves this thread.
    */
-  #seal(kind: FrameKind, body: Uint8Array): Uint8Array {
-    return this.frames.seal(kind, this.#term(), body);
+  #signedFrame(kind: FrameKind, body: Uint8Array): Uint8Array {
+    return this.frames.seal(kind, this.#currentTerm(), body);
   }
 }
 
