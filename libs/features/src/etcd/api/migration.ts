@@ -29,9 +29,9 @@ export function serveMigration(registry: EtcdRegistry): void {
   registry.unary('CheckImport', async (request, context) => {
     const { client, timeoutMs } = context;
     // A dummy lease import, used only to look up the permissions that a real one needs.
-    const lease = { lease: 1n, ttlMs: 0, remainingMs: 0 };
+    const dummyLease = { lease: 1n, ttlMs: 0, remainingMs: 0 };
     const needs = needsOfWrite(
-      { kind: 'lease-import', ...keyspace.commandFields(context), ...lease },
+      { kind: 'lease-import', ...keyspace.commandFields(context), ...dummyLease },
       client.definitionKinds,
     );
     const denied = await client.refusalOfNeeds(needs, timeoutMs);
@@ -44,10 +44,10 @@ export function serveMigration(registry: EtcdRegistry): void {
         `An import needs ${levelRequirement(client.upgradePending)}.`,
       );
     }
-    const { present } = await historyOf(keyspace, context);
-    const header = keyspace.header(present);
-    const mustBeUnused = needsJump(request.revision, present) && !request.drop_history;
-    if (mustBeUnused && (await isInUse(present, context))) return STORE_IN_USE;
+    const { present: storeRevision } = await historyOf(keyspace, context);
+    const header = keyspace.header(storeRevision);
+    const mustBeUnused = needsJump(request.revision, storeRevision) && !request.drop_history;
+    if (mustBeUnused && (await isInUse(storeRevision, context))) return STORE_IN_USE;
     const quota = await registry.alarm.readQuota(timeoutMs);
     if (quota === undefined) return { header };
     return quotaRefusal(orThrow(quota), request) ?? { header };
@@ -58,11 +58,12 @@ export function serveMigration(registry: EtcdRegistry): void {
   // with revision 0 changes nothing.
   registry.unary('AdvanceRevision', async (request, context) => {
     if (request.revision < 0) return NEGATIVE_REVISION;
-    const { present } = await historyOf(keyspace, context);
-    if (!needsJump(request.revision, present)) return { header: keyspace.header(present) };
-    if (!request.drop_history && (await isInUse(present, context))) return STORE_IN_USE;
+    const { present: storeRevision } = await historyOf(keyspace, context);
+    if (!needsJump(request.revision, storeRevision))
+      return { header: keyspace.header(storeRevision) };
+    if (!request.drop_history && (await isInUse(storeRevision, context))) return STORE_IN_USE;
     const revision = clampToSafeInteger(request.revision + REVISIONS_AHEAD) as Revision;
-    const command = { ...keyspace.commandFields(context), ...jumpTo(revision, present) };
+    const command = { ...keyspace.commandFields(context), ...jumpCommand(revision, storeRevision) };
     const { outcome } = orThrow(await context.client.write(command, context.timeoutMs));
     return outcome.kind === 'rejected' ? rejection(outcome) : { header: keyspace.header(revision) };
   });
@@ -77,18 +78,18 @@ export function serveMigration(registry: EtcdRegistry): void {
       remainingMs: TTL * 1_000,
     } as const;
     // `wide` is the part of the outcome that only a lease of etcd's API has.
-    const { wide } = orThrow(await context.kv.write(command, context.timeoutMs));
-    return { header: keyspace.header(wide?.revision ?? 0) };
+    const { wide: etcdOutcome } = orThrow(await context.kv.write(command, context.timeoutMs));
+    return { header: keyspace.header(etcdOutcome?.revision ?? 0) };
   });
 }
 
 /**
- * Whether the store's revision (`present`) must be raised. A jump puts the store `REVISIONS_AHEAD`
+ * Whether the store's revision must be raised (a "jump"). A jump puts the store `REVISIONS_AHEAD`
  * ahead of etcd, but being more than half that far ahead counts as enough. Otherwise a retry with a
  * slightly higher etcd revision would jump again.
  */
-function needsJump(etcdRevision: number, present: Revision): boolean {
-  return etcdRevision > 0 && present <= etcdRevision + REVISIONS_AHEAD / 2;
+function needsJump(etcdRevision: number, storeRevision: Revision): boolean {
+  return etcdRevision > 0 && storeRevision <= etcdRevision + REVISIONS_AHEAD / 2;
 }
 
 /**
@@ -121,9 +122,9 @@ function quotaRefusal(
  * A jump into a later generation could pass a standby's revisions. So it uses 'skip-ahead', which
  * stops the mirrors. `idBase: 0` sets no lower bound for new ids of sessions, leases and uploads.
  */
-function jumpTo(revision: Revision, present: Revision) {
+function jumpCommand(revision: Revision, storeRevision: Revision) {
   const isSameGeneration =
-    Math.floor(revision / REVISIONS_APART) === Math.floor(present / REVISIONS_APART);
+    Math.floor(revision / REVISIONS_APART) === Math.floor(storeRevision / REVISIONS_APART);
   return isSameGeneration
     ? ({ kind: 'mirror-control', action: { kind: 'advance', base: revision } } as const)
     : ({ kind: 'skip-ahead', revision, idBase: 0 } as const);
@@ -139,7 +140,7 @@ async function isInUse(
 ): Promise<boolean> {
   // Pass `keys: 0`, so that the revision alone decides.
   if (!isUnusedStore({ revision, keys: 0 })) return true;
-  const sinks = { kind: 'definitions', prefix: [SINK_KIND], resumeAt: undefined } as const;
-  const { result } = orThrow(await client.query(sinks, LINEARIZABLE, timeoutMs));
+  const sinksQuery = { kind: 'definitions', prefix: [SINK_KIND], resumeAt: undefined } as const;
+  const { result } = orThrow(await client.query(sinksQuery, LINEARIZABLE, timeoutMs));
   return result.definitions.length > 0;
 }

@@ -32,13 +32,13 @@ const EXTEND_MS = 1_000;
  * The interval at which a token in use is broadcast to the other gateway threads, so that they
  * extend its lifetime in their own caches too.
  */
-const SHARE_MS = 60_000;
+const BROADCAST_INTERVAL_MS = 60_000;
 const SALT_BYTES = 16;
-const HEAD_BYTES = 32;
+const SALT_AND_TAG_BYTES = 32;
 /** A fixed nonce is safe, because each token has its own key. */
 const NONCE = new Uint8Array(12);
 
-interface Login {
+interface DecryptedToken {
   readonly authorization: string;
   readonly expiresAtMs: number;
   /** The expiry that the other threads know. */
@@ -61,15 +61,15 @@ export class EtcdTokens {
   /** The second secret is accepted during a rotation. */
   readonly #secrets: readonly [Uint8Array, Uint8Array?];
   /** The decrypted tokens, in order of expiry. */
-  readonly #cache = new Map<string, Login>();
-  readonly #threads: ThreadChannel<TokenUse> | undefined;
+  readonly #cache = new Map<string, DecryptedToken>();
+  readonly #threadChannel: ThreadChannel<TokenUse> | undefined;
 
   constructor(secret: FrameSecret, thread?: GatewayThread) {
     this.#secrets = secret instanceof Uint8Array ? [secret] : secret;
     // The callback runs when another thread reports the use of a token. Setting `sharedExpiryMs`
     // keeps `#extend` from broadcasting that use again.
-    this.#threads = thread?.channel<TokenUse>('etcd tokens', ({ token, atMs }) => {
-      const login = this.#loginOf(token);
+    this.#threadChannel = thread?.channel<TokenUse>('etcd tokens', ({ token, atMs }) => {
+      const login = this.#cachedOrDecrypted(token);
       if (login !== undefined)
         this.#extend(token, { ...login, sharedExpiryMs: atMs + LIFETIME_MS }, atMs);
     });
@@ -89,7 +89,7 @@ export class EtcdTokens {
    * `auth_token_file`.
    */
   authorizationOf(token: string, nowMs = Date.now()): string {
-    const login = this.#loginOf(token);
+    const login = this.#cachedOrDecrypted(token);
     if (login === undefined || login.expiresAtMs <= nowMs) return `Bearer ${token}`;
     const wasJustExtended =
       this.#cache.has(token) && login.expiresAtMs > nowMs + LIFETIME_MS - EXTEND_MS;
@@ -97,16 +97,16 @@ export class EtcdTokens {
     return login.authorization;
   }
 
-  #loginOf(token: string): Login | undefined {
+  #cachedOrDecrypted(token: string): DecryptedToken | undefined {
     let login = this.#cache.get(token);
     for (const secret of this.#secrets) login ??= secret && this.#decrypt(token, secret);
     return login;
   }
 
-  #extend(token: string, { authorization, sharedExpiryMs }: Login, nowMs: number): void {
+  #extend(token: string, { authorization, sharedExpiryMs }: DecryptedToken, nowMs: number): void {
     const expiryMs = nowMs + LIFETIME_MS;
-    const shouldBroadcast = expiryMs - sharedExpiryMs >= SHARE_MS;
-    if (shouldBroadcast) this.#threads?.askOthers({ token, atMs: nowMs }).catch(crash);
+    const shouldBroadcast = expiryMs - sharedExpiryMs >= BROADCAST_INTERVAL_MS;
+    if (shouldBroadcast) this.#threadChannel?.askOthers({ token, atMs: nowMs }).catch(crash);
     // Delete first, so that the token moves to the end, and the map stays in order of expiry.
     this.#cache.delete(token);
     this.#cache.set(token, {
@@ -120,16 +120,17 @@ export class EtcdTokens {
     }
   }
 
-  #decrypt(token: string, secret: Uint8Array): Login | undefined {
+  #decrypt(token: string, secret: Uint8Array): DecryptedToken | undefined {
     const bytes = Buffer.from(token, 'base64url');
-    if (bytes.length <= HEAD_BYTES || bytes.toString('base64url') !== token) return undefined;
+    if (bytes.length <= SALT_AND_TAG_BYTES || bytes.toString('base64url') !== token)
+      return undefined;
     const decipher = createDecipheriv(
       'aes-256-gcm',
       keyOf(secret, bytes.subarray(0, SALT_BYTES)),
       NONCE,
     );
-    decipher.setAuthTag(bytes.subarray(SALT_BYTES, HEAD_BYTES));
-    const plain = decipher.update(bytes.subarray(HEAD_BYTES));
+    decipher.setAuthTag(bytes.subarray(SALT_BYTES, SALT_AND_TAG_BYTES));
+    const plain = decipher.update(bytes.subarray(SALT_AND_TAG_BYTES));
     try {
       decipher.final();
     } catch {
@@ -137,7 +138,7 @@ export class EtcdTokens {
     }
     const [expiry, ...login] = plain.toString().split(',');
     const expiresAtMs = Number(expiry);
-    return { authorization: credentialsOf(login), expiresAtMs, sharedExpiryMs: expiresAtMs };
+    return { authorization: toAuthorization(login), expiresAtMs, sharedExpiryMs: expiresAtMs };
   }
 }
 
@@ -150,12 +151,12 @@ function encodeProof(proof: Proof): string {
 /**
  * Converts a login to an `Authorization` value. The argument is the result of `encodeProof`, split
  * at its commas. `join()` puts back the commas within a name or within JSON. A `Basic` login has no
- * commas, so `head` is all of it.
+ * commas, so `firstField` is all of it.
  */
-function credentialsOf([head = '', ...fields]: readonly string[]): string {
-  if (head === 'Ldap') return ldapLoginOf(JSON.parse(fields.join()) as LdapSession);
+function toAuthorization([firstField = '', ...fields]: readonly string[]): string {
+  if (firstField === 'Ldap') return ldapLoginOf(JSON.parse(fields.join()) as LdapSession);
   const [passwordId = '', ...name] = fields;
-  return head === 'User' ? earlierLoginOf(name.join(), passwordId) : head;
+  return firstField === 'User' ? earlierLoginOf(name.join(), passwordId) : firstField;
 }
 
 function keyOf(secret: Uint8Array, salt: Uint8Array): Buffer {

@@ -5,8 +5,8 @@
  * A snapshot sends a `reset` event and then all keys as of one revision.
  *
  * The text forms are listed below. `n` numbers the changes of a revision, from 0. `run` is a random
- * id that keeps the event ids of a snapshot or replay distinct from earlier ones. `sent` and `next`
- * are the fields of `Snapshot`.
+ * id that keeps the event ids of a snapshot or replay distinct from earlier ones. `sent` counts the
+ * snapshot's events so far, and `next` is the key at which the snapshot continues.
  *
  *   <revision>                                after a revision, in whichever cluster is asked
  *   <cluster>:<revision>                      after a revision
@@ -21,7 +21,7 @@ import { isCount, type Revision } from '@kvstore/std';
 export interface Cursor {
   /** Every change up to this revision has been read. */
   readonly revision: Revision;
-  /** The number of changes of the next revision that have been read. */
+  /** The number of changes of `revision + 1` that have already been read. */
   readonly taken: number;
   /** Set if a snapshot of the keys at `revision` is sent before the changes. */
   readonly snapshot?: Snapshot | undefined;
@@ -30,7 +30,7 @@ export interface Cursor {
 interface Snapshot {
   /** Makes the ids of this snapshot's events differ from those of any other snapshot. */
   readonly run: string;
-  /** The number of events that have been read. The first one is `reset`. */
+  /** The number of this snapshot's events that have been sent. The first event is `reset`. */
   readonly sent: number;
   /**
    * The next key to read: `<namespace>/<key>` in base64url. Empty at the start, and `END` once all
@@ -40,7 +40,7 @@ interface Snapshot {
 }
 
 export const END = '~';
-const TEXT =
+const CURSOR_PATTERN =
   /^(?:([\da-f]{13}):)?(\d{1,16})(?::(\d{1,9})(?:-[\da-f]{8})?|:([\da-f]{8})[.](\d{1,15})[.]([\w-]{0,2048}|~))?$/;
 
 export function cursorAfter(revision: Revision): Cursor {
@@ -69,7 +69,8 @@ export function isAhead(a: Cursor, b: Cursor): boolean {
   }
   if (a.snapshot === undefined || a.snapshot.run !== b.snapshot?.run) return false;
   // Both cursors belong to the same snapshot, and at least one is still within it. A cursor that
-  // has finished the snapshot is ahead. If neither has, the one that has read more events is ahead.
+  // has finished the snapshot is ahead. If neither has, the one that has the higher `sent` is
+  // ahead.
   return !isInSnapshot(a) || (isInSnapshot(b) && a.snapshot.sent > b.snapshot.sent);
 }
 
@@ -87,15 +88,20 @@ export function cursorText(cluster: string, { revision, taken, snapshot }: Curso
  * the id of a snapshot's event does not.
  */
 export function isCursor(text: string): boolean {
-  return TEXT.test(text);
+  return CURSOR_PATTERN.test(text);
 }
 
 /**
- * Parses a client's cursor. `present` is the store's revision. `present` must have been read after
- * the text was received, or a valid cursor could seem to be in the future.
+ * Parses a client's cursor. `storeRevision` must have been read after the text was received, or a valid
+ * cursor could seem to be in the future.
  */
-export function parseCursor(text: string, cluster: string, present: Revision): Cursor | Failure {
-  const [, cursorCluster, revisionDigits, n, run, sent, next = ''] = TEXT.exec(text) ?? [];
+export function parseCursor(
+  text: string,
+  cluster: string,
+  storeRevision: Revision,
+): Cursor | Failure {
+  const [, cursorCluster, revisionDigits, n, run, sent, next = ''] =
+    CURSOR_PATTERN.exec(text) ?? [];
   const revision = Number(revisionDigits) as Revision;
   const namesChangeOrSnapshot = n !== undefined || run !== undefined;
   if (
@@ -110,8 +116,8 @@ export function parseCursor(text: string, cluster: string, present: Revision): C
       `is a cursor of the cluster ${cursorCluster}, and this is ${cluster}: read the current keys, and continue after their revision`,
     );
   }
-  if (revision > present) {
-    return invalid(`has revision ${revision}, and the store is at ${present}`);
+  if (revision > storeRevision) {
+    return invalid(`has revision ${revision}, and the store is at ${storeRevision}`);
   }
   if (run !== undefined) return { revision, taken: 0, snapshot: { run, sent: Number(sent), next } };
   if (n === undefined) return cursorAfter(revision);

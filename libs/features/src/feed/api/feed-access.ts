@@ -15,8 +15,8 @@ export function currentRevisionQuery({ namespace, prefix }: FeedRange): ChangesQ
  * checks against the access rules.
  *
  * `isOwner` is unrelated to owning the sink: it means that the caller may do everything in the
- * store. `isKnown` means that the caller has authenticated as a user. `mapped` is set if the caller
- * gets its roles from its groups, or as a guest.
+ * store. `isKnown` means that the caller has authenticated as a user. `mapped` holds the roles that
+ * the caller gets from its groups or as a guest, if any.
  */
 export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
   const { principal, isOwner, isKnown, mapped } = caller;
@@ -33,8 +33,8 @@ export function ownerAccessCheck(stores: Stores, { owner, settings }: Sink): Ref
   const { client } = stores.of({ kind: 'caller', ...owner, claims } satisfies Caller);
   const query = currentRevisionQuery(settings);
   return async () => {
-    const why = await client.refusalOfQuery(query);
-    const detail = `Its owner, ${owner.principal}, may not read its keys. ${why?.detail} Grant the permission, or resume the sink as a user who has it.`;
-    return why && { ...why, code: 'PERMISSION_DENIED', detail };
+    const refusal = await client.refusalOfQuery(query);
+    const detail = `Its owner, ${owner.principal}, may not read its keys. ${refusal?.detail} Grant the permission, or resume the sink as a user who has it.`;
+    return refusal && { ...refusal, code: 'PERMISSION_DENIED', detail };
   };
 }

@@ -69,7 +69,7 @@ export interface FeedParts {
  */
 export type ExpiryLimit = (state: MirrorState) => Promise<number | undefined>;
 
-/** Resolves to a failure if the currently known access rules forbid reading the range. */
+/** An access check. Resolves to a failure if the currently known access rules forbid reading the range. */
 export type Refusal = () => Promise<Failure | undefined>;
 
 /**
@@ -86,7 +86,7 @@ const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 export class Feed {
   readonly checkAccess: Refusal;
-  readonly #parts: FeedParts;
+  readonly #dependencies: FeedParts;
   readonly #range: FeedRange;
   readonly #prefix: Uint8Array;
   readonly #idSuffix: string;
@@ -95,20 +95,20 @@ export class Feed {
    * A sink passes `run` after a reset or in a replay. This random id is appended to the ids of
    * events, so that they differ from the ids sent earlier.
    */
-  constructor(parts: FeedParts, range: FeedRange, refusal: Refusal, run?: string) {
-    this.#idSuffix = run === undefined ? '' : `-${run}`;
-    this.checkAccess = refusal;
-    this.#parts = parts;
+  constructor(dependencies: FeedParts, range: FeedRange, checkAccess: Refusal, runId?: string) {
+    this.#idSuffix = runId === undefined ? '' : `-${runId}`;
+    this.checkAccess = checkAccess;
+    this.#dependencies = dependencies;
     this.#range = range;
     this.#prefix = encodeUtf8(range.prefix);
   }
 
   /** Waits up to half a second for a change of any key. A page may be empty although more follow. */
-  async read(from: Cursor, limit = Infinity): Promise<Page | Failure> {
+  async read(from: Cursor, eventsMax = Infinity): Promise<Page | Failure> {
     try {
       const page = await (isInSnapshot(from)
-        ? this.#readSnapshotPage(from, limit)
-        : this.#readChanges(from, limit));
+        ? this.#readSnapshotPage(from, eventsMax)
+        : this.#readChanges(from, eventsMax));
       return (await this.checkAccess()) ?? page;
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
@@ -116,25 +116,27 @@ export class Feed {
     }
   }
 
-  async #readChanges(from: Cursor, limit: number): Promise<Page> {
-    const { client, clock, timers } = this.#parts;
+  async #readChanges(from: Cursor, eventsMax: number): Promise<Page> {
+    const { client, clock, timers } = this.#dependencies;
     // The cursor has passed every change up to `revision`, and the first `taken` changes of the
     // next revision.
     const at = { revision: (from.revision + 1) as Revision, taken: from.taken };
     const askedMs = clock.monotonicMs();
     const next = await client.nextChanges(at, WAIT_MS);
     if (next.kind === 'changes') {
-      const page = await this.#pageBeforeWithheldExpiry(from, next.result, limit);
+      const page = await this.#pageBeforeWithheldExpiry(from, next.result, eventsMax);
+      // More changes are available if the page ends before the revision that the storage has
+      // reached.
       return { ...page, hasMore: page.isLast !== true && page.next.revision < next.revision };
     }
     if (next.kind === 'unreadable') {
       // Repeat the read as a query, because only its reply gives the reason for the failure.
       // `bytesMax: 0` asks for just one change.
-      const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
+      const allKeys = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
       return this.#pageBeforeWithheldExpiry(
         from,
-        await this.#ask({ kind: 'changes', ...all, at }),
-        limit,
+        await this.#ask({ kind: 'changes', ...allKeys, at }),
+        eventsMax,
       );
     }
     // Avoid a busy loop: a storage that is not serving replies immediately that it has no changes.
@@ -151,11 +153,11 @@ export class Feed {
   async #pageBeforeWithheldExpiry(
     from: Cursor,
     result: ChangesResult,
-    limit: number,
+    eventsMax: number,
   ): Promise<Page> {
-    const page = this.#pageOf(from, result, limit);
+    const page = this.#pageOf(from, result, eventsMax);
     if (!page.events.some(({ type }) => type === 'expire')) return page;
-    const { expiryLimit, timers } = this.#parts;
+    const { expiryLimit, timers } = this.#dependencies;
     const state = await this.#ask({ kind: 'mirror' });
     const isDemoted = state.role === 'demoted';
     const limitRevision = expiryLimit === undefined ? Infinity : await expiryLimit(state);
@@ -168,11 +170,12 @@ export class Feed {
       (event) => event.type === 'expire' && revisionOf(event) > lastExpiryRevision,
     );
     if (withheld === undefined) return page;
-    const end = (revisionOf(withheld) - 1) as Revision;
-    const events = page.events.filter((event) => revisionOf(event) <= end);
+    const lastReportedRevision = (revisionOf(withheld) - 1) as Revision;
+    const events = page.events.filter((event) => revisionOf(event) <= lastReportedRevision);
     // Return at once if the cursor advances. Otherwise pause first, so that the caller does not
     // poll in a busy loop.
-    if (from.revision < end) return { events, next: cursorAfter(end), isLast: isDemoted };
+    if (from.revision < lastReportedRevision)
+      return { events, next: cursorAfter(lastReportedRevision), isLast: isDemoted };
     await new Promise<void>((resolve) => timers.after(WAIT_MS, resolve));
     return { events, next: from, isLast: isDemoted };
   }
@@ -182,15 +185,15 @@ export class Feed {
    * storage's `next`, `revision` is the revision being read. A cursor instead names the last
    * revision that was read completely, hence the + 1 and - 1.
    */
-  #pageOf(from: Cursor, { changes, next }: ChangesResult, limit: number): Page {
-    const cluster = clusterOf(this.#parts.client);
+  #pageOf(from: Cursor, { changes, next }: ChangesResult, eventsMax: number): Page {
+    const cluster = clusterOf(this.#dependencies.client);
     const events: FeedEvent[] = [];
     let [revision, taken] = [from.revision + 1, from.taken];
     for (const change of changes) {
       const { modRevision } = change.record;
       if (modRevision !== revision) [revision, taken] = [modRevision, 0];
       if (this.#isInRange(change)) {
-        if (events.length === limit) {
+        if (events.length === eventsMax) {
           return { events, next: { revision: (revision - 1) as Revision, taken } };
         }
         events.push(this.#eventOf(change, `${cluster}:${revision}:${taken}${this.#idSuffix}`));
@@ -213,15 +216,23 @@ export class Feed {
    * Reads a page of a snapshot: a `reset` event, which tells the receiver to clear its copy,
    * followed by all keys of the range. The `reset` event gets a page of its own.
    */
-  async #readSnapshotPage(from: Cursor, limit: number): Promise<Page> {
-    // `run` makes the event ids of this snapshot unique. `sent` counts the events read so far, and
-    // `place` encodes the next key.
-    const { run, sent, next: place } = from.snapshot as NonNullable<Cursor['snapshot']>;
+  async #readSnapshotPage(from: Cursor, eventsMax: number): Promise<Page> {
+    // The run id makes the event ids of this snapshot unique. `sent` counts the events read so far,
+    // and `encodedPlace` holds the next namespace and key.
+    const {
+      run: runId,
+      sent,
+      next: encodedPlace,
+    } = from.snapshot as NonNullable<Cursor['snapshot']>;
     const { namespace: onlyNamespace, prefix } = this.#range;
-    const idOf = (n: number) => `${clusterOf(this.#parts.client)}:${from.revision}:${run}.${n}`;
+    const idOf = (n: number) =>
+      `${clusterOf(this.#dependencies.client)}:${from.revision}:${runId}.${n}`;
     const page = (events: readonly FeedEvent[], next: string): Page => ({
       events,
-      next: { ...cursorAfter(from.revision), snapshot: { run, sent: sent + events.length, next } },
+      next: {
+        ...cursorAfter(from.revision),
+        snapshot: { run: runId, sent: sent + events.length, next },
+      },
       hasMore: true,
     });
     if (sent === 0) {
@@ -231,7 +242,7 @@ export class Feed {
     // Read without a log time, which includes expired keys: their `expire` events follow the
     // snapshot.
     const at = { revision: from.revision, logTime: undefined };
-    let { namespace, key } = decodePlace(place);
+    let { namespace, key } = decodePlace(encodedPlace);
     // A snapshot of all namespaces reads them one after another. The next namespace is looked up at
     // the start (`namespace` is empty), and whenever one is finished (`key` is `AFTER_ALL_KEYS`,
     // which is longer than any real key).
@@ -254,26 +265,29 @@ export class Feed {
       reverse: false,
       delimiter: undefined,
       resumeAt: undefined,
-      limit: Math.min(limit, SNAPSHOT_PAGE.keys),
+      limit: Math.min(eventsMax, SNAPSHOT_PAGE.keys),
       bytesMax: SNAPSHOT_PAGE.bytes,
     });
     const events = entries.map(({ key, record }, n) =>
       this.#eventOf({ namespace, key, record: record as Change['record'] }, idOf(sent + n)),
     );
-    const isLast = resumeAt === undefined && onlyNamespace !== '';
-    return page(events, isLast ? END : encodePlace(namespace, resumeAt ?? AFTER_ALL_KEYS));
+    const isSnapshotComplete = resumeAt === undefined && onlyNamespace !== '';
+    return page(
+      events,
+      isSnapshotComplete ? END : encodePlace(namespace, resumeAt ?? AFTER_ALL_KEYS),
+    );
   }
 
   #eventOf(change: Change, id: string): FeedEvent {
     const { key, record } = change;
     const lease = record.kind === 'value' ? record.lease : undefined;
-    const more = { id, time: writtenAt(record), lease };
-    const event = Object.assign(this.#parts.show(change), more) as FeedEvent;
+    const feedFields = { id, time: writtenAt(record), lease };
+    const event = Object.assign(this.#dependencies.show(change), feedFields) as FeedEvent;
     return isUtf8(key) ? event : { ...event, key_base64: Buffer.from(key).toString('base64') };
   }
 
   async #ask<const Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
-    const answer = orThrow(await this.#parts.client.query(query, LINEARIZABLE, TIMEOUT_MS));
+    const answer = orThrow(await this.#dependencies.client.query(query, LINEARIZABLE, TIMEOUT_MS));
     return answer.result;
   }
 }
@@ -290,11 +304,14 @@ function encodePlace(namespace: string, key: Uint8Array): string {
   return Buffer.concat([Buffer.from(`${namespace}/`), key]).toString('base64url');
 }
 
-function decodePlace(place: string): { readonly namespace: string; readonly key: Uint8Array } {
-  const bytes = Buffer.from(place, 'base64url');
+function decodePlace(encodedPlace: string): {
+  readonly namespace: string;
+  readonly key: Uint8Array;
+} {
+  const bytes = Buffer.from(encodedPlace, 'base64url');
   const namespace = /^[a-z0-9][a-z0-9._-]{0,62}(?=\/)/.exec(bytes.toString('latin1'))?.[0];
   if (namespace !== undefined) return { namespace, key: bytes.subarray(namespace.length + 1) };
-  if (place === '') return { namespace: '', key: NOTHING };
+  if (encodedPlace === '') return { namespace: '', key: NOTHING };
   throw new FailureException(
     failure('CURSOR_INVALID', 'Pass the previous page’s `next` unchanged.'),
   );

@@ -59,19 +59,21 @@ export const add: Handler<'IndexAdd'> = async (request, context) => {
   // `waitForBuild` fails if its settings differ.
   if (isFailure(stored) && stored.code !== 'CONDITION_FAILED') return stored;
 
-  const found = await waitForBuild(id, body, timeLeft, context);
-  return isFailure(found) ? found : replyWithWarnings(found, context);
+  const definition = await waitForBuild(id, body, timeLeft, context);
+  return isFailure(definition) ? definition : replyWithWarnings(definition, context);
 };
 
 export const get: Handler<'IndexGet'> = async (request, context) => {
-  const found = await readIndex(idOf(request), context);
-  return isFailure(found) ? found : replyWithWarnings(found, context);
+  const definition = await readIndex(idOf(request), context);
+  return isFailure(definition) ? definition : replyWithWarnings(definition, context);
 };
 
 export const list: Handler<'IndexList'> = async (_request, context) => {
   const all = await definitionsOf(context).list(INDEX_KIND, context.timeoutMs);
   if (isFailure(all)) return all;
-  return { indexes: await Promise.all(all.map((found) => describeIndex(found, context))) };
+  return {
+    indexes: await Promise.all(all.map((definition) => describeIndex(definition, context))),
+  };
 };
 
 export const remove: Handler<'IndexRemove'> = async (request, context) => {
@@ -87,11 +89,11 @@ async function waitForBuild(
   context: OperationContext,
 ): Promise<FoundDefinition | Failure> {
   for (;;) {
-    const found = await readIndex(id, context);
-    if (isFailure(found)) return found;
-    if (!equalBytes(found.body, body)) return nameConflict(id.name);
-    if (phaseOf(found) !== 'building') return found;
-    if (timeLeft.ms < context.timeoutMs / 2) return found;
+    const definition = await readIndex(id, context);
+    if (isFailure(definition)) return definition;
+    if (!equalBytes(definition.body, body)) return nameConflict(id.name);
+    if (phaseOf(definition) !== 'building') return definition;
+    if (timeLeft.ms < context.timeoutMs / 2) return definition;
     await sleep(BUILD_POLL_MS);
   }
 }
@@ -100,14 +102,14 @@ async function readIndex(
   id: DefinitionId,
   context: OperationContext,
 ): Promise<FoundDefinition | Failure> {
-  const found = await definitionsOf(context).get(id, context.timeoutMs);
-  return found ?? indexNotFound(id);
+  const definition = await definitionsOf(context).get(id, context.timeoutMs);
+  return definition ?? indexNotFound(id);
 }
 
-async function replyWithWarnings(found: FoundDefinition, context: OperationContext) {
-  const index = await describeIndex(found, context);
+async function replyWithWarnings(definition: FoundDefinition, context: OperationContext) {
+  const index = await describeIndex(definition, context);
   // Warn of standbys whose feature level is too low to copy this index.
-  const warnings = await warningsOfDefinition(context.gateway.client, found);
+  const warnings = await warningsOfDefinition(context.gateway.client, definition);
   if (index.warning) warnings.push(index.warning);
   return { index: { ...index, warning: warnings.join(' ') || undefined } };
 }
@@ -118,8 +120,10 @@ function idOf(request: RequestOf<'IndexGet'>): DefinitionId {
 
 function specOf({ prefix, fields, unique }: RequestOf<'IndexAdd'>): IndexSpec {
   const spec = { prefix: bytesOf(prefix), fields: fields.map(fieldOf), isUnique: unique };
-  const invalid = invalidIndexSpec(spec);
-  return invalid === undefined ? spec : refuseField(`fields or prefix is invalid: ${invalid}`);
+  const specProblem = invalidIndexSpec(spec);
+  return specProblem === undefined
+    ? spec
+    : refuseField(`fields or prefix is invalid: ${specProblem}`);
 }
 
 function fieldOf(text: string): IndexField {
@@ -140,12 +144,12 @@ function phaseOf({ state }: FoundDefinition) {
 }
 
 async function describeIndex(
-  found: FoundDefinition,
+  definition: FoundDefinition,
   context: OperationContext,
 ): Promise<Draft<Index>> {
-  const { namespace, name } = found.id;
-  const spec = decodeIndexSpec(found.body);
-  const state = decodeIndexState(found.state);
+  const { namespace, name } = definition.id;
+  const spec = decodeIndexSpec(definition.body);
+  const state = decodeIndexState(definition.state);
   const { phase, rows, leftOut, readyAt } = state;
   const index = {
     namespace,

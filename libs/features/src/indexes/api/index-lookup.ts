@@ -43,31 +43,32 @@ export const queryIndex: Handler<'IndexQuery'> = async (request, context) => {
   const { client, timeoutMs } = context;
   const query = queryOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  if (request.count_only) return countOf(run, query);
+  if (request.count_only) return countMatches(run, query);
   const isUpgrading = client.featureLevel < INDEX_OPTIONS_LEVEL;
-  if (query.prefix === undefined || !isUpgrading) return pageOf(run, query, request, context);
+  if (query.prefix === undefined || !isUpgrading)
+    return readReplyPage(run, query, request, context);
   // Older storages cannot filter by prefix, so query without it and let `IndexPage` filter.
   // Refusing the request would break the client library's collections, which send a prefix, during
   // an upgrade.
-  return pageOf(run, { ...query, prefix: undefined }, request, context);
+  return readReplyPage(run, { ...query, prefix: undefined }, request, context);
 };
 
-async function countOf(run: QueryRun, query: IndexQuery): Promise<ReplyOf<'IndexQuery'>> {
-  let { at, resumeAt } = query;
+async function countMatches(run: QueryRun, query: IndexQuery): Promise<ReplyOf<'IndexQuery'>> {
+  let { at: readPoint, resumeAt } = query;
   let count = 0;
   do {
-    const { page } = await askIndex(run, { ...query, at, resumeAt, limit: COUNTED_MAX });
+    const { page } = await askIndex(run, { ...query, at: readPoint, resumeAt, limit: COUNTED_MAX });
     count += page.count;
-    ({ at, resumeAt } = page);
+    ({ at: readPoint, resumeAt } = page);
   } while (resumeAt !== undefined);
-  return { entries: [], count, revision: at.revision };
+  return { entries: [], count, revision: readPoint.revision };
 }
 
 /**
- * Queries a storage repeatedly, until the page is full, the matches end or the deadline is near.
- * `room` tracks how many entries and bytes still fit.
+ * Queries a storage repeatedly, and joins its pages into one reply, until the reply is full, the
+ * matches end or the deadline is near. `room` tracks how many entries and bytes still fit.
  */
-async function pageOf(
+async function readReplyPage(
   run: QueryRun,
   firstQuery: IndexQuery,
   request: RequestOf<'IndexQuery'>,
@@ -75,23 +76,23 @@ async function pageOf(
 ): Promise<IndexPage> {
   const { namespace, name } = firstQuery;
   const room = new PageRoom(request.limit);
-  let { at, resumeAt } = request.cursor === '' ? firstQuery : positionOf(request);
-  const parts: RangeResult[] = [];
+  let { at: readPoint, resumeAt } = request.cursor === '' ? firstQuery : positionOf(request);
+  const storagePages: RangeResult[] = [];
   let lastResult: FoundResult;
   let needsMore: boolean;
   do {
     const { limit, bytesMax } = room.isFull ? { limit: 0, bytesMax: 0 } : room;
     lastResult = await askIndex(
       run,
-      { ...firstQuery, at, resumeAt, limit, bytesMax },
+      { ...firstQuery, at: readPoint, resumeAt, limit, bytesMax },
       context.memory,
     );
-    parts.push(lastResult.page);
-    ({ at, resumeAt } = lastResult.page);
+    storagePages.push(lastResult.page);
+    ({ at: readPoint, resumeAt } = lastResult.page);
     for (const { key, record } of lastResult.page.entries) room.countEntry(key, record);
     // `resumesOutside` means that the cursor may point at a key outside the prefix, which the
-    // caller may not be allowed to see. Then keep searching for the next match. With a full page
-    // the limit is 0, so that search only moves the cursor.
+    // caller may not be allowed to see. Then keep searching for the next match. Once the reply is
+    // full, the limit is 0, so that search only moves the cursor.
     needsMore = !room.isFull || lastResult.resumesOutside;
   } while (needsMore && resumeAt !== undefined && !run.isNearDeadline);
   // If the deadline ended the search, the cursor may still be outside the prefix. Only a caller who
@@ -103,7 +104,7 @@ async function pageOf(
     const detail = `Timed out searching the index ${name} for this prefix. Narrow the query with eq, from or to, lower the limit, or raise the timeout.`;
     throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
   }
-  return new IndexPage({ request, query: firstQuery, spec: lastResult.spec, parts });
+  return new IndexPage({ request, query: firstQuery, spec: lastResult.spec, parts: storagePages });
 }
 
 export function pageFootprint({ page }: IndexResult): number {

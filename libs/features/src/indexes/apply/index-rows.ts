@@ -59,7 +59,7 @@ const SMALL_VALUE_BYTES_MAX = 2_048;
  * all other rows. In a reverse row's value, the same byte distinguishes a list of terms from a
  * single term.
  */
-const REVERSE = Uint8Array.of(0xff);
+const REVERSE_ROW_MARKER = Uint8Array.of(0xff);
 const NO_TIME = 0 as LogTimeMs;
 
 export function needsReverse(valueLength: number): boolean {
@@ -67,15 +67,18 @@ export function needsReverse(valueLength: number): boolean {
 }
 
 /**
- * The terms of `row` that are not in `other`. Both lists are sorted, so the search in `other`
+ * The terms of `keyRows` that are not in `otherRows`. Both lists are sorted, so the search in `otherRows`
  * continues where the search for the previous term stopped.
  */
-export function termsOnlyIn(row: Row | undefined, other: Row | undefined): readonly Uint8Array[] {
-  if (row === undefined || other === undefined) return row?.terms ?? [];
+export function termsOnlyIn(
+  keyRows: Row | undefined,
+  otherRows: Row | undefined,
+): readonly Uint8Array[] {
+  if (keyRows === undefined || otherRows === undefined) return keyRows?.terms ?? [];
   let at = 0;
-  return row.terms.filter((term) => {
-    for (; at < other.terms.length; at++) {
-      const order = compareBytes(other.terms[at] as Uint8Array, term);
+  return keyRows.terms.filter((term) => {
+    for (; at < otherRows.terms.length; at++) {
+      const order = compareBytes(otherRows.terms[at] as Uint8Array, term);
       if (order >= 0) return order > 0;
     }
     return true;
@@ -90,9 +93,9 @@ export function rowsNamespace(id: number): string {
 export class IndexRows {
   readonly #store: OrderedStore;
   readonly #work: WorkMeter;
-  readonly #rowKey = new Scratch();
-  readonly #versionKey = new Scratch();
-  readonly #record = new Scratch();
+  readonly #rowKeyScratch = new Scratch();
+  readonly #versionKeyScratch = new Scratch();
+  readonly #recordScratch = new Scratch();
 
   constructor(store: OrderedStore, work: WorkMeter) {
     this.#store = store;
@@ -100,17 +103,22 @@ export class IndexRows {
   }
 
   /**
-   * Replaces a key's rows, writing only the differences. `before` is undefined if the key was not
-   * in the index, and `after` is undefined if it is no longer in the index.
+   * Replaces a key's rows at the revision `at`, writing only the differences. `before` is undefined
+   * if the key was not in the index, and `after` is undefined if it is no longer in the index.
    */
   replace(rowNamespace: string, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
     const removed = termsOnlyIn(before, after);
     const added = termsOnlyIn(after, before);
     this.#work.spend(rowsWork(rowNamespace, key, removed) + rowsWork(rowNamespace, key, added));
-    for (const term of removed) this.remove(rowNamespace, this.#join(term, key), at);
+    for (const term of removed) this.remove(rowNamespace, this.#rowKeyOf(term, key), at);
     for (const term of added) {
       const { length } = term;
-      this.#put(rowNamespace, this.#join(term, key), at, Uint8Array.of(length >> 8, length & 0xff));
+      this.#put(
+        rowNamespace,
+        this.#rowKeyOf(term, key),
+        at,
+        Uint8Array.of(length >> 8, length & 0xff),
+      );
     }
     const hadReverse = before?.hasReverse === true;
     if (hadReverse || after?.hasReverse === true)
@@ -118,9 +126,14 @@ export class IndexRows {
     if (after?.hasReverse === true) {
       const isUpToDate = hadReverse && removed.length === 0 && added.length === 0;
       if (!isUpToDate)
-        this.#put(rowNamespace, this.#join(REVERSE, key), at, encodeTerms(after.terms));
+        this.#put(
+          rowNamespace,
+          this.#rowKeyOf(REVERSE_ROW_MARKER, key),
+          at,
+          encodeTerms(after.terms),
+        );
     } else if (hadReverse) {
-      this.remove(rowNamespace, this.#join(REVERSE, key), at);
+      this.remove(rowNamespace, this.#rowKeyOf(REVERSE_ROW_MARKER, key), at);
     }
   }
 
@@ -133,7 +146,11 @@ export class IndexRows {
 
   /** A copy of the current terms of a key with a large value. */
   readReverseRow(rowNamespace: string, key: Uint8Array): Uint8Array[] | undefined {
-    const probe = newestVersionKey(rowNamespace, this.#join(REVERSE, key), this.#versionKey);
+    const probe = newestVersionKey(
+      rowNamespace,
+      this.#rowKeyOf(REVERSE_ROW_MARKER, key),
+      this.#versionKeyScratch,
+    );
     const stored = this.#store.newest(probe, versionPrefixLength(probe));
     const record = stored && decodeRecord(stored);
     return record?.kind === 'value' ? decodeTerms(new Uint8Array(record.value)) : undefined;
@@ -161,19 +178,19 @@ export class IndexRows {
   }
 
   #put(rowNamespace: string, rowKey: Uint8Array, at: Revision, value: Uint8Array): void {
-    const record = encodeBareRecord(at, NO_TIME, value, this.#record);
+    const record = encodeBareRecord(at, NO_TIME, value, this.#recordScratch);
     this.#store.put(this.#versionKeyOf(rowNamespace, rowKey, at), record);
   }
 
   #versionKeyOf(rowNamespace: string, rowKey: Uint8Array, at: Revision): Uint8Array {
-    const versionKey = newestVersionKey(rowNamespace, rowKey, this.#versionKey);
+    const versionKey = newestVersionKey(rowNamespace, rowKey, this.#versionKeyScratch);
     setRevision(versionKey, at);
     return versionKey;
   }
 
   /** The result is valid until the next call. */
-  #join(head: Uint8Array, key: Uint8Array): Uint8Array {
-    const rowKey = this.#rowKey.take(head.length + key.length);
+  #rowKeyOf(head: Uint8Array, key: Uint8Array): Uint8Array {
+    const rowKey = this.#rowKeyScratch.take(head.length + key.length);
     rowKey.set(head);
     rowKey.set(key, head.length);
     return rowKey;
@@ -182,14 +199,16 @@ export class IndexRows {
 
 function encodeTerms(terms: readonly Uint8Array[]): Uint8Array {
   if (terms.length === 1) return terms[0] as Uint8Array;
-  const writer = new ByteWriter(256).raw(REVERSE).u16(terms.length);
+  const writer = new ByteWriter(256).raw(REVERSE_ROW_MARKER).u16(terms.length);
   for (const term of terms) writer.bytes16(term);
   return writer.finish();
 }
 
 function decodeTerms(stored: Uint8Array): Uint8Array[] {
   const reader = new ByteReader(stored);
-  return reader.u8() === REVERSE[0] ? reader.list(reader.u16(), () => reader.bytes16()) : [stored];
+  return reader.u8() === REVERSE_ROW_MARKER[0]
+    ? reader.list(reader.u16(), () => reader.bytes16())
+    : [stored];
 }
 
 /**
@@ -247,9 +266,9 @@ export class RowWalk {
   ) {
     const from = newestVersionKey(rowNamespace, within.from);
     // Without an upper bound, stop where the reverse rows begin.
-    const to = newestVersionKey(rowNamespace, within.to ?? REVERSE);
-    const point = { revision: at, logTime: undefined };
-    this.#walk = new KeyWalk(store, { from, to, reverse: within.reverse }, point, slice);
+    const to = newestVersionKey(rowNamespace, within.to ?? REVERSE_ROW_MARKER);
+    const readPoint = { revision: at, logTime: undefined };
+    this.#walk = new KeyWalk(store, { from, to, reverse: within.reverse }, readPoint, slice);
     this.#keyOffset = namespacePrefix(rowNamespace).length;
   }
 

@@ -31,8 +31,8 @@ const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
  * A large record takes longer to scan, so it counts against `StepMax` as one extra key per this
  * many bytes.
  */
-const BYTES_PER_KEY = 1_024;
-const NOTHING = new Uint8Array(0);
+const BYTES_PER_EXTRA_KEY = 1_024;
+const NO_KEY = new Uint8Array(0);
 
 type BuildFailure = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 
@@ -46,7 +46,7 @@ interface Page {
   readonly leased: { readonly key: Uint8Array; readonly lease: number; readonly work: number }[];
   /** The number of live keys that get no row, for example because their value lacks an indexed field. */
   leftOut: number;
-  /** The first value that cannot be indexed. */
+  /** The build failure for the first value that cannot be indexed. */
   unreadable: BuildFailure | undefined;
   /** The first key of the next page. Undefined if this is the last page. */
   next: Uint8Array | undefined;
@@ -60,7 +60,7 @@ export function setIndex(
   version: number,
 ): void {
   const index = keyspace.table(IndexTable).set(id, body, version, keyspace.featureLevel);
-  if (index !== undefined) build(keyspace, index);
+  if (index !== undefined) runBuildStep(keyspace, index);
 }
 
 /**
@@ -71,8 +71,8 @@ export function stepIndexes(keyspace: Keyspace): void {
   const indexes = keyspace.table(IndexTable);
   if (!indexes.hasWork) return;
   const { nextToBuild: index, nextToDrop: dropped } = indexes;
-  if (index !== undefined) build(keyspace, index);
-  else if (dropped !== undefined) drop(keyspace, ...dropped);
+  if (index !== undefined) runBuildStep(keyspace, index);
+  else if (dropped !== undefined) runDropStep(keyspace, ...dropped);
 }
 
 /**
@@ -92,7 +92,7 @@ function isMirroredIndex(keyspace: Keyspace, { state }: Index): boolean {
  * Runs one build step. Removing expired keys may use up the work budget and interrupt the step. The
  * next step then starts at the same key.
  */
-function build(keyspace: Keyspace, index: Index): void {
+function runBuildStep(keyspace: Keyspace, index: Index): void {
   keyspace.work.runInterruptibly(() => buildPage(keyspace, index));
 }
 
@@ -101,12 +101,13 @@ function buildPage(keyspace: Keyspace, index: Index): void {
   const { rows, expired, leased, leftOut, unreadable, next } = readPage(keyspace, index);
   // `loadForWrite` removes a key that has expired.
   for (const key of expired) keyspace.loadForWrite(index.namespace, key);
-  const failed = isMirroredIndex(keyspace, index)
+  const buildFailure = isMirroredIndex(keyspace, index)
     ? undefined
     : (unreadable ??
       firstDuplicate(keyspace, index, rows) ??
       overloadedLease(keyspace, index, leased));
-  if (failed !== undefined) return indexes.update(index, { phase: 'failed', ...failed });
+  if (buildFailure !== undefined)
+    return indexes.update(index, { phase: 'failed', ...buildFailure });
   const revision = rows.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
   for (const { key, row } of rows) indexes.write(index, key, revision, undefined, row);
   indexes.countLeftOut(index, leftOut);
@@ -114,7 +115,7 @@ function buildPage(keyspace: Keyspace, index: Index): void {
     keyspace.leases.setWorkOfKey(lease, { namespace: index.namespace, key }, work);
   }
   if (next !== undefined) return indexes.update(index, { key: next });
-  indexes.update(index, { phase: 'ready', readyAt: revision, key: NOTHING });
+  indexes.update(index, { phase: 'ready', readyAt: revision, key: NO_KEY });
 }
 
 /**
@@ -138,7 +139,7 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     const { key } = stored;
     if (keysLeft <= 0 || (page.leased.length > 0 && keyspace.work.isStepBudgetSpent))
       return { ...page, next: key };
-    keysLeft -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_KEY);
+    keysLeft -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_EXTRA_KEY);
     const record = stored.record && decodeRecord(stored.record);
     if (record?.kind !== 'value') continue;
     if (!stored.isLive) {
@@ -153,7 +154,7 @@ function readPage(keyspace: Keyspace, index: Index): Page {
       keysLeft -= row.terms.length - 1;
     } else {
       page.leftOut += 1;
-      if (row !== undefined) page.unreadable ??= { key, otherKey: NOTHING, problem: row };
+      if (row !== undefined) page.unreadable ??= { key, otherKey: NO_KEY, problem: row };
     }
     if (record.lease === undefined || !keyspace.work.isEnforced) continue;
     // The cost of removing this key later: the deletion itself, finding its terms in this index,
@@ -173,13 +174,13 @@ function firstDuplicate(
   rows: Page['rows'],
 ): BuildFailure | undefined {
   if (!index.spec.isUnique) return undefined;
-  const inPage = new Map<string, Uint8Array>();
+  const keyByTermInPage = new Map<string, Uint8Array>();
   for (const { key, row } of rows) {
     for (const term of row.terms) {
       const text = termText(term);
-      const otherKey = inPage.get(text) ?? holderOf(keyspace, index, term);
+      const otherKey = keyByTermInPage.get(text) ?? holderOf(keyspace, index, term);
       if (otherKey !== undefined) return { key, otherKey, problem: 'two keys have the same value' };
-      inPage.set(text, key);
+      keyByTermInPage.set(text, key);
     }
   }
   return undefined;
@@ -195,13 +196,14 @@ function overloadedLease(
   leased: Page['leased'],
 ): BuildFailure | undefined {
   const { leases } = keyspace;
-  const growths = new Map<number, number>();
+  const addedWorkByLease = new Map<number, number>();
   for (const { key, lease, work } of leased) {
-    const growth = (growths.get(lease) ?? 0) + work - leases.workOfKey(lease, { namespace, key });
-    growths.set(lease, growth);
-    if (leases.hasRoomFor(lease, growth, keyspace.work.limit.bytes)) continue;
+    const addedWork =
+      (addedWorkByLease.get(lease) ?? 0) + work - leases.workOfKey(lease, { namespace, key });
+    addedWorkByLease.set(lease, addedWork);
+    if (leases.hasRoomFor(lease, addedWork, keyspace.work.limit.bytes)) continue;
     const problem = `deleting the keys of its lease together would exceed ${limitText(keyspace)}: spread them over more leases, or raise the limit`;
-    return { key, otherKey: NOTHING, problem };
+    return { key, otherKey: NO_KEY, problem };
   }
   return undefined;
 }
@@ -210,9 +212,9 @@ function overloadedLease(
  * Runs one step of removing a dropped index's rows, starting at `from`. The rows are stored as keys
  * in a namespace of their own, which `rows` names.
  */
-function drop(keyspace: Keyspace, id: number, from: Uint8Array): void {
+function runDropStep(keyspace: Keyspace, id: number, from: Uint8Array): void {
   const rows = rowsNamespace(id);
-  const live: Uint8Array[] = [];
+  const liveKeys: Uint8Array[] = [];
   let next: Uint8Array | undefined;
   let keysLeft: number = StepMax.drop;
   for (const { key, isLive } of keyspace.storedKeys(rows, from, undefined)) {
@@ -221,9 +223,9 @@ function drop(keyspace: Keyspace, id: number, from: Uint8Array): void {
       break;
     }
     keysLeft -= 1;
-    if (isLive) live.push(key);
+    if (isLive) liveKeys.push(key);
   }
-  const revision = live.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
-  for (const key of live) keyspace.table(IndexTable).rows.remove(rows, key, revision);
+  const revision = liveKeys.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
+  for (const key of liveKeys) keyspace.table(IndexTable).rows.remove(rows, key, revision);
   keyspace.table(IndexTable).recordDropProgress(id, next);
 }

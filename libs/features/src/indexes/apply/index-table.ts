@@ -45,20 +45,21 @@ const NOTHING = new Uint8Array(0);
 const NO_INDEXES: readonly Index[] = [];
 
 export class IndexTable {
+  /** Reads and writes the stored rows of all indexes. */
   readonly rows: IndexRows;
   readonly #store: OrderedStore;
-  readonly #work: WorkMeter;
+  readonly #workMeter: WorkMeter;
   /** Each list is sorted by name. */
   readonly #byNamespace = new Map<string, readonly Index[]>();
   readonly #building = new Set<Index>();
   /** The next row to remove, by the id of each dropped index. */
-  readonly #dropped = new Map<number, Uint8Array>();
+  readonly #dropCursors = new Map<number, Uint8Array>();
   /** The indexes whose state has changed in this entry. */
   readonly #dirty = new Set<Index>();
 
   /** Throws `DecodeError`. */
   constructor(store: OrderedStore, definitions: DefinitionTable, work: WorkMeter) {
-    this.#work = work;
+    this.#workMeter = work;
     this.#store = store;
     this.rows = new IndexRows(store, work);
     for (const { id, body } of definitions.ofKind(INDEX_KIND)) {
@@ -66,7 +67,7 @@ export class IndexTable {
     }
     for (const { key, value } of store.scan(DROPPED_ROWS)) {
       // In the store key, the dropped index's id follows a prefix of two bytes.
-      this.#dropped.set(readU64(key, 2), new Uint8Array(value));
+      this.#dropCursors.set(readU64(key, 2), new Uint8Array(value));
     }
   }
 
@@ -93,7 +94,7 @@ export class IndexTable {
 
   /** Whether an index is being built, or rows are being removed. */
   get hasWork(): boolean {
-    return this.#building.size + this.#dropped.size > 0;
+    return this.#building.size + this.#dropCursors.size > 0;
   }
 
   /**
@@ -105,7 +106,7 @@ export class IndexTable {
   }
 
   get nextToDrop(): readonly [id: number, from: Uint8Array] | undefined {
-    return [...this.#dropped].toSorted(([a], [b]) => a - b)[0];
+    return [...this.#dropCursors].toSorted(([a], [b]) => a - b)[0];
   }
 
   /** Returns a view of the encoded state, for `decodeIndexState`. */
@@ -178,27 +179,27 @@ export class IndexTable {
   }
 
   /**
-   * Records the progress of removing a dropped index's rows: the rows before `next` are gone.
-   * `next` is empty if the removal is just beginning, and undefined if it is complete.
+   * Records the progress of removing a dropped index's rows: the rows before `cursor` are gone.
+   * `cursor` is empty if the removal is just beginning, and undefined if it is complete.
    */
-  recordDropProgress(id: number, next: Uint8Array | undefined): void {
-    if (next === undefined) {
-      this.#dropped.delete(id);
+  recordDropProgress(id: number, cursor: Uint8Array | undefined): void {
+    if (cursor === undefined) {
+      this.#dropCursors.delete(id);
       this.#store.delete(droppedRowsKey(id));
     } else {
-      this.#dropped.set(id, next);
-      this.#store.put(droppedRowsKey(id), next);
+      this.#dropCursors.set(id, cursor);
+      this.#store.put(droppedRowsKey(id), cursor);
     }
   }
 
   /**
-   * Returns the key's state in each index that covers it, or undefined if none does. `live` is the
-   * key's current encoded record, if the key exists.
+   * Returns the key's state in each index that covers it, or undefined if none does. `currentRecord` is
+   * encoded, and is undefined if the key does not exist.
    */
   lookUp(
     namespace: string,
     key: Uint8Array,
-    live: Uint8Array | undefined,
+    currentRecord: Uint8Array | undefined,
   ): readonly IndexedKey[] | undefined {
     const indexes = this.#byNamespace.get(namespace);
     if (indexes === undefined) return undefined;
@@ -210,20 +211,30 @@ export class IndexTable {
       const { spec, state } = index;
       if (state.phase === 'failed' || !sharesPrefix(key, spec.prefix, spec.prefix.length)) continue;
       const isMaintained = state.phase === 'ready' || compareBytes(key, state.key) < 0;
-      lookedUp ??= { rows: this.rows, work: this.#work, key, record: live && heldRecord(live) };
+      lookedUp ??= {
+        rows: this.rows,
+        work: this.#workMeter,
+        key,
+        record: currentRecord && heldRecord(currentRecord),
+      };
       found ??= [];
       found.push(new IndexedKey(index, isMaintained, lookedUp));
     }
     return found;
   }
 
-  /** Updates a key's rows after a write. `to` is the new value, or undefined if the key was removed. */
-  updateRows(indexed: readonly IndexedKey[], key: Uint8Array, at: Revision, to?: Indexable): void {
+  /** Updates a key's rows after a write. `newValue` is undefined if the key was removed. */
+  updateRows(
+    indexed: readonly IndexedKey[],
+    key: Uint8Array,
+    revision: Revision,
+    newValue?: Indexable,
+  ): void {
     for (const each of indexed) {
       if (!each.isMaintained) continue;
-      const row = each.nextRow(to);
-      this.write(each.index, key, at, each.row, row);
-      const isLeftOut = to !== undefined && row === undefined;
+      const newRows = each.nextRow(newValue);
+      this.write(each.index, key, revision, each.row, newRows);
+      const isLeftOut = newValue !== undefined && newRows === undefined;
       if (isLeftOut !== each.isLeftOut) this.countLeftOut(each.index, isLeftOut ? 1 : -1);
     }
   }
@@ -232,12 +243,12 @@ export class IndexTable {
    * Replaces a key's rows in one index, and updates the count of keys that have rows. A `Row`
    * stands for all the rows of one key, and is undefined if the key has none.
    */
-  write(index: Index, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
-    this.rows.replace(index.rows, key, at, before, after);
-    const hadRow = before !== undefined;
-    const hasRow = after !== undefined;
-    if (hadRow === hasRow) return;
-    index.state.rows += hasRow ? 1 : -1;
+  write(index: Index, key: Uint8Array, revision: Revision, before?: Row, after?: Row): void {
+    this.rows.replace(index.rows, key, revision, before, after);
+    const hadRows = before !== undefined;
+    const hasRows = after !== undefined;
+    if (hadRows === hasRows) return;
+    index.state.rows += hasRows ? 1 : -1;
     assert(index.state.rows >= 0, 'the row count of an index must not be negative');
     this.#dirty.add(index);
   }
@@ -265,9 +276,9 @@ export class IndexTable {
   #insert({ namespace, name }: DefinitionId, view: Uint8Array, state: IndexState): Index {
     const body = new Uint8Array(view);
     const spec = decodeIndexSpec(body);
-    const rows = rowsNamespace(state.id);
+    const namespaceOfRows = rowsNamespace(state.id);
     const terms = new TermReader(spec.fields);
-    const index = { namespace, name, body, spec, state, rows, terms };
+    const index = { namespace, name, body, spec, state, rows: namespaceOfRows, terms };
     const all = [...this.#indexesIn(namespace), index].toSorted((a, b) =>
       a.name < b.name ? -1 : 1,
     );

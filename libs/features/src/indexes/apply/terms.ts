@@ -76,6 +76,7 @@ export interface Indexable {
 interface ArrayField {
   readonly path: string;
   readonly elements: ArrayElements;
+  /** The position of the array's JSON pointer among those that the scanner looks for. */
   readonly place: number;
 }
 
@@ -89,16 +90,16 @@ export class TermReader {
   readonly #fields: readonly IndexField[];
   /** Undefined if all fields are tags, so the value can be anything. */
   readonly #scanner: JsonScanner | undefined;
-  /** The field with `each:`, and its position among the JSON pointers that the scanner looks for. */
-  readonly #array: ArrayField | undefined;
-  readonly #term = new ByteWriter(0);
+  /** The field with `each:`, if the index has one. */
+  readonly #arrayField: ArrayField | undefined;
+  readonly #termWriter = new ByteWriter(0);
 
   constructor(fields: readonly IndexField[]) {
     const pointers: string[] = [];
     for (const { type, path, isArray } of fields) {
       if (isArray) {
-        this.#array = { path, elements: new ArrayElements(path), place: pointers.length };
-        pointers.push(this.#array.elements.pointer);
+        this.#arrayField = { path, elements: new ArrayElements(path), place: pointers.length };
+        pointers.push(this.#arrayField.elements.pointer);
       } else if (type !== 'tag') pointers.push(path);
     }
     this.#fields = fields;
@@ -110,9 +111,11 @@ export class TermReader {
    * missing or null. Returns the reason as a string if the value cannot be indexed.
    */
   termsOf(content: Indexable): Uint8Array[] | string {
-    const unreadable = this.#scan(content);
-    if (unreadable !== undefined) return `the value ${unreadable}`;
-    const elements = this.#array ? this.#elementsOf(this.#array, content.value) : SINGLE_NULL;
+    const whyUnreadable = this.#scan(content);
+    if (whyUnreadable !== undefined) return `the value ${whyUnreadable}`;
+    const elements = this.#arrayField
+      ? this.#elementsOf(this.#arrayField, content.value)
+      : SINGLE_NULL;
     if (typeof elements === 'string') return elements;
     const terms: Uint8Array[] = [];
     for (const element of elements) {
@@ -133,24 +136,27 @@ export class TermReader {
   rangeOf(query: Pick<IndexQuery, 'equal' | 'from' | 'to'>): TermRange | string {
     const { equal } = query;
     const from = this.termOfTexts(query.from === undefined ? equal : [...equal, query.from]);
-    const last = this.termOfTexts(query.to === undefined ? equal : [...equal, query.to]);
+    const toTerm = this.termOfTexts(query.to === undefined ? equal : [...equal, query.to]);
     if (typeof from === 'string') return from;
-    if (typeof last === 'string') return last;
+    if (typeof toTerm === 'string') return toTerm;
     // Without an upper bound, the range ends after all terms that begin with the fields in `equal`.
-    const to = query.to === undefined ? prefixEnd(last, last.length) : last;
+    const to = query.to === undefined ? prefixEnd(toTerm, toTerm.length) : toTerm;
     return { from, to: to ?? ABOVE_ALL_TERMS };
   }
 
-  /** Returns the prefix of the terms with these leading fields, or the reason why a text does not fit its field. */
+  /**
+   * Encodes the field values of a query, given as text, into the prefix of all terms that begin
+   * with them. Returns the reason as a string if a text does not fit its field.
+   */
   termOfTexts(texts: readonly string[]): Uint8Array | string {
-    const term = this.#term.clear();
+    const term = this.#termWriter.clear();
     for (const [place, text] of texts.entries()) {
       const field = this.#fields[place];
       if (field === undefined) {
         return `the query names ${texts.length} fields, and the index has ${place}`;
       }
-      const added = addText(term, field, text);
-      if (added !== true) return `the value for ${fieldText(field)} ${added}`;
+      const addedOrReason = addText(term, field, text);
+      if (addedOrReason !== true) return `the value for ${fieldText(field)} ${addedOrReason}`;
     }
     return term.finishCopy();
   }
@@ -170,10 +176,10 @@ export class TermReader {
     value: Uint8Array,
   ): readonly Uint8Array[] | string {
     const from = this.#scanner?.starts[place] as number;
-    const found = jsonTypeAt(value, from);
-    if (found === 'null') return SINGLE_NULL;
-    if (found !== 'array') {
-      return `${elements.pointer || 'the value'} has the type ${found}, not array`;
+    const jsonType = jsonTypeAt(value, from);
+    if (jsonType === 'null') return SINGLE_NULL;
+    if (jsonType !== 'array') {
+      return `${elements.pointer || 'the value'} has the type ${jsonType}, not array`;
     }
     const values = elements.valuesOf(value.subarray(from, this.#scanner?.ends[place]));
     if (typeof values === 'string') return `${path} ${values}`;
@@ -185,25 +191,25 @@ export class TermReader {
    * undefined if a field is missing or null, and the reason as a string if a field is invalid.
    */
   #termWith({ value, tags }: Indexable, element: Uint8Array): Uint8Array | string | undefined {
-    const term = this.#term.clear();
+    const term = this.#termWriter.clear();
     let isComplete = true;
     // The field's position among the scanner's JSON pointers. Tags have no pointer.
     let place = 0;
     for (const field of this.#fields) {
-      let added: boolean | string;
+      let addedOrReason: boolean | string;
       if (field.type === 'tag') {
-        added = addTag(term, field, tags);
+        addedOrReason = addTag(term, field, tags);
       } else {
         const { starts, ends } = this.#scanner as JsonScanner;
-        added = field.isArray
+        addedOrReason = field.isArray
           ? addJson(term, field, element, 0, element.length)
           : addJson(term, field, value, starts[place] as number, ends[place] as number);
         place += 1;
       }
-      if (typeof added === 'string') {
-        return `${field.isArray ? 'an element of ' : ''}${field.path} ${added}`;
+      if (typeof addedOrReason === 'string') {
+        return `${field.isArray ? 'an element of ' : ''}${field.path} ${addedOrReason}`;
       }
-      isComplete &&= added;
+      isComplete &&= addedOrReason;
     }
     return isComplete ? term.finishCopy() : undefined;
   }
@@ -227,10 +233,10 @@ function addJson(
   from: number,
   to: number,
 ): boolean | string {
-  const found = jsonTypeAt(json, from);
-  if (found === 'null') return false;
-  if (found !== field.type) return `has the type ${found}, not ${field.type}`;
-  if (found === 'number') return addNumber(term, json, from, to);
+  const jsonType = jsonTypeAt(json, from);
+  if (jsonType === 'null') return false;
+  if (jsonType !== field.type) return `has the type ${jsonType}, not ${field.type}`;
+  if (jsonType === 'number') return addNumber(term, json, from, to);
   // Only strings and booleans remain. The length tells `true` from `false`.
   if (json[from] !== QUOTE) return addBoolean(term, to - from === 'true'.length);
   let at = from;

@@ -29,7 +29,7 @@ const PREFIX_BYTES_MAX = 255;
 const SOURCE_LENGTH_MAX = 4 * SCHEMA_BYTES_MAX;
 const ATTEMPTS_MAX = 5;
 const TOO_LARGE = `The schema is too large: the limit is ${SCHEMA_BYTES_MAX / 1024} KiB without white space.`;
-const NONE_PERSISTS_WARNING =
+const RULE_NONE_PERSISTS_WARNING =
   'The compatibility rule none also applies to later changes. To skip the comparison for one change only, keep the rule and use force.';
 const OLD_STANDBY_WARNING =
   'Version 0.2.0 cannot enforce this schema. A standby of that version stops following until it is upgraded, or the schema is replaced.';
@@ -40,7 +40,7 @@ const OLD_STANDBY_WARNING =
  * newest version, and if neither has changed, nothing is written.
  */
 export const set: Handler<'SchemaSet'> = async (request, context) => {
-  const time = new TimeLeft(context.timeoutMs);
+  const timeLeft = new TimeLeft(context.timeoutMs);
   const needs = [{ service: 'cluster', verb: 'write' }] as const;
   const denied = await context.client.refusalOfNeeds(needs, context.timeoutMs);
   if (denied !== undefined) return denied;
@@ -52,15 +52,15 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
   for (let attempt = 1; ; attempt++) {
     // `open` loads the gateway's schema validation on first use. Here it serves only to list the
     // namespace's schemas.
-    const validatedWrites = await context.featureState.get(SchemaGate).open();
-    const all = await validatedWrites.listSchemas(id.namespace, Math.max(time.ms, 1));
-    if (isFailure(all)) return all;
-    const found = all.find((each) => each.id.name === id.name);
-    if (found === undefined && all.length >= SCHEMAS_PER_NAMESPACE_MAX) {
+    const schemaValidation = await context.featureState.get(SchemaGate).open();
+    const definitions = await schemaValidation.listSchemas(id.namespace, Math.max(timeLeft.ms, 1));
+    if (isFailure(definitions)) return definitions;
+    const definition = definitions.find((each) => each.id.name === id.name);
+    if (definition === undefined && definitions.length >= SCHEMAS_PER_NAMESPACE_MAX) {
       const detail = `The namespace has ${SCHEMAS_PER_NAMESPACE_MAX} schemas already. Delete one first.`;
       return failure('QUOTA_EXCEEDED', detail);
     }
-    const versions = found === undefined ? [] : decodeVersions(found);
+    const versions = definition === undefined ? [] : decodeVersions(definition);
     const [newest] = versions;
     const version = newest?.version ?? 0;
     if (request.if_version !== undefined && request.if_version !== version) {
@@ -72,7 +72,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
     const compatibility = requestedRule ?? newest?.compatibility ?? 'backward';
     const ruleForThisChange = request.force ? 'none' : compatibility;
     const previous = newest && { ...newest, compatibility: ruleForThisChange };
-    const accepted = await validateSchema({ schema: request.schema, previous }, context, time);
+    const accepted = await validateSchema({ schema: request.schema, previous }, context, timeLeft);
     const { schema, dialect } = accepted;
     const next = {
       version: schema === newest?.schema ? version : version + 1,
@@ -86,18 +86,18 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
     }
     const body = encodeVersions([next, ...versions.filter((each) => each.version < next.version)]);
     // One definition holds all kept versions of the schema, newest first. Write it only if it is
-    // unchanged since the read above, and otherwise retry. `found.version` is the version of that
-    // definition, not of the schema.
-    const done = await definitionsOf(context).set(
+    // unchanged since the read above, and otherwise retry. The condition is on the definition's own
+    // version, not on the schema's.
+    const writeResult = await definitionsOf(context).set(
       id,
       body,
-      found?.version ?? 0,
-      Math.max(time.ms, 1),
+      definition?.version ?? 0,
+      Math.max(timeLeft.ms, 1),
     );
-    if (!isFailure(done)) {
+    if (!isFailure(writeResult)) {
       return { schema: { ...documentOf(id, next, decodeVersions({ body })), warnings } };
     }
-    if (done.code !== 'CONDITION_FAILED') return done;
+    if (writeResult.code !== 'CONDITION_FAILED') return writeResult;
     if (attempt === ATTEMPTS_MAX) {
       return failure(
         'UNAVAILABLE',
@@ -124,13 +124,21 @@ export const get: Handler<'SchemaGet'> = async (request, context) => {
 
 export const list: Handler<'SchemaList'> = async (request, context) => {
   const namespace = validatedNamespace(request);
-  const all = await definitionsOf(context).listIn(SCHEMA_KIND, namespace, context.timeoutMs);
-  return isFailure(all) ? all : { schemas: all.map(summaryOf) };
+  const definitions = await definitionsOf(context).listIn(
+    SCHEMA_KIND,
+    namespace,
+    context.timeoutMs,
+  );
+  return isFailure(definitions) ? definitions : { schemas: definitions.map(summaryOf) };
 };
 
 export const remove: Handler<'SchemaDelete'> = async (request, context) => {
-  const done = await definitionsOf(context).delete(idOf(request), undefined, context.timeoutMs);
-  return isFailure(done) ? done : { existed: done.existed };
+  const writeResult = await definitionsOf(context).delete(
+    idOf(request),
+    undefined,
+    context.timeoutMs,
+  );
+  return isFailure(writeResult) ? writeResult : { existed: writeResult.existed };
 };
 
 /** Throws `FailureException`. */
@@ -149,12 +157,12 @@ export async function storedVersions(
   id: DefinitionId,
   context: OperationContext,
 ): Promise<readonly SchemaVersion[]> {
-  const found = await definitionsOf(context).get(id, context.timeoutMs);
-  if (found === undefined) {
+  const definition = await definitionsOf(context).get(id, context.timeoutMs);
+  if (definition === undefined) {
     const detail = `The prefix ${JSON.stringify(id.name)} has no schema in the namespace ${id.namespace}.`;
     throw new FailureException(failure('KEY_NOT_FOUND', detail));
   }
-  return decodeVersions(orThrow(found));
+  return decodeVersions(orThrow(definition));
 }
 
 /**
@@ -164,11 +172,11 @@ export async function storedVersions(
 export async function validateSchema(
   task: Omit<VetTask, 'kind'>,
   { featureState }: OperationContext,
-  time: TimeLeft,
+  timeLeft: TimeLeft,
 ): Promise<Accepted> {
   if (task.schema.length > SOURCE_LENGTH_MAX) refuse(TOO_LARGE);
   const { validator } = await featureState.get(SchemaGate).open();
-  const result = orThrow(await validator.vet(task, performance.now() + time.ms));
+  const result = orThrow(await validator.vet(task, performance.now() + timeLeft.ms));
   if (result.kind === 'accepted') {
     return Buffer.byteLength(result.schema) > SCHEMA_BYTES_MAX ? refuse(TOO_LARGE) : result;
   }
@@ -184,7 +192,7 @@ async function warningsOfChange(
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
   const hadRule = before !== undefined && before.compatibility !== 'none';
-  if (hadRule && next.compatibility === 'none') warnings.push(NONE_PERSISTS_WARNING);
+  if (hadRule && next.compatibility === 'none') warnings.push(RULE_NONE_PERSISTS_WARNING);
   // Release 0.2.0 enforces only dialect 1 of the schema language. So warn about a newer dialect if
   // a standby follows this store, because the standby may run that release. `heldCursor` returns
   // undefined if there is no standby.
@@ -216,7 +224,10 @@ function documentOf(
 }
 
 /** Omits the text of the schema, because a hundred texts would not fit in a reply. */
-function summaryOf(found: FoundDefinition): Draft<Schema> {
-  const versions = decodeVersions(found);
-  return { ...documentOf(found.id, versions[0] as SchemaVersion, versions), schema: undefined };
+function summaryOf(definition: FoundDefinition): Draft<Schema> {
+  const versions = decodeVersions(definition);
+  return {
+    ...documentOf(definition.id, versions[0] as SchemaVersion, versions),
+    schema: undefined,
+  };
 }

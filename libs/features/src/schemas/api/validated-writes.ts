@@ -68,7 +68,7 @@ interface ValidationResult {
   readonly digest: number;
   readonly finding: Finding;
   /**
-   * Set for a patch, which is validated against these schemas only after the writes before it (see
+   * The schemas against which a patch must still be validated, after the writes before it (see
    * `deferPatch`).
    */
   readonly deferred?: NamespaceSchemas;
@@ -76,7 +76,7 @@ interface ValidationResult {
 
 /** Limits the retries after a change of schemas. Such changes are rare. */
 const SCHEMA_RETRIES_MAX = 10;
-const READ_MS = 5_000;
+const SCHEMA_READ_TIMEOUT_MS = 5_000;
 
 export class ValidatedWrites {
   readonly validator = new Validator();
@@ -93,7 +93,7 @@ export class ValidatedWrites {
    * Keeps each sender's writes in order while they are validated. A sender is one user in one
    * namespace. Keyed by `senderKeyOf`. An entry exists only while a write is waiting.
    */
-  readonly #orders = new Map<string, WriteOrder>();
+  readonly #queuesBySender = new Map<string, WriteOrder>();
   /** Runs the patches of one key one at a time. */
   readonly #patchTurns = new PatchTurns();
 
@@ -112,18 +112,19 @@ export class ValidatedWrites {
    */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
     const namespaceSchemas = this.#cachedSchemas.get(request.namespace);
-    const isWaiting = this.#orders.size > 0 && this.#orders.has(senderKeyOf(request));
-    const needsOrdering = namespaceSchemas !== undefined || isWaiting;
+    const hasEarlierWrite =
+      this.#queuesBySender.size > 0 && this.#queuesBySender.has(senderKeyOf(request));
+    const needsOrdering = namespaceSchemas !== undefined || hasEarlierWrite;
     if (!needsSchemaDigest(request.kind) || !needsOrdering) {
       return this.#client.write(request, timeoutMs, allowedBy);
     }
     if (
       namespaceSchemas !== undefined &&
       'digest' in namespaceSchemas &&
-      !isWaiting &&
+      !hasEarlierWrite &&
       request.kind !== 'patch'
     ) {
-      if (coveredBy(namespaceSchemas, valueWritesOf(request)).length === 0) {
+      if (writeSchemaPairs(namespaceSchemas, valueWritesOf(request)).length === 0) {
         return this.#client.write(
           { ...request, schemas: namespaceSchemas.digest },
           timeoutMs,
@@ -145,7 +146,7 @@ export class ValidatedWrites {
     allowedBy: number,
   ): Promise<WriteResult> {
     let result: WriteResult = refusal;
-    for (let changes = 0; changes < SCHEMA_RETRIES_MAX && hasStaleSchemas(result); changes++) {
+    for (let retries = 0; retries < SCHEMA_RETRIES_MAX && hasStaleSchemas(result); retries++) {
       const namespaceSchemas = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
       if (
         'digest' in namespaceSchemas &&
@@ -171,7 +172,7 @@ export class ValidatedWrites {
     const endMs = performance.now() + timeoutMs;
     const namespaceSchemas = await this.#readSchemas(put.namespace, timeoutMs);
     if (isFailure(namespaceSchemas)) return namespaceSchemas;
-    if (coveredBy(namespaceSchemas, [put]).length === 0) return undefined;
+    if (writeSchemaPairs(namespaceSchemas, [put]).length === 0) return undefined;
     const stage = await this.#validateValues(put, [put], namespaceSchemas, endMs);
     // A `Stage` has its result in `now`, or a promise of it in `later` if the validation is slow.
     const { finding } = 'now' in stage ? stage.now : await stage.later;
@@ -185,8 +186,8 @@ export class ValidatedWrites {
    */
   #validateAndWrite(request: WriteRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
     const senderKey = senderKeyOf(request);
-    const order = this.#orders.get(senderKey) ?? new WriteOrder();
-    this.#orders.set(senderKey, order);
+    const senderQueue = this.#queuesBySender.get(senderKey) ?? new WriteOrder();
+    this.#queuesBySender.set(senderKey, senderQueue);
     const namespaceSchemas = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
     const validation =
       request.kind === 'patch'
@@ -195,26 +196,26 @@ export class ValidatedWrites {
     return new Promise((resolve, reject) => {
       const send = (validationResult: ValidationResult): Promise<void> | void => {
         if (request.kind === 'patch' && validationResult.deferred !== undefined) {
-          return this.#patch(request, validationResult.deferred, endMs, allowedBy).then(
+          return this.#patchInTurn(request, validationResult.deferred, endMs, allowedBy).then(
             resolve,
             reject,
           );
         }
         return resolve(this.#send(request, validationResult, endMs, allowedBy));
       };
-      order
+      senderQueue
         .sendInOrder(request, validation, send)
         .catch(reject)
         .finally(
           () =>
-            order.isEmpty &&
-            this.#orders.get(senderKey) === order &&
-            this.#orders.delete(senderKey),
+            senderQueue.isEmpty &&
+            this.#queuesBySender.get(senderKey) === senderQueue &&
+            this.#queuesBySender.delete(senderKey),
         );
     });
   }
 
-  #patch(
+  #patchInTurn(
     request: PatchRequest,
     namespaceSchemas: NamespaceSchemas,
     endMs: number,
@@ -274,10 +275,10 @@ export class ValidatedWrites {
       'digest' in schemasOrPromise ? schemasOrPromise : await until(endMs, schemasOrPromise);
     if (isFailure(namespaceSchemas))
       return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
-    const covered = coveredBy(namespaceSchemas, values);
+    const pairs = writeSchemaPairs(namespaceSchemas, values);
     const validationResult = (verdicts: readonly Verdict[]): ValidationResult => {
-      const at = verdicts.findIndex((verdict) => verdict !== undefined);
-      const [verdict, writeAndSchema] = [verdicts[at], covered[at]];
+      const firstProblemIndex = verdicts.findIndex((verdict) => verdict !== undefined);
+      const [verdict, writeAndSchema] = [verdicts[firstProblemIndex], pairs[firstProblemIndex]];
       if (verdict === undefined || writeAndSchema === undefined)
         return { ...namespaceSchemas, finding: undefined };
       const finding = isFailure(verdict)
@@ -286,12 +287,12 @@ export class ValidatedWrites {
       return { ...namespaceSchemas, finding };
     };
     const stages = await Promise.all(
-      covered.map(async ([storing, schema]): Promise<Stage<Verdict>> => {
+      pairs.map(async ([toStore, schema]): Promise<Stage<Verdict>> => {
         // Increments, large uploads and compressed values cannot be validated. Each gets a fixed
         // violation.
-        if (storing.kind !== 'put') return { now: storing.kind === 'add' ? ADDITION : TOO_LARGE };
-        if (storing.contentEncoding !== undefined) return { now: COMPRESSED };
-        const { value } = storing;
+        if (toStore.kind !== 'put') return { now: toStore.kind === 'add' ? ADDITION : TOO_LARGE };
+        if (toStore.contentEncoding !== undefined) return { now: COMPRESSED };
+        const { value } = toStore;
         return this.validator.validate({ schema, value, endMs, flow: senderKeyOf(request) });
       }),
     );
@@ -333,12 +334,14 @@ export class ValidatedWrites {
   }
 
   #reload(namespace: string): void {
-    const schemasOrPromise = this.#readSchemas(namespace, READ_MS).then((namespaceSchemas) => {
-      if (isFailure(namespaceSchemas) || namespaceSchemas.digest === NO_SCHEMAS)
-        this.#cachedSchemas.delete(namespace);
-      else this.#cachedSchemas.set(namespace, namespaceSchemas);
-      return namespaceSchemas;
-    });
+    const schemasOrPromise = this.#readSchemas(namespace, SCHEMA_READ_TIMEOUT_MS).then(
+      (namespaceSchemas) => {
+        if (isFailure(namespaceSchemas) || namespaceSchemas.digest === NO_SCHEMAS)
+          this.#cachedSchemas.delete(namespace);
+        else this.#cachedSchemas.set(namespace, namespaceSchemas);
+        return namespaceSchemas;
+      },
+    );
     // An exception is reported by the writes that await this read.
     schemasOrPromise.catch(() => this.#cachedSchemas.delete(namespace));
     this.#cachedSchemas.set(namespace, schemasOrPromise);
@@ -414,13 +417,13 @@ function isSmall(bytes: number): boolean {
   return bytes <= Limits.inlineBytesMax;
 }
 
-function coveredBy(
+function writeSchemaPairs(
   { schemas }: NamespaceSchemas,
-  storing: readonly ValueWrite[],
+  toStore: readonly ValueWrite[],
 ): readonly (readonly [ValueWrite, CurrentSchema])[] {
-  const covered: [ValueWrite, CurrentSchema][] = [];
-  for (const each of storing) {
-    for (const schema of schemas) if (covers(schema, each.key)) covered.push([each, schema]);
+  const pairs: [ValueWrite, CurrentSchema][] = [];
+  for (const each of toStore) {
+    for (const schema of schemas) if (covers(schema, each.key)) pairs.push([each, schema]);
   }
-  return covered;
+  return pairs;
 }

@@ -37,7 +37,7 @@ export const VALIDATION_TIMED_OUT = failure(
 
 const QUICK_MS = 25;
 const SLOW_MS = 1_000;
-const SLOW_VALUES_PER_FLOW = 3;
+const OVERRUNS_PER_FLOW_MAX = 3;
 const QUEUED_MAX = 100_000;
 const BATCH = { values: 512, bytes: 512 * 1024 } as const;
 const HEAP_MB = 128;
@@ -55,30 +55,30 @@ export class Validator {
    * For each flow, the number of values that overran on the quick thread and still await the slow
    * thread's verdict.
    */
-  readonly #overruns = new Map<string, number>();
+  readonly #overrunsByFlow = new Map<string, number>();
   /**
    * The first callback decides whether the quick thread tries a value (invariant 2). The second is
    * called when a value overruns.
    */
-  readonly #quick = new ValidationThread(
+  readonly #quickThread = new ValidationThread(
     QUICK_MS,
-    ({ flow }) => (this.#overruns.get(flow) ?? 0) < SLOW_VALUES_PER_FLOW,
+    ({ flow }) => (this.#overrunsByFlow.get(flow) ?? 0) < OVERRUNS_PER_FLOW_MAX,
     ({ flow }) => this.#addOverruns(flow, 1),
   );
-  readonly #slow = new ValidationThread(SLOW_MS);
+  readonly #slowThread = new ValidationThread(SLOW_MS);
 
   /**
-   * Returns `now` with the quick thread's verdict, or `later` if the value has moved to the slow
-   * thread.
+   * Returns `{ now }` with the quick thread's verdict, or `{ later }` with a promise of the verdict
+   * if the value has moved to the slow thread.
    */
   async validate(job: Job): Promise<Stage<Verdict>> {
-    const verdict = await this.#quick.validate(job);
+    const verdict = await this.#quickThread.validate(job);
     // A string is 'overrun' or 'declined' (see `ThreadVerdict`). Both move the value to the slow
     // thread.
     if (typeof verdict !== 'string') return { now: verdict };
     const later = this.validateOnSlowThread(job);
     return {
-      // An overrun stays counted in `#overruns` until the slow thread's verdict. A declined value
+      // An overrun stays counted in `#overrunsByFlow` until the slow thread's verdict. A declined value
       // was never counted.
       later: verdict === 'declined' ? later : later.finally(() => this.#addOverruns(job.flow, -1)),
     };
@@ -86,39 +86,42 @@ export class Validator {
 
   /** Validates on the slow thread, for work that must not delay writes. */
   async validateOnSlowThread(job: Job): Promise<Verdict> {
-    const verdict = await this.#slow.validate(job);
+    const verdict = await this.#slowThread.validate(job);
     return typeof verdict === 'string' ? TOO_SLOW : verdict;
   }
 
   /** Whether a schema may be used, and may replace the previous one. */
-  async vet(task: Omit<VetTask, 'kind'>, endMs: number): Promise<Vetted | Failure> {
-    const vetted = await until(endMs, this.#slow.run<Vetted>({ kind: 'vet', ...task }, endMs));
+  async vet(task: Omit<VetTask, 'kind'>, deadlineMs: number): Promise<Vetted | Failure> {
+    const vetted = await until(
+      deadlineMs,
+      this.#slowThread.run<Vetted>({ kind: 'vet', ...task }, deadlineMs),
+    );
     // No result means that the thread ran out of memory.
     return vetted ?? { kind: 'invalid', why: `it needs more than ${HEAP_MB} MB to compile` };
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#quick.close(), this.#slow.close()]);
+    await Promise.all([this.#quickThread.close(), this.#slowThread.close()]);
   }
 
-  #addOverruns(flow: string, more: number): void {
-    const count = (this.#overruns.get(flow) ?? 0) + more;
-    if (count === 0) this.#overruns.delete(flow);
-    else this.#overruns.set(flow, count);
+  #addOverruns(flow: string, change: number): void {
+    const count = (this.#overrunsByFlow.get(flow) ?? 0) + change;
+    if (count === 0) this.#overrunsByFlow.delete(flow);
+    else this.#overrunsByFlow.set(flow, count);
   }
 }
 
-/** The result of `work`, or `VALIDATION_TIMED_OUT` at `endMs`. */
+/** The result of `work`, or `VALIDATION_TIMED_OUT` if the deadline comes first. */
 export async function until<Result>(
-  endMs: number,
+  deadlineMs: number,
   work: Promise<Result>,
 ): Promise<Result | Failure> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<Failure>((resolve) => {
-    timer = setTimeout(resolve, endMs - performance.now(), VALIDATION_TIMED_OUT);
+  const timeout = new Promise<Failure>((resolve) => {
+    timer = setTimeout(resolve, deadlineMs - performance.now(), VALIDATION_TIMED_OUT);
   });
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([work, timeout]);
   } finally {
     clearTimeout(timer);
   }
@@ -135,7 +138,10 @@ interface Queued extends Job {
   readonly fail: (error: unknown) => void;
 }
 
-/** A validation thread and its queue of values. The thread starts with the first task. */
+/**
+ * A validation thread and its queue of jobs. A job is one value to validate. A task is one message
+ * to the thread: a batch of jobs, or a schema to vet. The thread starts with the first task.
+ */
 class ValidationThread {
   readonly #limitMs: number;
   readonly #admits: (job: Job) => boolean;
@@ -167,9 +173,9 @@ class ValidationThread {
    * Runs tasks one at a time. Resolves to undefined if the thread ran out of memory, and rejects on
    * any other thread failure.
    */
-  run<Reply>(task: Task, endMs = Infinity): Promise<Reply | Failure | undefined> {
+  run<Reply>(task: Task, deadlineMs = Infinity): Promise<Reply | Failure | undefined> {
     const done = this.#lastTask.then(async () => {
-      if (performance.now() >= endMs) return VALIDATION_TIMED_OUT;
+      if (performance.now() >= deadlineMs) return VALIDATION_TIMED_OUT;
       const worker = (this.#worker ??= this.#start());
       worker.postMessage(task, task.kind === 'validate' ? [task.values.buffer] : []);
       try {

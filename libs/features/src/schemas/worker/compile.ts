@@ -65,9 +65,9 @@ const OPTIONS: Options = {
  */
 export function compileStored({ schema, dialect }: SchemaSource): Compiled {
   try {
-    const form = normalize(parseStored({ schema, dialect }), dialect);
-    const characters = Math.max(schema.length, JSON.stringify([...form.definitions]).length);
-    return { validate: compile(form, dialect), characters };
+    const normalForm = normalize(parseStored({ schema, dialect }), dialect);
+    const characters = Math.max(schema.length, JSON.stringify([...normalForm.definitions]).length);
+    return { validate: compile(normalForm, dialect), characters };
   } catch (error) {
     const detail = `the schema cannot be compiled, and has to be set again: ${messageOf(error)}`;
     return { validate: () => ({ pointer: '', detail }), characters: schema.length };
@@ -76,19 +76,19 @@ export function compileStored({ schema, dialect }: SchemaSource): Compiled {
 
 /** Throws if the schema is malformed. */
 export function compile({ root, definitions }: NormalForm, dialect: Dialect): Validate {
-  const compiled = new Map<string, ValidateFunction>();
-  // The callback runs only during validation, after `compiled` has been filled below. Only dialect
+  const validatorsByName = new Map<string, ValidateFunction>();
+  // The callback runs only during validation, after `validatorsByName` has been filled below. Only dialect
   // 3 compares large integers exactly.
-  const ajv = ajvWith(
+  const ajv = createAjv(
     new Unevaluated(definitions, (name, value) =>
-      faultOf(compiled.get(name) as ValidateFunction, value),
+      faultOf(validatorsByName.get(name) as ValidateFunction, value),
     ),
     dialect === 3,
   );
   for (const [name, schema] of definitions) ajv.addSchema(schema, name);
   // Compile everything up front, so that the time limit for validating a value never interrupts a
   // compilation.
-  for (const [name, schema] of definitions) compiled.set(name, ajv.compile(schema));
+  for (const [name, schema] of definitions) validatorsByName.set(name, ajv.compile(schema));
   const validate = ajv.compile(root);
   return (value) => {
     const fault = faultOf(validate, value);
@@ -102,23 +102,23 @@ export function messageOf(error: unknown): string {
 
 /**
  * Creates an ajv instance per schema, because an instance retains everything that it has compiled.
- * With `isExact` (dialect 3), integers of 2^53 and above are compared without rounding.
+ * With `comparesExactly` (dialect 3), integers of 2^53 and above are compared without rounding.
  */
-function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
+function createAjv(unevaluated: Unevaluated, comparesExactly: boolean): Ajv2020 {
   const ajv = new Ajv2020(OPTIONS);
   // Turn off ajv's tracking of evaluated members, which `Unevaluated` replaces. An option would not
   // work, because the constructor overrides it.
   ajv.opts.unevaluated = false;
   // ajv sees only rounded numbers, so exact comparison needs our own versions of bounds such as
   // `minimum`.
-  for (const [keyword, bound] of isExact ? BOUNDS : []) {
+  for (const [keyword, bound] of comparesExactly ? BOUNDS : []) {
     replaceKeyword(ajv, { keyword, type: 'number' }, (schema) =>
       boundCheck(bound, schema[keyword] as JsonNumber),
     );
   }
   replaceKeyword(ajv, { keyword: 'enum', schemaType: 'array' }, (schema) => {
     const check = enumCheck(schema.enum ?? []);
-    return isExact ? check : (value) => check(rounded(value));
+    return comparesExactly ? check : (value) => check(rounded(value));
   });
   replaceKeyword(ajv, { keyword: 'uniqueItems', schemaType: 'boolean' }, ({ uniqueItems }) =>
     uniqueItems === true ? duplicateIn : () => undefined,
@@ -130,13 +130,13 @@ function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
       // that type.
       keyword: 'multipleOf',
       type: 'number',
-      schemaType: isExact ? ['number', 'object'] : 'number',
+      schemaType: comparesExactly ? ['number', 'object'] : 'number',
     },
     ({ multipleOf = 1 }) => {
       const fault = { message: `must be multiple of ${JSON.stringify(multipleOf)}` };
-      // Dialects 1 and 2 may have stored a divisor of 2^53 or more rounded. The value is then
-      // rounded too.
-      const mayBeRounded = !isExact && comparable(multipleOf) > Number.MAX_SAFE_INTEGER;
+      // In dialects 1 and 2, a divisor of 2^53 or more may have been rounded when it was stored.
+      // The value is then rounded too.
+      const mayBeRounded = !comparesExactly && comparable(multipleOf) > Number.MAX_SAFE_INTEGER;
       return (value) =>
         isMultiple((mayBeRounded ? rounded(value) : value) as JsonNumber, multipleOf)
           ? undefined
@@ -163,24 +163,24 @@ function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
 function faultOf(validate: ValidateFunction, value: Json): Fault | undefined {
   // ajv validates a copy in which large integers are rounded. Our keywords recover the exact number
   // from its parent object or array, so a top-level number is given an artificial parent.
-  const place: Partial<Place> | undefined = isExactNumber(value)
+  const artificialParent: Partial<Place> | undefined = isExactNumber(value)
     ? { parentData: [value], parentDataProperty: 0 }
     : undefined;
-  return validate(rounded(value), place as Place | undefined)
+  return validate(rounded(value), artificialParent as Place | undefined)
     ? undefined
     : (validate.errors?.at(-1) ?? {});
 }
 
 function mismatchOf({ instancePath = '', params = {}, message = 'is not valid' }: Fault): Mismatch {
-  const given = params as Readonly<Record<string, unknown>>;
-  const missing = given['missingProperty'];
-  const unexpected = given['additionalProperty'];
+  const faultParams = params as Readonly<Record<string, unknown>>;
+  const missing = faultParams['missingProperty'];
+  const unexpected = faultParams['additionalProperty'];
   let [path, why] = [instancePath, message];
   if (typeof missing === 'string') [path, why] = [below(path, missing), 'is required'];
   else if (typeof unexpected === 'string')
     [path, why] = [below(path, unexpected), 'is not allowed'];
   else if (message === 'boolean schema is false') why = 'is not allowed';
-  const hint = FORMAT_HINTS.get(given['format']);
+  const hint = FORMAT_HINTS.get(faultParams['format']);
   if (hint !== undefined) why += ` (${hint})`;
   const pointer = shortPointer(path);
   return { pointer, detail: `${pointer || 'the value'} ${shortName(why, TEXT_SHOWN_MAX)}` };

@@ -58,26 +58,27 @@ export function uniqueSalt(seed: string, keepsOthers: boolean): number {
 
 /** `samples` must be non-empty and in strictly ascending order of time. */
 export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Array {
-  const [first, last] = [samples[0]?.time_ms ?? 0, samples.at(-1)?.time_ms ?? 0];
+  const [firstTime, lastTime] = [samples[0]?.time_ms ?? 0, samples.at(-1)?.time_ms ?? 0];
   // Find the fewest decimal places that represent all values exactly. If no number of places does,
   // `scale` is undefined, and the values are stored as floats.
   const digits = SCALES.findIndex((scale) => samples.every(({ value }) => isExact(value, scale)));
   const scale = SCALES[digits];
   const writer = new ByteWriter(32 + 4 * samples.length).u8(FORMAT);
-  for (const each of [salt, samples.length, first, last - first]) writeVarint(writer, each);
+  for (const each of [salt, samples.length, firstTime, lastTime - firstTime])
+    writeVarint(writer, each);
   writer.u8(scale === undefined ? FLOAT_ENCODING : digits);
-  let [previousTime, gap, scaled] = [first, 0, 0];
+  let [previousTime, previousGap, scaled] = [firstTime, 0, 0];
   for (const { time_ms: time, value } of samples) {
-    if (time !== first) writeSigned(writer, time - previousTime - gap);
-    gap = time - previousTime;
+    if (time !== firstTime) writeSigned(writer, time - previousTime - previousGap);
+    previousGap = time - previousTime;
     previousTime = time;
     if (scale === undefined) {
       FLOAT_VIEW.setFloat64(0, value);
       writer.u32(FLOAT_VIEW.getUint32(0)).u32(FLOAT_VIEW.getUint32(4));
     } else {
-      const next = Math.round(value * scale);
-      writeSigned(writer, next - scaled);
-      scaled = next;
+      const nextScaled = Math.round(value * scale);
+      writeSigned(writer, nextScaled - scaled);
+      scaled = nextScaled;
     }
   }
   return writer.finish();
@@ -94,6 +95,10 @@ export class BlockReader {
   /** The times of the block's first and last samples, in milliseconds. */
   readonly first: number;
   readonly last: number;
+  /**
+   * Whether earlier samples with the same time are kept, instead of being replaced by this block's
+   * samples.
+   */
   readonly keepsOthers: boolean;
   /** The time and value of the current sample. `next` sets them. Before its first call, `time` is -1. */
   time = -1;
@@ -102,8 +107,8 @@ export class BlockReader {
   /** Undefined if the values are stored as floats. */
   readonly #scale: number | undefined;
   #remainingSamples: number;
-  #gap = 0;
-  #scaled = 0;
+  #gapMs = 0;
+  #scaledValue = 0;
 
   constructor(bytes: Uint8Array) {
     const reader = (this.#reader = new ByteReader(bytes));
@@ -129,11 +134,12 @@ export class BlockReader {
     this.#remainingSamples -= 1;
     if (this.time < 0) this.time = this.first;
     else {
-      this.#gap += readSigned(reader);
-      this.time += this.#gap;
-      if (this.#gap < 1 || this.time > this.last) throw new DecodeError('times out of order');
+      this.#gapMs += readSigned(reader);
+      this.time += this.#gapMs;
+      if (this.#gapMs < 1 || this.time > this.last) throw new DecodeError('times out of order');
     }
-    if (this.#scale !== undefined) this.value = (this.#scaled += readSigned(reader)) / this.#scale;
+    if (this.#scale !== undefined)
+      this.value = (this.#scaledValue += readSigned(reader)) / this.#scale;
     else {
       FLOAT_VIEW.setUint32(0, reader.u32());
       FLOAT_VIEW.setUint32(4, reader.u32());

@@ -40,8 +40,8 @@ import { BLOCK_BYTES, HELD_BYTES_MAX, nextSample } from './merge.ts';
 import { deletionRefusal } from './refusal.ts';
 import { type RangeFields, rangeOf, type TimeRange } from './time-range.ts';
 
-/** The most changes in a step, which is one transaction. A change has up to two operations. */
-const STEP_CHANGES_MAX = Limits.transactionOperationsMax / 2;
+/** A change has up to two operations. */
+const TRANSACTION_CHANGES_MAX = Limits.transactionOperationsMax / 2;
 /** How many bytes of blocks to decode before yielding to other requests. */
 const BYTES_PER_TURN = 64 * 1024;
 const PASSES_MAX = 32;
@@ -141,50 +141,53 @@ class Deletion {
   }
 
   /**
-   * Scans the range once. Collects a change for each affected block in `held`, and commits those
+   * Scans the range once. Collects a change for each affected block in `uncommitted`, and commits those
    * changes in groups.
    */
   async #runPass(scan: BlockScan): Promise<void> {
-    const heldBytesMax = Math.min(HELD_BYTES_MAX, this.#context.memory.budget.answerBytesMax / 2);
-    const held: Change[] = [];
-    let [heldBytes, turnBytes, lastHour] = [0, 0, 0];
+    const uncommittedBytesMax = Math.min(
+      HELD_BYTES_MAX,
+      this.#context.memory.budget.answerBytesMax / 2,
+    );
+    const uncommitted: Change[] = [];
+    let [uncommittedBytes, bytesSinceYield, lastHour] = [0, 0, 0];
     for await (const { blocks } of scan.slices(this.#range)) {
       for (const block of blocks) {
-        turnBytes += block.bytes;
-        if (turnBytes > BYTES_PER_TURN) {
+        bytesSinceYield += block.bytes;
+        if (bytesSinceYield > BYTES_PER_TURN) {
           await nextTurn();
-          turnBytes = 0;
+          bytesSinceYield = 0;
         }
         const change = this.#changeOf(block, scan.readPoint.logTime ?? 0);
         if (change === undefined) continue;
         const hour = Math.floor(block.samples.first / HOUR_MS);
         // Commit only between hours, unless memory runs short, so that the changes of one hour are
         // sorted together (invariant 3).
-        const isStepComplete = hour > lastHour && held.length >= STEP_CHANGES_MAX;
-        if (isStepComplete || heldBytes > heldBytesMax) {
-          await this.#commitInStampOrder(held.splice(0));
-          heldBytes = 0;
+        const isCommitDue = hour > lastHour && uncommitted.length >= TRANSACTION_CHANGES_MAX;
+        if (isCommitDue || uncommittedBytes > uncommittedBytesMax) {
+          await this.#commitInStampOrder(uncommitted.splice(0));
+          uncommittedBytes = 0;
         }
-        held.push(change);
-        heldBytes += change.bytes;
+        uncommitted.push(change);
+        uncommittedBytes += change.bytes;
         lastHour = hour;
       }
       // Keep the uncommitted changes counted against the request's memory budget.
-      scan.retain(heldBytes);
+      scan.retain(uncommittedBytes);
     }
-    await this.#commitInStampOrder(held);
+    await this.#commitInStampOrder(uncommitted);
     scan.retain(0);
   }
 
   /** Returns undefined if the block has no sample in the range. */
   #changeOf(block: StoredBlock, logTime: number): Change | undefined {
     const { stamp, samples, expiresAt } = block;
-    const rest: Sample[] = [];
+    const keptSamples: Sample[] = [];
     let deleted = 0;
     // `samples` is a cursor, which `nextSample` advances.
     while (nextSample(block)) {
       if (samples.time >= this.#range.from && samples.time < this.#range.to) deleted++;
-      else rest.push({ time_ms: samples.time, value: samples.value });
+      else keptSamples.push({ time_ms: samples.time, value: samples.value });
     }
     if (deleted === 0) return undefined;
     const key = bytesOf(block.key);
@@ -197,16 +200,16 @@ class Deletion {
     const operations: Operation[] = [{ kind: 'delete', key }];
     // A fixed overhead, plus a key each for the comparison, the delete and the put.
     let bytes = BLOCK_BYTES + 3 * key.length;
-    if (rest.length > 0) {
+    if (keptSamples.length > 0) {
       // A block's key contains a hash of its bytes. So the remainder would overwrite any other
       // block with exactly the same samples, and that block's stamp would be lost. A unique salt in
       // the bytes prevents this. The salt also encodes `keepsOthers`, which is true if the block's
       // samples do not hide others with the same time.
       const seed = `${block.key} ${stamp.logTime} ${stamp.revision}`;
-      const value = encodeBlock(rest, uniqueSalt(seed, samples.keepsOthers));
+      const value = encodeBlock(keptSamples, uniqueSalt(seed, samples.keepsOthers));
       operations.push({
         kind: 'put',
-        key: bytesOf(blockKey(this.#prefix, spanOf(rest), value)),
+        key: bytesOf(blockKey(this.#prefix, spanOf(keptSamples), value)),
         value,
         contentType: BLOCK_CONTENT_TYPE,
         tags: stampTags(stamp),
@@ -218,25 +221,28 @@ class Deletion {
   }
 
   async #commitInStampOrder(changes: readonly Change[]): Promise<void> {
-    const step: Change[] = [];
+    const batch: Change[] = [];
     let bytes = 0;
     for (const change of changes.toSorted((a, b) => compareStamps(a.stamp, b.stamp))) {
-      if (step.length === STEP_CHANGES_MAX || bytes + change.bytes > Limits.inlineBytesMax) {
-        await this.#commitStep(step.splice(0));
+      if (
+        batch.length === TRANSACTION_CHANGES_MAX ||
+        bytes + change.bytes > Limits.inlineBytesMax
+      ) {
+        await this.#commitInOneTransaction(batch.splice(0));
         bytes = 0;
       }
-      step.push(change);
+      batch.push(change);
       bytes += change.bytes;
     }
-    await this.#commitStep(step);
+    await this.#commitInOneTransaction(batch);
   }
 
   /**
    * Commits the changes in one transaction. If some blocks have changed or expired meanwhile, the
    * transaction writes nothing, and is repeated without those blocks. They are left to another
-   * pass. `place` is the index of a failed comparison, and so of its change.
+   * pass. Each change has one comparison, at the same index.
    */
-  async #commitStep(changes: readonly Change[]): Promise<void> {
+  async #commitInOneTransaction(changes: readonly Change[]): Promise<void> {
     if (changes.length === 0) return;
     const { failed } = await this.#transact(
       changes.map(({ compare }) => compare),
@@ -244,8 +250,10 @@ class Deletion {
     );
     if (failed.length > 0) {
       this.#hasConflict = true;
-      const stale = new Set(failed.map(({ place }) => place));
-      return this.#commitStep(changes.filter((_, place) => !stale.has(place)));
+      const conflictingIndexes = new Set(failed.map(({ place: compareIndex }) => compareIndex));
+      return this.#commitInOneTransaction(
+        changes.filter((_, compareIndex) => !conflictingIndexes.has(compareIndex)),
+      );
     }
     for (const { deleted } of changes) this.deleted += deleted;
   }

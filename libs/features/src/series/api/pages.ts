@@ -22,11 +22,12 @@ import type { TimeRange } from './time-range.ts';
 /** How many samples to decode before yielding to other requests. */
 const WORK_PER_TURN = 20_000;
 /** The memory of a decoded sample. */
-const SAMPLE_BYTES = 64;
+const DECODED_SAMPLE_BYTES = 64;
 const WINDOW_BLOCKS_MIN = 2;
 const WINDOW_BLOCKS_MAX = 1_000;
 
 interface Page {
+  /** One sample for each bucket. */
   readonly samples: readonly Sample[];
   /**
    * The time in milliseconds at which the next page begins, inclusive. In descending order, this is
@@ -46,13 +47,13 @@ export async function ascendingPage(
   // filled, where the next page would begin. Near the deadline, the page may end early, but only if
   // it has a completed bucket and `openAt` is past the page's own start. Otherwise the client would
   // request the same page again.
-  const isWhole = await fillBuckets(
+  const hasReadWholeRange = await fillBuckets(
     buckets,
     scan,
     range,
     () => buckets.closed.length > 0 && buckets.openAt > range.from,
   );
-  return { samples: buckets.closed, next: isWhole ? undefined : buckets.openAt };
+  return { samples: buckets.closed, next: hasReadWholeRange ? undefined : buckets.openAt };
 }
 
 export async function descendingPage(
@@ -62,17 +63,17 @@ export async function descendingPage(
   limit: number,
 ): Promise<Page> {
   const { stepMs } = bucketing;
-  let samples: readonly Sample[] = [];
-  const hasMadeProgress = (): boolean => samples.length > 0;
+  let pageBuckets: readonly Sample[] = [];
+  const hasMadeProgress = (): boolean => pageBuckets.length > 0;
   // The exclusive end of the next window. If the page ends early, the next page therefore begins at
   // `to - 1`.
   let { to } = range;
   let blocks = WINDOW_BLOCKS_MIN;
   while (to > range.from) {
     // `isLate` means that the request's deadline is near.
-    if (scan.isLate && hasMadeProgress()) return { samples, next: to - 1 };
-    // The window covers the last `blocks` blocks before `to`. It is extended back to the start of a
-    // bucket, so that no bucket is split between two windows.
+    if (scan.isLate && hasMadeProgress()) return { samples: pageBuckets, next: to - 1 };
+    // The window ends at `to`, and `blocks` is its length in blocks. The window is extended back to
+    // the start of a bucket, so that no bucket is split between two windows.
     const start = await scan.startOfLast(blocks, { from: range.from, to });
     if (start === undefined) break;
     const from = Math.max(bucketStart(start, stepMs), range.from);
@@ -80,18 +81,21 @@ export async function descendingPage(
     // next page.
     const buckets = new LastBuckets(bucketing, limit + 1);
     if (!(await fillBuckets(buckets, scan, { from, to }, hasMadeProgress)))
-      return { samples, next: to - 1 };
-    samples = samples.concat(buckets.closed.toReversed());
+      return { samples: pageBuckets, next: to - 1 };
+    pageBuckets = pageBuckets.concat(buckets.closed.toReversed());
     // A bucket beyond the limit belongs to the next page, which begins at that bucket's last
     // millisecond.
-    const beyond = samples[limit];
-    if (beyond !== undefined) {
-      return { samples: samples.slice(0, limit), next: beyond.time_ms + Math.max(stepMs - 1, 0) };
+    const firstOfNextPage = pageBuckets[limit];
+    if (firstOfNextPage !== undefined) {
+      return {
+        samples: pageBuckets.slice(0, limit),
+        next: firstOfNextPage.time_ms + Math.max(stepMs - 1, 0),
+      };
     }
     to = from;
     blocks = Math.min(2 * blocks, WINDOW_BLOCKS_MAX);
   }
-  return { samples, next: undefined };
+  return { samples: pageBuckets, next: undefined };
 }
 
 /**
@@ -106,19 +110,20 @@ async function fillBuckets(
 ): Promise<boolean> {
   const { from, to } = range;
   // Yields the samples of overlapping blocks in time order.
-  const merge = new Merge();
+  const mergedSamples = new Merge();
   for await (const { blocks, isLate } of scan.slices(range)) {
     for (const block of blocks) {
       // All samples before this block's period have arrived, so move them into buckets.
-      while (!drain(merge, buckets, periodStart(block.samples))) await nextTurn();
+      while (!tryMoveIntoBuckets(mergedSamples, buckets, periodStart(block.samples)))
+        await nextTurn();
       if (buckets.isFull) return false;
-      if (block.samples.last >= from && block.samples.first < to) merge.add(block, from);
+      if (block.samples.last >= from && block.samples.first < to) mergedSamples.add(block, from);
     }
     // Report the bytes that are still held, for memory accounting.
-    scan.retain(merge.heldBytes + buckets.closed.length * SAMPLE_BYTES);
+    scan.retain(mergedSamples.heldBytes + buckets.closed.length * DECODED_SAMPLE_BYTES);
     if (isLate && hasMadeProgress()) return false;
   }
-  while (!drain(merge, buckets, to)) await nextTurn();
+  while (!tryMoveIntoBuckets(mergedSamples, buckets, to)) await nextTurn();
   if (buckets.isFull) return false;
   buckets.close();
   return true;
@@ -128,11 +133,11 @@ async function fillBuckets(
  * Moves the samples before `end` into buckets. Returns false if it must be called again after
  * yielding to the event loop.
  */
-function drain(merge: Merge, buckets: Buckets, end: number): boolean {
-  while (merge.work < WORK_PER_TURN) {
-    if (buckets.isFull || !merge.next(end)) return true;
-    buckets.add(merge.time, merge.value);
+function tryMoveIntoBuckets(mergedSamples: Merge, buckets: Buckets, end: number): boolean {
+  while (mergedSamples.work < WORK_PER_TURN) {
+    if (buckets.isFull || !mergedSamples.next(end)) return true;
+    buckets.add(mergedSamples.time, mergedSamples.value);
   }
-  merge.work = 0;
+  mergedSamples.work = 0;
   return false;
 }

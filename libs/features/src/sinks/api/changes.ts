@@ -62,20 +62,20 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const wait = new TimeLeft(request.wait_seconds * 1_000);
   const sink = name === '' ? undefined : await authorizedPullSink(request, sinkRequest, context);
   const range = sink?.settings ?? rangeOf(request);
-  // The store's current revision. A reader that has reached it has caught up.
-  const present = await sinkRequest.authorizeAndReadRevision(range);
-  const checkAccess = accessCheck(range, sink, context);
+  // A reader that has reached this revision has caught up.
+  const currentRevision = await sinkRequest.authorizeAndReadRevision(range);
+  const checkAccess = createAccessCheck(range, sink, context);
   orThrow(await checkAccess());
 
-  const requestedCursor = after === '' ? undefined : sinkRequest.cursor(after, present);
+  const requestedCursor = after === '' ? undefined : sinkRequest.cursor(after, currentRevision);
   // Without a cursor in the request, the page begins at the sink's stored cursor. If there is no
   // sink either, only future changes are read.
   const start =
     sink === undefined
-      ? { from: requestedCursor ?? cursorAfter(present), run: undefined }
+      ? { from: requestedCursor ?? cursorAfter(currentRevision), run: undefined }
       : await acknowledge(name, requestedCursor, sinkRequest);
-  // In a two-region setup, a former primary keeps expiring keys that may live on in the new
-  // primary. `expiryLimit` keeps a sink from reporting those expiries.
+  // In a two-region setup, keys still expire in a former primary, although they may live on in the
+  // new primary. `expiryLimit` prevents a sink from reporting those expiries.
   const region = regionOf(context);
   const { client } = context.gateway;
   const feedParts = {
@@ -86,27 +86,33 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     expiryLimit: sink && expiryLimitOfSinks(region),
   };
   const limit = request.limit || LIMIT_MAX;
-  const read = () => {
+  const readFromStart = () => {
     const feed = new Feed(feedParts, range, checkAccess, start.run);
-    return readPage(feed, { from: start.from, present, limit, wait }, sinkRequest, context);
+    return readPage(
+      feed,
+      { from: start.from, present: currentRevision, limit, wait },
+      sinkRequest,
+      context,
+    );
   };
   const timeoutMs = sinkRequest.leftMs + Math.max(wait.ms, 0);
   // `memory.read` reserves memory for the page. If the page does not fit, `read` is called again
   // once there is room.
   const page = orThrow(
-    await context.memory.read(read, ({ events }) => footprint(events), timeoutMs),
+    await context.memory.read(readFromStart, ({ events }) => footprint(events), timeoutMs),
   );
 
-  const more = hasMore(page, present);
-  const [first] = page.events;
+  const more = hasMore(page, currentRevision);
+  const [firstEvent] = page.events;
   // If the other region has replaced this store as the primary, the reader first gets the remaining
   // changes here, and is then sent to that region.
-  const isSinkDrained = sink !== undefined && first === undefined && !more;
+  const isSinkDrained = sink !== undefined && firstEvent === undefined && !more;
   if (isSinkDrained && (await region.mirror?.follower.isReplaced()))
     throw new FailureException(failure('NOT_PRIMARY', SINK_MOVED_DETAIL));
   const next = cursorText(clusterOf(client), page.next);
-  // `large_value` requires a limit of 1, so `first` is then the only event.
-  const events = request.large_value && first ? [await withValue(first, context)] : page.events;
+  // `large_value` requires a limit of 1, so `firstEvent` is then the only event.
+  const events =
+    request.large_value && firstEvent ? [await withValue(firstEvent, context)] : page.events;
   return { changes: events, next, more };
 };
 
@@ -117,8 +123,11 @@ function checkLimits(request: RequestOf<'Changes'>): void {
   if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait must be between 0 and 60 s');
 }
 
-/** Both the caller and the owner of the sink must be allowed to read the whole range. */
-function accessCheck(
+/**
+ * Returns a function that checks access, and resolves with the failure if access is refused. Both
+ * the caller and the owner of the sink must be allowed to read the whole range.
+ */
+function createAccessCheck(
   range: FeedRange,
   sink: Sink | undefined,
   { client, gateway }: OperationContext,
@@ -143,12 +152,12 @@ interface PageRequest {
  */
 async function readPage(
   feed: Feed,
-  { from, present, limit, wait }: PageRequest,
+  { from, present: currentRevision, limit, wait }: PageRequest,
   sinkRequest: SinkRequest,
   { call, gateway, timeoutMs }: OperationContext,
 ): Promise<Page> {
   let page: Page = { events: [], next: from };
-  let isCatchingUp = hasMore(page, present);
+  let isCatchingUp = hasMore(page, currentRevision);
   while (isCatchingUp || wait.ms > 0) {
     const wasInSnapshot = isInSnapshot(page.next);
     page = orThrow(await feed.read(page.next, limit));
@@ -157,27 +166,27 @@ async function readPage(
     // to acknowledge the snapshot.
     if (wasInSnapshot && !isInSnapshot(page.next)) break;
     if (call.hasDisconnected() || gateway.stopping.aborted) break;
-    isCatchingUp = hasMore(page, present) && sinkRequest.leftMs >= timeoutMs / 2;
+    isCatchingUp = hasMore(page, currentRevision) && sinkRequest.leftMs >= timeoutMs / 2;
   }
   return page;
 }
 
 /**
- * Whether the reader has yet to catch up with `present`. `isLast` marks the final page of a demoted
- * store.
+ * Whether the reader has yet to catch up with the current revision. `isLast` marks the final page
+ * of a demoted store.
  */
-function hasMore({ next, isLast = false }: Page, present: Revision): boolean {
+function hasMore({ next, isLast = false }: Page, currentRevision: Revision): boolean {
   if (isInSnapshot(next)) return true;
-  return next.revision < present && !isLast;
+  return next.revision < currentRevision && !isLast;
 }
 
 /**
- * Adds the value that the feed has omitted. This also works for keys that are not UTF-8, which no other
- * request can name. The feed has checked the permissions.
+ * Adds the event's value, if the feed has omitted it. This also works for keys that are not UTF-8,
+ * which no other request can name. The feed has checked the permissions.
  */
 async function withValue(event: FeedEvent, context: OperationContext): Promise<FeedEvent> {
   const { gateway, timeoutMs } = context;
-  const { omitted_bytes: omitted, ...others } = event;
+  const { omitted_bytes: omitted, ...otherFields } = event;
   if (!omitted) return event;
   const { id, namespace, key_base64: keyBase64 } = event;
   const key = keyBase64 ? Buffer.from(keyBase64, 'base64') : Buffer.from(event.key);
@@ -188,7 +197,7 @@ async function withValue(event: FeedEvent, context: OperationContext): Promise<F
     await gateway.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),
   );
   if (found.kind !== 'found') return event;
-  return { ...others, value: orThrow(await valueInOnePiece(found, context)) };
+  return { ...otherFields, value: orThrow(await valueInOnePiece(found, context)) };
 }
 
 async function authorizedPullSink(
@@ -201,10 +210,10 @@ async function authorizedPullSink(
   const found = await sinkRequest.find(name);
   const sink = found && decodeSink(found);
   // Reading a sink needs `cluster:write`, unless the sink names the caller as its reader.
-  const denied = await client.refusalOfClusterWrite(sinkRequest.leftMs);
-  const isReader =
-    denied?.code === 'PERMISSION_DENIED' && sink?.settings.reader === client.principal;
-  if (!isReader) orThrow(denied);
+  const writeRefusal = await client.refusalOfClusterWrite(sinkRequest.leftMs);
+  const isNamedReader =
+    writeRefusal?.code === 'PERMISSION_DENIED' && sink?.settings.reader === client.principal;
+  if (!isNamedReader) orThrow(writeRefusal);
   if (sink === undefined) return throwSinkNotFound(name);
   const { destination } = sink.settings;
   if (destination !== PULL) {
@@ -221,14 +230,14 @@ async function authorizedPullSink(
 /** Moves the cursor of the sink forward, never back. Returns where the page begins. */
 async function acknowledge(name: string, after: Cursor | undefined, sinkRequest: SinkRequest) {
   const { oldest, revision } = await sinkRequest.readRetention();
-  const found = await sinkRequest.update(name, sinkRequest.stored, (before) => {
-    if (before.mode !== 'active') {
+  const found = await sinkRequest.update(name, sinkRequest.stored, (storedSink) => {
+    if (storedSink.mode !== 'active') {
       throw new FailureException(
         failure('CONDITION_FAILED', `The sink ${name} is paused: see \`kvstore sink list\`.`),
       );
     }
-    const isMoved = after !== undefined && isAhead(after, before.cursor);
-    const sink = isMoved ? { ...before, cursor: after } : before;
+    const advancesCursor = after !== undefined && isAhead(after, storedSink.cursor);
+    const sink = advancesCursor ? { ...storedSink, cursor: after } : storedSink;
     // A gap means that changes after the cursor have been dropped from history. A resync starts a
     // new snapshot.
     if (!hasGap(sink, oldest)) return sink;

@@ -47,10 +47,10 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
   const id = sinkId(sinkName(request.name));
   const settings = settingsOf(request, destinationsOf(context));
   const currentRevision = await sinkRequest.authorizeAndReadRevision(settings);
-  const all = orThrow(await sinkRequest.stored.list(SINK_KIND, sinkRequest.leftMs));
-  let found = all.find((each) => each.id.name === id.name);
-  if (found === undefined) {
-    if (all.length >= SINKS_MAX) {
+  const definitions = orThrow(await sinkRequest.stored.list(SINK_KIND, sinkRequest.leftMs));
+  let definition = definitions.find((each) => each.id.name === id.name);
+  if (definition === undefined) {
+    if (definitions.length >= SINKS_MAX) {
       throw new FailureException(
         failure('QUOTA_EXCEEDED', `There are ${SINKS_MAX} sinks already. Remove one first.`),
       );
@@ -63,15 +63,15 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
     // The expected version 0 means that the sink must not exist yet. If a concurrent request has
     // created it (CONDITION_FAILED), this request still succeeds, provided that the settings are
     // equal.
-    const done = await sinkRequest.guardedDefinitions.set(id, body, 0, sinkRequest.leftMs);
-    if (isFailure(done) && done.code !== 'CONDITION_FAILED') return done;
-    found = (await sinkRequest.find(id.name)) ?? throwSinkNotFound(id.name);
+    const writeResult = await sinkRequest.guardedDefinitions.set(id, body, 0, sinkRequest.leftMs);
+    if (isFailure(writeResult) && writeResult.code !== 'CONDITION_FAILED') return writeResult;
+    definition = (await sinkRequest.find(id.name)) ?? throwSinkNotFound(id.name);
   }
-  if (!isDeepStrictEqual(decodeSink(found).settings, settings)) {
+  if (!isDeepStrictEqual(decodeSink(definition).settings, settings)) {
     const detail = `There is a sink ${id.name} with other settings. Remove it first, or choose another name.`;
     throw new FailureException(failure('CONDITION_FAILED', detail));
   }
-  return startedSinkReply(found, sinkRequest, context);
+  return startedSinkReply(definition, sinkRequest, context);
 };
 
 export const get: Handler<'SinkGet'> = async ({ name }, context) => {
@@ -86,20 +86,24 @@ export const get: Handler<'SinkGet'> = async ({ name }, context) => {
 export const list: Handler<'SinkList'> = async (_request, context) => {
   const { stores } = context.gateway;
   const sinkRequest = new SinkRequest(context);
-  const all = orThrow(await sinkRequest.guardedDefinitions.list(SINK_KIND, sinkRequest.leftMs));
-  const history = await sinkRequest.readRetention();
+  const definitions = orThrow(
+    await sinkRequest.guardedDefinitions.list(SINK_KIND, sinkRequest.leftMs),
+  );
+  const retention = await sinkRequest.readRetention();
   const sinks = await Promise.all(
-    all.map((found) => sinkDocument(found, history, stores, sinkRequest.logTimeMs)),
+    definitions.map((definition) =>
+      sinkDocument(definition, retention, stores, sinkRequest.logTimeMs),
+    ),
   );
   return { sinks, destinations: destinationsOf(context) };
 };
 
 export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
   const sinkRequest = await authorizeChange(context);
-  const paused = (sink: Sink): Sink =>
+  const pauseIfActive = (sink: Sink): Sink =>
     sink.mode === 'active' ? { ...sink, mode: 'paused' } : sink;
   return sinkReply(
-    await sinkRequest.update(name, sinkRequest.guardedDefinitions, paused),
+    await sinkRequest.update(name, sinkRequest.guardedDefinitions, pauseIfActive),
     sinkRequest,
     context,
   );
@@ -118,26 +122,30 @@ export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
 export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, context) => {
   const sinkRequest = await authorizeChange(context);
   if (resync && after !== '') refuseField('after cannot be given together with resync');
-  const found = await sinkRequest.update(name, sinkRequest.guardedDefinitions, async (before) => {
-    const currentRevision = await sinkRequest.authorizeAndReadRevision(before.settings);
-    const owner = ownerOf(context.client);
-    const sink: Sink = {
-      ...before,
-      mode: 'active',
-      owner,
-      problem: undefined,
-      isRolledBack: undefined,
-    };
-    if (after !== '') return movedTo(sink, await readableCursor(sinkRequest, after));
-    if (!resync && isPausedByRollback(before))
-      throw new FailureException(failure('CONDITION_FAILED', rollbackText(name)));
-    const { oldest } = await sinkRequest.readRetention();
-    if (!resync && !hasGap(sink, oldest)) return sink;
-    if (resync || sink.settings.onGap === 'resync')
-      return resynced(sink, currentRevision, Date.now());
-    return compacted(gapText(name, sink, oldest), oldest);
-  });
-  return startedSinkReply(found, sinkRequest, context);
+  const definition = await sinkRequest.update(
+    name,
+    sinkRequest.guardedDefinitions,
+    async (storedSink) => {
+      const currentRevision = await sinkRequest.authorizeAndReadRevision(storedSink.settings);
+      const owner = ownerOf(context.client);
+      const sink: Sink = {
+        ...storedSink,
+        mode: 'active',
+        owner,
+        problem: undefined,
+        isRolledBack: undefined,
+      };
+      if (after !== '') return movedTo(sink, await readableCursor(sinkRequest, after));
+      if (!resync && isPausedByRollback(storedSink))
+        throw new FailureException(failure('CONDITION_FAILED', rollbackText(name)));
+      const { oldest } = await sinkRequest.readRetention();
+      if (!resync && !hasGap(sink, oldest)) return sink;
+      if (resync || sink.settings.onGap === 'resync')
+        return resynced(sink, currentRevision, Date.now());
+      return compacted(gapText(name, sink, oldest), oldest);
+    },
+  );
+  return startedSinkReply(definition, sinkRequest, context);
 };
 
 export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
@@ -188,13 +196,13 @@ async function readableCursor(sinkRequest: SinkRequest, after: string): Promise<
 }
 
 async function sinkReply(
-  found: FoundDefinition,
+  definition: FoundDefinition,
   sinkRequest: SinkRequest,
   { gateway }: OperationContext,
 ) {
   return {
     sink: await sinkDocument(
-      found,
+      definition,
       await sinkRequest.readRetention(),
       gateway.stores,
       sinkRequest.logTimeMs,
@@ -208,11 +216,11 @@ async function sinkReply(
  * the warning is omitted.
  */
 async function startedSinkReply(
-  found: FoundDefinition,
+  definition: FoundDefinition,
   sinkRequest: SinkRequest,
   context: OperationContext,
 ) {
-  const { sink } = await sinkReply(found, sinkRequest, context);
+  const { sink } = await sinkReply(definition, sinkRequest, context);
   const isStarting =
     sink.state === 'waiting' && destinationsOf(context).includes(sink.destination ?? '');
   return { sink: isStarting ? { ...sink, detail: undefined } : sink };

@@ -94,9 +94,10 @@ function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | u
 
 /**
  * Returns the state of a sink that is neither stopped nor denied. The first case that applies wins:
- * 1. The sink retains history for a standby that has stopped asking for changes. 2. No gateway has
- * claimed the sink. A pull sink needs none, as its reader fetches the changes. 3. A `problem` is
- * stored with the sink. 4. The sink is sending its snapshot, or running normally.
+ *   1. The sink retains history for a standby that has stopped asking for changes.
+ *   2. No gateway has claimed the sink. A pull sink needs none, as its reader fetches the changes.
+ *   3. A `problem` is stored with the sink.
+ *   4. The sink is sending its snapshot, or running normally.
  */
 function activeState(
   name: string,

@@ -13,7 +13,7 @@
  *   3. A snapshot is a `reset` event, which clears the receiver's copy, followed by all keys. The
  *      cursor is stored past the `reset` before any key is sent. Otherwise a new turn could repeat
  *      both, and the receiver might clear its copy again but drop the keys as duplicates.
- *   4. At most `AHEAD_MAX` plus one page wait to be sent, however long the receiver is down.
+ *   4. At most `READ_AHEAD_MAX` plus one page wait to be sent, however long the receiver is down.
  *   5. Queued pages have reserved memory. Failing sinks share a smaller memory pool. If a sink's
  *      pages do not fit there, it drops them, and ends its turn after a pause.
  */
@@ -58,35 +58,35 @@ const BATCH_DELAY_MS = { min: 10, max: 50 } as const;
  * succession.
  */
 const DROPPED_PAUSE_MS_MIN = 5_000;
-const AHEAD_MAX = { events: 4_000, pages: 8 } as const;
+const READ_AHEAD_MAX = { events: 4_000, pages: 8 } as const;
 
 export class Delivery {
-  readonly #parts: DeliveryParts;
+  readonly #dependencies: DeliveryParts;
   readonly #stopController = new AbortController();
   /** Aborted when the delivery stops, or earlier if the pages are dropped. */
-  readonly #dropped = new AbortController();
+  readonly #pagesDroppedController = new AbortController();
   readonly #memory: PageMemory;
   readonly #queuedPages: Page[] = [];
   /** The read and send loops wait on this promise for a change of the page queue. */
   #queueChanged = Promise.withResolvers<void>();
   #storedSink: Sink;
   /** The version of the stored sink, or undefined once the claim is lost. */
-  #version: number | undefined;
-  #writing = Promise.resolve();
+  #storedVersion: number | undefined;
+  #lastSinkWrite = Promise.resolve();
   /**
    * The position up to which the receiver has acknowledged events. The read loop runs ahead with a
    * cursor of its own.
    */
-  #cursor: Cursor;
+  #acknowledgedCursor: Cursor;
   #problem: Problem | undefined;
 
   /** `version` is the sink's version after the claim. */
   constructor(parts: DeliveryParts, sink: Sink, version: number) {
-    this.#parts = parts;
+    this.#dependencies = parts;
     this.#memory = new PageMemory(parts.pools);
     this.#storedSink = sink;
-    this.#version = version;
-    this.#cursor = sink.cursor;
+    this.#storedVersion = version;
+    this.#acknowledgedCursor = sink.cursor;
     this.#problem = sink.problem;
   }
 
@@ -96,18 +96,21 @@ export class Delivery {
 
   /** Resolves after `stop`, or when the claim is lost. Rejects only on a bug. */
   async run(): Promise<void> {
-    const loops = [this.#sendLoop(), this.#checkpointLoop()].map((loop) =>
+    const sendAndCheckpointLoops = [this.#sendLoop(), this.#checkpointLoop()].map((loop) =>
       loop.finally(() => this.stop()),
     );
-    // This loop is not awaited, because a read may wait for half a second, and has no effect after
-    // the stop.
+    // The read loop is not awaited, because a read may wait for half a second, and has no effect
+    // after the stop.
     const reading = this.#readLoop().finally(() => this.stop());
     // Wait for the send and checkpoint loops. The second branch of the race exists only so that a
     // rejection of the read loop rejects `run` too.
-    await Promise.race([Promise.all(loops), reading.then(() => Promise.all(loops))]);
+    await Promise.race([
+      Promise.all(sendAndCheckpointLoops),
+      reading.then(() => Promise.all(sendAndCheckpointLoops)),
+    ]);
     await this.#storeProgress();
     // Shorten the claim to 1 ms, so that another gateway need not wait for it to expire.
-    await this.#claim(1);
+    await this.#setClaimTtl(1);
   }
 
   stop(): void {
@@ -116,7 +119,7 @@ export class Delivery {
   }
 
   #dropPages(): void {
-    this.#dropped.abort();
+    this.#pagesDroppedController.abort();
     this.#queuedPages.length = 0;
     this.#memory.close();
     this.#wakeLoops();
@@ -124,15 +127,16 @@ export class Delivery {
 
   async #readLoop(): Promise<void> {
     const { signal } = this.#stopController;
-    for (let cursor = this.#cursor; !signal.aborted;) {
+    for (let cursor = this.#acknowledgedCursor; !signal.aborted;) {
       if (!this.#mayReadAhead) {
         await this.#queueChanged.promise;
         continue;
       }
-      const read = await this.#readPage(cursor);
-      if (read === undefined) return;
-      cursor = read.next;
-      if (read.pauseMs > 0) await sleep(this.#parts.timers, read.pauseMs, signal);
+      const readResult = await this.#readPage(cursor);
+      if (readResult === undefined) return;
+      cursor = readResult.next;
+      if (readResult.pauseMs > 0)
+        await sleep(this.#dependencies.timers, readResult.pauseMs, signal);
       await this.#memory.waitForRoom();
     }
   }
@@ -142,9 +146,12 @@ export class Delivery {
    * holds reserved memory.
    */
   get #mayReadAhead(): boolean {
-    if (this.#dropped.signal.aborted || (this.isFailing && !this.#memory.isEmpty)) return false;
-    const waiting = this.#queuedPages.reduce((sum, { events }) => sum + events.length, 0);
-    return waiting < AHEAD_MAX.events && this.#queuedPages.length < AHEAD_MAX.pages;
+    if (this.#pagesDroppedController.signal.aborted || (this.isFailing && !this.#memory.isEmpty))
+      return false;
+    const queuedEventCount = this.#queuedPages.reduce((sum, { events }) => sum + events.length, 0);
+    return (
+      queuedEventCount < READ_AHEAD_MAX.events && this.#queuedPages.length < READ_AHEAD_MAX.pages
+    );
   }
 
   /**
@@ -155,8 +162,8 @@ export class Delivery {
   async #readPage(
     cursor: Cursor,
   ): Promise<{ readonly next: Cursor; readonly pauseMs: number } | undefined> {
-    const found = await this.#parts.feed.read(cursor);
-    if (this.#dropped.signal.aborted) return { next: cursor, pauseMs: 0 };
+    const found = await this.#dependencies.feed.read(cursor);
+    if (this.#pagesDroppedController.signal.aborted) return { next: cursor, pauseMs: 0 };
     if (isFailure(found)) {
       if (found.code === 'REVISION_COMPACTED') return undefined;
       if (found.code === 'PERMISSION_DENIED')
@@ -176,11 +183,11 @@ export class Delivery {
   }
 
   async #sendLoop(): Promise<void> {
-    const { name, feed, counts, timers } = this.#parts;
-    const { signal } = this.#dropped;
+    const { name, feed, counts, timers } = this.#dependencies;
+    const { signal } = this.#pagesDroppedController;
     let lastPauseMs = 0;
     const sender = new Sender({
-      ...this.#parts,
+      ...this.#dependencies,
       sink: name,
       checkAccess: feed.checkAccess,
       signal,
@@ -212,7 +219,7 @@ export class Delivery {
     this.#wakeLoops();
     if (!(await sender.send(pages.flatMap(({ events }) => events)))) return;
     for (const page of pages) this.#memory.release(page);
-    this.#cursor = last.next;
+    this.#acknowledgedCursor = last.next;
     // Clear a denial here too, because pages without events do not trigger `onSent`.
     if (this.#problem?.state === 'denied') this.#setProblem(undefined);
     this.#wakeLoops();
@@ -222,17 +229,17 @@ export class Delivery {
   async #checkpointLoop(): Promise<void> {
     const { signal } = this.#stopController;
     for (let round = 1; ; round++) {
-      await sleep(this.#parts.timers, CHECKPOINT_MS, signal);
+      await sleep(this.#dependencies.timers, CHECKPOINT_MS, signal);
       if (signal.aborted) return;
       await this.#storeProgress();
-      if (round % 2 === 0) await this.#claim(SINK_CLAIM_MS);
+      if (round % 2 === 0) await this.#setClaimTtl(SINK_CLAIM_MS);
     }
   }
 
   #storeProgress(): Promise<void> {
-    const { definitions, name } = this.#parts;
-    return this.#write((version) => {
-      const cursor = this.#cursor;
+    const { definitions, name } = this.#dependencies;
+    return this.#queueSinkWrite((version) => {
+      const cursor = this.#acknowledgedCursor;
       const problem = this.#problem;
       const stored = this.#storedSink;
       if (cursor === stored.cursor && problem === stored.problem) return undefined;
@@ -241,9 +248,9 @@ export class Delivery {
     });
   }
 
-  #claim(ttlMs: number): Promise<void> {
-    const { definitions, name, gateway } = this.#parts;
-    return this.#write((version) =>
+  #setClaimTtl(ttlMs: number): Promise<void> {
+    const { definitions, name, gateway } = this.#dependencies;
+    return this.#queueSinkWrite((version) =>
       definitions.claim(sinkId(name), gateway, ttlMs, WRITE_TIMEOUT_MS, version),
     );
   }
@@ -253,20 +260,21 @@ export class Delivery {
    * write. Writes are serialized, because each needs the version that the previous one returned. A
    * failed write ends the turn (invariant 2), and later writes are skipped.
    */
-  #write(
+  #queueSinkWrite(
     change: (version: number) => Promise<DefinitionChangedOutcome | Failure> | undefined,
   ): Promise<void> {
-    this.#writing = this.#writing.then(async () => {
-      const saved = this.#version === undefined ? undefined : await change(this.#version);
-      if (saved === undefined) return;
-      this.#version = isFailure(saved) ? undefined : saved.version;
-      if (isFailure(saved)) this.stop();
+    this.#lastSinkWrite = this.#lastSinkWrite.then(async () => {
+      const outcome =
+        this.#storedVersion === undefined ? undefined : await change(this.#storedVersion);
+      if (outcome === undefined) return;
+      this.#storedVersion = isFailure(outcome) ? undefined : outcome.version;
+      if (isFailure(outcome)) this.stop();
     });
-    return this.#writing;
+    return this.#lastSinkWrite;
   }
 
   #setProblem(problem: Problem | undefined): void {
-    const { name, log } = this.#parts;
+    const { name, log } = this.#dependencies;
     const before = this.#problem;
     if (problem?.detail === before?.detail) return;
     this.#problem = problem;

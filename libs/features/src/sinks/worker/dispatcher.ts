@@ -1,6 +1,6 @@
 /**
- * Decides which sinks this gateway delivers. Once a second it reads the sinks from its storage,
- * which does not wake an idle leader, and claims the unclaimed sinks whose destination is
+ * Decides which sinks this gateway delivers. Once a second it reads the sinks from its storage
+ * (such a read does not wake an idle leader), and claims the unclaimed sinks whose destination is
  * configured here. The store decides between gateways that claim concurrently.
  */
 import { Definitions, type QueryOptions } from '@kvstore/cluster-client';
@@ -57,7 +57,7 @@ const POLL_MS = 1_000;
  * claim the sink, even if the claim has not expired by the local clock. The store decides by log
  * time whether the claim has expired.
  */
-const CLAIM_IDLE_MS = 3_000;
+const HOLDER_SILENT_MS = 3_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 
 export class Dispatcher {
@@ -65,7 +65,7 @@ export class Dispatcher {
   readonly #definitions: Definitions;
   readonly #pools: SinkPools;
   readonly #trackedSinks = new Map<string, TrackedSink>();
-  readonly #stop = new AbortController();
+  readonly #stopController = new AbortController();
   readonly #polling: Promise<void>;
 
   /** Starts polling immediately. */
@@ -84,22 +84,26 @@ export class Dispatcher {
     };
     observe('events_total', 'Events that a receiver has acknowledged.', (k) => k.counts.events);
     observe('failures_total', 'Failed delivery attempts.', (k) => k.counts.failures);
-    observe('failing', '1 while this gateway has the sink and cannot deliver.', ({ turn }) =>
-      Number(turn?.delivery.isFailing === true),
+    observe(
+      'failing',
+      '1 while this gateway has the sink and cannot deliver.',
+      ({ turn: running }) => Number(running?.delivery.isFailing === true),
     );
     this.#polling = this.#pollLoop();
   }
 
   /** Stores the cursors, and releases the claims. */
   async stop(): Promise<void> {
-    this.#stop.abort();
-    const turns = [...this.#trackedSinks.values()].flatMap(({ turn }) => turn ?? []);
-    for (const { delivery } of turns) delivery.stop();
-    await Promise.all([this.#polling, ...turns.map(({ ended }) => ended)]);
+    this.#stopController.abort();
+    const runningDeliveries = [...this.#trackedSinks.values()].flatMap(
+      ({ turn: running }) => running ?? [],
+    );
+    for (const { delivery } of runningDeliveries) delivery.stop();
+    await Promise.all([this.#polling, ...runningDeliveries.map(({ ended }) => ended)]);
   }
 
   async #pollLoop(): Promise<void> {
-    const { signal } = this.#stop;
+    const { signal } = this.#stopController;
     while (!signal.aborted) {
       await this.#poll().catch((error: unknown) => this.#logBug(error));
       await sleep(this.#parts.timers, POLL_MS, signal);
@@ -112,15 +116,15 @@ export class Dispatcher {
     if (isFailure(found)) return;
     // Forget the sinks that were deleted. A running delivery is stopped first, and a later poll
     // forgets its sink.
-    for (const [name, { turn }] of this.#trackedSinks) {
+    for (const [name, { turn: running }] of this.#trackedSinks) {
       if (found.some(({ id }) => id.name === name)) continue;
-      if (turn === undefined) this.#trackedSinks.delete(name);
-      else turn.delivery.stop();
+      if (running === undefined) this.#trackedSinks.delete(name);
+      else running.delivery.stop();
     }
     if (found.length === 0) return;
-    const history = await client.query({ kind: 'retention' }, EVENTUAL, POLL_MS);
-    if (isFailure(history)) return;
-    await Promise.all(found.map((each) => this.#reconcile(each, history.result)));
+    const retention = await client.query({ kind: 'retention' }, EVENTUAL, POLL_MS);
+    if (isFailure(retention)) return;
+    await Promise.all(found.map((each) => this.#reconcile(each, retention.result)));
   }
 
   /**
@@ -128,7 +132,7 @@ export class Dispatcher {
    * changes that it needs were compacted away. Otherwise, unless some gateway is already
    * delivering, this gateway claims the sink and starts a delivery.
    */
-  async #reconcile(found: FoundDefinition, history: Retained): Promise<void> {
+  async #reconcile(found: FoundDefinition, retention: Retained): Promise<void> {
     const { destinations, gateway, clock, log } = this.#parts;
     const { id, version, claim } = found;
     const sink = decodeSink(found);
@@ -137,7 +141,7 @@ export class Dispatcher {
     const tracked = this.#track(found);
     // A sink is lost if changes that it has not delivered were compacted away. That cannot be
     // checked for a restored sink, whose cursor counts revisions of the original store.
-    const isLost = sink.mode !== 'restored' && hasGap(sink, history.oldest);
+    const isLost = sink.mode !== 'restored' && hasGap(sink, retention.oldest);
     if (isLost && tracked.isLost !== true) {
       const remedy =
         sink.settings.onGap === 'stop'
@@ -152,17 +156,17 @@ export class Dispatcher {
       if (sink.mode !== 'active' || sink.settings.onGap === 'stop') return;
       // The sink is lost, and is configured to resync from the current keys. A later poll starts
       // the delivery, or repeats this write if it has failed.
-      const body = encodeSink(resynced(sink, history.revision, clock.wallMs()));
+      const body = encodeSink(resynced(sink, retention.revision, clock.wallMs()));
       await this.#definitions.set(id, body, version, WRITE_TIMEOUT_MS);
       return;
     }
     const isHeldByOther = claim !== undefined && claim.holder !== gateway;
     const isOtherClaimValid = isHeldByOther && claim.expiresAt > clock.wallMs();
-    const isHolderSilent = clock.monotonicMs() - tracked.sinceMs >= CLAIM_IDLE_MS;
+    const isHolderSilent = clock.monotonicMs() - tracked.sinceMs >= HOLDER_SILENT_MS;
     if (
       tracked.turn !== undefined ||
       (isOtherClaimValid && !isHolderSilent) ||
-      this.#stop.signal.aborted
+      this.#stopController.signal.aborted
     )
       return;
     const claimed = await this.#definitions.claim(
@@ -172,7 +176,7 @@ export class Dispatcher {
       WRITE_TIMEOUT_MS,
       version,
     );
-    if (isFailure(claimed) || this.#stop.signal.aborted) return;
+    if (isFailure(claimed) || this.#stopController.signal.aborted) return;
     const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink), sink.run);
     const delivery = new Delivery(
       {

@@ -59,37 +59,38 @@ export function jsonPieces(layout: Layout, message: Message): Piece[] {
  * paged rows, one nested message, or a list of messages.
  */
 function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
-  const { name, of, isList } = slot;
+  const { name, of: nestedLayout, isList } = slot;
   const value = message[name];
-  if (of === undefined)
+  if (nestedLayout === undefined)
     return value ? [Buffer.from(JSON.stringify(toJsonValue(slot, value)))] : undefined;
   const rows = pagedRowsOf(message, slot);
   if (rows !== undefined) {
     const encode = (page: readonly object[], isFirst: boolean) =>
-      Buffer.from((isFirst ? '' : ',') + page.map((row) => encodeJson(of, row)).join());
-    const encodeLarge = (large: LargeRow, isFirst: boolean) => largeRowParts(of, large, isFirst);
+      Buffer.from((isFirst ? '' : ',') + page.map((row) => encodeJson(nestedLayout, row)).join());
+    const encodeLarge = (large: LargeRow, isFirst: boolean) =>
+      largeRowParts(nestedLayout, large, isFirst);
     const pieces = [{ rows, encode, encodeLarge }];
     return isList ? enclosed('[', [pieces], ']') : pieces;
   }
   if (value === undefined) return undefined;
-  if (!isList) return jsonPieces(of, value as Message);
-  const items = (value as Message[]).map((item) => jsonPieces(of, item));
+  if (!isList) return jsonPieces(nestedLayout, value as Message);
+  const items = (value as Message[]).map((item) => jsonPieces(nestedLayout, item));
   return enclosed('[', items, ']');
 }
 
 /** Streams a row whose value is stored in chunks: first its other fields, then the value in base64. */
 async function* largeRowParts(
   layout: Layout,
-  { row, parts }: LargeRow,
+  { row, parts: valueChunks }: LargeRow,
   isFirst: boolean,
 ): AsyncGenerator<Buffer> {
-  const others = encodeJson(layout, row).slice(0, -'}'.length);
-  yield Buffer.from(`${isFirst ? '' : ','}${others},"value":"`);
-  // Despite its name, this decoder turns bytes into base64. It carries an incomplete group of three
-  // bytes over to the next part.
-  const base64 = new StringDecoder('base64');
-  for await (const part of parts) yield Buffer.from(base64.write(part));
-  yield Buffer.from(`${base64.end()}"}`);
+  const otherFieldsJson = encodeJson(layout, row).slice(0, -'}'.length);
+  yield Buffer.from(`${isFirst ? '' : ','}${otherFieldsJson},"value":"`);
+  // This `StringDecoder` turns bytes into base64 text. It carries an incomplete group of three
+  // bytes over to the next chunk.
+  const base64Encoder = new StringDecoder('base64');
+  for await (const chunk of valueChunks) yield Buffer.from(base64Encoder.write(chunk));
+  yield Buffer.from(`${base64Encoder.end()}"}`);
 }
 
 function enclosed(open: string, items: readonly Piece[][], close: string): Piece[] {
@@ -114,8 +115,13 @@ function keepDigits(_name: string, value: unknown, context?: { source?: string }
   return typeof value === 'number' && !Number.isSafeInteger(value) ? context?.source : value;
 }
 
-function readMessage(layout: Layout, input: unknown, limit: NestingLimit, depth: number): Message {
-  limit.count(depth);
+function readMessage(
+  layout: Layout,
+  input: unknown,
+  nestingLimit: NestingLimit,
+  depth: number,
+): Message {
+  nestingLimit.count(depth);
   if (typeof input !== 'object' || input === null || Array.isArray(input))
     refuse('A message is not a JSON object.');
   const message = { ...layout.blank };
@@ -125,7 +131,9 @@ function readMessage(layout: Layout, input: unknown, limit: NestingLimit, depth:
     if (slot.isList !== Array.isArray(value))
       refuse(`${name} must ${slot.isList ? '' : 'not '}be a list.`);
     for (const item of slot.isList ? (value as unknown[]) : [value]) {
-      const decoded = slot.of ? readMessage(slot.of, item, limit, depth + 1) : scalarOf(slot, item);
+      const decoded = slot.of
+        ? readMessage(slot.of, item, nestingLimit, depth + 1)
+        : scalarOf(slot, item);
       assign(message, layout, slot, decoded ?? refuse(`${name} must be ${expectedOf(slot)}.`));
     }
   }
@@ -133,14 +141,14 @@ function readMessage(layout: Layout, input: unknown, limit: NestingLimit, depth:
 }
 
 /** Returns undefined if the value does not fit the kind of the field. */
-function scalarOf({ kind, names }: Slot, value: unknown): unknown {
+function scalarOf({ kind, names: enumNames }: Slot, value: unknown): unknown {
   if (kind === 'bool') return typeof value === 'boolean' ? value : undefined;
   if (kind === 'text') return typeof value === 'string' ? value : undefined;
   if (kind === 'bytes') {
     const isBase64 = typeof value === 'string' && value.length % 4 !== 1 && BASE64.test(value);
     return isBase64 ? Buffer.from(value, 'base64') : undefined;
   }
-  if (names.includes(value as string)) return names.indexOf(value as string);
+  if (enumNames.includes(value as string)) return enumNames.indexOf(value as string);
   const digits = typeof value === 'number' ? String(value) : value;
   if (typeof digits !== 'string' || !INTEGER.test(digits)) return undefined;
   const exact = BigInt(digits);
@@ -148,8 +156,8 @@ function scalarOf({ kind, names }: Slot, value: unknown): unknown {
   return kind === 'id' ? exact : Number(exact);
 }
 
-function expectedOf({ kind, names }: Slot): string {
-  return kind === 'enum' || kind === 'message' ? `one of ${names.join(', ')}` : EXPECTED[kind];
+function expectedOf({ kind, names: enumNames }: Slot): string {
+  return kind === 'enum' || kind === 'message' ? `one of ${enumNames.join(', ')}` : EXPECTED[kind];
 }
 
 function toJsonObject({ slots }: Layout, message: Message): Message {
@@ -164,9 +172,9 @@ function toJsonObject({ slots }: Layout, message: Message): Message {
   return json;
 }
 
-function toJsonValue({ kind, names, of }: Slot, value: unknown): unknown {
-  if (of !== undefined) return toJsonObject(of, value as Message);
-  if (kind === 'enum') return names[value as number] ?? value;
+function toJsonValue({ kind, names: enumNames, of: nestedLayout }: Slot, value: unknown): unknown {
+  if (nestedLayout !== undefined) return toJsonObject(nestedLayout, value as Message);
+  if (kind === 'enum') return enumNames[value as number] ?? value;
   if (kind !== 'bytes') return kind === 'bool' ? value : String(value);
   const { buffer, byteOffset, length } = value as Uint8Array;
   return Buffer.from(buffer, byteOffset, length).toString('base64');

@@ -17,14 +17,14 @@ import { pagedRowsOf, type Piece } from './paged-message.ts';
  * Throws `DecodeError` or `FailureException`.
  */
 export function decodeProtobuf(layout: Layout, bytes: Buffer, messagesMax?: number): Message {
-  return read(layout, new ProtoReader(bytes), new NestingLimit(messagesMax), 0);
+  return readMessage(layout, new ProtoReader(bytes), new NestingLimit(messagesMax), 0);
 }
 
 /** One writer is shared, which is safe because encoding is synchronous. */
 const sharedWriter = new ProtoWriter();
 
 export function encodeProtobuf(layout: Layout, message: object): Buffer {
-  write(sharedWriter.clear(), layout, message as Message);
+  writeFields(sharedWriter.clear(), layout, message as Message);
   return sharedWriter.finish();
 }
 
@@ -39,7 +39,7 @@ export function encodeProtobuf(layout: Layout, message: object): Buffer {
 export function protobufPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [encodeProtobuf(layout, message)];
   return layout.slots.flatMap((slot): Piece[] => {
-    const { name, number, of } = slot;
+    const { name, number: fieldNumber, of: nestedLayout } = slot;
     const encode = (value: unknown) => encodeProtobuf(layout, { [name]: value });
     const rows = pagedRowsOf(message, slot);
     if (rows !== undefined) {
@@ -47,34 +47,37 @@ export function protobufPieces(layout: Layout, message: Message): Piece[] {
         {
           rows,
           encode: (page) => encode(slot.isList ? page : page[0]),
-          encodeLarge: (large) => largeRowParts(number, large),
+          encodeLarge: (large) => largeRowParts(fieldNumber, large),
         },
       ];
     }
-    if (of === undefined) return [encode(message[name])];
+    if (nestedLayout === undefined) return [encode(message[name])];
     // Treat a missing message, a single one and a list alike, as a list.
     return [message[name] ?? []].flat().flatMap((item) => {
-      const pieces = protobufPieces(of, item as Message);
-      return [fieldHead(number, protobufLength(pieces)), ...pieces];
+      const pieces = protobufPieces(nestedLayout, item as Message);
+      return [fieldHead(fieldNumber, protobufLength(pieces)), ...pieces];
     });
   });
 }
 
 /**
  * Streams a row whose value is stored in chunks. Yields the same bytes as `writeKeyValue`, wrapped
- * as field `number`. The lease (field 6) is written separately, because it follows the value (field
- * 5).
+ * as a nested message with the given field number. The lease (field 6) is written separately,
+ * because it follows the value (field 5).
  */
 async function* largeRowParts(
-  number: number,
+  fieldNumber: number,
   { row, valueBytes, parts }: LargeRow,
 ): AsyncGenerator<Uint8Array> {
   writeKeyValue(sharedWriter.clear(), { ...row, lease: 0n });
-  const before = sharedWriter.bytesHeader(5, valueBytes).finish();
-  const after = sharedWriter.clear().bigInt(6, row.lease).finish();
-  yield Buffer.concat([fieldHead(number, before.length + valueBytes + after.length), before]);
+  const beforeValue = sharedWriter.bytesHeader(5, valueBytes).finish();
+  const afterValue = sharedWriter.clear().bigInt(6, row.lease).finish();
+  yield Buffer.concat([
+    fieldHead(fieldNumber, beforeValue.length + valueBytes + afterValue.length),
+    beforeValue,
+  ]);
   yield* parts;
-  if (after.length > 0) yield after;
+  if (afterValue.length > 0) yield afterValue;
 }
 
 export function protobufLength(pieces: readonly Piece[]): number {
@@ -88,21 +91,26 @@ export function protobufLength(pieces: readonly Piece[]): number {
  * Encodes the tag and length of a nested message, by writing the length as an integer field and
  * then patching the wire type.
  */
-function fieldHead(number: number, length: number): Buffer {
-  const head = sharedWriter.clear().entryInt(number, length).finish();
+function fieldHead(fieldNumber: number, length: number): Buffer {
+  const head = sharedWriter.clear().entryInt(fieldNumber, length).finish();
   head.writeUInt8(head.readUInt8() | WireType.bytes);
   return head;
 }
 
-function read(layout: Layout, reader: ProtoReader, limit: NestingLimit, depth: number): Message {
+function readMessage(
+  layout: Layout,
+  reader: ProtoReader,
+  limit: NestingLimit,
+  depth: number,
+): Message {
   limit.count(depth);
   const message = { ...layout.blank };
-  for (let number = reader.nextField(); number !== 0; number = reader.nextField()) {
-    const slot = layout.byNumber[number];
+  for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
+    const slot = layout.byNumber[fieldNumber];
     if (slot === undefined) reader.skip();
     else if (slot.of !== undefined) {
       if (!reader.matchOrSkip(WireType.bytes)) continue;
-      assign(message, layout, slot, read(slot.of, reader.message(), limit, depth + 1));
+      assign(message, layout, slot, readMessage(slot.of, reader.message(), limit, depth + 1));
     } else if (slot.kind === 'enum' && slot.isList && reader.wireType === WireType.bytes) {
       // A packed list: the enum values follow each other within one length-prefixed field.
       const packed = reader.message();
@@ -128,7 +136,7 @@ function readScalar({ kind }: Slot, reader: ProtoReader): unknown {
  * Writes a message's fields. As usual in protobuf, default values (0, false, empty text or bytes)
  * are omitted, except as items of a list.
  */
-function write(writer: ProtoWriter, { slots }: Layout, message: Message): void {
+function writeFields(writer: ProtoWriter, { slots }: Layout, message: Message): void {
   for (const slot of slots) {
     const value = message[slot.name];
     if (!value) continue;
@@ -138,18 +146,23 @@ function write(writer: ProtoWriter, { slots }: Layout, message: Message): void {
   }
 }
 
-function writeValue(writer: ProtoWriter, { number, kind, of }: Slot, value: unknown): unknown {
-  if (of === undefined) {
-    if (kind === 'bytes') return writer.entryBytes(number, value as Uint8Array);
-    if (kind === 'text') return writer.entryText(number, value as string);
+function writeValue(
+  writer: ProtoWriter,
+  { number: fieldNumber, kind, of: nestedLayout }: Slot,
+  value: unknown,
+): unknown {
+  if (nestedLayout === undefined) {
+    if (kind === 'bytes') return writer.entryBytes(fieldNumber, value as Uint8Array);
+    if (kind === 'text') return writer.entryText(fieldNumber, value as string);
     return kind === 'id'
-      ? writer.bigInt(number, value as bigint)
-      : writer.entryInt(number, Number(value));
+      ? writer.bigInt(fieldNumber, value as bigint)
+      : writer.entryInt(fieldNumber, Number(value));
   }
-  if (of.schema === KeyValue) return writer.entryMessage(number, writeKeyValue, value as KeyValue);
-  const start = writer.open(number);
-  if (of.schema === ResponseHeader) writeHeader(writer, value as ResponseHeader);
-  else write(writer, of, value as Message);
+  if (nestedLayout.schema === KeyValue)
+    return writer.entryMessage(fieldNumber, writeKeyValue, value as KeyValue);
+  const start = writer.open(fieldNumber);
+  if (nestedLayout.schema === ResponseHeader) writeHeader(writer, value as ResponseHeader);
+  else writeFields(writer, nestedLayout, value as Message);
   return writer.close(start);
 }
 

@@ -24,7 +24,7 @@ export interface Holder {
 }
 
 /** A request without a lease gets one with this time to live, as in etcd. */
-const TTL_MS = 60_000;
+const DEFAULT_LEASE_TTL_MS = 60_000;
 const CANCELLED = failure('DEADLINE_EXCEEDED', 'The call was cancelled while it waited.');
 const NAME_TOO_LONG = failure(
   'INVALID_ARGUMENT',
@@ -32,18 +32,18 @@ const NAME_TOO_LONG = failure(
 );
 
 export class Queue {
-  readonly #kv: KvService;
+  readonly #kvService: KvService;
   readonly #keyspace: EtcdKeyspace;
   readonly #context: OperationContext;
-  /** The request that lists the candidates. Its `key` is their prefix. */
-  readonly #oldestFirst: m.RangeRequest;
+  /** The request that lists the candidates, oldest first. Its `key` is their prefix. */
+  readonly #candidatesRequest: m.RangeRequest;
 
   constructor(kv: KvService, keyspace: EtcdKeyspace, name: Uint8Array, context: OperationContext) {
     if (name.length >= Limits.keyBytesMax) throw new FailureException(NAME_TOO_LONG);
-    this.#kv = kv;
+    this.#kvService = kv;
     this.#keyspace = keyspace;
     this.#context = context;
-    this.#oldestFirst = {
+    this.#candidatesRequest = {
       ...blank(m.RangeRequest),
       key: suffixed(name, '/'),
       // '0' is the byte after '/', so the range covers exactly the prefix `name/`.
@@ -55,28 +55,32 @@ export class Queue {
 
   /** Reads the oldest candidate at a revision, by default the current one. */
   async holder(revision = 0): Promise<Holder> {
-    const request = { ...this.#oldestFirst, limit: 1, revision, keys_only: true };
-    const { header, kvs } = await this.#kv.range(request, this.#context);
+    const request = { ...this.#candidatesRequest, limit: 1, revision, keys_only: true };
+    const { header, kvs } = await this.#kvService.range(request, this.#context);
     const key = kvs?.[0]?.key;
     if (key === undefined) return { header, kv: undefined };
     // Read the value separately, because a sorted range with values would load every candidate's
     // value.
-    const read = { ...blank(m.RangeRequest), key, revision: revision || (header?.revision ?? 0) };
-    return { header, kv: (await this.#kv.range(read, this.#context)).kvs?.[0] };
+    const valueRequest = {
+      ...blank(m.RangeRequest),
+      key,
+      revision: revision || (header?.revision ?? 0),
+    };
+    return { header, kv: (await this.#kvService.range(valueRequest, this.#context)).kvs?.[0] };
   }
 
   /** Joins the queue and waits to be first. The result has no `kv` if the caller's key was removed meanwhile. */
   async acquire(requestedLease: bigint, value: Uint8Array, signal: AbortSignal): Promise<Holder> {
     const lease = requestedLease || (await this.#grantLease());
-    const key = suffixed(this.#oldestFirst.key, lease.toString(16));
+    const key = suffixed(this.#candidatesRequest.key, lease.toString(16));
     const request_put = { ...blank(m.PutRequest), key, value, lease };
-    const request_range = { ...this.#oldestFirst, keys_only: true };
+    const request_range = { ...this.#candidatesRequest, keys_only: true };
     // One transaction writes the caller's key and lists the candidates. The listing is its second
     // response.
-    const enter = { compare: [], success: [{ request_put }, { request_range }], failure: [] };
-    const entered = await this.#kv.txn(enter, this.#context);
-    let { header } = entered;
-    let kvs = entered.responses?.[1]?.response_range?.kvs;
+    const joinRequest = { compare: [], success: [{ request_put }, { request_range }], failure: [] };
+    const joinResponse = await this.#kvService.txn(joinRequest, this.#context);
+    let { header } = joinResponse;
+    let kvs = joinResponse.responses?.[1]?.response_range?.kvs;
     try {
       for (;;) {
         const kv = kvs?.find((each) => hasKey(each, key));
@@ -89,10 +93,10 @@ export class Queue {
         const isRelevant = (change: Change): boolean =>
           isRemoval(change) && (hasKey(change, predecessor.key) || hasKey(change, key));
         await this.nextChange(header?.revision ?? 0, isRelevant, signal);
-        ({ header, kvs } = await this.#kv.range(request_range, this.#context));
+        ({ header, kvs } = await this.#kvService.range(request_range, this.#context));
       }
     } catch (error) {
-      await this.#leave(key, entered.header?.revision ?? 0);
+      await this.#leave(key, joinResponse.header?.revision ?? 0);
       throw error;
     }
   }
@@ -107,7 +111,7 @@ export class Queue {
     const abortReason = (): Failure => client.caller.revoked ?? CANCELLED;
     if (signal.aborted) throw new FailureException(abortReason());
     const { namespace } = this.#keyspace;
-    const range = { namespace, kind: 'prefix', prefix: this.#oldestFirst.key } as const;
+    const range = { namespace, kind: 'prefix', prefix: this.#candidatesRequest.key } as const;
     const { promise, resolve } = Promise.withResolvers<number | Failure>();
     const watch = client.watch(
       { range, after: after as Revision, timeoutMs },
@@ -132,13 +136,15 @@ export class Queue {
 
   async #grantLease(): Promise<bigint> {
     const { kv, timeoutMs } = this.#context;
-    const write = {
+    const grantFields = {
       ...this.#keyspace.commandFields(this.#context),
-      ttlMs: TTL_MS,
+      ttlMs: DEFAULT_LEASE_TTL_MS,
       // A "wide" lease has a 64-bit id, as in etcd. 0 lets the store choose it.
       wide: { id: 0n },
     };
-    const { lease, wide } = orThrow(await kv.write({ kind: 'lease-grant', ...write }, timeoutMs));
+    const { lease, wide } = orThrow(
+      await kv.write({ kind: 'lease-grant', ...grantFields }, timeoutMs),
+    );
     return wide?.id ?? BigInt(lease);
   }
 
@@ -149,9 +155,11 @@ export class Queue {
   async #leave(key: Uint8Array, mod_revision: number): Promise<void> {
     const compare = [{ ...blank(m.Compare), key, target: m.CompareTarget.MOD, mod_revision }];
     const success = [{ request_delete_range: { ...blank(m.DeleteRangeRequest), key } }];
-    await this.#kv.txn({ compare, success, failure: [] }, this.#context).catch((error: unknown) => {
-      if (!(error instanceof FailureException)) throw error;
-    });
+    await this.#kvService
+      .txn({ compare, success, failure: [] }, this.#context)
+      .catch((error: unknown) => {
+        if (!(error instanceof FailureException)) throw error;
+      });
   }
 }
 

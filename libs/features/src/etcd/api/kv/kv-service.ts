@@ -41,10 +41,10 @@ export class KvService {
   }
 
   range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
-    const read = this.#range(request, context);
+    const response = this.#range(request, context);
     // In etcd, a serializable read accepts stale data. For any other read, `ifRegionIsCurrent`
     // fails in a region whose data may be stale, such as a standby.
-    return request.serializable ? read : ifRegionIsCurrent(context, read);
+    return request.serializable ? response : ifRegionIsCurrent(context, response);
   }
 
   async #range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
@@ -52,19 +52,22 @@ export class KvService {
     const keyspace = this.#keyspace;
     const options = request.serializable ? keyspace.serializableReadOptions : LINEARIZABLE;
     const revision = request.revision as Revision;
-    const at = revision > 0 ? { revision, logTime: undefined } : undefined;
-    const reads = this.#openReads(context, options);
+    const readPoint = revision > 0 ? { revision, logTime: undefined } : undefined;
+    const keyReader = this.#openKeyReader(context, options);
     try {
-      if (at !== undefined) {
-        const history = await historyOf(keyspace, context, options);
-        // `history` has the bounds of the readable revisions. After `follow`, reads skip the leader
-        // and use a storage that has reached the present revision.
-        checkReadable(revision, history);
-        reads.follow(history.present);
+      if (readPoint !== undefined) {
+        const historyBounds = await historyOf(keyspace, context, options);
+        checkReadable(revision, historyBounds);
+        keyReader.follow(historyBounds.present);
       }
-      return await readRange(request, at, () => keyspace.header(reads.revision), reads);
+      return await readRange(
+        request,
+        readPoint,
+        () => keyspace.header(keyReader.revision),
+        keyReader,
+      );
     } finally {
-      reads.close();
+      keyReader.close();
     }
   }
 
@@ -95,31 +98,37 @@ export class KvService {
   async txn(request: m.TxnRequest, context: OperationContext): Promise<m.TxnResponse> {
     // `root` is the Txn in the state machine's form: its comparisons and both branches, which may
     // nest further Txns.
-    const { root, isWrite } = commandOf(request);
+    const { root: rootBranch, isWrite } = commandOf(request);
     if (!isWrite) {
-      const read = this.#readOnlyTxn(request, root, context);
-      return isSerializable(request) ? read : ifRegionIsCurrent(context, read);
+      const response = this.#readOnlyTxn(request, rootBranch, context);
+      return isSerializable(request) ? response : ifRegionIsCurrent(context, response);
     }
     const { namespace } = this.#keyspace;
     const { kv, principal, timeoutMs } = context;
     // A Txn on single keys without nesting can run as a cheaper native transaction.
-    const flat = toFlatTransaction(root);
-    const command: TransactionRequest = flat
-      ? { kind: 'transaction', namespace, principal, idempotencyKey: undefined, ...flat }
-      : { kind: 'nested-transaction', namespace, principal, idempotencyKey: undefined, ...root };
+    const flatTxn = toFlatTransaction(rootBranch);
+    const command: TransactionRequest = flatTxn
+      ? { kind: 'transaction', namespace, principal, idempotencyKey: undefined, ...flatTxn }
+      : {
+          kind: 'nested-transaction',
+          namespace,
+          principal,
+          idempotencyKey: undefined,
+          ...rootBranch,
+        };
     const outcome = orThrow(await kv.transact(command, timeoutMs));
     const decision = outcome.kind === 'nested' ? outcome : decisionOf(outcome);
     // `before` is the state that the Txn started from. If the two revisions are equal, the Txn has
     // changed nothing.
     const { before, revision } = decision;
-    const reads = this.#openReads(context, LINEARIZABLE);
+    const keyReader = this.#openKeyReader(context, LINEARIZABLE);
     // The rows of a large response are read while it is sent, after this method has returned.
     // `lateFailureOf` makes a failure at that stage also say that the write was committed.
     if (revision !== before.revision)
-      reads.lateFailureOf = (why) => readFailedAfterCommit(revision, why);
+      keyReader.lateFailureOf = (why) => readFailedAfterCommit(revision, why);
     try {
-      reads.follow(revision);
-      return await new TxnAnswer(decision, reads).buildResponse(
+      keyReader.follow(revision);
+      return await new TxnAnswer(decision, keyReader).buildResponse(
         request,
         this.#keyspace.header(revision),
       );
@@ -127,7 +136,7 @@ export class KvService {
       if (!(error instanceof FailureException) || revision === before.revision) throw error;
       throw new FailureException(readFailedAfterCommit(revision, error.failure));
     } finally {
-      reads.close();
+      keyReader.close();
     }
   }
 
@@ -150,30 +159,30 @@ export class KvService {
    */
   async #readOnlyTxn(
     request: m.TxnRequest,
-    root: Branch,
+    rootBranch: Branch,
     context: OperationContext,
   ): Promise<m.TxnResponse> {
     const keyspace = this.#keyspace;
     const options = isSerializable(request) ? keyspace.serializableReadOptions : LINEARIZABLE;
-    const reads = this.#openReads(context, options);
+    const keyReader = this.#openKeyReader(context, options);
     try {
-      const history = await historyOf(keyspace, context, options);
-      reads.follow(history.present);
-      const decision = await decide(root, history, reads);
-      return await new TxnAnswer(decision, reads).buildResponse(
+      const historyBounds = await historyOf(keyspace, context, options);
+      keyReader.follow(historyBounds.present);
+      const decision = await decide(rootBranch, historyBounds, keyReader);
+      return await new TxnAnswer(decision, keyReader).buildResponse(
         request,
-        keyspace.header(history.present),
+        keyspace.header(historyBounds.present),
       );
     } finally {
-      reads.close();
+      keyReader.close();
     }
   }
 
   /**
-   * Creates the object through which one request reads its keys. After `reads.follow(revision)`,
+   * Creates the object through which one request reads its keys. After `keyReader.follow(revision)`,
    * further reads skip the leader and use a storage that has reached that revision.
    */
-  #openReads(context: OperationContext, options: QueryOptions): Reads {
+  #openKeyReader(context: OperationContext, options: QueryOptions): Reads {
     return new Reads(this.#keyspace.namespace, context, options, this.#delivery);
   }
 }

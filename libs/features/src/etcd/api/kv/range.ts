@@ -19,9 +19,9 @@ import type { Reads, Row, Scan, Scanned } from './reads.ts';
 import { byKey, NO_BYTES, spanOf } from './span.ts';
 import { RANK_BYTES, sortedByValue } from './value-order.ts';
 
-type Order = (a: Row, b: Row) => number;
+type Comparator = (a: Row, b: Row) => number;
 
-const COMPARATORS: Readonly<Record<number, Order>> = {
+const COMPARATORS: Readonly<Record<number, Comparator>> = {
   [SortTarget.KEY]: byKey,
   [SortTarget.VERSION]: (a, b) => a.version - b.version,
   [SortTarget.CREATE]: (a, b) => a.create_revision - b.create_revision,
@@ -47,32 +47,32 @@ export function scanOf(request: RangeRequest): Scan {
   return { give, reverse: false, limit: order === SortOrder.NONE ? limit + 1 : Infinity };
 }
 
-/** Reads the current revision if `at` is undefined. `headerOf` is called after the first read. */
+/** Reads the current revision if `readPoint` is undefined. `headerOf` is called after the first read. */
 export async function readRange(
   request: RangeRequest,
-  at: ReadPoint | undefined,
+  readPoint: ReadPoint | undefined,
   headerOf: () => ResponseHeader,
   reads: Reads,
 ): Promise<RangeResponse & MaybePaged> {
   const span = spanOf(request);
   const scan = scanOf(request);
-  const found = await reads.scanIfSmall(span, at, scan);
+  const rowsOrReadPoint = await reads.scanIfSmall(span, readPoint, scan);
   const header = headerOf();
-  // A small result has `rows`. For a large result, `found` is instead the `ReadPoint`: the point in
-  // history at which all its pages are then read.
-  if ('rows' in found) return rangeResponse(request, found, header, reads);
+  // A large result comes back as a `ReadPoint`: the point in history at which all its pages are
+  // then read.
+  if ('rows' in rowsOrReadPoint) return rangeResponse(request, rowsOrReadPoint, header, reads);
   // A span without an end is a single key, which needs no sorting.
   const isInKeyOrder = request.sort_target === SortTarget.KEY || span.end === undefined;
   const pagedWithSort = request.sort_target === SortTarget.VALUE ? pagedByValue : pagedByAttribute;
   return reads.runSerially(() =>
-    (isInKeyOrder ? pagedByKey : pagedWithSort)(request, found, header, reads),
+    (isInKeyOrder ? pagedByKey : pagedWithSort)(request, rowsOrReadPoint, header, reads),
   );
 }
 
 /** Serves a large range in key order. The scan has that order already, so its pages are streamed. */
 async function pagedByKey(
   request: RangeRequest,
-  at: ReadPoint,
+  readPoint: ReadPoint,
   header: ResponseHeader,
   reads: Reads,
 ): Promise<RangeResponse & MaybePaged> {
@@ -84,7 +84,7 @@ async function pagedByKey(
   const paged = await reads.paged(async function* () {
     count = 0;
     matchCount = 0;
-    for await (const page of reads.pages(spanOf(request), at, scanOf(request))) {
+    for await (const page of reads.pages(spanOf(request), readPoint, scanOf(request))) {
       const matching = page.rows.filter((row) => matchesFilters(request, row));
       const rows = matching.slice(0, Math.max(0, limit - matchCount));
       count += page.count;
@@ -104,13 +104,18 @@ async function pagedByKey(
  */
 async function pagedByAttribute(
   request: RangeRequest,
-  at: ReadPoint,
+  readPoint: ReadPoint,
   header: ResponseHeader,
   reads: Reads,
 ): Promise<RangeResponse & MaybePaged> {
-  const keys = await reads.scan(spanOf(request), at, { ...scanOf(request), give: 'attributes' });
-  const { kvs = [], more, count } = selectRows(request, keys, header);
-  const paged = await reads.paged(() => (request.keys_only ? [kvs] : reads.batches(kvs, at)));
+  const keyRows = await reads.scan(spanOf(request), readPoint, {
+    ...scanOf(request),
+    give: 'attributes',
+  });
+  const { kvs = [], more, count } = selectRows(request, keyRows, header);
+  const paged = await reads.paged(() =>
+    request.keys_only ? [kvs] : reads.batches(kvs, readPoint),
+  );
   return { header, paged, more, count };
 }
 
@@ -120,18 +125,18 @@ async function pagedByAttribute(
  */
 async function pagedByValue(
   request: RangeRequest,
-  at: ReadPoint,
+  readPoint: ReadPoint,
   header: ResponseHeader,
   reads: Reads,
 ): Promise<RangeResponse & MaybePaged> {
   const [span, scan] = [spanOf(request), scanOf(request)];
-  const found = await reads.scanIfSmall(span, at, scan, reads.sortedBytesMax);
-  if ('rows' in found) return rangeResponse(request, found, header, reads);
-  const { rows, count } = await reads.scan(span, at, { ...scan, give: 'attributes' });
+  const rowsOrReadPoint = await reads.scanIfSmall(span, readPoint, scan, reads.sortedBytesMax);
+  if ('rows' in rowsOrReadPoint) return rangeResponse(request, rowsOrReadPoint, header, reads);
+  const { rows, count } = await reads.scan(span, readPoint, { ...scan, give: 'attributes' });
   const matching = rows.filter((row) => matchesFilters(request, row));
   await reads.reserve(matching.length * RANK_BYTES);
-  async function* valuesOf(keys: readonly Row[]): AsyncGenerator<Uint8Array> {
-    for await (const batch of reads.batches(keys, at)) {
+  async function* valuesOf(keyRows: readonly Row[]): AsyncGenerator<Uint8Array> {
+    for await (const batch of reads.batches(keyRows, readPoint)) {
       for await (const { value } of reads.eachWithValue(batch)) yield value;
     }
   }
@@ -139,7 +144,7 @@ async function pagedByValue(
   const limit = limitOf(request);
   const kvs = (await sortedByValue(matching, valuesOf, direction)).slice(0, limit);
   const paged = await reads.paged(() =>
-    request.keys_only ? [kvs.map(withoutValue)] : reads.batches(kvs, at),
+    request.keys_only ? [kvs.map(withoutValue)] : reads.batches(kvs, readPoint),
   );
   return { header, paged, more: (hasFilter(request) ? matching.length : count) > limit, count };
 }
@@ -158,8 +163,8 @@ export async function rangeResponse(
 ): Promise<RangeResponse & MaybePaged> {
   const { rows, count } = scanned;
   const hasChunks = rows.some((row) => row.chunked);
-  const sortsChunks = hasChunks && request.sort_target === SortTarget.VALUE;
-  const sortable = sortsChunks ? { rows: await reads.whole(rows), count } : scanned;
+  const sortsByChunkedValues = hasChunks && request.sort_target === SortTarget.VALUE;
+  const sortable = sortsByChunkedValues ? { rows: await reads.whole(rows), count } : scanned;
   const response = selectRows(request, sortable, header);
   const { kvs } = response;
   if (kvs === undefined || kvs.length === 0) return response;
@@ -182,7 +187,7 @@ export function selectRows(
   // tells whether there are more.
   const more = (kvs === rows ? count : kvs.length) > limit;
   if (target !== SortTarget.KEY) {
-    const ascending = COMPARATORS[target] as Order;
+    const ascending = COMPARATORS[target] as Comparator;
     kvs = kvs.toSorted(order === SortOrder.DESCEND ? (a, b) => ascending(b, a) : ascending);
   }
   if (kvs.length > limit) kvs = kvs.slice(0, limit);

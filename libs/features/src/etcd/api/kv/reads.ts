@@ -32,14 +32,14 @@ import { NO_BYTES } from './span.ts';
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 const SMALL_SHARE = 1 / 16;
 /** Size of the rows that are encoded in one batch. */
-const BATCH_BYTES = 256 * 1024;
+const ENCODING_BATCH_BYTES = 256 * 1024;
 const READ_CONCURRENCY_MAX = 32;
 /** The worst-case memory of one page, which is reached with many very small keys. */
 const PAGE_BYTES_MAX = 2 * 1024 * 1024;
 /** The largest message that etcd's clients accept, minus some room for headers. */
 const RESPONSE_BYTES_MAX = 2 ** 31 - 1024 * 1024;
 /** Memory overhead of a row, beyond the bytes of its key and value. */
-const ROW_BYTES = 256;
+const ROW_OVERHEAD_BYTES = 256;
 const U32_MAX = 2 ** 32 - 1;
 const RESPONSE_TOO_LARGE = failure(
   'VALUE_TOO_LARGE',
@@ -51,7 +51,10 @@ const TIMED_OUT = failure(
 );
 
 export interface Row extends KeyValue {
-  /** Set while the value is in chunks that were not read. */
+  /**
+   * The entry through which a chunked value can be read. Undefined if the value is not stored in
+   * chunks, or has already been read.
+   */
   readonly chunked?: KvEntry | undefined;
 }
 
@@ -89,11 +92,11 @@ export class Reads {
   revision = 0 as Revision;
   readonly #namespace: string;
   readonly #context: OperationContext;
-  readonly #time: TimeLeft;
+  readonly #timeLeft: TimeLeft;
   readonly #memory: AnswerMemory;
-  #largeRanges: Semaphore | undefined;
+  #largeRangeLock: Semaphore | undefined;
   readonly #delivery: Delivery;
-  #options: QueryOptions;
+  #queryOptions: QueryOptions;
   #pagedBytes = 0;
   /**
    * The total size of the chunked values that `tryAdmitUnpaged` has accepted. Counted separately
@@ -118,8 +121,8 @@ export class Reads {
     this.#delivery = delivery;
     this.#namespace = namespace;
     this.#context = context;
-    this.#time = new TimeLeft(context.timeoutMs);
-    this.#options = options;
+    this.#timeLeft = new TimeLeft(context.timeoutMs);
+    this.#queryOptions = options;
     // Locks and elections use 'whole' delivery. They read many times in one long call, and the
     // reservations would pile up in the call's `AnswerMemory`. So each `Reads` gets its own
     // `AnswerMemory`, which `close` frees.
@@ -140,7 +143,7 @@ export class Reads {
   /** Lets further reads skip the leader and use any storage that has reached `minRevision`. */
   follow(minRevision: Revision): void {
     this.revision = minRevision;
-    this.#options = followUp(minRevision);
+    this.#queryOptions = followUp(minRevision);
   }
 
   /**
@@ -148,8 +151,8 @@ export class Reads {
    * revision, and must be the request's only scan. For a span of one key, the row is returned even
    * if only a count was asked for.
    */
-  scan(span: Span, at: ReadPoint | undefined, scan: Scan): Promise<Scanned> {
-    return this.scanIfSmall(span, at, scan, Infinity) as Promise<Scanned>;
+  scan(span: Span, at: ReadPoint | undefined, scanOptions: Scan): Promise<Scanned> {
+    return this.scanIfSmall(span, at, scanOptions, Infinity) as Promise<Scanned>;
   }
 
   /**
@@ -160,21 +163,21 @@ export class Reads {
   async scanIfSmall(
     span: Span,
     at: ReadPoint | undefined,
-    scan: Scan,
+    scanOptions: Scan,
     bytesMax = this.#smallBytesMax,
   ): Promise<Scanned | ReadPoint> {
     // A span without an end is a single key. The scan gives up only if there is a row to send.
     if (span.end === undefined) {
       const page = await this.#readKey(span.key, at);
-      return this.#memory.bytes > bytesMax && page.count > 0 && scan.give !== 'count'
+      return this.#memory.bytes > bytesMax && page.count > 0 && scanOptions.give !== 'count'
         ? this.#abandonSmallScan([page])
         : page;
     }
     const pages: Page[] = [];
     let chunkedBytes = 0;
-    for await (const page of this.#rangePages(span, at, scan)) {
+    for await (const page of this.#rangePages(span, at, scanOptions)) {
       pages.push(page);
-      if (scan.give === 'entries') chunkedBytes += chunkedBytesOf(page.rows);
+      if (scanOptions.give === 'entries') chunkedBytes += chunkedBytesOf(page.rows);
       if (page.rows.length > 0 && this.#memory.bytes + chunkedBytes > bytesMax)
         return this.#abandonSmallScan(pages);
     }
@@ -191,12 +194,12 @@ export class Reads {
 
   /** Runs the work for the large ranges of a request one at a time. */
   runSerially<Result>(work: () => Promise<Result>): Promise<Result> {
-    return (this.#largeRanges ??= new Semaphore(1)).run(work);
+    return (this.#largeRangeLock ??= new Semaphore(1)).run(work);
   }
 
   /** Reserves memory until the response is sent. */
   async reserve(bytes: number): Promise<void> {
-    orThrow(await this.#memory.reserve(bytes, this.#remainingMs));
+    orThrow(await this.#memory.reserve(bytes, this.#nextReadTimeoutMs));
   }
 
   /**
@@ -208,7 +211,7 @@ export class Reads {
     let protobufBytes = 0;
     for await (const rows of read()) {
       if (this.#isClosed) throw new FailureException(TIMED_OUT);
-      const bytes = sentBytesOf(rows);
+      const bytes = encodedBytesOf(rows);
       protobufBytes += bytes;
       this.#pagedBytes += bytes;
       // Leave room for the unpaged part of the response.
@@ -232,9 +235,9 @@ export class Reads {
   /** Yields each row with its value. A chunked value is released when the next row is asked for. */
   async *eachWithValue(rows: readonly Row[]): AsyncGenerator<Row> {
     for (const row of rows) {
-      const whole = row.chunked === undefined ? [row] : await this.whole([row]);
+      const withValue = row.chunked === undefined ? [row] : await this.whole([row]);
       try {
-        yield* whole;
+        yield* withValue;
       } finally {
         this.#memory.release(chunkedBytesOf([row]));
       }
@@ -248,16 +251,16 @@ export class Reads {
   }
 
   /** Reads a span at one point. A page is released when the next one is asked for. */
-  async *pages(span: Span, at: ReadPoint, scan: Scan): AsyncGenerator<Scanned> {
+  async *pages(span: Span, at: ReadPoint, scanOptions: Scan): AsyncGenerator<Scanned> {
     const pages =
       span.end === undefined
         ? [await this.#readKey(span.key, at)]
-        : this.#rangePages(span, at, scan);
+        : this.#rangePages(span, at, scanOptions);
     for await (const page of pages) {
       try {
         yield page;
       } finally {
-        this.#release(page);
+        this.#releasePage(page);
       }
     }
   }
@@ -277,7 +280,7 @@ export class Reads {
         yield rows;
       } finally {
         rows.length = 0;
-        for (const page of pages) this.#release(page);
+        for (const page of pages) this.#releasePage(page);
       }
     }
   }
@@ -292,7 +295,7 @@ export class Reads {
    * span must be read again.
    */
   #abandonSmallScan(pages: readonly Page[]): ReadPoint {
-    for (const page of pages) this.#release(page);
+    for (const page of pages) this.#releasePage(page);
     this.#isLarge = true;
     const { at } = pages[0] as Page;
     // The first read has fixed the revision, so the repeated reads can skip the leader.
@@ -304,7 +307,7 @@ export class Reads {
    * Frees a page. Its array is emptied too, because suspended generators still refer to it and
    * would keep the rows alive.
    */
-  #release({ rows, bytes }: Page): void {
+  #releasePage({ rows, bytes }: Page): void {
     (rows as Row[]).length = 0;
     this.#memory.release(bytes);
   }
@@ -315,11 +318,11 @@ export class Reads {
    * the repeat from them.
    */
   #optionsOf(isRepeat: boolean): QueryOptions {
-    return isRepeat ? { ...this.#options, isFollowUp: true } : this.#options;
+    return isRepeat ? { ...this.#queryOptions, isFollowUp: true } : this.#queryOptions;
   }
 
   /** Reads one key, and reserves memory for it. */
-  async #readKey(key: Uint8Array, point: ReadPoint | undefined): Promise<Page> {
+  async #readKey(key: Uint8Array, requestedPoint: ReadPoint | undefined): Promise<Page> {
     const get = (timeoutMs: number, isRepeat: boolean) => {
       const { consistency, minRevision, isFollowUp } = this.#optionsOf(isRepeat);
       const request = {
@@ -327,14 +330,14 @@ export class Reads {
         key,
         consistency,
         minRevision,
-        atRevision: point?.revision,
+        atRevision: requestedPoint?.revision,
         isFollowUp,
       };
       return this.#context.client.get(request, timeoutMs);
     };
-    const found = orThrow(await this.#memory.read(get, foundBytesOf, this.#remainingMs));
-    if (point === undefined) this.revision = found.revision;
-    const at = point ?? { revision: found.revision, logTime: undefined };
+    const found = orThrow(await this.#memory.read(get, foundBytesOf, this.#nextReadTimeoutMs));
+    if (requestedPoint === undefined) this.revision = found.revision;
+    const at = requestedPoint ?? { revision: found.revision, logTime: undefined };
     const bytes = foundBytesOf(found);
     if (found.kind === 'not-found') return { rows: [], count: 0, at, bytes };
     const { entry } = found;
@@ -358,40 +361,40 @@ export class Reads {
       );
       const { at, count, resumeAt } = result;
       const rows = rowsOf(result);
-      const bytes = result.items.length + rows.length * ROW_BYTES;
+      const bytes = result.items.length + rows.length * ROW_OVERHEAD_BYTES;
       result.release();
       return { rows, count, at, bytes, resumeAt };
     };
-    return orThrow(await this.#memory.read(read, ({ bytes }) => bytes, this.#remainingMs));
+    return orThrow(await this.#memory.read(read, ({ bytes }) => bytes, this.#nextReadTimeoutMs));
   }
 
   /**
-   * Yields the pages of a range, all at one read point: `point`, or else that of the first page.
-   * Once `scan.limit` rows are read, the remaining keys are only counted. Each page stays reserved
-   * in memory until the caller releases it.
+   * Yields the pages of a range, all at one read point: `requestedPoint`, or else that of the first page.
+   * Once the limit of rows is reached, the remaining keys are only counted. Each page stays
+   * reserved in memory until the caller releases it.
    */
   async *#rangePages(
     { key, end }: Span,
-    point: ReadPoint | undefined,
-    scan: Scan,
+    requestedPoint: ReadPoint | undefined,
+    scanOptions: Scan,
   ): AsyncGenerator<Page> {
-    let taken = 0;
-    let at = point;
+    let returnedRows = 0;
+    let at = requestedPoint;
     let count = 0;
     let from = key;
     let to = end;
     for (;;) {
-      const give = taken < scan.limit ? scan.give : 'count';
+      const give = returnedRows < scanOptions.limit ? scanOptions.give : 'count';
       const query: RangeQuery = {
         kind: 'range',
         namespace: this.#namespace,
         prefix: NO_BYTES,
         from,
         to,
-        reverse: scan.reverse && give !== 'count',
+        reverse: scanOptions.reverse && give !== 'count',
         give,
         delimiter: undefined,
-        limit: Math.min(scan.limit - taken, U32_MAX),
+        limit: Math.min(scanOptions.limit - returnedRows, U32_MAX),
         bytesMax: U32_MAX,
         at,
         resumeAt: undefined,
@@ -401,13 +404,13 @@ export class Reads {
       if (at === undefined) this.follow(page.at.revision);
       ({ at } = page);
       count += page.count;
-      taken += page.rows.length;
+      returnedRows += page.rows.length;
       yield page;
       // The response needs the number of all keys in the span, even beyond the limit. With
       // `countsRest`, the page that reaches the limit also counts all later keys, if the storage
-      // has time. More keys have then been counted than returned (`taken`), and the scan is done.
-      // Otherwise count-only pages follow.
-      const hasCountedRest = give !== 'count' && count > taken;
+      // has time. More keys have then been counted than returned, and the scan is done. Otherwise
+      // count-only pages follow.
+      const hasCountedRest = give !== 'count' && count > returnedRows;
       if (page.resumeAt === undefined || hasCountedRest) return;
       if (query.reverse) to = page.resumeAt;
       else from = page.resumeAt;
@@ -418,20 +421,20 @@ export class Reads {
    * The timeout for the next read. Throws if the request has timed out or, for a large request, if
    * its client has disconnected.
    */
-  get #remainingMs(): number {
+  get #nextReadTimeoutMs(): number {
     const { call, timeoutMs } = this.#context;
     if (this.#isLarge) {
       if (call.hasDisconnected()) throw new FailureException(TIMED_OUT);
       // Wait as long as possible while sending, because a timeout would truncate the response.
       return this.#isSending ? Limits.timeoutMsMax : timeoutMs;
     }
-    const { ms } = this.#time;
+    const { ms } = this.#timeLeft;
     if (ms < 1) throw new FailureException(TIMED_OUT);
     return ms;
   }
 
   #valueOf(entry: KvEntry): Promise<Uint8Array> {
-    return wholeValue(entry, { ...this.#context, timeoutMs: this.#remainingMs });
+    return wholeValue(entry, { ...this.#context, timeoutMs: this.#nextReadTimeoutMs });
   }
 
   async *#chunksOf(entry: KvEntry): AsyncGenerator<Uint8Array> {
@@ -458,7 +461,7 @@ export class Reads {
     try {
       for await (const page of read()) {
         for (const rows of encodingBatchesOf(page)) {
-          const bytes = sentBytesOf(rows);
+          const bytes = encodedBytesOf(rows);
           leftBytes -= bytes;
           assert(leftBytes >= 0, 'a range has grown within one revision');
           const row = rows[0] as Row;
@@ -489,7 +492,7 @@ export class Reads {
 }
 
 function foundBytesOf(found: Exclude<GetResult, Failure>): number {
-  return found.kind === 'found' ? ROW_BYTES + found.entry.value.length : 0;
+  return found.kind === 'found' ? ROW_OVERHEAD_BYTES + found.entry.value.length : 0;
 }
 
 function rowsOf(page: RangeResult): Row[] {
@@ -515,8 +518,8 @@ function* encodingBatchesOf(rows: readonly Row[]): Generator<Row[]> {
   let bytes = 0;
   for (let end = 1; end <= rows.length; end++) {
     const { key, value, chunked } = rows[end - 1] as Row;
-    bytes += ROW_BYTES + key.length + value.length;
-    if (end === rows.length || bytes >= BATCH_BYTES || chunked || rows[end]?.chunked) {
+    bytes += ROW_OVERHEAD_BYTES + key.length + value.length;
+    if (end === rows.length || bytes >= ENCODING_BATCH_BYTES || chunked || rows[end]?.chunked) {
       yield rows.slice(start, end);
       start = end;
       bytes = 0;
@@ -528,7 +531,7 @@ function chunkedBytesOf(rows: readonly Row[]): number {
   return rows.reduce((sum, { chunked }) => sum + (chunked ? sizeOf(chunked) : 0), 0);
 }
 
-function sentBytesOf(rows: readonly Row[]): number {
+function encodedBytesOf(rows: readonly Row[]): number {
   let bytes = 0;
   for (const row of rows)
     bytes += protobufBytesOf(row, row.chunked ? sizeOf(row.chunked) : row.value.length);

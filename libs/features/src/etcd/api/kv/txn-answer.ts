@@ -59,7 +59,7 @@ export class TxnAnswer {
   readonly #decision: Decision;
   readonly #reads: Reads;
   /** The spans (single keys or key ranges) of the operations that changed something, in order. */
-  readonly #written: Span[] = [];
+  readonly #writtenSpans: Span[] = [];
   /** The reads that are still needed. Each fills in one response. */
   readonly #pendingReads: (() => Promise<void>)[] = [];
   #nextBranchIndex = 0;
@@ -101,8 +101,10 @@ export class TxnAnswer {
 
   #answerPut({ key, prev_kv: withPrevious }: PutRequest): ResponseOp {
     const span = { key, end: undefined };
-    this.#written.push(span);
-    const response: Draft<ResponseOp['response_put'] & MaybePaged> = { header: this.#header };
+    this.#writtenSpans.push(span);
+    const response: Draft<ResponseOp['response_put'] & MaybePaged> = {
+      header: this.#currentHeader,
+    };
     if (withPrevious) {
       this.#pendingReads.push(async () => {
         const { kvs, paged } = await readRange(
@@ -122,11 +124,11 @@ export class TxnAnswer {
 
   #answerDelete(request: DeleteRangeRequest): ResponseOp {
     const span = spanOf(request);
-    const writeCount = this.#written.length;
+    const writeCount = this.#writtenSpans.length;
     const deleted = this.#decision.deleted[this.#nextDeleteIndex++];
-    if (deleted !== 0) this.#written.push(span);
+    if (deleted !== 0) this.#writtenSpans.push(span);
     const response: Draft<ResponseOp['response_delete_range'] & MaybePaged> = {
-      header: this.#header,
+      header: this.#currentHeader,
       deleted,
     };
     if (request.prev_kv && deleted !== 0) {
@@ -141,10 +143,11 @@ export class TxnAnswer {
   }
 
   #answerRange(request: RangeRequest, index: number): ResponseOp {
-    const header = this.#header;
-    const known = scannedFromResult(this.#decision.results?.[index], request.key);
-    if (known !== undefined) return { response_range: selectRows(request, known, header) };
-    const writeCount = this.#written.length;
+    const header = this.#currentHeader;
+    const fromOutcome = scannedFromResult(this.#decision.results?.[index], request.key);
+    if (fromOutcome !== undefined)
+      return { response_range: selectRows(request, fromOutcome, header) };
+    const writeCount = this.#writtenSpans.length;
     const response: Draft<ResponseOp> = { response_range: undefined };
     this.#pendingReads.push(async () => {
       const revision = request.revision as Revision;
@@ -159,9 +162,9 @@ export class TxnAnswer {
    * The header for the operation that is being answered. Operations before the Txn's first write
    * report the old revision. That write and all later operations report the new revision.
    */
-  get #header(): ResponseHeader {
+  get #currentHeader(): ResponseHeader {
     const { before, revision } = this.#decision;
-    return { revision: this.#written.length === 0 ? before.revision : revision };
+    return { revision: this.#writtenSpans.length === 0 ? before.revision : revision };
   }
 
   /**
@@ -176,35 +179,36 @@ export class TxnAnswer {
   ): Promise<RangeResponse & MaybePaged> {
     const span = spanOf(request);
     const { before, revision } = this.#decision;
-    const earlier = this.#written.filter(
+    const earlierWrites = this.#writtenSpans.filter(
       (each, index) => index < writeCount && overlap(each, span),
     );
-    if (earlier.length === 0) return readRange(request, before, () => header, this.#reads);
+    if (earlierWrites.length === 0) return readRange(request, before, () => header, this.#reads);
     const after = { revision, logTime: before.logTime };
-    const changesLater = this.#written.some(
+    const isWrittenLater = this.#writtenSpans.some(
       (each, index) => index >= writeCount && overlap(each, span),
     );
-    if (!changesLater) return readRange(request, after, () => header, this.#reads);
-    const scanned = await this.#scanMidway(earlier, after, span, scanOf(request));
+    if (!isWrittenLater) return readRange(request, after, () => header, this.#reads);
+    const scanned = await this.#scanMidway(earlierWrites, after, span, scanOf(request));
     return rangeResponse(request, scanned, header, this.#reads);
   }
 
   /**
-   * Reconstructs a span as it was midway through the Txn. Keys within the `earlier` writes come
-   * from the state after the Txn, and all others from the state before.
+   * Reconstructs a span as it was midway through the Txn. Keys within `earlierWrites` come from the state
+   * after the Txn, and all others from the state before.
    */
   async #scanMidway(
-    earlier: readonly Span[],
+    earlierWrites: readonly Span[],
     after: ReadPoint,
     span: Span,
     scan: Scan,
   ): Promise<Scanned> {
-    const all: Scan = scan.give === 'entries' ? EVERYTHING : { ...EVERYTHING, give: 'attributes' };
-    const { rows: rowsBefore } = await this.#reads.scan(span, this.#decision.before, all);
-    const { rows: rowsAfter } = await this.#reads.scan(span, after, all);
+    const fullScan: Scan =
+      scan.give === 'entries' ? EVERYTHING : { ...EVERYTHING, give: 'attributes' };
+    const { rows: rowsBefore } = await this.#reads.scan(span, this.#decision.before, fullScan);
+    const { rows: rowsAfter } = await this.#reads.scan(span, after, fullScan);
     const rows = [
-      ...filterBySpans(rowsBefore, earlier, false),
-      ...filterBySpans(rowsAfter, earlier, true),
+      ...filterBySpans(rowsBefore, earlierWrites, false),
+      ...filterBySpans(rowsAfter, earlierWrites, true),
     ].sort(byKey);
     if (scan.reverse) rows.reverse();
     return { rows: rows.slice(0, scan.limit), count: rows.length };
@@ -230,7 +234,7 @@ function scannedFromResult(
 function filterBySpans(
   rows: Scanned['rows'],
   spans: readonly Span[],
-  inside: boolean,
+  keepInside: boolean,
 ): Scanned['rows'] {
   // A stack with the lowest span on top. A span is popped once the rows have passed it.
   const remainingSpans = spans.toSorted((a, b) => byKey(b, a));
@@ -240,9 +244,9 @@ function filterBySpans(
       span && byKey(span, row) <= 0;
       span = remainingSpans.at(-1)
     ) {
-      if (contains(span, row.key)) return inside;
+      if (contains(span, row.key)) return keepInside;
       remainingSpans.pop();
     }
-    return !inside;
+    return !keepInside;
   });
 }

@@ -1,6 +1,6 @@
 /**
- * The send queue of one watch stream, which carries the responses of several watches. Throughout
- * this file, `to` is the watch that an event or response is for. Also fetches the data that is
+ * The send queue of one watch stream, which carries the responses of several watches. The field
+ * `to` of a queued item is the watch that the item is for. The outbox also fetches the data that is
  * missing from events (the key's previous entry, and values that are stored in chunks). It does so
  * for up to `batchEvents` queued events at a time, called a batch.
  *
@@ -43,7 +43,7 @@ export interface OutboxOwner<Watch extends Recipient> {
    * Called if an event of `revision` cannot be sent. Must set `hasFailed`, and returns what to send
    * in its place.
    */
-  onWatchFailed(to: Watch, why: Failure, revision: number): StreamResponse | undefined;
+  onWatchFailed(recipient: Watch, why: Failure, revision: number): StreamResponse | undefined;
   /** Called with an unexpected exception. */
   onUnexpectedError(error: unknown): void;
 }
@@ -66,7 +66,7 @@ export interface OutboxLimits {
 }
 
 /** Events of one revision: all of them, or a slice. */
-interface Events<Watch> {
+interface RevisionEvents<Watch> {
   readonly to: Watch;
   readonly revision: number;
   readonly changes: readonly Change[];
@@ -85,7 +85,7 @@ interface Gathered<Watch> {
 }
 
 type Item<Watch> =
-  Events<Watch> | { readonly to: Watch | undefined; readonly response: StreamResponse };
+  RevisionEvents<Watch> | { readonly to: Watch | undefined; readonly response: StreamResponse };
 
 const EVENT_BYTES = 256;
 const DELETE_EVENT_BYTES = 128;
@@ -98,7 +98,7 @@ export class Outbox<Watch extends Recipient> {
   readonly #owner: OutboxOwner<Watch>;
   readonly #limits: OutboxLimits;
   readonly #memory: ResponseMemory;
-  #items: Item<Watch>[] = [];
+  #queue: Item<Watch>[] = [];
   /** The number of events of the first item that earlier batches have taken. */
   #eventsTaken = 0;
   #queuedBytes = 0;
@@ -107,8 +107,8 @@ export class Outbox<Watch extends Recipient> {
   #partialBytes = 0;
   /** Past revisions that share a response. They are sent before anything else, and at the latest when the queue is empty. */
   #gathered: Gathered<Watch> | undefined;
-  /** Set while the output is full. */
-  #drained: PromiseWithResolvers<void> | undefined;
+  /** Resolved when the output has room again. Undefined unless the output is full. */
+  #drainWaiter: PromiseWithResolvers<void> | undefined;
   #isSending = false;
   #isClosed = false;
 
@@ -138,28 +138,28 @@ export class Outbox<Watch extends Recipient> {
 
   /** Whether everything was sent, and the output has room. */
   get isIdle(): boolean {
-    return !this.#isSending && this.#drained === undefined;
+    return !this.#isSending && this.#drainWaiter === undefined;
   }
 
-  /** Queues a response. It is dropped if the watch `to` fails first. */
-  add(response: StreamResponse, to?: Watch): void {
+  /** Queues a response. If the response is for a watch that fails first, it is dropped. */
+  add(response: StreamResponse, recipient?: Watch): void {
     if (this.isIdle) return this.#send(response);
-    this.#enqueue({ to, response });
+    this.#enqueue({ to: recipient, response });
   }
 
   /**
    * Adds the events of one revision. A small, new revision with no data to fetch bypasses an idle
    * queue. If this returns false, add no more events until `onRoomAvailable` is called.
    */
-  addEvents(to: Watch, revision: number, changes: readonly Change[]): boolean {
+  addEvents(recipient: Watch, revision: number, changes: readonly Change[]): boolean {
     const bytes = bytesOf(changes);
     const isSmall = bytes <= Math.min(SMALL_MESSAGE_BYTES, this.#limits.fragmentBytes);
     const isReadyToSend =
-      isSmall && changes.every((change) => !needsPrevious(to, change) && !hasChunks(change));
-    const isLive = revision > to.createdAt;
+      isSmall && changes.every((change) => !needsPrevious(recipient, change) && !hasChunks(change));
+    const isLive = revision > recipient.createdAt;
     if (this.isIdle && isLive && isReadyToSend) {
       const events = changes.map(({ key, record }) => ({ key, record, previous: undefined }));
-      this.#send({ id: to.id, revision, events });
+      this.#send({ id: recipient.id, revision, events });
       return true;
     }
     // A revision counts for at most `waitingBytes` in the queue, even if it is larger. The excess
@@ -167,7 +167,7 @@ export class Outbox<Watch extends Recipient> {
     // paused watch keeps its own memory reservation for the whole revision. All streams share that
     // reservation.
     this.#enqueue({
-      to,
+      to: recipient,
       revision,
       changes,
       isLast: true,
@@ -179,21 +179,21 @@ export class Outbox<Watch extends Recipient> {
   /** Call when the output has room again. */
   resume(): void {
     this.#source.memory.backlogs.onDrained(this.#output.connection);
-    this.#drained?.resolve();
-    this.#drained = undefined;
+    this.#drainWaiter?.resolve();
+    this.#drainWaiter = undefined;
   }
 
   close(): void {
     this.#addQueuedBytes(-this.#queuedBytes);
     this.#memory.release();
     this.#isClosed = true;
-    this.#items = [];
+    this.#queue = [];
     this.resume();
   }
 
   #enqueue(item: Item<Watch>): void {
     if (this.#isClosed) return;
-    this.#items.push(item);
+    this.#queue.push(item);
     this.#addQueuedBytes('response' in item ? EVENT_BYTES : item.bytes);
     if (this.#isSending) return;
     this.#isSending = true;
@@ -209,8 +209,8 @@ export class Outbox<Watch extends Recipient> {
   }
 
   async #sendAll(): Promise<void> {
-    while (this.#items.length > 0) {
-      await this.#drained?.promise;
+    while (this.#queue.length > 0) {
+      await this.#drainWaiter?.promise;
       if (!this.#isClosed) await this.#sendBatch();
       if (!this.isFull && this.#queuedBytes <= this.#limits.waitingBytes / 2)
         this.#owner.onRoomAvailable();
@@ -224,21 +224,21 @@ export class Outbox<Watch extends Recipient> {
     // A response can span several batches, but only its first batch reserves memory: `reserve` has
     // no effect while a reservation is held. So if more items are queued, reserve enough for the
     // largest possible batch.
-    const isQueueEmpty = this.#items.length === 0;
+    const isQueueEmpty = this.#queue.length === 0;
     const bytes = isQueueEmpty
       ? worstCaseBytes(batch, fragmentBytes)
       : batchEvents * Limits.inlineBytesMax + fragmentBytes;
     if (bytes > SMALL_MESSAGE_BYTES) await this.#memory.reserve(bytes);
-    const previous = await Promise.all(batch.map((item) => this.#readPrevious(item)));
-    for (const [at, item] of batch.entries()) {
-      if (this.#drained !== undefined) await this.#drained.promise;
+    const previousResults = await Promise.all(batch.map((item) => this.#readPrevious(item)));
+    for (const [index, item] of batch.entries()) {
+      if (this.#drainWaiter !== undefined) await this.#drainWaiter.promise;
       if (this.#gathered !== undefined && !canShareResponse(item, this.#gathered))
         await this.#sendGathered();
       if (this.#isClosed) return;
       this.#addQueuedBytes('response' in item ? -EVENT_BYTES : -item.bytes);
       if (item.to?.hasFailed === true) continue;
       if ('response' in item) this.#send(item.response);
-      else await this.#sendEvents(item, previous[at] ?? []);
+      else await this.#sendEvents(item, previousResults[index] ?? []);
     }
     // `hasWaiters` means that other watches wait for the memory that this stream holds.
     if (isQueueEmpty || this.#memory.hasWaiters) await this.#sendGathered();
@@ -248,21 +248,21 @@ export class Outbox<Watch extends Recipient> {
   /** Takes whole items, or one slice of a revision with more events than a batch. */
   #takeBatch(): Item<Watch>[] {
     const { batchEvents } = this.#limits;
-    const [first] = this.#items;
+    const [first] = this.#queue;
     if (first !== undefined && 'changes' in first && first.changes.length > batchEvents) {
       const changes = first.changes.slice(this.#eventsTaken, (this.#eventsTaken += batchEvents));
       if (this.#eventsTaken < first.changes.length && !first.to.hasFailed)
         return [{ ...first, changes, isLast: false, bytes: 0 }];
       this.#eventsTaken = 0;
-      this.#items.shift();
+      this.#queue.shift();
       return [{ ...first, changes }];
     }
     let events = 0;
-    const end = this.#items.findIndex((item) => {
+    const end = this.#queue.findIndex((item) => {
       events += 'response' in item ? 1 : item.changes.length;
       return events > batchEvents;
     });
-    return this.#items.splice(0, end < 0 ? this.#items.length : end);
+    return this.#queue.splice(0, end < 0 ? this.#queue.length : end);
   }
 
   async #readPrevious(item: Item<Watch>): Promise<(KvEntry | Failure | undefined)[]> {
@@ -279,20 +279,20 @@ export class Outbox<Watch extends Recipient> {
   /**
    * Adds the events of one item to `#partialEvents`, and sends fragments on the way if the watch
    * allows them. After the last slice of a revision, a past revision is gathered, and a new one is
-   * sent. `previous` has the result of `#readPrevious` for each change. A failed read or an
-   * oversized response fails the watch.
+   * sent. The second argument has the result of `#readPrevious` for each change. A failed read or
+   * an oversized response fails the watch.
    */
   async #sendEvents(
-    { to, revision, changes, isLast }: Events<Watch>,
-    previous: readonly (KvEntry | Failure | undefined)[],
+    { to: recipient, revision, changes, isLast }: RevisionEvents<Watch>,
+    previousResults: readonly (KvEntry | Failure | undefined)[],
   ): Promise<void> {
     const { fragmentBytes, responseBytes } = this.#limits;
     try {
-      for (const [at, change] of changes.entries()) {
-        const before = orThrow(previous[at]);
-        const bytes = eventBytesOf(change, before);
-        if (to.allowsFragments && this.#partialBytes + bytes > fragmentBytes)
-          await this.#sendFragment(to, revision);
+      for (const [index, change] of changes.entries()) {
+        const previousEntry = orThrow(previousResults[index]);
+        const bytes = eventBytesOf(change, previousEntry);
+        if (recipient.allowsFragments && this.#partialBytes + bytes > fragmentBytes)
+          await this.#sendFragment(recipient, revision);
         this.#partialBytes += bytes;
         // A single event is exempt from the limit, so that every value that the store has accepted
         // can be watched.
@@ -302,39 +302,41 @@ export class Outbox<Watch extends Recipient> {
         // the maximum size.
         if (this.#partialBytes > fragmentBytes && !this.#isClosed) await this.#memory.enlarge();
         if (this.#isClosed) return;
-        this.#partialEvents.push(await this.#eventOf(change, before));
+        this.#partialEvents.push(await this.#eventOf(change, previousEntry));
       }
       if (!isLast) {
         const shouldFreeMemory =
-          to.allowsFragments && this.#memory.hasWaiters && this.#partialBytes > SMALL_MESSAGE_BYTES;
-        if (shouldFreeMemory) await this.#sendFragment(to, revision);
+          recipient.allowsFragments &&
+          this.#memory.hasWaiters &&
+          this.#partialBytes > SMALL_MESSAGE_BYTES;
+        if (shouldFreeMemory) await this.#sendFragment(recipient, revision);
         return;
       }
-      if (revision <= to.createdAt) await this.#gather(to, revision);
-      else this.#send({ id: to.id, revision, events: this.#takePartialEvents() });
+      if (revision <= recipient.createdAt) await this.#gather(recipient, revision);
+      else this.#send({ id: recipient.id, revision, events: this.#takePartialEvents() });
     } catch (error) {
       if (!(error instanceof FailureException)) throw error;
       // Discard the events of the failed revision. The gathered revisions before it are complete,
       // and are still sent.
       this.#takePartialEvents();
       await this.#sendGathered();
-      const response = this.#owner.onWatchFailed(to, error.failure, revision);
+      const response = this.#owner.onWatchFailed(recipient, error.failure, revision);
       if (response !== undefined) this.#send(response);
     }
   }
 
-  async #sendFragment(to: Watch, revision: number): Promise<void> {
+  async #sendFragment(recipient: Watch, revision: number): Promise<void> {
     if (this.#partialEvents.length === 0) return;
     await this.#sendGathered();
-    this.#send({ id: to.id, revision, events: this.#takePartialEvents(), isFragment: true });
-    await this.#drained?.promise;
+    this.#send({ id: recipient.id, revision, events: this.#takePartialEvents(), isFragment: true });
+    await this.#drainWaiter?.promise;
   }
 
-  async #gather(to: Watch, revision: number): Promise<void> {
+  async #gather(recipient: Watch, revision: number): Promise<void> {
     const bytes = this.#partialBytes;
     if ((this.#gathered?.bytes ?? 0) + bytes > this.#limits.fragmentBytes)
       await this.#sendGathered();
-    const gathered = (this.#gathered ??= { to, events: [], revision, bytes: 0 });
+    const gathered = (this.#gathered ??= { to: recipient, events: [], revision, bytes: 0 });
     for (const event of this.#takePartialEvents()) gathered.events.push(event);
     gathered.revision = revision;
     gathered.bytes += bytes;
@@ -343,18 +345,21 @@ export class Outbox<Watch extends Recipient> {
   /** Sends what is gathered, and waits until the output has room again. */
   async #sendGathered(): Promise<void> {
     if (this.#gathered === undefined) return;
-    const { to, revision, events } = this.#gathered;
+    const { to: recipient, revision, events } = this.#gathered;
     this.#gathered = undefined;
-    this.#send({ id: to.id, revision, events });
-    await this.#drained?.promise;
+    this.#send({ id: recipient.id, revision, events });
+    await this.#drainWaiter?.promise;
   }
 
   /** Throws `FailureException`. */
-  async #eventOf({ key, record }: Change, before?: KvEntry): Promise<WatchEvent> {
+  async #eventOf({ key, record }: Change, previousEntry?: KvEntry): Promise<WatchEvent> {
     return {
       key,
       record: record.kind === 'value' && record.chunks ? await this.#withFullValue(record) : record,
-      previous: before?.chunks === undefined ? before : await this.#withFullValue(before),
+      previous:
+        previousEntry?.chunks === undefined
+          ? previousEntry
+          : await this.#withFullValue(previousEntry),
     };
   }
 
@@ -387,16 +392,16 @@ export class Outbox<Watch extends Recipient> {
    */
   #send(response: StreamResponse): void {
     if (this.#isClosed || this.#output.send(response)) return;
-    this.#drained = Promise.withResolvers();
+    this.#drainWaiter = Promise.withResolvers();
     this.#source.memory.backlogs.recordWrite(this.#output.connection);
   }
 }
 
 function canShareResponse<Watch extends Recipient>(
   item: Item<Watch>,
-  { to }: Gathered<Watch>,
+  { to: recipient }: Gathered<Watch>,
 ): boolean {
-  return 'changes' in item && item.to === to && item.revision <= to.createdAt;
+  return 'changes' in item && item.to === recipient && item.revision <= recipient.createdAt;
 }
 
 /** Whether the watch asks for previous entries, and the key existed before the change. */
@@ -419,11 +424,13 @@ function bytesOf(changes: readonly Pick<Change, 'key' | 'record'>[]): number {
 }
 
 /** The size of an event in a response, with values that are stored in chunks. */
-function eventBytesOf({ key, record }: Change, before: KvEntry | undefined): number {
+function eventBytesOf({ key, record }: Change, previousEntry: KvEntry | undefined): number {
   const valueBytes = ({ chunks, value }: KvEntry): number => chunks?.bytes ?? value.length;
-  const own =
+  const changeBytes =
     key.length + (record.kind === 'value' ? EVENT_BYTES + valueBytes(record) : DELETE_EVENT_BYTES);
-  return before === undefined ? own : own + key.length + EVENT_BYTES + valueBytes(before);
+  return previousEntry === undefined
+    ? changeBytes
+    : changeBytes + key.length + EVENT_BYTES + valueBytes(previousEntry);
 }
 
 /**

@@ -37,9 +37,9 @@ interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'>
 }
 
 const MIB = 1024 * 1024;
-/** The size limit of queued requests. Each counts as its keys plus `REQUEST_BYTES`. */
-const WAITING_BYTES_MAX = 4 * MIB;
-const REQUEST_BYTES = 256;
+/** The size limit of queued requests. Each counts as its keys plus `REQUEST_OVERHEAD_BYTES`. */
+const QUEUED_REQUEST_BYTES_MAX = 4 * MIB;
+const REQUEST_OVERHEAD_BYTES = 256;
 /**
  * The maximum size of `#retiredIds`: the ids of watches that the server has canceled. As in etcd, such
  * an id stays taken until the client cancels the watch too.
@@ -61,15 +61,15 @@ export class WatchStream {
   readonly #retiredIds = new Set<bigint>();
   readonly #paused = new Set<StreamWatch>();
   #nextId = 0n;
-  /** The highest revision that a response has named. */
-  #revision = 0;
+  /** The highest revision of the store that this stream has seen. */
+  #highestRevision = 0;
   #requestQueueTail: Promise<void> = Promise.resolve();
-  #waitingBytes = 0;
+  #queuedRequestBytes = 0;
   /**
-   * The state of `#answerProgress`. 'asked-again' means that a request waits for the next round of
-   * its loop. The first request enters the loop in this state too.
+   * The state of `#answerProgress`. 'asked-again' means that a progress request, even the first
+   * one, waits for the next round of that method's loop.
    */
-  #progress: 'idle' | 'answering' | 'asked-again' = 'idle';
+  #progressState: 'idle' | 'answering' | 'asked-again' = 'idle';
   /** Set while a request waits for room in the outbox. */
   #outboxSpace: PromiseWithResolvers<void> | undefined;
   #isClosed = false;
@@ -102,14 +102,14 @@ export class WatchStream {
    */
   receive(request: StreamRequest): void {
     const keyBytes = request.kind === 'create' ? request.key.length + request.rangeEnd.length : 0;
-    this.#waitingBytes += REQUEST_BYTES + keyBytes;
-    if (this.#waitingBytes > WAITING_BYTES_MAX) return this.end(tooManyRequests());
+    this.#queuedRequestBytes += REQUEST_OVERHEAD_BYTES + keyBytes;
+    if (this.#queuedRequestBytes > QUEUED_REQUEST_BYTES_MAX) return this.end(tooManyRequests());
     this.#requestQueueTail = this.#endStreamOnError(
       this.#requestQueueTail.then(async () => {
         if (this.#outbox.isFull && !this.#isClosed) {
           await (this.#outboxSpace = Promise.withResolvers()).promise;
         }
-        this.#waitingBytes -= REQUEST_BYTES + keyBytes;
+        this.#queuedRequestBytes -= REQUEST_OVERHEAD_BYTES + keyBytes;
         if (this.#isClosed) return;
         if (request.kind === 'create') await this.#create(request);
         else if (request.kind === 'cancel') this.#cancel(request.id);
@@ -145,7 +145,7 @@ export class WatchStream {
     const history = await this.#readHistory();
     if (this.#isClosed) return;
     if (isFailure(history)) return this.#refuse(history);
-    const { present, oldest } = history;
+    const { present: currentRevision, oldest } = history;
     const range = rangeOf(this.#source.namespace, key, rangeEnd);
     if (request.startRevision < 0) {
       return this.#refuse('etcdserver: mvcc: required revision has been compacted');
@@ -155,40 +155,48 @@ export class WatchStream {
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
     }
     // A start revision of 0 means "from now on", and an id of 0 lets the server choose the id.
-    const startRevision = request.startRevision || present + 1;
+    const startRevision = request.startRevision || currentRevision + 1;
     const id = request.id || this.#nextFreeId();
     const watch: StreamWatch = {
       ...request,
       id,
       startRevision,
       isAssigned: request.id === 0n,
-      createdAt: present,
+      createdAt: currentRevision,
       resumeAfter: startRevision - 1,
       hasFailed: false,
       open: undefined,
     };
-    if (startRevision < oldest) return this.#cancelAsCompacted(watch, present, oldest);
+    if (startRevision < oldest) return this.#cancelAsCompacted(watch, currentRevision, oldest);
     // A watch from a future revision opens now, and skips the events before its start.
-    const after = Math.min(startRevision - 1, present) as Revision;
-    const why = await this.#openStoreWatch(watch, range, after, present);
+    const after = Math.min(startRevision - 1, currentRevision) as Revision;
+    const why = await this.#openStoreWatch(watch, range, after, currentRevision);
     if (why === undefined) return;
     if (why.code !== 'REVISION_COMPACTED') return this.#refuse(why);
-    this.#cancelAsCompacted(watch, present, oldestOf(why, startRevision));
+    this.#cancelAsCompacted(watch, currentRevision, oldestWatchableRevision(why, startRevision));
   }
 
   /** As in etcd, a watch of compacted revisions is first created and then canceled. */
-  #cancelAsCompacted(watch: StreamWatch, present: Revision, compactRevision: number): void {
-    this.#announce(watch, present);
+  #cancelAsCompacted(watch: StreamWatch, currentRevision: Revision, compactRevision: number): void {
+    this.#registerAndSendCreated(watch, currentRevision);
     this.#retire(watch);
-    this.#outbox.add({ id: watch.id, revision: present, isCanceled: true, compactRevision });
+    this.#outbox.add({
+      id: watch.id,
+      revision: currentRevision,
+      isCanceled: true,
+      compactRevision,
+    });
   }
 
-  /** Resolves when the watch is open and announced, or with the failure that prevented it. */
+  /**
+   * Resolves when the watch is open and its `created` response is queued, or with the failure that
+   * prevented this.
+   */
   #openStoreWatch(
     watch: StreamWatch,
     range: WatchRange,
     after: Revision,
-    present: Revision,
+    currentRevision: Revision,
   ): Promise<Failure | undefined> {
     const { promise, resolve } = Promise.withResolvers<Failure | undefined>();
     let isOpen = false;
@@ -198,7 +206,7 @@ export class WatchStream {
       open: () => {
         isOpen = true;
         if (this.#isClosed) this.#closeStoreWatch(watch);
-        else this.#announce(watch, present);
+        else this.#registerAndSendCreated(watch, currentRevision);
         resolve(undefined);
       },
       changes: (revision) => this.#deliver(watch, revision),
@@ -209,16 +217,16 @@ export class WatchStream {
         if (response !== undefined) this.#outbox.add(response, watch);
       },
     };
-    const open = this.#source.watch(range, after, output);
-    if (isFailure(open)) resolve(open);
-    else watch.open = open;
+    const storeWatch = this.#source.watch(range, after, output);
+    if (isFailure(storeWatch)) resolve(storeWatch);
+    else watch.open = storeWatch;
     return promise;
   }
 
-  #announce(watch: StreamWatch, present: Revision): void {
+  #registerAndSendCreated(watch: StreamWatch, currentRevision: Revision): void {
     this.#watches.set(watch.id, watch);
     if (watch.isAssigned) this.#nextId = watch.id + 1n;
-    this.#outbox.add({ id: watch.id, revision: present, isCreated: true });
+    this.#outbox.add({ id: watch.id, revision: currentRevision, isCreated: true });
   }
 
   /**
@@ -232,7 +240,7 @@ export class WatchStream {
       typeof why !== 'string' && errorRow(why.code).retryable && why.code !== 'RATE_LIMITED';
     if (isTransient) return this.end(why);
     const refusal = { isCreated: true, isCanceled: true, cancelReason: why } as const;
-    this.#outbox.add({ id: NO_WATCH, revision: this.#revision, ...refusal });
+    this.#outbox.add({ id: NO_WATCH, revision: this.#highestRevision, ...refusal });
   }
 
   /** etcd does not answer for an id that it does not know. */
@@ -240,7 +248,7 @@ export class WatchStream {
     const watch = this.#watches.get(id);
     if (watch !== undefined) this.#closeStoreWatch(watch);
     if (!this.#watches.delete(id) && !this.#retiredIds.delete(id)) return;
-    this.#outbox.add({ id, revision: this.#revision, isCanceled: true });
+    this.#outbox.add({ id, revision: this.#highestRevision, isCanceled: true });
   }
 
   /**
@@ -253,7 +261,7 @@ export class WatchStream {
     const wanted = filterChanges(watch, watched);
     if (wanted.length === 0) return true;
     watch.resumeAfter = revision;
-    this.#revision = Math.max(this.#revision, revision);
+    this.#highestRevision = Math.max(this.#highestRevision, revision);
     if (this.#outbox.addEvents(watch, revision, wanted)) return true;
     this.#paused.add(watch);
     return false;
@@ -263,7 +271,7 @@ export class WatchStream {
     this.#outboxSpace?.resolve();
     const paused = [...this.#paused];
     this.#paused.clear();
-    for (const { open } of paused) open?.resume();
+    for (const { open: storeWatch } of paused) storeWatch?.resume();
   }
 
   #notifyProgress(watch: StreamWatch, revision: Revision): void {
@@ -278,36 +286,37 @@ export class WatchStream {
    * further answer.
    */
   async #answerProgress(): Promise<void> {
-    const isAnswering = this.#progress !== 'idle';
-    this.#progress = 'asked-again';
+    const isAnswering = this.#progressState !== 'idle';
+    this.#progressState = 'asked-again';
     if (isAnswering) return;
-    while (this.#progress === 'asked-again' && !this.#isClosed) {
-      this.#progress = 'answering';
-      if ((await this.#readHistory()).kind === 'history') await this.#sendProgress(this.#revision);
+    while (this.#progressState === 'asked-again' && !this.#isClosed) {
+      this.#progressState = 'answering';
+      if ((await this.#readHistory()).kind === 'history')
+        await this.#sendProgress(this.#highestRevision);
     }
-    this.#progress = 'idle';
+    this.#progressState = 'idle';
   }
 
   /**
-   * Waits until every watch has caught up with `present`, then reports the revision that all
-   * watches have reached. Gives up after `PROGRESS_WAIT_MS`.
+   * Waits until every watch has caught up with the given revision, then reports the revision that
+   * all watches have reached. Gives up after `PROGRESS_WAIT_MS`.
    */
-  async #sendProgress(present: number): Promise<void> {
+  async #sendProgress(currentRevision: number): Promise<void> {
     const endMs = performance.now() + PROGRESS_WAIT_MS;
     const backoff = new Backoff(POLL);
     while (!this.#isClosed && performance.now() < endMs) {
       // As in etcd, a stream without watches has no progress.
       if (this.#watches.size === 0) return;
       let revision = Infinity;
-      let needed = Math.max(1, present);
-      for (const { open, resumeAfter } of this.#watches.values()) {
-        revision = Math.min(revision, open?.delivered ?? 0);
+      let lowestReportable = Math.max(1, currentRevision);
+      for (const { open: storeWatch, resumeAfter } of this.#watches.values()) {
+        revision = Math.min(revision, storeWatch?.delivered ?? 0);
         // After a reconnect, a client resumes every watch from the reported revision. If that
         // revision were below a watch's `resumeAfter`, the watch could get events twice.
-        needed = Math.max(needed, resumeAfter);
+        lowestReportable = Math.max(lowestReportable, resumeAfter);
       }
-      if (revision >= needed && !this.#outbox.isFull) {
-        this.#revision = Math.max(this.#revision, revision);
+      if (revision >= lowestReportable && !this.#outbox.isFull) {
+        this.#highestRevision = Math.max(this.#highestRevision, revision);
         return this.#outbox.add({ id: NO_WATCH, revision });
       }
       await sleep(backoff.nextMs());
@@ -316,7 +325,8 @@ export class WatchStream {
 
   async #readHistory(): Promise<History | Failure> {
     const history = await this.#source.history();
-    if (history.kind === 'history') this.#revision = Math.max(this.#revision, history.present);
+    if (history.kind === 'history')
+      this.#highestRevision = Math.max(this.#highestRevision, history.present);
     return history;
   }
 
@@ -329,8 +339,15 @@ export class WatchStream {
     return this.#cancelForFailure(watch, why, revision);
   }
 
-  /** `next` is the first undelivered revision. Returns undefined if the failure ends the whole stream. */
-  #cancelForFailure(watch: StreamWatch, why: Failure, next: number): StreamResponse | undefined {
+  /**
+   * Cancels a failed watch, and returns its `canceled` response. Returns undefined if the failure
+   * ends the whole stream instead.
+   */
+  #cancelForFailure(
+    watch: StreamWatch,
+    why: Failure,
+    firstUndelivered: number,
+  ): StreamResponse | undefined {
     // Expired credentials end the whole stream, because clients then log in again and resume. They
     // would abandon a watch that is canceled.
     const isExpired = why.code === 'UNAUTHENTICATED';
@@ -339,9 +356,9 @@ export class WatchStream {
       return undefined;
     }
     this.#retire(watch);
-    const canceled = { id: watch.id, revision: this.#revision, isCanceled: true } as const;
+    const canceled = { id: watch.id, revision: this.#highestRevision, isCanceled: true } as const;
     if (why.code !== 'REVISION_COMPACTED') return { ...canceled, cancelReason: why };
-    return { ...canceled, compactRevision: oldestOf(why, next) };
+    return { ...canceled, compactRevision: oldestWatchableRevision(why, firstUndelivered) };
   }
 
   /** Removes a watch that the server has canceled, and keeps its id taken (see `RETIRED_IDS_MAX`). */
@@ -427,14 +444,14 @@ export function rangeOf(
 }
 
 /**
- * Returns the first revision at which a new watch can start, after reading revision `next` has
+ * Returns the first revision at which a new watch can start, after reading revision `firstUndelivered` has
  * failed with `REVISION_COMPACTED`.
  */
-function oldestOf({ extra }: Failure, next: number): number {
-  return Math.max(next, Number(extra?.['oldest'] ?? 0)) + 1;
+function oldestWatchableRevision({ extra }: Failure, firstUndelivered: number): number {
+  return Math.max(firstUndelivered, Number(extra?.['oldest'] ?? 0)) + 1;
 }
 
 function tooManyRequests(): Failure {
-  const detail = `More than ${WAITING_BYTES_MAX} bytes of requests wait on this watch stream. Read its responses before sending more.`;
+  const detail = `More than ${QUEUED_REQUEST_BYTES_MAX} bytes of requests wait on this watch stream. Read its responses before sending more.`;
   return failure('OVERLOADED', detail);
 }

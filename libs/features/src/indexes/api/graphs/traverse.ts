@@ -27,7 +27,7 @@ import { type EdgePage, type NodeName, search } from './search.ts';
 const DEPTH_MAX = 5;
 const NODES_MAX = 10_000;
 const CONCURRENT_READS_MAX = 32;
-const STARTS_MAX = 1_000;
+const START_NODES_MAX = 1_000;
 /** An index has up to three fields. The first is the source node, which leaves two for `eq` to filter by. */
 const FILTERS_MAX = 2;
 /** First pages are small, because many are in memory at once and most nodes have few edges. */
@@ -41,16 +41,16 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
   // Reject invalid start nodes before querying a storage. The result is dropped, because a node's
   // identity depends on the index's case sensitivity, which is not known yet.
   startNodes(request, new EdgeReader(follow));
-  const query = queryOf(request);
-  const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
+  const query = baseQueryOf(request);
+  const queryRun = new QueryRun(client, readOptionsOf(request), timeoutMs);
   // The first query is only a probe, whose edge is not used. It fixes the revision, returns the
   // index's definition, and fails if the index cannot be used.
-  const equal = [request.start[0] as string, ...request.eq];
-  const probe = await askIndex(run, { ...query, equal }, memory);
-  const { at } = probe.page;
+  const probeValues = [request.start[0] as string, ...request.eq];
+  const probe = await askIndex(queryRun, { ...query, equal: probeValues }, memory);
+  const { at: readPoint } = probe.page;
   const reader = new EdgeReader(withCaseSensitivityOf(probe, follow));
-  let edges = 0;
-  let skipped = 0;
+  let edgeCount = 0;
+  let skippedEdgeCount = 0;
   let skipWarning: string | undefined;
 
   /**
@@ -59,31 +59,32 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
    */
   function* edgesIn(found: FoundResult): EdgePage['edges'] {
     for (const { key, record } of found.page.entries) {
-      const targets = reader.targetsOf(record as ValueRecord);
-      edges += 1;
+      const targetsOrReason = reader.targetsOf(record as ValueRecord);
+      edgeCount += 1;
       // A string says why the edge has no valid target.
-      if (typeof targets !== 'string') {
-        for (const { identity, id } of targets) yield { identity, id, key: () => decodeKey(key) };
+      if (typeof targetsOrReason !== 'string') {
+        for (const { identity, id } of targetsOrReason)
+          yield { identity, id, key: () => decodeKey(key) };
         continue;
       }
-      skipped += 1;
-      skipWarning ??= `Some edges have no valid target and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targets}.`;
+      skippedEdgeCount += 1;
+      skipWarning ??= `Some edges have no valid target and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targetsOrReason}.`;
     }
     memory.release(pageFootprint(found));
     found.page.release();
   }
 
-  const readEdgePage = async (page: IndexQuery): Promise<EdgePage | 'timed-out'> => {
-    if (run.isNearDeadline || call.hasDisconnected()) return 'timed-out';
-    const found = await askIndex(run, page, memory);
+  const readEdgePage = async (pageQuery: IndexQuery): Promise<EdgePage | 'timed-out'> => {
+    if (queryRun.isNearDeadline || call.hasDisconnected()) return 'timed-out';
+    const found = await askIndex(queryRun, pageQuery, memory);
     const { resumeAt } = found.page;
-    const next = resumeAt && (() => readEdgePage({ ...page, ...NEXT_PAGE, resumeAt }));
+    const next = resumeAt && (() => readEdgePage({ ...pageQuery, ...NEXT_PAGE, resumeAt }));
     return { edges: edgesIn(found), next };
   };
 
   const { nodes, truncatedBy } = await search(
     startNodes(request, reader),
-    (id) => readEdgePage({ ...query, ...FIRST_PAGE, at, equal: [id, ...request.eq] }),
+    (id) => readEdgePage({ ...query, ...FIRST_PAGE, at: readPoint, equal: [id, ...request.eq] }),
     {
       depth,
       nodes: nodesMax,
@@ -99,20 +100,20 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
     nodes,
     truncated: truncatedBy !== undefined,
     truncated_by: truncatedBy,
-    edges,
-    skipped_edges: skipped,
+    edges: edgeCount,
+    skipped_edges: skippedEdgeCount,
     left_out_keys: probe.leftOut,
     warning: warnings.join(' ') || undefined,
-    revision: at.revision,
+    revision: readPoint.revision,
   };
 };
 
 function startNodes({ start }: RequestOf<'Traverse'>, reader: EdgeReader): NodeName[] {
   return start.map((id) => {
-    const node = reader.nodeNamed(id);
-    return typeof node === 'string'
-      ? refuseField(`start does not match the type of follow: ${node}`)
-      : node;
+    const nodeOrReason = reader.nodeNamed(id);
+    return typeof nodeOrReason === 'string'
+      ? refuseField(`start does not match the type of follow: ${nodeOrReason}`)
+      : nodeOrReason;
   });
 }
 
@@ -142,18 +143,18 @@ function leftOutWarning(
   }
   // This index has no count of left-out keys, so warn in general terms. Fields that `eq` filters by
   // need no warning, because an edge without them would not be followed anyway.
-  const unselected = fields.slice(1 + eq.length);
-  if (unselected.length === 0) return undefined;
-  return `If there are edges without ${unselected.join(' or ')}, the index leaves them out, and they were not followed.`;
+  const unfilteredFields = fields.slice(1 + eq.length);
+  if (unfilteredFields.length === 0) return undefined;
+  return `If there are edges without ${unfilteredFields.join(' or ')}, the index leaves them out, and they were not followed.`;
 }
 
 function limitsOf({ depth, limit, start }: RequestOf<'Traverse'>) {
   if (depth > DEPTH_MAX) refuseField(`depth is ${depth}, the limit is ${DEPTH_MAX}`);
   if (limit > NODES_MAX) refuseField(`limit is ${limit}, but must be at most ${NODES_MAX}`);
   const nodes = limit || NODES_MAX;
-  if (start.length === 0 || start.length > Math.min(nodes, STARTS_MAX)) {
+  if (start.length === 0 || start.length > Math.min(nodes, START_NODES_MAX)) {
     refuseField(
-      `start has ${start.length} nodes, but must have 1 to ${STARTS_MAX}, and no more than limit`,
+      `start has ${start.length} nodes, but must have 1 to ${START_NODES_MAX}, and no more than limit`,
     );
   }
   return { depth: depth || DEPTH_MAX, nodes };
@@ -167,15 +168,19 @@ function followedField(follow: string): IndexField {
     );
   }
   // Validate the field as if it were the only field of an index.
-  const invalid = invalidIndexSpec({ prefix: new Uint8Array(0), fields: [field], isUnique: false });
-  return invalid === undefined ? field : refuseField(`follow is invalid: ${invalid}`);
+  const invalidReason = invalidIndexSpec({
+    prefix: new Uint8Array(0),
+    fields: [field],
+    isUnique: false,
+  });
+  return invalidReason === undefined ? field : refuseField(`follow is invalid: ${invalidReason}`);
 }
 
 /**
  * Builds the base query, with a limit of one edge. `traverse` fills in `equal`, the values that the
  * index's fields must have: the source node, and then the request's `eq`.
  */
-function queryOf(request: RequestOf<'Traverse'>): IndexQuery {
+function baseQueryOf(request: RequestOf<'Traverse'>): IndexQuery {
   const { eq } = request;
   if (eq.length > FILTERS_MAX) {
     refuseField('eq has more values than an index has fields after the first');

@@ -1,8 +1,8 @@
 /**
- * Decides whether one schema accepts all values of another. A value is written under one schema,
- * the writer, and read under the other. Each constraint of the reader has to follow from those of
- * the writer, for each branch of the writer's unions. A constraint that cannot be proved counts as
- * a loss: the reader may refuse a value.
+ * Decides whether one schema accepts all values of another. A value is written under one schema
+ * (the "writer"), and read under the other (the "reader"). Each constraint of the reader has to
+ * follow from those of the writer, for each branch of the writer's unions. A constraint that cannot
+ * be proved counts as a loss: the reader may refuse a value.
  *
  * Invariant: if a change passes, the reader accepts every value of the writer. There is one
  * exception: the reader may add an optional property to an object that allowed arbitrary
@@ -49,8 +49,9 @@ const DIRECTIONS = {
 } as const;
 
 /**
- * `loss` says why `next` may not replace `previous`. `assumed` has a warning for each added
- * optional property that values are assumed not to have.
+ * Checks a schema change in the directions that `rule` requires. In the result, `loss` says why
+ * `next` may not replace `previous`. `assumed` has a warning for each added optional property that
+ * values are assumed not to have.
  */
 export function compare(
   previous: NormalForm,
@@ -72,7 +73,7 @@ export function compare(
 }
 
 class Comparison {
-  /** The optional properties that values are assumed not to have. */
+  /** The JSON pointers of the optional properties that values are assumed not to have. */
   readonly assumed: string[] = [];
   readonly #writerDefinitions: Definitions;
   readonly #readerDefinitions: Definitions;
@@ -81,12 +82,12 @@ class Comparison {
    * The writer/reader pairs that have passed or are being compared. A pair that is met again counts
    * as passed, so the comparison of recursive schemas terminates.
    */
-  readonly #pairs = new Set<string>();
+  readonly #visitedPairs = new Set<string>();
   /**
-   * The entries of `#pairs`, in the order in which their comparisons began, so that `#attempt` can
+   * The entries of `#visitedPairs`, in the order in which their comparisons began, so that `#tryWithRollback` can
    * roll back the latest ones.
    */
-  readonly #trail: string[] = [];
+  readonly #visitOrder: string[] = [];
   #steps = 0;
 
   constructor(writerDefinitions: Definitions, readerDefinitions: Definitions, readerName: string) {
@@ -99,9 +100,9 @@ class Comparison {
   findLoss(writers: readonly Subschema[], reader: Subschema, pointer: string): Loss {
     const allOf = [...new Set(writers)];
     const pair = JSON.stringify([allOf, reader]);
-    if (this.#pairs.has(pair)) return undefined;
-    this.#pairs.add(pair);
-    this.#trail.push(pair);
+    if (this.#visitedPairs.has(pair)) return undefined;
+    this.#visitedPairs.add(pair);
+    this.#visitOrder.push(pair);
     return this.#compareConstraints(
       this.#writerConstraints({ allOf }),
       this.#readerConstraints(reader),
@@ -111,17 +112,26 @@ class Comparison {
 
   #compareConstraints(writer: Constraints, reader: Constraints, pointer: string): Loss {
     if (++this.#steps > STEPS_MAX) return 'the schemas have too many alternatives to be compared';
-    const changed = reader.filter((read) => !writer.some((written) => this.#isSame(written, read)));
-    if (changed.length === 0) return undefined;
+    const readerOnlyConstraints = reader.filter(
+      (ofReader) => !writer.some((ofWriter) => this.#isSame(ofWriter, ofReader)),
+    );
+    if (readerOnlyConstraints.length === 0) return undefined;
     // If the writer has a union that the reader lacks, check each of its branches separately.
     const union = writer.find(
-      (written) => branchesOf(written) && !reader.some((read) => this.#isSame(written, read)),
+      (ofWriter) =>
+        branchesOf(ofWriter) && !reader.some((ofReader) => this.#isSame(ofWriter, ofReader)),
     );
     if (union === undefined)
-      return firstLoss(changed, (each) => this.#compareOneConstraint(writer, each, pointer));
+      return firstLoss(readerOnlyConstraints, (each) =>
+        this.#compareOneConstraint(writer, each, pointer),
+      );
     const others = writer.filter((each) => each !== union);
     return firstLoss(branchesOf(union) ?? [], (branch) =>
-      this.#compareConstraints([...others, ...this.#writerConstraints(branch)], changed, pointer),
+      this.#compareConstraints(
+        [...others, ...this.#writerConstraints(branch)],
+        readerOnlyConstraints,
+        pointer,
+      ),
     );
   }
 
@@ -129,10 +139,10 @@ class Comparison {
     const { kind, keywords } = reader;
     if (!constraintApplies(kind, writer)) return undefined;
     // Assertions are keywords without subschemas, such as `type` or `minimum`. `narrowing`
-    // describes how the reader's is stricter, if it is.
+    // describes how the reader's assertion is stricter than the writer, if it is.
     if (ASSERTIONS.has(kind)) {
-      const how = narrowing(writer, reader);
-      return how && this.#describeLoss(pointer, how);
+      const restriction = narrowing(writer, reader);
+      return restriction && this.#describeLoss(pointer, restriction);
     }
     switch (kind) {
       case 'anyOf':
@@ -153,7 +163,7 @@ class Comparison {
       // Other keywords pass only if they are unchanged. An `unevaluated*` keyword depends on its
       // siblings, so a change to any of them ends up here too.
       default:
-        return undecidable(
+        return undecidableLoss(
           pointer,
           kind.startsWith('unevaluated') ? `a keyword beside ${kind}` : kind,
         );
@@ -176,8 +186,10 @@ class Comparison {
     if (union.kind === 'oneOf' && candidates.length > 1) {
       loss = this.#describeLoss(pointer, 'has several branches of oneOf that one value may match');
     } else {
-      for (const { reader, place } of candidates) {
-        const branchLoss = this.#attempt(() => this.#compareConstraints(writer, reader, place));
+      for (const { reader, place: childPointer } of candidates) {
+        const branchLoss = this.#tryWithRollback(() =>
+          this.#compareConstraints(writer, reader, childPointer),
+        );
         if (branchLoss === undefined) return undefined;
         loss ??= branchLoss;
       }
@@ -206,34 +218,34 @@ class Comparison {
     const patterns = patternsOf(reader);
     // A writer without groups counts as having one empty group, which has no patterns.
     if ((groups.length > 0 ? groups : [{}]).every((each) => !hasExactPatterns(each, patterns))) {
-      return undecidable(pointer, 'patternProperties');
+      return undecidableLoss(pointer, 'patternProperties');
     }
     const samePatternGroups = groups.filter((each) => hasExactPatterns(each, patterns));
     const names = new Set(
       [reader, ...samePatternGroups].flatMap((each) => Object.keys(each.properties ?? {})),
     );
     const compareProperty = (name: string): Loss => {
-      const place = below(below(pointer, 'properties'), name);
-      const read = declared(reader, name) ?? reader.additionalProperties ?? true;
-      const written = memberSchemas(writer, name);
+      const childPointer = below(below(pointer, 'properties'), name);
+      const ofReader = declaredSchema(reader, name) ?? reader.additionalProperties ?? true;
+      const ofWriter = propertySchemas(writer, name);
       const isUnconstrainedByWriter =
         !required.includes(name) && groups.every((each) => allowsAnyValueFor(each, name));
-      const loss = this.#attempt(() => this.findLoss(written, read, place));
+      const loss = this.#tryWithRollback(() => this.findLoss(ofWriter, ofReader, childPointer));
       if (loss === undefined || !isUnconstrainedByWriter) return loss;
       // The exception to the invariant: the writer says nothing about this property, so assume that
       // no value has it.
-      this.assumed.push(place);
+      this.assumed.push(childPointer);
       return undefined;
     };
-    // `partOf` selects a group's schema for one pattern, or its `additionalProperties`.
+    // `selectSchema` selects a group's schema for one pattern, or its `additionalProperties`.
     const compareUnnamedProperties = (
-      partOf: (group: Keywords) => Subschema | undefined,
-      place: string,
+      selectSchema: (group: Keywords) => Subschema | undefined,
+      childPointer: string,
     ): Loss =>
       this.findLoss(
-        samePatternGroups.map((each) => partOf(each) ?? true),
-        partOf(reader) ?? true,
-        place,
+        samePatternGroups.map((each) => selectSchema(each) ?? true),
+        selectSchema(reader) ?? true,
+        childPointer,
       );
     return (
       firstLoss(names, compareProperty) ??
@@ -257,12 +269,12 @@ class Comparison {
     );
     // All array items beyond the longest `prefixItems` have the same schema, so checking the first
     // of them is enough.
-    const positions = Math.min(tupleLength + 1, ...numbersOf(writer, 'maxItems').map(Number));
-    return firstLoss(Array.from({ length: positions }).keys(), (index) => {
+    const positionCount = Math.min(tupleLength + 1, ...numbersOf(writer, 'maxItems').map(Number));
+    return firstLoss(Array.from({ length: positionCount }).keys(), (index) => {
       const itemOf = (each: Keywords): Subschema => each.prefixItems?.[index] ?? each.items ?? true;
-      const place =
+      const childPointer =
         index < tupleLength ? below(below(pointer, 'prefixItems'), index) : below(pointer, 'items');
-      return this.findLoss(groups.map(itemOf), itemOf(reader), place);
+      return this.findLoss(groups.map(itemOf), itemOf(reader), childPointer);
     });
   }
 
@@ -276,36 +288,39 @@ class Comparison {
     const both = [...writer, ...reader];
     const types = typesOf(both);
     if (types.length === 0) return true;
-    const isExcluded = (branch: Subschema): boolean =>
+    const isDisjointFromWriter = (branch: Subschema): boolean =>
       this.#areDisjoint(writer, this.#readerConstraints(branch), depth);
-    if (reader.some((each) => branchesOf(each)?.every(isExcluded))) return true;
+    if (reader.some((each) => branchesOf(each)?.every(isDisjointFromWriter))) return true;
     if (depth === 0 || types.join() !== 'object') return false;
     return [...new Set(requiredOf(both))].some((name) =>
       this.#areDisjoint(
-        this.#writerConstraints({ allOf: memberSchemas(writer, name) }),
-        this.#readerConstraints({ allOf: memberSchemas(reader, name) }),
+        this.#writerConstraints({ allOf: propertySchemas(writer, name) }),
+        this.#readerConstraints({ allOf: propertySchemas(reader, name) }),
         depth - 1,
       ),
     );
   }
 
   /**
-   * Runs a tentative comparison. If it finds a loss, its additions to `#pairs` and `assumed` are
+   * Runs a tentative comparison. If it finds a loss, its additions to `#visitedPairs` and `assumed` are
    * rolled back.
    */
-  #attempt(comparison: () => Loss): Loss {
-    const [pairs, assumed] = [this.#trail.length, this.assumed.length];
+  #tryWithRollback(comparison: () => Loss): Loss {
+    const [visitedCountBefore, assumed] = [this.#visitOrder.length, this.assumed.length];
     const loss = comparison();
     if (loss === undefined) return undefined;
-    for (const pair of this.#trail.splice(pairs)) this.#pairs.delete(pair);
+    for (const pair of this.#visitOrder.splice(visitedCountBefore)) this.#visitedPairs.delete(pair);
     this.assumed.length = assumed;
     return loss;
   }
 
-  #isSame(written: Constraint, read: Constraint): boolean {
+  #isSame(ofWriter: Constraint, ofReader: Constraint): boolean {
     return (
-      written.kind === read.kind &&
-      isSame([written.keywords, read.keywords], [this.#writerDefinitions, this.#readerDefinitions])
+      ofWriter.kind === ofReader.kind &&
+      isSame(
+        [ofWriter.keywords, ofReader.keywords],
+        [this.#writerDefinitions, this.#readerDefinitions],
+      )
     );
   }
 
@@ -331,23 +346,23 @@ function firstLoss<Item>(items: Iterable<Item>, lossOf: (item: Item) => Loss): L
 }
 
 /** Schemas that a property of this name is certain to match. Patterns are not evaluated. */
-function memberSchemas(constraints: Constraints, name: string): readonly Subschema[] {
+function propertySchemas(constraints: Constraints, name: string): readonly Subschema[] {
   return ofKind(constraints, 'properties').map((group) => {
     const additional = hasExactPatterns(group, []) ? group.additionalProperties : undefined;
-    return declared(group, name) ?? additional ?? true;
+    return declaredSchema(group, name) ?? additional ?? true;
   });
 }
 
 function allowsAnyValueFor(group: Keywords, name: string): boolean {
   const { additionalProperties = true } = group;
   return (
-    declared(group, name) === undefined &&
+    declaredSchema(group, name) === undefined &&
     hasExactPatterns(group, []) &&
     additionalProperties === true
   );
 }
 
-function declared({ properties = {} }: Keywords, name: string): Subschema | undefined {
+function declaredSchema({ properties = {} }: Keywords, name: string): Subschema | undefined {
   return Object.hasOwn(properties, name) ? properties[name] : undefined;
 }
 
@@ -360,6 +375,6 @@ function hasExactPatterns(group: Keywords, patterns: readonly string[]): boolean
   return JSON.stringify(patternsOf(group)) === JSON.stringify(patterns);
 }
 
-function undecidable(pointer: string, what: string): string {
+function undecidableLoss(pointer: string, what: string): string {
   return `at ${shortPointer(pointer)}, ${what} has changed, and the effect cannot be determined`;
 }

@@ -27,8 +27,8 @@ export interface Normalized extends NormalForm {
   /** Maps each construct that is not enforced to the JSON pointers at which it occurs. */
   readonly ignored: ReadonlyMap<string, ReadonlySet<string>>;
   /**
-   * Set if the schema has an unacceptable part, and says why. A newly submitted schema is then
-   * refused. A schema that is already stored is still enforced, without that part.
+   * Why a part of the schema is unacceptable, or undefined if no part is. Such a schema is refused
+   * when it is submitted. If it is already stored, it is still enforced, without that part.
    */
   readonly refusal: string | undefined;
   /**
@@ -43,7 +43,7 @@ export interface Normalized extends NormalForm {
  * references cause the same subschemas to be translated many times.
  */
 const SUBSCHEMAS_MAX = 50_000;
-const WITH_SUBSCHEMAS = new Set([
+const KEYWORDS_WITH_SUBSCHEMAS = new Set([
   ...APPLICATORS,
   'additionalItems',
   'dependencies',
@@ -81,8 +81,8 @@ class Normalizer implements Normalized {
   readonly #references: References;
   readonly #hasUnevaluated: boolean;
   /**
-   * The targets of references, keyed by pointer and dynamic scope. `at` is a subschema as the user
-   * wrote it, with its location.
+   * The targets of references, keyed by pointer and dynamic scope. A `Located` is a subschema as
+   * the user wrote it, with its location.
    */
   readonly #targets = new Map<string, { name: string; at: Located; scope: DynamicScope }>();
   #subschemaCount = 0;
@@ -92,23 +92,27 @@ class Normalizer implements Normalized {
     this.#references = new References(schema);
     this.#hasUnevaluated = hasMember(schema, (name) => name.startsWith('unevaluated'));
     this.root = this.#referenceTo(this.#references.root, new Map());
-    const pointers = new Map<string, string>();
+    const pointerByTargetName = new Map<string, string>();
     // Translating a target may add further targets to the map. The loop visits them too.
-    for (const { name, at, scope } of this.#targets.values()) {
-      this.definitions.set(name, this.#translate(at, scope));
-      pointers.set(name, at.pointer);
+    for (const { name, at: located, scope } of this.#targets.values()) {
+      this.definitions.set(name, this.#translate(located, scope));
+      pointerByTargetName.set(name, located.pointer);
     }
-    checkExpansion(this.definitions, pointers);
+    checkExpansion(this.definitions, pointerByTargetName);
   }
 
   /**
    * Returns a `$ref` to the definition for this subschema and scope. A new target is only
    * registered here: the loop in the constructor translates it.
    */
-  #referenceTo(at: Located, scope: DynamicScope): Keywords {
+  #referenceTo(located: Located, scope: DynamicScope): Keywords {
     const anchors = Array.from(scope.values(), ({ pointer }) => pointer).sort();
-    const key = JSON.stringify([at.pointer, anchors]);
-    const target = this.#targets.get(key) ?? { name: `target${this.#targets.size}`, at, scope };
+    const key = JSON.stringify([located.pointer, anchors]);
+    const target = this.#targets.get(key) ?? {
+      name: `target${this.#targets.size}`,
+      at: located,
+      scope,
+    };
     this.#targets.set(key, target);
     return { $ref: target.name };
   }
@@ -119,20 +123,20 @@ class Normalizer implements Normalized {
     return { $ref: name };
   }
 
-  #translate(at: Located, outer: DynamicScope): Subschema {
-    const { schema, resource } = at;
+  #translate(located: Located, outerScope: DynamicScope): Subschema {
+    const { schema, resource } = located;
     if (++this.#subschemaCount > SUBSCHEMAS_MAX) {
       throw new UnusableSchema(`its references expand to more than ${SUBSCHEMAS_MAX} subschemas`);
     }
     if (typeof schema === 'boolean') return schema;
     if (!isObject(schema)) {
-      this.refusal ??= `${shortPointer(at.pointer)} must be an object, true or false`;
+      this.refusal ??= `${shortPointer(located.pointer)} must be an object, true or false`;
       return true;
     }
-    // Of two dynamic anchors with the same name, the outermost counts, so `outer` overrides.
-    const scope = new Map([...resource.dynamicAnchors, ...outer]);
-    const entries = this.#enforcedKeywords(at, schema).map(
-      (keyword) => [keyword, this.#translateKeyword(keyword, at, scope)] as const,
+    // Of two dynamic anchors with the same name, the outermost counts, so `outerScope` overrides.
+    const scope = new Map([...resource.dynamicAnchors, ...outerScope]);
+    const entries = this.#enforcedKeywords(located, schema).map(
+      (keyword) => [keyword, this.#translateKeyword(keyword, located, scope)] as const,
     );
     // `entries` has the subschemas in normal form. `respell` now converts this object's own
     // keywords, such as `nullable` and `dependencies`, to those of the normal form.
@@ -145,15 +149,15 @@ class Normalizer implements Normalized {
    * each subschema is translated.
    */
   #translateKeyword(keyword: string, parent: Located, scope: DynamicScope): Json {
-    const at = this.#references.child(parent, keyword);
-    const value = at.schema;
+    const located = this.#references.child(parent, keyword);
+    const value = located.schema;
     if (keyword === '$ref' || keyword === '$dynamicRef') {
       if (typeof value !== 'string')
-        throw new UnusableSchema(`${shortPointer(at.pointer)} must be string`);
+        throw new UnusableSchema(`${shortPointer(located.pointer)} must be string`);
       const isDynamic = keyword === '$dynamicRef';
-      // A resource is the root schema, or a subschema with an `$id` of its own. Every reference
-      // counts as new, except a `$ref` in the root resource whose value is a JSON pointer (`#` or
-      // `#/…`).
+      // A resource is the root schema, or a subschema with an `$id` of its own. The only reference
+      // that dialect 1 supports is a `$ref` in the root resource whose value is a JSON pointer (`#`
+      // or `#/…`).
       const isInRoot = parent.resource === this.#references.root.resource;
       this.hasNewReferences ||= isDynamic || !isInRoot || !/^#(\/|$)/.test(value);
       return this.#referenceTo(
@@ -163,19 +167,20 @@ class Normalizer implements Normalized {
     }
     // A very large integer is parsed into an object that keeps all its digits. For a count,
     // `rounded` converts that object to a plain number.
-    if (!WITH_SUBSCHEMAS.has(keyword)) return COUNT_KEYWORD.test(keyword) ? rounded(value) : value;
-    const translateChild = (inner: Located): Json => {
+    if (!KEYWORDS_WITH_SUBSCHEMAS.has(keyword))
+      return COUNT_KEYWORD.test(keyword) ? rounded(value) : value;
+    const translateChild = (child: Located): Json => {
       // In `dependencies` and `dependentRequired`, a list of names means that they are required.
-      if (keyword.startsWith('dependen') && Array.isArray(inner.schema))
-        return { required: inner.schema };
-      const schema = this.#translate(inner, scope);
+      if (keyword.startsWith('dependen') && Array.isArray(child.schema))
+        return { required: child.schema };
+      const schema = this.#translate(child, scope);
       return this.#hasUnevaluated && EVALUATED_ALONE.has(keyword)
         ? this.#addDefinition(schema)
         : schema;
     };
-    if (!isCollection(keyword, value)) return translateChild(at);
+    if (!isCollection(keyword, value)) return translateChild(located);
     const entries = Object.keys(value).map(
-      (name) => [name, translateChild(this.#references.child(at, name))] as const,
+      (name) => [name, translateChild(this.#references.child(located, name))] as const,
     );
     return isObject(value) ? Object.fromEntries(entries) : entries.map(([, each]) => each);
   }
@@ -190,22 +195,22 @@ class Normalizer implements Normalized {
     const ignoresRefSiblings = draft === '7' && '$ref' in schema && this.#dialect !== 1;
     for (const keyword of Object.keys(schema)) {
       const treatment = treatmentOf(keyword, schema, draft);
-      if (treatment.kind === 'ignored') this.#ignore(treatment.what, pointer);
+      if (treatment.kind === 'ignored') this.#recordIgnored(treatment.what, pointer);
       if (treatment.kind === 'refused') {
         this.refusal ??= `${treatment.what} at ${shortPointer(pointer)}: ${treatment.remedy}`;
       }
       if (treatment.kind !== 'enforced') continue;
       if (ignoresRefSiblings && keyword !== '$ref') {
-        this.#ignore(`${keyword} beside $ref in draft 7`, pointer);
+        this.#recordIgnored(`${keyword} beside $ref in draft 7`, pointer);
         this.hasNewReferences = true;
       } else enforced.push(keyword);
     }
     const isLoneIf = 'if' in schema && !('then' in schema) && !('else' in schema);
-    if (isLoneIf) this.#ignore('if without then or else', pointer);
+    if (isLoneIf) this.#recordIgnored('if without then or else', pointer);
     return enforced;
   }
 
-  #ignore(what: string, pointer: string): void {
+  #recordIgnored(what: string, pointer: string): void {
     this.ignored.set(what, (this.ignored.get(what) ?? new Set<string>()).add(pointer));
   }
 }

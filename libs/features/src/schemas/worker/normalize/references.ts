@@ -26,7 +26,13 @@ interface Resource {
 export type DynamicScope = ReadonlyMap<string, Located>;
 
 const DEFAULT_BASE = 'kvstore://schema/';
-const WITH_SUBSCHEMAS = [...APPLICATORS, 'additionalItems', 'dependencies', '$defs', 'definitions'];
+const KEYWORDS_WITH_SUBSCHEMAS = [
+  ...APPLICATORS,
+  'additionalItems',
+  'dependencies',
+  '$defs',
+  'definitions',
+];
 
 export class References {
   readonly root: Located;
@@ -81,13 +87,13 @@ export class References {
    */
   #find(uri: string, from: Located): Located | undefined {
     const all = this.#byUri.get(uri) ?? [];
-    const own = all.filter(({ resource }) => resource === from.resource);
-    const [first, ...others] = own.length > 0 ? own : all;
+    const inOwnResource = all.filter(({ resource }) => resource === from.resource);
+    const [first, ...others] = inOwnResource.length > 0 ? inOwnResource : all;
     if (first === undefined) return undefined;
-    const other = others.find(({ schema }) => !isDeepStrictEqual(schema, first.schema));
-    if (other === undefined) return first;
+    const conflicting = others.find(({ schema }) => !isDeepStrictEqual(schema, first.schema));
+    if (conflicting === undefined) return first;
     throw new UnusableSchema(
-      `${shortPointer(first.pointer)} and ${shortPointer(other.pointer)} differ, but have the same $id or anchor: rename one`,
+      `${shortPointer(first.pointer)} and ${shortPointer(conflicting.pointer)} differ, but have the same $id or anchor: rename one`,
     );
   }
 
@@ -98,37 +104,43 @@ export class References {
 
   #addDocument(schema: Json, uri: string, pointer: string): Located {
     const resource = { uri, draft: draftOf(schema), dynamicAnchors: new Map() };
-    const root = this.#index({ schema, pointer, resource });
+    const root = this.#indexRecursively({ schema, pointer, resource });
     this.#register(uri, root);
     return root;
   }
 
   /** Records the location and names of a schema and, recursively, of all its subschemas. */
-  #index(given: Located): Located {
+  #indexRecursively(given: Located): Located {
     const { schema } = given;
     if (!isObject(schema)) return given;
-    const located = this.#identify(given, schema);
+    const located = this.#registerIdAndAnchors(given, schema);
     this.#locationsBySchema.set(schema, located);
-    for (const keyword of WITH_SUBSCHEMAS.filter((each) => each in schema)) {
+    for (const keyword of KEYWORDS_WITH_SUBSCHEMAS.filter((each) => each in schema)) {
       const inner = this.child(located, keyword);
-      if (!isCollection(keyword, inner.schema)) this.#index(inner);
-      else for (const name of Object.keys(inner.schema)) this.#index(this.child(inner, name));
+      if (!isCollection(keyword, inner.schema)) this.#indexRecursively(inner);
+      else
+        for (const name of Object.keys(inner.schema))
+          this.#indexRecursively(this.child(inner, name));
     }
     return located;
   }
 
   /** Registers the names of a subschema, and returns it with the resource that it belongs to. */
-  #identify(given: Located, schema: JsonObject): Located {
+  #registerIdAndAnchors(given: Located, schema: JsonObject): Located {
     const { $id, $anchor, $dynamicAnchor } = schema;
-    const outer = given.resource;
+    const outerResource = given.resource;
     // Draft 7 ignores the siblings of `$ref`, including `$id`.
-    const hasId = typeof $id === 'string' && !(outer.draft === '7' && '$ref' in schema);
-    const [uri, fragment] = splitUri(hasId ? $id : '', outer.uri);
+    const hasId = typeof $id === 'string' && !(outerResource.draft === '7' && '$ref' in schema);
+    const [uri, fragment] = splitUri(hasId ? $id : '', outerResource.uri);
     let located = given;
     // An `$id` with an address begins a new resource. An `$id` such as `#name` only declares an
     // anchor.
     if (hasId && /^[^#]/.test($id)) {
-      const resource = { uri, draft: draftOf(schema, outer.draft), dynamicAnchors: new Map() };
+      const resource = {
+        uri,
+        draft: draftOf(schema, outerResource.draft),
+        dynamicAnchors: new Map(),
+      };
       located = { ...given, resource };
       this.#register(uri, located);
     }

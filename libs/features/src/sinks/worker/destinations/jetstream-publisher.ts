@@ -1,6 +1,6 @@
 /**
  * Publishes events to a NATS JetStream stream, creating the stream if needed. Each namespace has a
- * subject, and `Nats-Msg-Id` lets the server deduplicate retries.
+ * subject, and the header `Nats-Msg-Id` lets the server deduplicate retries.
  *
  * The server compares only that header, across the whole stream. So the server may mistake a new
  * message for a retry and drop it, if another publisher has used the same event id. That publisher
@@ -90,11 +90,11 @@ export class StreamPublisher implements Connection {
    * Maps the position of a message in the current `#publish` call to its `Duplicate.seq`, if the
    * server dropped it as a duplicate.
    */
-  readonly #duplicates = new Map<number, number>();
+  readonly #duplicateSeqByPosition = new Map<number, number>();
   /** Whether the NATS user may read the stream. Undefined before the first attempt. */
   #mayRead: boolean | undefined;
-  #unacknowledged = 0;
-  #waiting: PromiseWithResolvers<void> | undefined;
+  #unacknowledgedCount = 0;
+  #allAcknowledged: PromiseWithResolvers<void> | undefined;
   /** A failure is permanent, because late acknowledgements could be mistaken for those of other messages. */
   #failure: Error | undefined;
 
@@ -127,7 +127,7 @@ export class StreamPublisher implements Connection {
     parts.nats.subscribe(`${this.#inbox}.*`, {
       callback: (error, reply) => this.#onReply(error, reply),
     });
-    this.#monitor().catch(crash);
+    this.#failOnConnectionErrors().catch(crash);
   }
 
   deliver(events: readonly SinkEvent[], signal: AbortSignal): Promise<void> {
@@ -151,7 +151,7 @@ export class StreamPublisher implements Connection {
         keysInBatch.clear();
       }
       if (event.type === 'reset') {
-        await this.#reset(event);
+        await this.#publishReset(event);
         continue;
       }
       keysInBatch.add(key);
@@ -169,7 +169,7 @@ export class StreamPublisher implements Connection {
    * means all namespaces. Such a reset goes to every subject that has events, because a consumer
    * may be subscribed to just one subject.
    */
-  async #reset({ id, namespace, json }: SinkEvent): Promise<void> {
+  async #publishReset({ id, namespace, json }: SinkEvent): Promise<void> {
     const { name, subject } = this.#parts.stream;
     const subjects = new Set([this.#subjectOf(namespace || ALL_NAMESPACES)]);
     if (namespace === '') {
@@ -197,20 +197,22 @@ export class StreamPublisher implements Connection {
   async #flush(): Promise<void> {
     let messages: readonly Message[] = this.#unsent.splice(0);
     if (this.#parts.stream.messageId === 'event') {
-      messages = await this.#missingOf(await this.#publish(messages));
+      messages = await this.#unconfirmedMessages(await this.#publish(messages));
     }
     await this.#publish(messages.map(withDigest));
   }
 
   /** Returns the reported duplicates that cannot be confirmed to be in the stream. */
-  async #missingOf(duplicates: Duplicate[]): Promise<readonly Message[]> {
+  async #unconfirmedMessages(duplicates: Duplicate[]): Promise<readonly Message[]> {
     const missing: Message[] = [];
     while (duplicates.length > 0) {
       // Until it is known whether the NATS user may read the stream, send only one read, because
       // the server logs each request that it denies.
       const batch = duplicates.splice(0, this.#mayRead === undefined ? 1 : READS_AT_ONCE);
       const isStored = await Promise.all(batch.map((each) => this.#isStored(each)));
-      missing.push(...batch.filter((_, at) => !isStored[at]).map(({ message }) => message));
+      missing.push(
+        ...batch.filter((_, position) => !isStored[position]).map(({ message }) => message),
+      );
     }
     return missing;
   }
@@ -238,16 +240,19 @@ export class StreamPublisher implements Connection {
     if (messages.length === 0) return [];
     // HPUB is the NATS command to publish with headers. The reply subject ends in the message's
     // position, by which `#onReply` identifies the message.
-    const commands = messages.map(({ subject, id, json }, at) => {
+    const commands = messages.map(({ subject, id, json }, position) => {
       const header = `NATS/1.0\r\nNats-Msg-Id: ${id}\r\n\r\n`;
       const bytes = header.length + Buffer.byteLength(json);
-      return `HPUB ${subject} ${this.#inbox}.${at} ${header.length} ${bytes}\r\n${header}${json}\r\n`;
+      return `HPUB ${subject} ${this.#inbox}.${position} ${header.length} ${bytes}\r\n${header}${json}\r\n`;
     });
-    this.#unacknowledged = messages.length;
-    this.#duplicates.clear();
+    this.#unacknowledgedCount = messages.length;
+    this.#duplicateSeqByPosition.clear();
     this.#parts.socket.write(commands.join(''));
-    await (this.#waiting = Promise.withResolvers()).promise;
-    return Array.from(this.#duplicates, ([at, seq]) => ({ message: messages[at] as Message, seq }));
+    await (this.#allAcknowledged = Promise.withResolvers()).promise;
+    return Array.from(this.#duplicateSeqByPosition, ([position, seq]) => ({
+      message: messages[position] as Message,
+      seq,
+    }));
   }
 
   #onReply(error: Error | null, reply: Msg): void {
@@ -256,8 +261,11 @@ export class StreamPublisher implements Connection {
     const failure = failureOf(ack, this.#parts.stream);
     if (failure !== undefined) return this.#fail(failure);
     if (ack?.duplicate)
-      this.#duplicates.set(Number(reply.subject.slice(this.#inbox.length + 1)), ack.seq);
-    if (--this.#unacknowledged === 0) this.#waiting?.resolve();
+      this.#duplicateSeqByPosition.set(
+        Number(reply.subject.slice(this.#inbox.length + 1)),
+        ack.seq,
+      );
+    if (--this.#unacknowledgedCount === 0) this.#allAcknowledged?.resolve();
   }
 
   /**
@@ -265,7 +273,7 @@ export class StreamPublisher implements Connection {
    * affected message. So such an error fails the publisher. The exception is a denied read, which
    * `#isStored` handles.
    */
-  async #monitor(): Promise<void> {
+  async #failOnConnectionErrors(): Promise<void> {
     for await (const status of this.#parts.nats.status()) {
       if (status.type === 'error' && !isDeniedRead(status.error)) this.#fail(status.error);
     }
@@ -274,7 +282,7 @@ export class StreamPublisher implements Connection {
 
   #fail(error: Error): void {
     this.#failure ??= error;
-    this.#waiting?.reject(this.#failure);
+    this.#allAcknowledged?.reject(this.#failure);
   }
 }
 

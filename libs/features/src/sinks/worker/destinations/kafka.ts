@@ -72,7 +72,7 @@ export const kafka: DestinationType = {
         const close = async (): Promise<void> => discard(producer);
         // Returns the topic's number of partitions, and checks that all brokers in the metadata are
         // allowed hosts. `forceUpdate` bypasses the library's cached metadata.
-        const partitionCount = async (forceUpdate: boolean): Promise<number> => {
+        const checkBrokersAndCountPartitions = async (forceUpdate: boolean): Promise<number> => {
           const { brokers, topics } = await producer.metadata({ topics: [topic], forceUpdate });
           await checkHosts([...brokers.values()]);
           return topics.get(topic)?.partitionsCount ?? 0;
@@ -80,15 +80,18 @@ export const kafka: DestinationType = {
         const send = async (events: readonly SinkEvent[]): Promise<void> => {
           // A `reset` event goes to every partition (see `messagesOf`), so it needs an up-to-date
           // count.
-          const partitions = await partitionCount(events.some(({ type }) => type === 'reset'));
-          for (const part of splitBySize(events, requestBytesMax)) {
-            const messages = part.flatMap((event) => messagesOf(event, topic, partitions));
+          const partitions = await checkBrokersAndCountPartitions(
+            events.some(({ type }) => type === 'reset'),
+          );
+          for (const requestEvents of splitBySize(events, requestBytesMax)) {
+            const messages = requestEvents.flatMap((event) => messagesOf(event, topic, partitions));
             await producer.send({ messages, acks: ProduceAcks.ALL });
           }
         };
         try {
-          // Called only for its check of the brokers' hosts.
-          await abortable(partitionCount(false).catch(throwFailure), signal);
+          // Check the brokers' hosts, without forcing an update of the metadata. The count is not
+          // needed here.
+          await abortable(checkBrokersAndCountPartitions(false).catch(throwFailure), signal);
         } catch (error) {
           await close();
           throw error;
@@ -160,12 +163,12 @@ function* splitBySize(
   bytesMax: number,
 ): Generator<readonly SinkEvent[]> {
   let [first, bytes] = [0, 0];
-  for (const [at, { namespace, key, json }] of events.entries()) {
+  for (const [index, { namespace, key, json }] of events.entries()) {
     const size =
       RECORD_OVERHEAD_BYTES + namespace.length + Buffer.byteLength(key) + Buffer.byteLength(json);
-    if (at > first && bytes + size > bytesMax) {
-      yield events.slice(first, at);
-      [first, bytes] = [at, 0];
+    if (index > first && bytes + size > bytesMax) {
+      yield events.slice(first, index);
+      [first, bytes] = [index, 0];
     }
     bytes += size;
   }
@@ -177,9 +180,9 @@ function* splitBySize(
  * partition, so that it precedes the keys in each.
  */
 function messagesOf({ type, namespace, key, json }: SinkEvent, topic: string, partitions: number) {
-  const name = Buffer.from(`${namespace}/${key}`);
+  const recordKey = Buffer.from(`${namespace}/${key}`);
   const value = Buffer.from(json);
-  if (type !== 'reset') return [{ topic, key: name, value, headers: HEADERS }];
+  if (type !== 'reset') return [{ topic, key: recordKey, value, headers: HEADERS }];
   // The `key` of a reset is the sink's prefix, which may also be the name of a real key. A
   // compacted topic keeps only the last record of each key, so without `reset:` in front, the reset
   // would replace the real key's record.
