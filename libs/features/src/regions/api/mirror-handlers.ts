@@ -42,10 +42,9 @@ import { regionOf } from './region-worker.ts';
 export const status: Handler<'MirrorStatus'> = async (_request, context) => {
   const read = () => mirrorState(context.client, context.timeoutMs);
   const state = orThrow(await read());
-  // `checkBeforeStatus` returns true if it has asked the peer. That may have demoted this store, so the
-  // state is then read again.
-  const hasAsked = await regionOf(context).mirror?.follower.monitor.checkBeforeStatus(state);
-  return mirrorReply(hasAsked === true ? await read() : state, context);
+  // Asking the peer may have demoted this store, so the state is then read again.
+  const hasAskedPeer = await regionOf(context).mirror?.follower.monitor.checkBeforeStatus(state);
+  return mirrorReply(hasAskedPeer === true ? await read() : state, context);
 };
 
 export const followPeer: Handler<'MirrorFollow'> = async (
@@ -121,7 +120,7 @@ export const demoteStore: Handler<'MirrorDemote'> = async (
 export const read: Handler<'MirrorRead'> = async (request, context) => {
   const { client, gateway, restoreAccess, timeoutMs } = context;
   const range = rangeOf(request);
-  const refusal = async (): Promise<Failure | undefined> => {
+  const checkPermissions = async (): Promise<Failure | undefined> => {
     const keysRefusal = await client.refusalOfQuery(currentRevisionQuery(range));
     // An edge reads within one namespace. A standby reads everything, and names no namespace.
     const isEdge = range.namespace !== '';
@@ -133,7 +132,7 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   };
   // Called for its access check: throws unless the caller may read the range.
   await new SinkRequest(context).authorizeAndReadRevision(range);
-  orThrow(await refusal());
+  orThrow(await checkPermissions());
   // A hold is the sink that retains history for a standby. Its name embeds the standby's cluster
   // id, so checking the name validates the id's format.
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
@@ -143,10 +142,10 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   const leaseRefusal = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
   if (leaseRefusal && orThrow(await mirrorState(gateway.client, timeoutMs)).role === 'primary')
     return leaseRefusal;
-  // `room` reserves the gateway's memory for the page.
-  const room = new PageRoom(context.memory, timeoutMs);
-  const page = await readPage(gateway.client, request, range, ownerOf(client), room);
-  orThrow(await refusal());
+  // Reserves the gateway's memory for the page.
+  const pageMemory = new PageRoom(context.memory, timeoutMs);
+  const page = await readPage(gateway.client, request, range, ownerOf(client), pageMemory);
+  orThrow(await checkPermissions());
   // `needs_protection` says that this store requires credentials although it has no users. Copying
   // the users would then not protect a standby.
   return { ...page, needs_protection: restoreAccess.isProtected && !restoreAccess.hasUsers };
@@ -178,10 +177,15 @@ async function dryRunFollow(context: OperationContext) {
     timeoutMs,
   );
   const { mirror } = await mirrorReply(state, context);
-  const from = mirror.lost_from;
-  const writes = from ? [`Writes from revision ${from} on may exist only here.`] : [];
+  const firstLostRevision = mirror.lost_from;
+  const lostWritesNotice = firstLostRevision
+    ? [`Writes from revision ${firstLostRevision} on may exist only here.`]
+    : [];
   return {
-    mirror: { ...mirror, plan: { waits_for: [], would_lose: [...writes, ...differences] } },
+    mirror: {
+      ...mirror,
+      plan: { waits_for: [], would_lose: [...lostWritesNotice, ...differences] },
+    },
   };
 }
 
@@ -191,13 +195,13 @@ async function dryRunFollow(context: OperationContext) {
  */
 function accessSettings(document: Uint8Array): Setting[] {
   const { users, roles, limits = [] } = decodeDocument(document) ?? NO_DOCUMENT;
-  const named = (kind: string, name: string, each: object): Setting => [
+  const settingOf = (kind: string, name: string, each: object): Setting => [
     `${kind} ${JSON.stringify(name)}`,
     JSON.stringify(each),
   ];
   return [
-    ...users.map((user) => named('user', user.username, user)),
-    ...roles.map((role) => named('role', role.name, role)),
+    ...users.map((user) => settingOf('user', user.username, user)),
+    ...roles.map((role) => settingOf('role', role.name, role)),
     ['list of rate limits', JSON.stringify(limits)],
   ];
 }
@@ -213,12 +217,12 @@ async function promotionReply(promoted: MirrorState | Failure, context: Operatio
 }
 
 async function mirrorReply(
-  found: MirrorState | Failure,
+  stateOrFailure: MirrorState | Failure,
   context: OperationContext,
   plan?: MirrorPlan,
 ) {
   const { gateway } = context;
-  const state = orThrow(found);
+  const state = orThrow(stateOrFailure);
   const lastCommonRevision = await sharedRevision(gateway.client, state);
   const stateWithProblem = regionOf(context).mirror?.follower.withProblem(state) ?? state;
   const warnings =

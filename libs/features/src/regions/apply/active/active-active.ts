@@ -34,20 +34,21 @@ export function applyActiveAction(
   keyspace: Keyspace,
   { namespace, action }: ActiveActiveCommand,
 ): Outcome {
-  const active = keyspace.table(ActiveTable);
-  const state = active.find(namespace);
+  const activeTable = keyspace.table(ActiveTable);
+  const state = activeTable.find(namespace);
   if ('step' in action && (state?.phase !== 'running' || state.step !== action.step)) {
     return rejected(RejectCode.conditionFailed, keyspace.revision, 'another step came first');
   }
   // `state` is undefined if the namespace is not active-active. `remove` and `offer` then succeed
   // without effect.
-  const refusal =
+  const whyNotApplied =
     action.kind === 'add'
-      ? add(keyspace, namespace, action)
+      ? addNamespace(keyspace, namespace, action)
       : state && executeAction(keyspace, state, action);
-  if (refusal !== undefined) return rejected(RejectCode.activeActive, keyspace.revision, refusal);
+  if (whyNotApplied !== undefined)
+    return rejected(RejectCode.activeActive, keyspace.revision, whyNotApplied);
   // The outcome type is shared with mirrors. Here its `turn` carries the next step number.
-  return { kind: 'mirrored', turn: active.find(namespace)?.step ?? 0 };
+  return { kind: 'mirrored', turn: activeTable.find(namespace)?.step ?? 0 };
 }
 
 /**
@@ -59,13 +60,13 @@ function executeAction(
   state: ActiveState,
   action: Exclude<ActiveAction, AddActiveAction>,
 ): string | undefined {
-  const active = keyspace.table(ActiveTable);
+  const activeTable = keyspace.table(ActiveTable);
   const { namespace, step } = state;
   // The action `offer` is applied before local writes are sent to the peer. It records `clock`, the
   // highest write timestamp so far, so the peer cannot have received a higher one. If the peer
   // later asks to continue after a higher timestamp, this store must have lost writes.
   if (action.kind === 'offer') {
-    active.update(namespace, { offered: state.clock });
+    activeTable.update(namespace, { offered: state.clock });
     return undefined;
   }
   // One fetch from the peer returns a page of parts, and `isFirst` marks the first of them. The
@@ -74,14 +75,14 @@ function executeAction(
   if (action.kind !== 'merge' || action.isFirst)
     discardUpload(keyspace, uploadSlotOf(keyspace, state));
   if (action.kind === 'remove') {
-    active.stop(state, 'removed');
+    activeTable.stop(state, 'removed');
     return undefined;
   }
-  const refusal = action.kind === 'merge' ? merge(keyspace, state, action.part) : undefined;
-  // This result is not a refusal: the part has exceeded the work budget. Skip a step number, so
-  // that the gateway fetches again.
-  if (refusal === PARTIALLY_APPLIED) {
-    active.update(namespace, {
+  const whyNotApplied = action.kind === 'merge' ? merge(keyspace, state, action.part) : undefined;
+  // The part has exceeded the work budget, so only its first writes were applied. Skip a step
+  // number, so that the gateway fetches again.
+  if (whyNotApplied === PARTIALLY_APPLIED) {
+    activeTable.update(namespace, {
       problem: '',
       isBehind: true,
       step: step + 2,
@@ -89,7 +90,7 @@ function executeAction(
     });
     return undefined;
   }
-  if (refusal !== undefined) return refusal;
+  if (whyNotApplied !== undefined) return whyNotApplied;
   // `action.syncedAt` is the time at which the peer had nothing newer to send, or 0 while it has
   // more writes.
   const progress =
@@ -100,7 +101,7 @@ function executeAction(
           syncedAt: action.syncedAt || state.syncedAt,
         }
       : { problem: action.problem };
-  active.update(namespace, { ...progress, step: step + 1, holder: action.holder });
+  activeTable.update(namespace, { ...progress, step: step + 1, holder: action.holder });
   return undefined;
 }
 
@@ -108,24 +109,29 @@ function executeAction(
  * Makes a namespace active-active. Returns the reason if that is refused. `emptyAt`, if set, is a
  * revision at which the namespace was found empty.
  */
-function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): string | undefined {
+function addNamespace(
+  keyspace: Keyspace,
+  namespace: string,
+  action: AddActiveAction,
+): string | undefined {
   const { leases } = keyspace;
-  const active = keyspace.table(ActiveTable);
-  const mirror = keyspace.table(MirrorTable);
+  const activeTable = keyspace.table(ActiveTable);
+  const mirrorTable = keyspace.table(MirrorTable);
   const { epoch, peer, winsTies, backlogMax, emptyAt } = action;
-  const before = active.find(namespace);
-  if (before?.phase === 'removed') return 'its former backlog is still being freed: try again';
-  if (before !== undefined) return 'it was added before';
-  if (active.all.length >= NAMESPACES_MAX) {
+  const existing = activeTable.find(namespace);
+  if (existing?.phase === 'removed') return 'its former backlog is still being freed: try again';
+  if (existing !== undefined) return 'it was added before';
+  if (activeTable.all.length >= NAMESPACES_MAX) {
     return `at most ${NAMESPACES_MAX} namespaces are active-active`;
   }
   if (leases.hasAnyIn(namespace)) return 'it has leases or locks: revoke them, or let them expire';
-  const unique = keyspace.table(IndexTable).firstUnique(namespace);
-  if (unique !== undefined) return `it has the unique index ${unique.name}: remove that first`;
+  const uniqueIndex = keyspace.table(IndexTable).firstUnique(namespace);
+  if (uniqueIndex !== undefined)
+    return `it has the unique index ${uniqueIndex.name}: remove that first`;
   if (emptyAt !== undefined && keyspace.mayHaveChanged(namespace, emptyAt)) {
     return 'it was written meanwhile: try again';
   }
-  active.set({
+  activeTable.set({
     namespace,
     phase: 'running',
     epoch,
@@ -136,15 +142,15 @@ function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): st
     // The seed is the region whose namespace already had keys when it was added.
     isSeed: emptyAt === undefined,
     since: keyspace.revision,
-    lineage: mirror.state.lineage,
+    lineage: mirrorTable.state.lineage,
     clock: 0,
     acknowledged: 0,
     freed: 0,
     backlog: 0,
     cursor: { stamp: 0, key: NOTHING },
-    // This `epoch` is not the archive's: it is a random id, chosen each time the namespace is
-    // added. Steps are numbered from it, so that a delayed step from an earlier epoch never
-    // matches. The modulo keeps step numbers safe integers.
+    // A namespace's `epoch` is a random id, chosen each time the namespace is added. Steps are
+    // numbered from it, so that a delayed step from an earlier epoch never matches. The modulo
+    // keeps step numbers safe integers.
     step: epoch % 2 ** 52,
     holder: '',
     syncedAt: 0,

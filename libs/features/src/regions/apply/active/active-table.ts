@@ -60,7 +60,7 @@ export class ActiveTable {
   readonly #mirror: MirrorTable;
   readonly #states = new Map<string, MutableState>();
   readonly #dirty = new Set<MutableState>();
-  #isReceiving = false;
+  #isApplyingFromPeer = false;
 
   /** Throws `DecodeError`. */
   constructor(store: OrderedStore, system: SystemState, mirror: MirrorTable) {
@@ -87,7 +87,7 @@ export class ActiveTable {
 
   /** Whether acknowledged backlog entries wait to be freed. */
   get hasWork(): boolean {
-    return this.#states.size > 0 && [...this.#states.values()].some(hasGarbage);
+    return this.#states.size > 0 && [...this.#states.values()].some(hasEntriesToFree);
   }
 
   /** Returns the live state object, which reflects later changes. */
@@ -100,9 +100,9 @@ export class ActiveTable {
   }
 
   set(state: ActiveState): void {
-    const present = this.#states.get(state.namespace);
+    const existing = this.#states.get(state.namespace);
     // Update an existing object in place, because callers of `find` may hold it.
-    const stored = Object.assign(present ?? {}, state);
+    const stored = Object.assign(existing ?? {}, state);
     this.#states.set(state.namespace, stored);
     this.#dirty.add(stored);
   }
@@ -126,12 +126,12 @@ export class ActiveTable {
    */
   stopAll(): void {
     for (const state of this.all) if (state.phase === 'running') this.stop(state, 'restored');
-    this.#flush();
+    this.#storeDirtyStates();
   }
 
   /** Records that a client has written or deleted the key, even if the key did not exist. */
   recordLocalWrite(namespace: string, key: Uint8Array): void {
-    if (!this.isRunning(namespace) || this.#isReceiving) return;
+    if (!this.isRunning(namespace) || this.#isApplyingFromPeer) return;
     const state = this.#states.get(namespace) as MutableState;
     const previousStamp = this.#storedStamp(namespace, key);
     if (previousStamp === undefined) state.backlog += 1;
@@ -146,16 +146,19 @@ export class ActiveTable {
 
   /** Runs `write` for changes that come from the peer, so that they are not sent back. */
   applyFromPeer<Result>(write: () => Result): Result {
-    this.#isReceiving = true;
+    this.#isApplyingFromPeer = true;
     const result = write();
-    this.#isReceiving = false;
+    this.#isApplyingFromPeer = false;
     return result;
   }
 
   /** The stamp of the key's unacknowledged write, if it has one. */
-  stampOf({ namespace, acknowledged }: ActiveState, key: Uint8Array): number | undefined {
+  stampOf(
+    { namespace, acknowledged: acknowledgedUpTo }: ActiveState,
+    key: Uint8Array,
+  ): number | undefined {
     const stamp = this.#storedStamp(namespace, key);
-    return stamp !== undefined && stamp > acknowledged ? stamp : undefined;
+    return stamp !== undefined && stamp > acknowledgedUpTo ? stamp : undefined;
   }
 
   removeBacklogEntry(namespace: string, { key, stamp }: BacklogEntry): void {
@@ -190,12 +193,13 @@ export class ActiveTable {
       // the namespace recorded, the store has been restored since.
       const isRestored = state.phase === 'running' && state.lineage !== this.#mirror.state.lineage;
       if (isRestored) this.stop(state, 'restored');
-      if (freeingBudget > 0 && hasGarbage(state)) freeingBudget -= this.#free(state, freeingBudget);
+      if (freeingBudget > 0 && hasEntriesToFree(state))
+        freeingBudget -= this.#freeAcknowledged(state, freeingBudget);
     }
-    this.#flush();
+    this.#storeDirtyStates();
   }
 
-  #flush(): void {
+  #storeDirtyStates(): void {
     for (const state of this.#dirty) {
       const key = stateKey(state.namespace);
       if (state.phase === 'removed' && state.backlog === 0) {
@@ -208,12 +212,15 @@ export class ActiveTable {
     this.#dirty.clear();
   }
 
-  #free({ namespace, freed, acknowledged }: ActiveState, limit: number): number {
-    const entries = this.backlogEntries(namespace, freed, acknowledged, limit);
+  #freeAcknowledged(
+    { namespace, freed: freedUpTo, acknowledged: acknowledgedUpTo }: ActiveState,
+    limit: number,
+  ): number {
+    const entries = this.backlogEntries(namespace, freedUpTo, acknowledgedUpTo, limit);
     for (const entry of entries) this.removeBacklogEntry(namespace, entry);
     // `freed` is the stamp up to which backlog entries are deleted. If fewer than `limit` were
     // found, none is left up to `acknowledged`.
-    this.update(namespace, { freed: entries[limit - 1]?.stamp ?? acknowledged });
+    this.update(namespace, { freed: entries[limit - 1]?.stamp ?? acknowledgedUpTo });
     return entries.length;
   }
 
@@ -228,8 +235,11 @@ interface BacklogEntry {
   readonly stamp: number;
 }
 
-function hasGarbage({ freed, acknowledged }: ActiveState): boolean {
-  return freed < acknowledged;
+function hasEntriesToFree({
+  freed: freedUpTo,
+  acknowledged: acknowledgedUpTo,
+}: ActiveState): boolean {
+  return freedUpTo < acknowledgedUpTo;
 }
 
 function stateKey(namespace: string): Uint8Array {

@@ -49,46 +49,50 @@ export function merge(
   activeTable.update(namespace, { peerEpoch: part.epoch, acknowledged: part.acknowledged });
   // A part holds either writes, or a single chunk of a large value. The chunks are collected in an
   // upload, until the write that uses them arrives.
-  const slot = uploadSlotOf(keyspace, state);
-  const [first] = part.items;
-  if (first?.kind === 'chunk') return addChunk(keyspace, namespace, first.bytes, slot);
+  const uploadSlot = uploadSlotOf(keyspace, state);
+  const [firstItem] = part.items;
+  if (firstItem?.kind === 'chunk')
+    return addChunk(keyspace, namespace, firstItem.bytes, uploadSlot);
 
-  const room = new ChangeRoom(keyspace, STEP_WORK);
-  // `room` accepts the writes that fit the work budget of one step, and returns the rest.
-  const [firstOmitted] = room.acceptWhileFitting(part.items as readonly MirroredChange[]);
-  const writes = room.changes.map((change, n) => {
+  const stepBudget = new ChangeRoom(keyspace, STEP_WORK);
+  // `stepBudget` accepts the writes that fit the work budget of one step, and returns the rest.
+  const [firstOmitted] = stepBudget.acceptWhileFitting(part.items as readonly MirroredChange[]);
+  const writes = stepBudget.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
     // The stamp of the conflicting local write, or undefined if there is no conflict.
-    const own = activeTable.stampOf(state, change.key);
-    const wins = own === undefined || stamp > own || (stamp === own && !state.winsTies);
-    return { change, own, wins };
+    const localStamp = activeTable.stampOf(state, change.key);
+    const peerWins =
+      localStamp === undefined || stamp > localStamp || (stamp === localStamp && !state.winsTies);
+    return { change, own: localStamp, wins: peerWins };
   });
-  const winners = writes.filter(({ wins }) => wins);
+  const winners = writes.filter(({ wins: peerWins }) => peerWins);
   const changes = winners.map(({ change }) => change);
-  const applyRefusal = activeTable.applyFromPeer(() => applyChanges(keyspace, changes, slot));
+  const applyRefusal = activeTable.applyFromPeer(() => applyChanges(keyspace, changes, uploadSlot));
   // Clear the slot. If its upload is still unused, as when its write lost a conflict, the chunks
   // are dropped.
-  discardUpload(keyspace, slot);
+  discardUpload(keyspace, uploadSlot);
   if (applyRefusal !== undefined) return applyRefusal;
   // A local write that has lost its conflict no longer needs to be sent to the peer.
-  for (const { change, own } of winners) {
-    if (own !== undefined)
-      activeTable.removeBacklogEntry(namespace, { key: change.key, stamp: own });
+  for (const { change, own: localStamp } of winners) {
+    if (localStamp !== undefined)
+      activeTable.removeBacklogEntry(namespace, { key: change.key, stamp: localStamp });
   }
   const cursor = firstOmitted ? positionAfter(part, writes.length, firstOmitted) : part.next;
   activeTable.update(namespace, {
     cursor,
     clock: Math.max(state.clock, cursor.stamp),
-    conflicts: state.conflicts + writes.filter(({ own }) => own !== undefined).length,
+    conflicts:
+      state.conflicts + writes.filter(({ own: localStamp }) => localStamp !== undefined).length,
   });
   return firstOmitted && PARTIALLY_APPLIED;
 }
 
 /**
- * Returns the position from which to continue when only the first `writes` writes of a part were
- * applied. The peer would have sent the same position if it had ended the part there. The last
- * applied stamp is normally enough. But all writes of the namespace's initial copy have stamp 0, so
- * a position within that copy also needs the next key.
+ * Returns the position from which to continue when a part was only partly applied. `writes` is the
+ * number of applied writes, and `next` is the first omitted one. The peer would have sent the same
+ * position if it had ended the part there. The last applied stamp is normally enough. But all
+ * writes of the namespace's initial copy have stamp 0, so a position within that copy also needs
+ * the next key.
  */
 function positionAfter({ stamps }: Part, writes: number, next: MirroredChange): ActivePosition {
   const stamp = stamps[writes - 1] as number;

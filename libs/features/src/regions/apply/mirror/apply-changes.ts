@@ -40,8 +40,8 @@ export function applyChanges(
   changes: readonly MirroredChange[],
   slot: UploadSlot = keyspace.table(MirrorTable),
 ): string | undefined {
-  const invalid = invalidChanges(keyspace, changes, slot);
-  if (invalid !== undefined) return invalid;
+  const reason = whyChangesAreInvalid(keyspace, changes, slot);
+  if (reason !== undefined) return reason;
   // Look up all keys before the first write. A lookup removes an expired key at a revision of its
   // own, which must not happen in the middle of this revision.
   const lookups: LoadedKey[] = [];
@@ -90,7 +90,7 @@ export function attachChunks(
   change: Extract<MirroredChange, { kind: 'put-chunks' }>,
 ): MirroredChange {
   const mirror = keyspace.table(MirrorTable);
-  // No upload has the id 0. So if no chunks have arrived, `invalidChanges` later refuses the
+  // No upload has the id 0. So if no chunks have arrived, `whyChangesAreInvalid` later refuses the
   // change.
   const upload = mirror.state.upload?.id ?? 0;
   mirror.update({ upload: undefined });
@@ -140,7 +140,7 @@ function uploadOfChange(
 
 /**
  * Writes one change. There are four cases: a delete; a value that expired in transit, which
- * normally becomes a delete; an inline value; and a large value, whose upload `invalidChanges` has
+ * normally becomes a delete; an inline value; and a large value, whose upload `whyChangesAreInvalid` has
  * already checked.
  */
 function writeChange(
@@ -174,15 +174,17 @@ function writeChange(
 }
 
 /**
- * Whether to write a new key even though it expired in transit. Current reads never see such a key,
- * but writing it produces an expiry event. Sinks that move to this standby after a failover need
- * that event, because the demoted source no longer reports expiries.
+ * Whether to write a new key even though it expired in transit. Reads of the latest state never see
+ * such a key, but writing it produces an expiry event. Sinks that move to this standby after a
+ * failover need that event, because the demoted source no longer reports expiries.
  */
-function shouldWriteExpiredKey(keyspace: Keyspace, { live }: LoadedKey): boolean {
+function shouldWriteExpiredKey(keyspace: Keyspace, { live: liveRecord }: LoadedKey): boolean {
   const { featureLevel } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   return (
-    live === undefined && mirror.state.role === 'standby' && featureLevel >= REGION_CHECKS_LEVEL
+    liveRecord === undefined &&
+    mirror.state.role === 'standby' &&
+    featureLevel >= REGION_CHECKS_LEVEL
   );
 }
 
@@ -191,24 +193,24 @@ export function valueOf(content: MirroredContent, ttlMs: number | undefined): Ne
   return { value, contentType, tags, ttlMs, contentEncoding, lease: undefined };
 }
 
-function invalidChanges(
+function whyChangesAreInvalid(
   keyspace: Keyspace,
   changes: readonly MirroredChange[],
   slot: UploadSlot,
 ): string | undefined {
-  let valuesInSlot = 0;
+  let changesUsingSlot = 0;
   for (const change of changes) {
     if (!isNamespace(change.namespace)) return 'an invalid namespace';
     if (change.kind === 'delete') continue;
-    const invalid = invalidContent(valueOf(change.content, undefined));
-    if (invalid !== undefined) return invalid;
+    const reason = invalidContent(valueOf(change.content, undefined));
+    if (reason !== undefined) return reason;
     if (change.kind === 'put') continue;
     const upload = uploadOfChange(keyspace, change, slot);
     const isWhole = upload?.namespace === change.namespace && upload.bytes === change.bytes;
-    if (change.kind === 'put-chunks') valuesInSlot += 1;
+    if (change.kind === 'put-chunks') changesUsingSlot += 1;
     // A large value must have all its bytes in its upload, and none inline. The slot holds only one
     // upload, so at most one change may use it.
-    if (!isWhole || change.content.value.length > 0 || valuesInSlot > 1) {
+    if (!isWhole || change.content.value.length > 0 || changesUsingSlot > 1) {
       return 'a large value without its chunks';
     }
   }

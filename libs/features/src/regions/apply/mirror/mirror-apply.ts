@@ -1,6 +1,7 @@
 /**
  * Applies the `mirror-apply` command: the next items that a mirror has read from its source. A turn
- * is one gateway's claim on the mirror, and its commands are numbered steps.
+ * is one gateway's claim on the mirror. Each command of a turn is a "step", and has a sequence
+ * number.
  *
  * Changes of keys are first "pending" in memory, until a 'commit' or 'copied' item writes them.
  * Changes that are still pending at the end of a step are "staged": stored as one "part", but not
@@ -46,12 +47,13 @@ import { ChangeRoom } from './change-room.ts';
 import { type Backlog, MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
 
 /**
- * The maximum staged parts of one revision, by feature level. Up to level 16, 64 is ample: the
- * largest revision has 512 values with 16 tags each, which takes fewer than 20 parts.
+ * The maximum staged parts of one revision, up to feature level 16 and at later levels. The old
+ * limit of 64 is ample for its levels: the largest revision has 512 values with 16 tags each, which
+ * takes fewer than 20 parts.
  */
 const StagedPartsMax = { upToLevel16: 64, later: 255 } as const;
 /** The common fields of the commands that the mirror runs itself, such as a range delete. */
-const ORIGIN = {
+const OWN_COMMAND_FIELDS = {
   namespace: 'default',
   principal: 'mirror',
   idempotencyKey: undefined,
@@ -77,9 +79,9 @@ export function applyMirrorStep(
     const detail = `the mirror is at step ${state.step} of turn ${state.turn}`;
     return rejected(RejectCode.conditionFailed, revision, detail);
   }
-  const decoded = itemsOf(items);
+  const decoded = tryDecodeItems(items);
   if (decoded === undefined) return refuseStep(keyspace, 'items that cannot be decoded');
-  const outcome = new Step(keyspace).apply({ pending: [], items: decoded });
+  const outcome = new StepApplier(keyspace).apply({ pending: [], items: decoded });
   if (outcome.kind !== 'rejected')
     mirror.update({ step, claimExpiresAt: after(logTime, MIRROR_CLAIM_MS) });
   return outcome;
@@ -95,7 +97,7 @@ export function continueBacklog(keyspace: Keyspace): boolean {
   if (backlog === undefined) return false;
   mirror.update({ claimExpiresAt: after(keyspace.logTime, MIRROR_CLAIM_MS) });
   // The outcome is dropped, because no gateway waits for it. An invalid item still ends the turn.
-  new Step(keyspace).apply(backlog);
+  new StepApplier(keyspace).apply(backlog);
   return true;
 }
 
@@ -106,7 +108,7 @@ function refuseStep(keyspace: Keyspace, reason: string): Outcome {
   return rejected(RejectCode.invalidArgument, keyspace.revision, reason);
 }
 
-class Step {
+class StepApplier {
   readonly #keyspace: Keyspace;
   /** The changes that wait for a 'commit' or 'copied' item to write them. */
   #pending: MirroredChange[] = [];
@@ -123,9 +125,9 @@ class Step {
   apply({ pending, items }: Backlog): Outcome {
     const mirror = this.#keyspace.table(MirrorTable);
     this.#pending = [...pending];
-    const invalid = this.#applyItems(items);
+    const invalidReason = this.#applyItems(items);
     mirror.update({ cursor: this.#cursor });
-    return invalid === undefined ? this.#outcome : refuseStep(this.#keyspace, invalid);
+    return invalidReason === undefined ? this.#outcome : refuseStep(this.#keyspace, invalidReason);
   }
 
   /**
@@ -173,7 +175,7 @@ class Step {
         return addChunk(keyspace, item.namespace, item.bytes);
       case 'commit': {
         if (copy !== undefined || item.revision <= this.#cursor) return 'a revision out of order';
-        const stopReason = this.#flush();
+        const stopReason = this.#writeChanges();
         if (stopReason === undefined) this.#cursor = item.revision;
         return stopReason;
       }
@@ -188,7 +190,7 @@ class Step {
         return undefined;
       case 'copied': {
         if (copy === undefined) return 'keys without a copy';
-        const stopReason = this.#flush();
+        const stopReason = this.#writeChanges();
         if (stopReason === undefined) mirror.update({ copy: { ...copy, place: item.place } });
         return stopReason;
       }
@@ -198,7 +200,11 @@ class Step {
         // `notAfter` is this store's revision when the copy began, so keys written since then are
         // kept.
         const range = { namespace, from, to: undefined, notAfter: copy.notAfter };
-        this.#outcome = deleteRange.apply(keyspace, { kind: 'delete-range', ...ORIGIN, ...range });
+        this.#outcome = deleteRange.apply(keyspace, {
+          kind: 'delete-range',
+          ...OWN_COMMAND_FIELDS,
+          ...range,
+        });
         return undefined;
       }
       case 'copy-end':
@@ -212,10 +218,14 @@ class Step {
       case 'access': {
         if (compareBytes(item.document, keyspace.access.stored.document) === 0) return undefined;
         const rules = { replaces: keyspace.access.revision, document: item.document };
-        return this.#runCommand(setAccess, { kind: 'set-access', ...ORIGIN, ...rules });
+        return this.#runCommand(setAccess, { kind: 'set-access', ...OWN_COMMAND_FIELDS, ...rules });
       }
       case 'retention':
-        return this.#runCommand(setRetention, { kind: 'set-retention', ...ORIGIN, ...item.rule });
+        return this.#runCommand(setRetention, {
+          kind: 'set-retention',
+          ...OWN_COMMAND_FIELDS,
+          ...item.rule,
+        });
       case 'definition': {
         const { id, body } = item;
         const kind = keyspace.table(DefinitionKinds).of(id.kind);
@@ -224,7 +234,7 @@ class Step {
           return `a definition of the kind ${id.kind} cannot be copied`;
         }
         const change: DefinitionChange = body ? { kind: 'set', body } : { kind: 'delete' };
-        const command = { ...ORIGIN, id, ifVersion: undefined, change, level };
+        const command = { ...OWN_COMMAND_FIELDS, id, ifVersion: undefined, change, level };
         return this.#runCommand(changeDefinition, { kind: 'change-definition', ...command });
       }
       default:
@@ -236,8 +246,8 @@ class Step {
     type: WriteType<Command>,
     command: Command,
   ): string | undefined {
-    const invalid = type.invalidReason(command, this.#keyspace.table(DefinitionKinds));
-    if (invalid !== undefined) return invalid;
+    const invalidReason = type.invalidReason(command, this.#keyspace.table(DefinitionKinds));
+    if (invalidReason !== undefined) return invalidReason;
     const outcome = type.apply(this.#keyspace, command);
     return outcome.kind === 'rejected' ? outcome.detail : undefined;
   }
@@ -246,7 +256,7 @@ class Step {
    * Writes the staged and pending changes in one revision, or as many of them as fit. Returns
    * `UNFINISHED` if some are left, or the reason from `applyChanges` if they are invalid.
    */
-  #flush(): StopReason {
+  #writeChanges(): StopReason {
     const keyspace = this.#keyspace;
     const mirror = keyspace.table(MirrorTable);
     const { copy, stagedParts } = mirror.state;
@@ -255,17 +265,17 @@ class Step {
     const room = new ChangeRoom(keyspace, copy ? STEP_WORK : keyspace.work.limit.bytes);
     for (let part = 0; part < stagedParts; part++) {
       // `acceptWhileFitting` adds the changes that fit the work limit to `room.changes`, and returns the others.
-      const rest = room.acceptWhileFitting(mirror.stagedPart(part));
-      mirror.replaceStaged(part, rest);
-      if (rest.length > 0) return applyChanges(keyspace, room.changes) ?? UNFINISHED;
+      const leftOver = room.acceptWhileFitting(mirror.stagedPart(part));
+      mirror.replaceStaged(part, leftOver);
+      if (leftOver.length > 0) return applyChanges(keyspace, room.changes) ?? UNFINISHED;
     }
     mirror.clearStaged();
     this.#pending = [...room.acceptWhileFitting(this.#pending)];
-    const invalid = applyChanges(keyspace, room.changes);
-    return invalid ?? (this.#pending.length > 0 ? UNFINISHED : undefined);
+    const invalidReason = applyChanges(keyspace, room.changes);
+    return invalidReason ?? (this.#pending.length > 0 ? UNFINISHED : undefined);
   }
 
-  /** Stores the changes that are still pending at the end of a step as one part, for a later `#flush`. */
+  /** Stores the changes that are still pending at the end of a step as one part, for a later `#writeChanges`. */
   #stagePending(): StopReason {
     const { featureLevel } = this.#keyspace;
     const mirror = this.#keyspace.table(MirrorTable);
@@ -276,13 +286,13 @@ class Step {
     // No more parts can be staged, so write the changes received so far. That splits the source's
     // revision into several, but refusing it would block the mirror forever. If the turn ends
     // midway, the whole revision is sent again, and repeating its deletes is harmless.
-    if (stagedParts === StagedPartsMax.later) return this.#flush();
+    if (stagedParts === StagedPartsMax.later) return this.#writeChanges();
     mirror.stage(this.#pending);
     return undefined;
   }
 }
 
-function itemsOf(bytes: Uint8Array): readonly MirrorItem[] | undefined {
+function tryDecodeItems(bytes: Uint8Array): readonly MirrorItem[] | undefined {
   try {
     return decodeMirrorItems(bytes);
   } catch (error) {

@@ -74,28 +74,28 @@ function executeAction(keyspace: Keyspace, action: MirrorAction): string | undef
  * collide with those of the source.
  */
 function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
-  const { keys, revision: currentRevision, retention, leases } = keyspace;
+  const { keys: keyCount, revision: currentRevision, retention, leases } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   const { role, source, sourceLineage, namespace, base } = action;
   // A primary must be empty to become a mirror, even if the action allows discarding keys.
   const mayDiscardKeys = action.discards && mirror.state.role !== 'primary';
-  if (keys > 0 && !mayDiscardKeys) return `the store is not empty (keys: ${keys})`;
+  if (keyCount > 0 && !mayDiscardKeys) return `the store is not empty (keys: ${keyCount})`;
   if (base <= currentRevision)
     return `revision ${base} is not above the present one, ${currentRevision}`;
   retention.beginAt(base);
   leases.skipIdsTo(base);
-  // From this feature level on, an id is the store's id base plus an offset that grows with log
-  // time (`ids.ts`). Lease ids are then already above `base`, both here and at the source, so
-  // `leases.skipIdsTo` above does not keep the two stores' ids apart. Raising the id base does, for
-  // ids of all kinds.
+  // Also raise the store's id base, which keeps ids of all kinds apart from the source's. From this
+  // feature level on, an id is the id base plus an offset that grows with log time (`ids.ts`). So
+  // lease ids already exceed the revision `base` in both stores, and `leases.skipIdsTo` alone does
+  // not separate them.
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startNewLineage();
   const range = { namespace, prefix: action.prefix.slice() };
   // Begin a full copy. The copy rewrites every key of the source at a revision above `notAfter`. So
   // a key whose revision is still at most `notAfter` when the copy ends does not exist at the
   // source. `place` is the position at which the source continues the copy; '' is the beginning.
-  const copy = { notAfter: base, place: '' };
-  changeRole(keyspace, { role, source, sourceLineage, ...range, copy });
+  const fullCopy = { notAfter: base, place: '' };
+  changeRole(keyspace, { role, source, sourceLineage, ...range, copy: fullCopy });
   return undefined;
 }
 
@@ -113,21 +113,30 @@ function advance(keyspace: Keyspace, base: Revision): string | undefined {
 }
 
 /**
- * Makes a standby or a demoted store the primary, or returns the reason for refusing. `how.kind`
- * says how much data may be missing: none (`drained`), the source's latest writes (`forced`), or
- * even the rest of a full copy that is in progress (`incomplete`).
+ * Makes a standby or a demoted store the primary, or returns the reason for refusing.
+ * `promotion.kind` says how much data may be missing: none (`drained`), the source's latest writes
+ * (`forced`), or even the rest of a full copy that is in progress (`incomplete`).
  */
-function promote(keyspace: Keyspace, how: Promotion): string | undefined {
-  const { role, source, sourceLineage, cursor, sourceRevision, syncedAt, drained, copy } =
-    keyspace.table(MirrorTable).state;
+function promote(keyspace: Keyspace, promotion: Promotion): string | undefined {
+  const {
+    role,
+    source,
+    sourceLineage,
+    cursor,
+    sourceRevision,
+    syncedAt,
+    drained: drainedTurn,
+    copy: fullCopy,
+  } = keyspace.table(MirrorTable).state;
   if (role === 'primary') return undefined;
   if (role === 'edge') return 'an edge has only a part of the keys';
-  if (copy !== undefined && how.kind !== 'incomplete') return 'its copy of the keys is incomplete';
+  if (fullCopy !== undefined && promotion.kind !== 'incomplete')
+    return 'its copy of the keys is incomplete';
   // A planned promotion (kind 'drained') requires that this store has copied every write that the
   // source made before it was demoted. A demotion is identified by the source's turn number.
-  // `how.turn` names the demotion that the caller expects. `drained` names the demotion up to which
-  // all writes are copied, and is 0 until they are.
-  if (how.kind === 'drained' && (drained === 0 || drained !== how.turn)) {
+  // `promotion.turn` names the demotion that the caller expects. `drainedTurn` names the demotion
+  // up to which all writes are copied, and is 0 until they are.
+  if (promotion.kind === 'drained' && (drainedTurn === 0 || drainedTurn !== promotion.turn)) {
     return 'it has not copied all writes of its source';
   }
   if (role === 'demoted') {
@@ -142,21 +151,21 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
     syncedAt,
     // A promoted standby remembers how far it had copied its source. During a full copy, it holds
     // no revision of the source completely.
-    cursor: copy === undefined ? cursor : revision(0),
-    isForced: how.kind !== 'drained',
+    cursor: fullCopy === undefined ? cursor : revision(0),
+    isForced: promotion.kind !== 'drained',
   });
   return undefined;
 }
 
-/** Changes the role. Fields of the former role are reset unless `state` sets them. */
-export function changeRole(keyspace: Keyspace, state: Partial<MirrorState>): void {
+/** Changes the role. Fields of the former role are reset unless `newFields` sets them. */
+export function changeRole(keyspace: Keyspace, newFields: Partial<MirrorState>): void {
   const { logTime: changedAt, revision: changedRevision } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   beginNextTurn(keyspace);
   const { role, lineage, turn } = mirror.state;
-  const isPromotion = role === 'standby' && state.role === 'primary';
+  const isPromotion = role === 'standby' && newFields.role === 'primary';
   if (isPromotion && keyspace.featureLevel >= REGION_CHECKS_LEVEL) keyspace.features.promoted();
-  mirror.update({ ...NO_MIRROR, lineage, turn, changedAt, changedRevision, ...state });
+  mirror.update({ ...NO_MIRROR, lineage, turn, changedAt, changedRevision, ...newFields });
 }
 
 function beginNextTurn(keyspace: Keyspace): void {

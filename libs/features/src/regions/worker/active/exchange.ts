@@ -28,7 +28,7 @@ import { ClockSkew } from './clock-skew.ts';
 import { activeDocument, REJOIN_REMEDY, whyStopped } from './document.ts';
 import { positionText } from './source.ts';
 
-interface ExchangeParts extends Pick<TurnParts, 'client' | 'log'> {
+interface ExchangeDependencies extends Pick<TurnParts, 'client' | 'log'> {
   readonly link: MirrorLink;
   readonly gateway: string;
   readonly metrics: MetricRegistry;
@@ -59,17 +59,17 @@ const ALL_NAMESPACES_QUERY = { kind: 'active', namespace: '', after: undefined }
 
 export class Exchange {
   readonly skew: ClockSkew;
-  readonly #dependencies: ExchangeParts;
+  readonly #dependencies: ExchangeDependencies;
   readonly #signal: AbortSignal;
-  readonly #conflicts: ReturnType<MetricRegistry['counter']>;
-  readonly #pulls = new Map<string, Promise<void>>();
+  readonly #conflictCounter: ReturnType<MetricRegistry['counter']>;
+  readonly #runningPulls = new Map<string, Promise<void>>();
   #observed: readonly ObservedState[] = [];
 
-  constructor(parts: ExchangeParts, signal: AbortSignal) {
+  constructor(parts: ExchangeDependencies, signal: AbortSignal) {
     this.#dependencies = parts;
     this.#signal = signal;
     this.skew = new ClockSkew(parts.metrics, parts.log);
-    this.#conflicts = parts.metrics.counter(
+    this.#conflictCounter = parts.metrics.counter(
       'kvstore_gateway_active_conflicts_total',
       'Writes of the other region that conflicted with an unacknowledged write of the same key. Every gateway reports the full count.',
     );
@@ -123,10 +123,11 @@ export class Exchange {
     const found = await client.query(ALL_NAMESPACES_QUERY, EVENTUAL, RETRY_MS);
     if (isFailure(found) || this.#signal.aborted) return;
     this.#observed = found.result.states.map((state) => this.#observe(state));
-    for (const { state, stepMs } of mayPull ? this.#observed : []) {
+    for (const { state, stepMs: stepSeenAtMs } of mayPull ? this.#observed : []) {
       const { namespace, phase, holder } = state;
-      const isFree = holder === '' || holder === gateway || performance.now() - stepMs > SILENT_MS;
-      if (phase !== 'running' || !isFree || this.#pulls.has(namespace)) continue;
+      const mayTakeNextStep =
+        holder === '' || holder === gateway || performance.now() - stepSeenAtMs > SILENT_MS;
+      if (phase !== 'running' || !mayTakeNextStep || this.#runningPulls.has(namespace)) continue;
       const pull = this.#pull(namespace)
         .catch((error: unknown) => {
           // An expected failure needs no handling, because the next pull resumes at the stored
@@ -135,14 +136,14 @@ export class Exchange {
           log.event('error', `the exchange of ${namespace} has failed`, { err: error });
         })
         .then(() => this.#pause(RETRY_MS))
-        .finally(() => this.#pulls.delete(namespace));
-      this.#pulls.set(namespace, pull);
+        .finally(() => this.#runningPulls.delete(namespace));
+      this.#runningPulls.set(namespace, pull);
     }
   }
 
   /** Resolves when the pulls have ended. Abort the signal first. */
   async waitUntilStopped(): Promise<void> {
-    await Promise.all(this.#pulls.values());
+    await Promise.all(this.#runningPulls.values());
   }
 
   /**
@@ -158,8 +159,8 @@ export class Exchange {
     const { namespace } = state;
     // Here `epoch` is a random id that a namespace gets each time it is made active-active. It is
     // unrelated to the archive's epoch.
-    const before = this.#observed.find((each) => each.state.epoch === state.epoch);
-    const oldProblem = before && problemOf(before.state);
+    const previous = this.#observed.find((each) => each.state.epoch === state.epoch);
+    const oldProblem = previous && problemOf(previous.state);
     const newProblem = problemOf(state);
     if (newProblem && !oldProblem)
       this.#dependencies.log.event(
@@ -171,18 +172,18 @@ export class Exchange {
         'info',
         `the active-active namespace ${namespace} is replicating again`,
       );
-    if (before === undefined)
+    if (previous === undefined)
       return { state, firstAt: this.#dependencies.client.logTimeMs, stepMs: performance.now() };
     // Ignore a stale state: this storage may lag behind the one that answered the previous poll.
-    if (state.step < before.state.step) return before;
-    this.#conflicts.add(state.conflicts - before.state.conflicts);
-    const stepMs = state.step === before.state.step ? before.stepMs : performance.now();
-    return { ...before, state, stepMs };
+    if (state.step < previous.state.step) return previous;
+    this.#conflictCounter.add(state.conflicts - previous.state.conflicts);
+    const stepSeenAtMs = state.step === previous.state.step ? previous.stepMs : performance.now();
+    return { ...previous, state, stepMs: stepSeenAtMs };
   }
 
   async #pull(namespace: string): Promise<void> {
-    let end = await this.#pullFromCursor(namespace);
-    while (end === 'cut-short') end = await this.#pullFromCursor(namespace);
+    let outcome = await this.#pullFromCursor(namespace);
+    while (outcome === 'cut-short') outcome = await this.#pullFromCursor(namespace);
   }
 
   /**

@@ -28,7 +28,7 @@ type Page = Draft<ActiveReadResponse>;
  * A page is one response, and consists of parts (encoded batches of writes). It ends at the first
  * part that exceeds either limit. A large value is never split between pages.
  */
-const PAGE = { bytes: 4 * 1024 * 1024, ms: 1_000 } as const;
+const PAGE_LIMITS = { bytes: 4 * 1024 * 1024, ms: 1_000 } as const;
 /**
  * The polling interval while there is nothing to send. A watch would not do: deleting a missing key
  * must be sent to the peer too, but produces no change event.
@@ -71,39 +71,40 @@ export async function readActivePage(
       more: false,
       has_keys: await hasKeysForNewPeer(client, namespace, requester),
     };
-  const endMs = performance.now() + PAGE.ms;
+  const endMs = performance.now() + PAGE_LIMITS.ms;
   const parts: string[] = [];
-  const from = parsePosition(position);
+  const requestedPosition = parsePosition(position);
   // Each pass reads one batch of writes and adds it to the page. While there is nothing to send,
   // the loop polls until `endMs`. The page is returned when no writes are left, time is up, the
   // page is full, or there is no memory for another batch.
-  for (let after = from, bytes = 0; ;) {
+  for (let after = requestedPosition, bytes = 0; ;) {
     const result = await ask(client, { kind: 'active', namespace, after });
     const [state] = result.states;
-    expectRunning(state, requester, from);
+    checkPairing(state, requester, requestedPosition);
     const { writes, next, more } = result;
-    const isLate = performance.now() >= endMs;
-    if (parts.length === 0 && writes.length === 0 && !more && !isLate) {
+    const isTimeUp = performance.now() >= endMs;
+    if (parts.length === 0 && writes.length === 0 && !more && !isTimeUp) {
       await delay(POLL_MS);
       continue;
     }
     // A large value, which is stored in chunks, ends its batch. So only the last write can have
     // one.
-    const last = writes.at(-1)?.record;
-    const largeBytes = last?.kind === 'value' ? (last.chunks?.bytes ?? 0) : 0;
+    const lastRecord = writes.at(-1)?.record;
+    const largeBytes = lastRecord?.kind === 'value' ? (lastRecord.chunks?.bytes ?? 0) : 0;
     const pageBytes = bytes + inlineBytesOf(writes) + largeBytes;
     if (!room.fits(pageBytes)) await room.reserveUnlessOverloaded(pageBytes);
-    const chunks = await chunksOf(client, last);
+    const chunks = await chunksOf(client, lastRecord);
     for (const part of encodeActiveParts(after, result, chunks)) {
       parts.push(Buffer.from(part.buffer, part.byteOffset, part.length).toString('base64'));
       bytes += part.length;
     }
     after = next;
-    if (more && !isLate && bytes < PAGE.bytes && room.fits(bytes + Limits.entryBytesMax)) continue;
+    if (more && !isTimeUp && bytes < PAGE_LIMITS.bytes && room.fits(bytes + Limits.entryBytesMax))
+      continue;
     room.finish(bytes);
     // Before writes leave this store, an `offer` command records the highest stamp (write
     // timestamp) so far as `offered`. So the peer never receives a stamp above `offered`, and
-    // `expectRunning` relies on that to detect lost writes. `offered` is undefined until the first
+    // `checkPairing` relies on that to detect lost writes. `offered` is undefined until the first
     // such command, which needs `REGION_CHECKS_LEVEL`.
     const { offered } = state;
     const needsOffer =
@@ -189,7 +190,7 @@ async function hasKeysForNewPeer(client: MirrorClient, namespace: string, reques
  * Refuses the request unless the namespace is being replicated with `requester`, and neither region
  * has lost writes. `after` is the position that the requester has reached.
  */
-function expectRunning(
+function checkPairing(
   state: ActiveState | undefined,
   requester: string,
   after: ActivePosition,
@@ -197,8 +198,9 @@ function expectRunning(
   if (state === undefined) {
     refuse('The namespace is not active-active here: add it with `kvstore active add`.');
   }
-  const why = whyStopped(state);
-  if (why !== undefined) refuse(`The namespace has stopped here: ${why}. ${REJOIN_REMEDY}`);
+  const stopReason = whyStopped(state);
+  if (stopReason !== undefined)
+    refuse(`The namespace has stopped here: ${stopReason}. ${REJOIN_REMEDY}`);
   if (state.peer !== requester) {
     refuse(
       `The namespace is shared with the cluster ${state.peer}, not with ${requester}. ${REJOIN_REMEDY}`,

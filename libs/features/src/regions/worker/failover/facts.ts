@@ -102,7 +102,7 @@ export interface Answers {
 }
 
 export interface FailoverTimes {
-  /** How long a lease lasts, and how long a primary must be silent before it is replaced. */
+  /** How long a lease (a "promise") lasts, and how long a primary must be silent before it is replaced. */
   readonly promiseMs: number;
   /** How long a takeover waits. This exceeds `promiseMs` by more than the drift between two clocks. */
   readonly waitMs: number;

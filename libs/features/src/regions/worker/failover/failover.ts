@@ -130,7 +130,7 @@ export class Failover {
     const { times, timers, log } = this.#parts;
     const steps = this.#protocol.round();
     for (let step = steps.next(); step.done !== true && !this.#isStopped;) {
-      step = steps.next(await this.#execute(step.value));
+      step = steps.next(await this.#executeStep(step.value));
     }
     if (this.#isStopped) return;
     const { refusal, summary } = this;
@@ -150,7 +150,7 @@ export class Failover {
    * `request.with` holds the arguments of the step. `Requests` describes the steps: for example,
    * `swap` is a compare-and-set of the lock that the witness stores.
    */
-  async #execute(request: Request): Promise<unknown> {
+  async #executeStep(request: Request): Promise<unknown> {
     const { home, witness } = this.#parts;
     switch (request.kind) {
       case 'read': {
@@ -168,20 +168,24 @@ export class Failover {
         });
       case 'promote':
       case 'demote':
-        return this.#logChange(request.kind, await home[request.kind]());
+        return this.#logRoleChange(request.kind, await home[request.kind]());
       // `advance` moves a primary to a later generation of revisions. The log calls that
       // "reinstated".
       case 'advance':
-        return this.#logChange('reinstate', await home.advance(...request.with));
+        return this.#logRoleChange('reinstate', await home.advance(...request.with));
     }
   }
 
   /** Logs the outcome of a role change, and returns whether the change succeeded. */
-  #logChange(verb: 'promote' | 'demote' | 'reinstate', why: Failure | undefined): boolean {
+  #logRoleChange(
+    verb: 'promote' | 'demote' | 'reinstate',
+    changeFailure: Failure | undefined,
+  ): boolean {
     const { log } = this.#parts;
-    if (why === undefined) log.event('warn', `failover: this region is ${verb}d`);
-    else log.event('error', `failover: cannot ${verb} this region`, { cause: why.detail });
-    return why === undefined;
+    if (changeFailure === undefined) log.event('warn', `failover: this region is ${verb}d`);
+    else
+      log.event('error', `failover: cannot ${verb} this region`, { cause: changeFailure.detail });
+    return changeFailure === undefined;
   }
 
   async #askPeerAndWitness(): Promise<Answers> {
@@ -190,11 +194,11 @@ export class Failover {
     const region = this.#protocol.region as NonNullable<Protocol['region']>;
     const recordOutcome = async <Answer>(
       name: 'peer' | 'witness',
-      asked: Promise<Answer>,
+      pendingAnswer: Promise<Answer>,
       problemOf: (answer: Answer) => string | undefined,
     ): Promise<Answer | undefined> => {
       try {
-        const answer = await asked;
+        const answer = await pendingAnswer;
         this.#problems[name] = problemOf(answer);
         return answer;
       } catch (error) {

@@ -78,7 +78,7 @@ export class Protocol {
   /** The results of the last round, for status and metrics. */
   region: Region | undefined;
   answers: Answers = { peer: undefined, lock: undefined };
-  readonly #times: FailoverTimes;
+  readonly #configuredTimes: FailoverTimes;
   readonly #clock: Clock;
   readonly #randomId: () => string;
   #lease: (Moment & { readonly lastsMs: number }) | undefined;
@@ -92,7 +92,7 @@ export class Protocol {
   #lockChangedAtMs: number;
 
   constructor(times: FailoverTimes, clock: Clock, randomId: () => string) {
-    this.#times = times;
+    this.#configuredTimes = times;
     this.#clock = clock;
     this.#randomId = randomId;
     this.#silentSinceMs = this.#lockChangedAtMs = clock.monotonicMs();
@@ -129,11 +129,11 @@ export class Protocol {
     if (isSuperseded(region, answers)) return yield* this.#giveWay(region, answers);
     switch (region.state.phase) {
       case 'new':
-        return yield* this.#prepare(region, answers);
+        return yield* this.#handleNewPhase(region, answers);
       case 'taking-over':
         return yield* this.#takeOver(region, answers);
       case 'established':
-        if (region.role === 'primary') yield* this.#serve(region, answers, roundStart);
+        if (region.role === 'primary') yield* this.#renewLeaseAndLock(region, answers, roundStart);
         return;
       case 'yielded':
         return;
@@ -148,12 +148,12 @@ export class Protocol {
   #observe({ state }: Region, answers: Answers): void {
     const nowMs = this.#clock.monotonicMs();
     const { peer, lock } = answers;
-    const before = this.answers.lock;
+    const previousLock = this.answers.lock;
     const isLockUnchanged =
       typeof lock === 'object' &&
-      typeof before === 'object' &&
-      lock.id === before.id &&
-      lock.beat === before.beat;
+      typeof previousLock === 'object' &&
+      lock.id === previousLock.id &&
+      lock.beat === previousLock.beat;
     // A change of the lock is a sign of life from the primary, and resets the timers. A missing
     // reply from the witness resets them too, because this region may be the one that is cut off.
     if (!isLockUnchanged) this.#silentSinceMs = this.#lockChangedAtMs = nowMs;
@@ -170,8 +170,8 @@ export class Protocol {
     const { state, role, turn } = region;
     const { pair, times, yieldedTurn = turn } = state;
     const { peer } = answers;
-    const successor = newestGeneration(region, answers);
-    const isPeerNewer = isPartner(region, peer) && peer.generation > region.generation;
+    const successor = successorGeneration(region, answers);
+    const isPeerNewer = isPairedWith(region, peer) && peer.generation > region.generation;
     const { binding } = isPeerNewer ? peer.state : state;
     // An operator has promoted this region since it yielded (invariant 5).
     if (role === 'primary' && turn > yieldedTurn) {
@@ -191,7 +191,7 @@ export class Protocol {
    * Handles the phase 'new': pairs the regions, then establishes the first primary or begins a
    * takeover.
    */
-  *#prepare(region: Region, { peer, lock }: Answers): Steps {
+  *#handleNewPhase(region: Region, { peer, lock }: Answers): Steps {
     const { generation, role, state } = region;
     const next = stateFromSource(region, peer) ?? this.#newPairState(region, peer);
     if (next !== undefined) return void (yield* request('store', region, next));
@@ -203,12 +203,13 @@ export class Protocol {
     // Unless the old primary has yielded, a takeover needs the lock. A region takes the lock by
     // writing its own generation into it. If the lock has that generation already, an earlier round
     // or another gateway of this region has taken it.
-    if (!hasYielded(region, peer)) {
+    if (!hasPeerYielded(region, peer)) {
       if (typeof lock !== 'object' || !isBound(state, lock)) return;
-      const isSilent = this.#clock.monotonicMs() - this.#silentSinceMs >= this.#times.promiseMs;
+      const isPrimarySilent =
+        this.#clock.monotonicMs() - this.#silentSinceMs >= this.#configuredTimes.promiseMs;
       // A standby takes the lock only once the old primary has fallen silent. If this region's role
       // is already 'primary', an operator has promoted it, so it takes the lock at once.
-      if (lock.generation < generation && (isSilent || role === 'primary')) {
+      if (lock.generation < generation && (isPrimarySilent || role === 'primary')) {
         if (!(yield* request('swap', lock, { ...lock, generation }))) return;
       } else if (lock.generation !== generation) return;
     }
@@ -230,11 +231,11 @@ export class Protocol {
   /** The first primary chooses the pair id, once it has a standby that belongs to no other pair. */
   #newPairState(region: Region, peer?: Report): FailoverState | undefined {
     const { role, state } = region;
-    const isFirst = role === 'primary' && state.pair === undefined;
+    const isFirstPrimary = role === 'primary' && state.pair === undefined;
     const hasUnpairedStandby =
-      peer !== undefined && follows(peer, region) && peer.state.pair === undefined;
-    return isFirst && hasUnpairedStandby
-      ? { ...state, pair: this.#randomId(), times: this.#times }
+      peer !== undefined && isStandbyOf(peer, region) && peer.state.pair === undefined;
+    return isFirstPrimary && hasUnpairedStandby
+      ? { ...state, pair: this.#randomId(), times: this.#configuredTimes }
       : undefined;
   }
 
@@ -245,10 +246,10 @@ export class Protocol {
   *#takeOver(region: Region, { peer }: Answers): Steps {
     // A promoted region may skip the wait once the old primary has yielded. A standby always waits,
     // because it may still copy the last writes in that time.
-    const maySkipWait = region.role === 'primary' && hasYielded(region, peer);
+    const maySkipWait = region.role === 'primary' && hasPeerYielded(region, peer);
     // Gateways may be configured differently, so the pair's stored `times` bound them all: no wait
     // is shorter than stored there, and no lease is longer.
-    const waitMs = Math.max(this.#times.waitMs, region.state.times?.waitMs ?? 0);
+    const waitMs = Math.max(this.#configuredTimes.waitMs, region.state.times?.waitMs ?? 0);
     if (this.#startOrMeasureWait(region) < waitMs && !maySkipWait) return;
     if (region.role === 'standby' && !(yield* request('promote', region))) return;
     yield* request('store', region, { ...region.state, phase: 'established', isConfirmed: true });
@@ -258,7 +259,7 @@ export class Protocol {
    * Renews the lease. Then takes the next step for the lock: create it, bind it, confirm that the
    * standby has the binding, or send a heartbeat.
    */
-  *#serve(region: Region, { peer, lock }: Answers, roundStart: Moment): Steps {
+  *#renewLeaseAndLock(region: Region, { peer, lock }: Answers, roundStart: Moment): Steps {
     const { generation, state } = region;
     const { pair = '', binding, isConfirmed = false } = state;
     const isGrantedByPeer = grantsLease(region, peer);
@@ -268,7 +269,7 @@ export class Protocol {
       typeof lock === 'object' &&
       isBound(state, lock) &&
       lock.generation === generation;
-    const lastsMs = Math.min(this.#times.promiseMs, state.times?.promiseMs ?? 0);
+    const lastsMs = Math.min(this.#configuredTimes.promiseMs, state.times?.promiseMs ?? 0);
     if (isGrantedByPeer || isGrantedByWitness) this.#lease = { ...roundStart, lastsMs };
     if (lock === undefined || !this.isServing) return;
     if (lock === 'missing') {
@@ -279,17 +280,17 @@ export class Protocol {
       yield* request('store', region, { ...state, binding: next, isConfirmed: false });
     } else if (!isConfirmed && isGrantedByPeer) {
       const isBindingAgreed =
-        hasYielded(region, peer) || (peer && isSameBinding(peer.state, state));
+        hasPeerYielded(region, peer) || (peer && isSameBinding(peer.state, state));
       if (isBindingAgreed === true)
         yield* request('store', region, { ...state, isConfirmed: true });
-    } else if (lock.generation < generation || this.#isBeatDue()) {
+    } else if (lock.generation < generation || this.#isHeartbeatDue()) {
       yield* request('swap', lock, { ...lock, generation, beat: lock.beat + 1 });
     }
   }
 
-  #isBeatDue(): boolean {
-    const sinceMs = this.#clock.monotonicMs() - this.#lockChangedAtMs;
-    return sinceMs >= this.#times.promiseMs / HEARTBEATS_PER_LEASE;
+  #isHeartbeatDue(): boolean {
+    const elapsedMs = this.#clock.monotonicMs() - this.#lockChangedAtMs;
+    return elapsedMs >= this.#configuredTimes.promiseMs / HEARTBEATS_PER_LEASE;
   }
 }
 
@@ -305,9 +306,9 @@ function* request<Kind extends keyof Requests>(
  * has expired.
  */
 export function grantsLease(region: Region, peer: Report | undefined): boolean {
-  if (!isPartner(region, peer)) return false;
-  const isWaiting = follows(peer, region) && peer.state.phase === 'new';
-  return isWaiting || hasYielded(region, peer);
+  if (!isPairedWith(region, peer)) return false;
+  const isPassiveStandby = isStandbyOf(peer, region) && peer.state.phase === 'new';
+  return isPassiveStandby || hasPeerYielded(region, peer);
 }
 
 export function isBound({ binding }: FailoverState, lock: Lock): boolean {
@@ -318,22 +319,21 @@ function isSameBinding({ binding: a }: FailoverState, { binding: b }: FailoverSt
   return a?.lock === b?.lock && a?.serial === b?.serial;
 }
 
-function isPartner({ state }: Region, peer: Report | undefined): peer is Report {
+function isPairedWith({ state }: Region, peer: Report | undefined): peer is Report {
   return state.pair !== undefined && peer?.state.pair === state.pair;
 }
 
-/** Whether the region that sent the report is a standby of `region`. */
-function follows({ role, source, generation }: Report, region: Region): boolean {
+function isStandbyOf({ role, source, generation }: Report, region: Region): boolean {
   const isMirror = role === 'standby' || role === 'copying';
   return isMirror && source === region.cluster && generation > region.generation;
 }
 
 /**
- * Whether the peer is older and has yielded. Its state machine then refuses writes, so there is no
- * need to wait for its leases to expire.
+ * Whether the peer has a lower generation and has yielded. Its state machine then refuses writes,
+ * so there is no need to wait for its leases to expire.
  */
-function hasYielded(region: Region, peer: Report | undefined): boolean {
-  if (!isPartner(region, peer) || peer.generation >= region.generation) return false;
+function hasPeerYielded(region: Region, peer: Report | undefined): boolean {
+  if (!isPairedWith(region, peer) || peer.generation >= region.generation) return false;
   return peer.state.phase === 'yielded' && peer.role === 'demoted';
 }
 
@@ -341,10 +341,10 @@ function hasYielded(region: Region, peer: Report | undefined): boolean {
  * Returns the generation to which a superseded region yields: the highest one known from its state,
  * the lock or the peer. That is always at least one above the region's own.
  */
-function newestGeneration(region: Region, { peer, lock }: Answers): number {
+function successorGeneration(region: Region, { peer, lock }: Answers): number {
   const { generation, state } = region;
   const lockGeneration = typeof lock === 'object' && lock.pair === state.pair ? lock.generation : 0;
-  const peerGeneration = isPartner(region, peer) ? peer.generation : 0;
+  const peerGeneration = isPairedWith(region, peer) ? peer.generation : 0;
   return Math.max(state.successor ?? generation + 1, lockGeneration, peerGeneration);
 }
 
@@ -359,7 +359,7 @@ function isSuperseded(region: Region, { peer, lock }: Answers): boolean {
   if (typeof lock === 'object' && lock.pair === state.pair && lock.generation > generation) {
     return true;
   }
-  if (!isPartner(region, peer) || peer.generation <= generation) return false;
+  if (!isPairedWith(region, peer) || peer.generation <= generation) return false;
   return peer.role === 'primary' || peer.state.phase !== 'new';
 }
 

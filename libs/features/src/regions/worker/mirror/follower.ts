@@ -3,8 +3,8 @@
  * It polls the store's role twice a second, and does the work for that role.
  *
  *  In a mirror (a
- * standby or an edge), the gateway claims the job of copying the source, and the store decides
- * between concurrent claims. In a primary, or a former primary that was demoted, the gateway
+ * standby or an edge), the gateway claims the job of copying the source, and the store grants the
+ * job to one gateway at a time. In a primary, or a former primary that was demoted, the gateway
  * watches the other region with the `PeerMonitor`. Only a node's main thread copies.
  *
  * A "turn" lasts from one claim or role change to the next. A "step" is one write of the copying
@@ -63,32 +63,32 @@ export class Follower {
   /** Exchanges the writes of active-active namespaces. */
   readonly active: Exchange;
   readonly monitor: PeerMonitor;
-  readonly #parts: FollowerParts;
+  readonly #dependencies: FollowerParts;
   /** The channel to the main thread, which does the copying. Undefined in the main thread. */
-  readonly #mainThread: ThreadChannel<undefined, CopyReport> | undefined;
+  readonly #channelToMainThread: ThreadChannel<undefined, CopyReport> | undefined;
   readonly #stopController = new AbortController();
   #state: MirrorState | undefined;
   /** When this gateway last saw the turn or the step change. */
   #lastProgressMs = 0;
   /** When this gateway saw the role change. */
   #roleChangedMs: number | undefined;
-  #turn: Turn | undefined;
+  #copyRun: Turn | undefined;
   #roleWork: Promise<void> | undefined;
-  #polling: Promise<void> | undefined;
+  #pollLoopDone: Promise<void> | undefined;
   /**
    * The reason why this gateway cannot copy, if that reason cannot be stored in the cluster. Empty
    * if there is no such reason.
    */
-  #problem = '';
+  #localProblem = '';
   #hasPolled = false;
   /**
    * After a forced promotion: the last revision that this store shares with its former source. Read
    * once per turn.
    */
-  #commonRevision: { readonly turn: number; readonly revision: number } | undefined;
+  #cachedSharedRevision: { readonly turn: number; readonly revision: number } | undefined;
 
   constructor(parts: FollowerParts) {
-    this.#parts = parts;
+    this.#dependencies = parts;
     this.active = new Exchange(parts, this.#stopController.signal);
     this.monitor = new PeerMonitor(
       parts,
@@ -96,11 +96,11 @@ export class Follower {
       () => this.active.documents.length > 0,
     );
     const { metrics, thread } = parts;
-    const reports = thread?.channel<undefined, CopyReport>('mirror', () => ({
-      problem: this.#problem,
+    const reportChannel = thread?.channel<undefined, CopyReport>('mirror', () => ({
+      problem: this.#localProblem,
       skewMs: this.active.skew.currentMs,
     }));
-    this.#mainThread = thread?.index === 0 ? undefined : reports;
+    this.#channelToMainThread = thread?.index === 0 ? undefined : reportChannel;
     metrics.gauge(
       'kvstore_gateway_mirror_two_primaries',
       '1 if both regions are primaries, or one was set up again and does not follow the other. 0 with active-active.',
@@ -128,7 +128,7 @@ export class Follower {
       () => {
         const state = this.#state;
         if (state === undefined || !isMirror(state)) return state && this.active.ageMs / 1_000;
-        const { logTimeMs } = this.#parts.client;
+        const { logTimeMs } = this.#dependencies.client;
         return (ageMsOf(state, logTimeMs) ?? Math.max(logTimeMs - state.changedAt, 0)) / 1_000;
       },
     );
@@ -144,32 +144,34 @@ export class Follower {
 
   /** The mirror status for the API, as of the last poll. */
   get document(): Draft<Mirror> | undefined {
-    const { client } = this.#parts;
+    const { client } = this.#dependencies;
     if (this.#state === undefined || client.clusterTag === undefined) return undefined;
-    const shared =
-      this.#commonRevision?.turn === this.#state.turn ? this.#commonRevision.revision : undefined;
+    const lastSharedRevision =
+      this.#cachedSharedRevision?.turn === this.#state.turn
+        ? this.#cachedSharedRevision.revision
+        : undefined;
     return mirrorDocument(
       this.withProblem(this.#state),
       clusterOf(client),
       client.logTimeMs,
-      shared,
+      lastSharedRevision,
     );
   }
 
   /** Reads the current role and active-active namespaces. Needs a quorum. */
   readDocuments(): Promise<Pick<ReplyOf<'Status'>, 'mirror' | 'active'> | Failure> {
-    const { client } = this.#parts;
+    const { client } = this.#dependencies;
     return catchFailure(async () => {
       const [state, active] = await Promise.all([
         ask(client, { kind: 'mirror' }),
         this.active.readDocuments(),
       ]);
-      const shared = await sharedRevision(client, state);
+      const lastSharedRevision = await sharedRevision(client, state);
       const mirror = mirrorDocument(
         this.withProblem(state),
         clusterOf(client),
         client.logTimeMs,
-        shared,
+        lastSharedRevision,
       );
       const warnings = state.role === 'primary' ? await standbyWarnings(client, state.lineage) : [];
       return { mirror: withWarnings(mirror, warnings), active };
@@ -190,7 +192,7 @@ export class Follower {
    * store is not a mirror.
    */
   get ageMs(): number | undefined {
-    return this.#state && ageMsOf(this.#state, this.#parts.client.logTimeMs);
+    return this.#state && ageMsOf(this.#state, this.#dependencies.client.logTimeMs);
   }
 
   /**
@@ -198,8 +200,8 @@ export class Follower {
    * before its first copy, because it would report existing keys as missing.
    */
   get notReady(): string | undefined {
-    if (this.#parts.link.edge === undefined || this.ageMs !== undefined) return undefined;
-    return `the edge has no copy yet. ${this.#problem || (this.#state?.problem ?? '')}`.trim();
+    if (this.#dependencies.link.edge === undefined || this.ageMs !== undefined) return undefined;
+    return `the edge has no copy yet. ${this.#localProblem || (this.#state?.problem ?? '')}`.trim();
   }
 
   /**
@@ -212,7 +214,7 @@ export class Follower {
 
   get notCopyingReason(): string | undefined {
     const isFailing = this.document?.state === 'failing';
-    const role = this.#parts.link.edge === undefined ? 'standby' : 'edge';
+    const role = this.#dependencies.link.edge === undefined ? 'standby' : 'edge';
     return isFailing ? `this ${role} cannot copy its source: see kvstore mirror status` : undefined;
   }
 
@@ -238,17 +240,17 @@ export class Follower {
    */
   async isReplaced(): Promise<boolean> {
     if (this.#state?.role !== 'demoted') return false;
-    const { role, cursor } = await ask(this.#parts.client, { kind: 'mirror' });
+    const { role, cursor } = await ask(this.#dependencies.client, { kind: 'mirror' });
     return role === 'demoted' && cursor > 0;
   }
 
   /**
-   * The last revision of a demoted store that the other region is known to have. That revision is
-   * `cursor`, once the successor is known to have copied this store. Until then `cursor` is 0, and
-   * the result is the last revision that every standby has acknowledged. Throws `FailureException`.
+   * Returns the last revision of a demoted store that the other region is known to have. Once the
+   * successor has copied this store, that is `cursor`. While `cursor` is still 0, it is the last
+   * revision that every standby has acknowledged. Throws `FailureException`.
    */
   async copiedRevision({ cursor }: MirrorState): Promise<number> {
-    return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
+    return cursor || ((await heldCursor(this.#dependencies.client)) ?? 0);
   }
 
   /**
@@ -267,13 +269,13 @@ export class Follower {
    * knows, if there is one.
    */
   withProblem(state: MirrorState): MirrorState {
-    const problem = this.monitor.currentAlarm(state) ?? this.#problem;
+    const problem = this.monitor.currentAlarm(state) ?? this.#localProblem;
     return problem === '' ? state : { ...state, problem };
   }
 
   /**
-   * Makes a new store an edge, so that it never accepts a write. Throws `StartError` if it has
-   * other data.
+   * Makes a new store an edge, so that it never accepts a write. Throws `StartError` if the store
+   * has keys of its own, has another role, or is an edge of another range.
    */
   async prepareEdge(): Promise<void> {
     // This timer keeps the process from exiting during the wait: no port is open yet, and the
@@ -286,20 +288,20 @@ export class Follower {
   }
 
   start(): void {
-    this.#polling = this.#pollLoop();
+    this.#pollLoopDone = this.#pollLoop();
   }
 
   async stop(): Promise<void> {
     this.#stopController.abort();
-    this.#turn?.stop();
-    this.#parts.link.peer.close();
-    await this.#polling;
+    this.#copyRun?.stop();
+    this.#dependencies.link.peer.close();
+    await this.#pollLoopDone;
     await this.#roleWork;
     await this.active.waitUntilStopped();
   }
 
   async #pollLoop(): Promise<void> {
-    const { client, log } = this.#parts;
+    const { client, log } = this.#dependencies;
     const { signal } = this.#stopController;
     while (!signal.aborted) {
       const state = await mirrorState(client, POLL_MS, EVENTUAL);
@@ -309,15 +311,15 @@ export class Follower {
         // does for a whole turn. An error is only logged: reads do not depend on copying, and the
         // next turn resumes at the stored cursor.
         this.#roleWork ??= (
-          this.#mainThread
-            ? this.#syncFromMainThread(state, this.#mainThread)
+          this.#channelToMainThread
+            ? this.#syncFromMainThread(state, this.#channelToMainThread)
             : this.#runRole(state)
         )
           .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
           .finally(() => (this.#roleWork = undefined));
         // Every thread reads the state of the active-active namespaces, but only the main thread of
         // a primary pulls the peer's writes.
-        await this.active.poll(state.role === 'primary' && this.#mainThread === undefined);
+        await this.active.poll(state.role === 'primary' && this.#channelToMainThread === undefined);
         this.#hasPolled = true;
       }
       await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
@@ -332,7 +334,7 @@ export class Follower {
     if (before?.turn !== state.turn || before.step !== state.step)
       this.#lastProgressMs = performance.now();
     if (before?.role !== state.role)
-      this.#parts.log.event('info', `the role of this store is ${state.role}`);
+      this.#dependencies.log.event('info', `the role of this store is ${state.role}`);
   }
 
   /**
@@ -342,23 +344,24 @@ export class Follower {
    * configuration in an edge.
    */
   async #runRole(state: MirrorState): Promise<void> {
-    const { client, link } = this.#parts;
+    const { client, link } = this.#dependencies;
     if (link.edge !== undefined) {
       const refusal = await this.#becomeEdge();
-      if (refusal !== undefined) return this.#setProblem(isFailure(refusal) ? '' : refusal.cause);
+      if (refusal !== undefined)
+        return this.#setLocalProblem(isFailure(refusal) ? '' : refusal.cause);
       // `source` is empty until the edge has first reached the store that it copies.
       if (state.source !== '') return this.#claimAndCopy(state);
       // `discards: false` forbids replacing keys whose writes the source lacks. `isProtected` is
       // checked only for standbys, so its value does not matter here.
-      const done = await follow(client, link, {
+      const followResult = await follow(client, link, {
         discards: false,
         isProtected: true,
         timeoutMs: TIMEOUT_MS,
       });
-      return this.#setProblem(isFailure(done) ? done.detail : '');
+      return this.#setLocalProblem(isFailure(followResult) ? followResult.detail : '');
     }
     if (state.role === 'standby') return this.#claimAndCopy(state);
-    this.#setProblem(
+    this.#setLocalProblem(
       state.role === 'edge' ? 'This store is an edge: start it with follow, not mirror.peer.' : '',
     );
     if (state.role !== 'edge') await this.#checkPeer(state);
@@ -370,20 +373,21 @@ export class Follower {
    */
   async #syncFromMainThread(
     state: MirrorState,
-    mainThread: ThreadChannel<undefined, CopyReport>,
+    channelToMainThread: ThreadChannel<undefined, CopyReport>,
   ): Promise<void> {
-    const { problem, skewMs } = await mainThread.ask(0, undefined);
-    this.#problem = problem;
+    const { problem, skewMs } = await channelToMainThread.ask(0, undefined);
+    this.#localProblem = problem;
     this.active.skew.recordSkew(skewMs);
-    if (this.#parts.link.edge === undefined && !isMirror(state)) await this.#checkPeer(state);
+    if (this.#dependencies.link.edge === undefined && !isMirror(state))
+      await this.#checkPeer(state);
   }
 
   async #checkPeer(state: MirrorState): Promise<void> {
-    const { client } = this.#parts;
+    const { client } = this.#dependencies;
     await this.monitor.poll(state);
-    if (state.isForced && this.#commonRevision?.turn !== state.turn) {
+    if (state.isForced && this.#cachedSharedRevision?.turn !== state.turn) {
       await catchFailure(async () => {
-        this.#commonRevision = {
+        this.#cachedSharedRevision = {
           turn: state.turn,
           revision: await commonRevisionOf(client, state),
         };
@@ -392,30 +396,30 @@ export class Follower {
   }
 
   async #claimAndCopy({ holder, claimExpiresAt }: MirrorState): Promise<void> {
-    const { client, link, gateway, log } = this.#parts;
+    const { client, link, gateway, log } = this.#dependencies;
     const isClaimedByOther =
       holder !== '' && holder !== gateway && claimExpiresAt > client.logTimeMs;
     if (isClaimedByOther && performance.now() - this.#lastProgressMs < CLAIM_IDLE_MS)
-      return this.#setProblem('');
+      return this.#setLocalProblem('');
     const state = await control(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
     if (isFailure(state) || state.holder !== gateway || this.#stopController.signal.aborted) return;
-    // When an edge's source fails, this looks for the region that has replaced the source. Resolves
-    // with true if the edge now follows that region.
-    const moveOn = async () =>
+    // When an edge's source fails, this function looks for the region that has replaced the source.
+    // Resolves with true if the edge now follows that region.
+    const followReplacementSource = async () =>
       link.edge !== undefined && moveEdge(client, link, state, this.#stopController.signal);
-    this.#turn = new Turn(
+    this.#copyRun = new Turn(
       {
         client,
         peer: link.peer,
         log,
-        onApplied: () => this.#setProblem(''),
-        trySwitchSource: moveOn,
+        onApplied: () => this.#setLocalProblem(''),
+        trySwitchSource: followReplacementSource,
       },
       state,
     );
-    const turnFailure = await this.#turn.run();
+    const turnFailure = await this.#copyRun.run();
     if (turnFailure?.code === 'INVALID_ARGUMENT')
-      this.#setProblem(`This store refuses what its source sends: ${turnFailure.detail}.`);
+      this.#setLocalProblem(`This store refuses what its source sends: ${turnFailure.detail}.`);
   }
 
   /**
@@ -423,7 +427,7 @@ export class Follower {
    * the store is that edge, a `cause` if it cannot become that edge, or the `Failure` of a request.
    */
   async #becomeEdge(): Promise<Failure | { readonly cause: string } | undefined> {
-    const { client, link } = this.#parts;
+    const { client, link } = this.#dependencies;
     const { namespace = '', prefix = '' } = link.edge ?? {};
     const found = await client.query({ kind: 'mirror' }, EVENTUAL, TIMEOUT_MS);
     if (isFailure(found)) return found;
@@ -456,9 +460,9 @@ export class Follower {
     };
   }
 
-  #setProblem(problem: string): void {
-    if (problem !== '' && this.#problem === '')
-      this.#parts.log.event('warn', `the mirror is not copying: ${problem}`);
-    this.#problem = problem;
+  #setLocalProblem(problem: string): void {
+    if (problem !== '' && this.#localProblem === '')
+      this.#dependencies.log.event('warn', `the mirror is not copying: ${problem}`);
+    this.#localProblem = problem;
   }
 }

@@ -36,7 +36,7 @@ interface Parts {
  * of both regions, because a primary keeps a sink for its standby. `unknown` means that the sinks
  * could not be read.
  */
-type Replaced = 'own' | 'peer' | 'unknown' | undefined;
+type RecreatedRegion = 'own' | 'peer' | 'unknown' | undefined;
 
 const TWO_PRIMARIES = 'The other region is a primary too, and the two diverge: demote one of them.';
 const RECREATED_ALARMS = {
@@ -52,7 +52,7 @@ const ASK_PEER_MS = 2_000;
  * How long a check of the peer stays valid. Longer than the time from one status request to the end
  * of the next.
  */
-const CONFIRMED_MS = 3 * ASK_PEER_MS;
+const CONFIRMATION_VALID_MS = 3 * ASK_PEER_MS;
 /** How long `checkBeforeStatus` may delay a reply. Shorter than the timeout of the peer's status request. */
 const STATUS_WAIT_MS = 1_500;
 
@@ -60,12 +60,16 @@ export class PeerMonitor {
   readonly #parts: Parts;
   readonly #signal: AbortSignal;
   readonly #isActiveActive: () => boolean;
-  #askedMs = -Infinity;
-  #checking: Promise<Failure | void> | undefined;
+  #lastAskedMs = -Infinity;
+  #runningCheck: Promise<Failure | void> | undefined;
   /** Consecutive requests without an answer. Each goes to the next address. */
-  #failures = 0;
+  #unansweredCount = 0;
   #isPeerUpgraded = false;
-  #confirmed: { readonly turn: number; readonly askedMs: number } | undefined;
+  /**
+   * The last check of the peer that gave this store no reason to step down: the store's turn at
+   * that check, and when the check began.
+   */
+  #lastConfirmation: { readonly turn: number; readonly askedMs: number } | undefined;
   /** An alarm is valid only until this store's turn changes. */
   #alarm: { readonly turn: number; readonly text: string } | undefined;
   #newStoreCheck: Promise<Failure | undefined> | undefined;
@@ -98,14 +102,14 @@ export class PeerMonitor {
    * that it must step down. An unreachable peer counts as asked.
    */
   isConfirmed({ turn }: MirrorState): boolean {
-    const last = this.#confirmed;
-    return last?.turn === turn && performance.now() - last.askedMs < CONFIRMED_MS;
+    const last = this.#lastConfirmation;
+    return last?.turn === turn && performance.now() - last.askedMs < CONFIRMATION_VALID_MS;
   }
 
   /** Asks the peer if a check is due. Called for a primary or a demoted store. */
   async poll(state: MirrorState): Promise<void> {
     const isUrgent = state.role === 'primary' && !this.isConfirmed(state);
-    if (isUrgent || performance.now() - this.#askedMs >= ASK_PEER_MS)
+    if (isUrgent || performance.now() - this.#lastAskedMs >= ASK_PEER_MS)
       await this.#startOrJoinCheck(state);
   }
 
@@ -147,54 +151,55 @@ export class PeerMonitor {
   }
 
   #startOrJoinCheck(state: MirrorState): Promise<Failure | void> {
-    this.#checking ??= catchFailure(() => this.#check(state)).finally(
-      () => (this.#checking = undefined),
+    this.#runningCheck ??= catchFailure(() => this.#checkPeer(state)).finally(
+      () => (this.#runningCheck = undefined),
     );
-    return this.#checking;
+    return this.#runningCheck;
   }
 
   /**
-   * Asks the peer for its status, and acts on the first case that applies: 1. The peer does not
-   * answer: this store is confirmed once all addresses have failed. 2. This store is new, and the
-   * peer was paired with another one: this store is demoted. 3. The peer has succeeded this store
-   * as the primary: this store yields. 4. Otherwise, the alarm is updated, and this store is
-   * confirmed (see `isConfirmed`).
+   * Asks the peer for its status, and acts on the first case that applies:
+   * 1. The peer does not answer: this store is confirmed once all addresses have failed.
+   * 2. This store is new, and the peer was paired with another store: this store is demoted.
+   * 3. The peer has succeeded this store as the primary: this store yields.
+   * 4. Otherwise, the alarm is updated, and this store is confirmed (see `isConfirmed`).
    */
-  async #check(state: MirrorState): Promise<void> {
+  async #checkPeer(state: MirrorState): Promise<void> {
     const { client, link } = this.#parts;
-    const askedMs = (this.#askedMs = performance.now());
-    const other = await peerStatus(link.peer, ASK_PEER_MS, this.#signal);
-    if (isFailure(other)) {
-      this.#failures += 1;
+    const askedMs = (this.#lastAskedMs = performance.now());
+    const peerReply = await peerStatus(link.peer, ASK_PEER_MS, this.#signal);
+    if (isFailure(peerReply)) {
+      this.#unansweredCount += 1;
       // The peer counts as unreachable only after all of its addresses have failed.
-      if (this.#failures < link.peer.addressCount) return;
+      if (this.#unansweredCount < link.peer.addressCount) return;
     } else {
-      this.#failures = 0;
-      this.#isPeerUpgraded = !runsEarlierRelease(other);
-      await rememberDemotion(client, state, other);
-      const recreated = await this.#recreatedRegion(other, state);
+      this.#unansweredCount = 0;
+      this.#isPeerUpgraded = !runsEarlierRelease(peerReply);
+      await rememberDemotion(client, state, peerReply);
+      const recreated = await this.#recreatedRegion(peerReply, state);
       if (recreated === 'own' && (await this.#demoteIfNew(state))) return;
-      const isPeerAlsoPrimary = isSecondPrimary(other, state, clusterOf(client));
+      const isPeerAlsoPrimary = isSecondPrimary(peerReply, state, clusterOf(client));
       // `#yieldTo` steps down, and records that this store knows of the peer's promotion. A store
       // that is already demoted calls it too, but only if neither region was recreated. Otherwise
       // it could record an unrelated peer. If this store were later promoted by force, that record
       // would make its promotion count as the later one, and the unrelated peer would step down.
       const mayYield = isPeerAlsoPrimary && (recreated === undefined || state.role === 'primary');
-      if (mayYield && (await this.#isSucceededBy(other, state))) return this.#yieldTo(other, state);
+      if (mayYield && (await this.#isSucceededBy(peerReply, state)))
+        return this.#yieldTo(peerReply, state);
       // If the sinks could not be read, leave the alarm as it is. Two primaries can be detected
       // without the sinks.
       if (recreated !== 'unknown' || isPeerAlsoPrimary)
-        this.#setAlarm(this.#alarmFor(other, state, recreated), state);
+        this.#setAlarm(this.#alarmFor(peerReply, state, recreated), state);
     }
-    this.#confirmed = { turn: state.turn, askedMs };
+    this.#lastConfirmation = { turn: state.turn, askedMs };
   }
 
-  async #recreatedRegion(other: Status, state: MirrorState): Promise<Replaced> {
+  async #recreatedRegion(peerReply: Status, state: MirrorState): Promise<RecreatedRegion> {
     const { client, link } = this.#parts;
     if (this.#isActiveActive()) return undefined;
-    const sinks = () =>
+    const readPeerSinks = () =>
       link.peer.call<ReplyOf<'SinkList'>>('GET', '/admin/sinks', {}, ASK_PEER_MS, this.#signal);
-    const found = await catchFailure(() => replacedRegion(client, state, other, sinks));
+    const found = await catchFailure(() => replacedRegion(client, state, peerReply, readPeerSinks));
     // An object is a `Failure`.
     return typeof found === 'object' ? 'unknown' : found;
   }
@@ -213,11 +218,11 @@ export class PeerMonitor {
     return true;
   }
 
-  #alarmFor(other: Status, state: MirrorState, recreated: Replaced): string | undefined {
+  #alarmFor(peerReply: Status, state: MirrorState, recreated: RecreatedRegion): string | undefined {
     if (this.#isActiveActive()) return undefined;
     const isEitherRecreated = recreated === 'own' || recreated === 'peer';
-    if (state.role === 'primary' && other.role === 'primary') {
-      const isPeerAlsoPrimary = isSecondPrimary(other, state, clusterOf(this.#parts.client));
+    if (state.role === 'primary' && peerReply.role === 'primary') {
+      const isPeerAlsoPrimary = isSecondPrimary(peerReply, state, clusterOf(this.#parts.client));
       return isPeerAlsoPrimary || isEitherRecreated ? TWO_PRIMARIES : undefined;
     }
     // This store was set up in place of a lost primary. No alarm is needed here, because the peer,
@@ -233,14 +238,14 @@ export class PeerMonitor {
   }
 
   /** Whether the other region has succeeded this store as the primary. */
-  async #isSucceededBy(other: Status, state: MirrorState): Promise<boolean> {
+  async #isSucceededBy(peerReply: Status, state: MirrorState): Promise<boolean> {
     const { client, link, hasWitness = false } = this.#parts;
     if (state.role === 'demoted') return true;
-    const own = {
+    const ownStatus = {
       ...mirrorDocument(state, clusterOf(client), client.logTimeMs),
       known_peer: await knownPeer(client, state),
     };
-    if (!mustYield(own, other)) return false;
+    if (!mustYield(ownStatus, peerReply)) return false;
     if (!hasWitness) return true;
     // With a witness, the failover protocol itself deals with two primaries that it has paired: the
     // one with the higher generation wins. (A generation is a block of revision numbers, and a
@@ -259,17 +264,17 @@ export class PeerMonitor {
     return !pair || (generation ?? 0) > generationOf(revision);
   }
 
-  async #yieldTo(other: Status, state: MirrorState): Promise<void> {
+  async #yieldTo(peerReply: Status, state: MirrorState): Promise<void> {
     const { client, log } = this.#parts;
-    const { cluster = '', lineage = 0, turn = 0 } = other;
+    const { cluster = '', lineage = 0, turn = 0 } = peerReply;
     const isPrimary = state.role === 'primary';
-    this.#confirmed = undefined;
+    this.#lastConfirmation = undefined;
     // Find the last revision of this store that the other region has. If `copiedBy` does not know
     // it, and this store was that region's standby, use the revision of this store's promotion:
     // everything before came from that region.
     const inheritedRevision =
       state.source === cluster && state.sourceLineage === lineage ? state.changedRevision : 0;
-    const copiedRevision = (await copiedBy(client, other)) ?? inheritedRevision;
+    const copiedRevision = (await copiedBy(client, peerReply)) ?? inheritedRevision;
     // Check again: the role may have changed while the peer was asked.
     if ((await ask(client, { kind: 'mirror' })).turn !== state.turn) return;
     // A store that is already demoted is demoted again only to record `copiedRevision` as its
@@ -286,8 +291,8 @@ export class PeerMonitor {
   }
 }
 
-function isSecondPrimary(other: Status, { turn }: MirrorState, cluster: string): boolean {
+function isSecondPrimary(peerReply: Status, { turn }: MirrorState, cluster: string): boolean {
   // Every store begins as a primary, so two stores whose roles have never changed are no conflict.
-  const areNew = turn === 0 && (other.turn ?? 0) === 0;
-  return other.role === 'primary' && !areNew && other.cluster !== cluster;
+  const areRolesUnchanged = turn === 0 && (peerReply.turn ?? 0) === 0;
+  return peerReply.role === 'primary' && !areRolesUnchanged && peerReply.cluster !== cluster;
 }

@@ -24,20 +24,20 @@ interface Connection {
  */
 const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
 const DETAIL_LENGTH_MAX = 600;
-const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;
+const UNTRUSTED_CERTIFICATE_CODES = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;
 
 export class Peer {
   readonly #urls: readonly string[];
-  readonly #credentials: () => Credentials;
-  readonly #section: string;
+  readonly #loadCredentials: () => Credentials;
+  readonly #configSection: string;
   #addressIndex = 0;
   #connection: Connection | undefined;
 
   /** `section` is the configuration section that holds the credentials. */
-  constructor(urls: readonly string[], credentials: () => Credentials, section = 'mirror') {
-    this.#section = section;
+  constructor(urls: readonly string[], loadCredentials: () => Credentials, section = 'mirror') {
+    this.#configSection = section;
     this.#urls = urls;
-    this.#credentials = credentials;
+    this.#loadCredentials = loadCredentials;
   }
 
   get addressCount(): number {
@@ -66,31 +66,31 @@ export class Peer {
     // `searchParams` writes a space as `+`, and a real plus sign as `%2B`. Use the unambiguous
     // `%20` for spaces.
     url.search = url.search.replaceAll('+', '%20');
-    let why: Failure;
+    let callFailure: Failure;
     try {
       const body = method === 'GET' ? undefined : JSON.stringify(fields);
       const { status, document } = await this.#exchange(url, body, silenceMs, signal);
       if (status === 200 && document !== undefined) return document as Answer;
-      why = failureOf(origin, this.#section, status, document);
+      callFailure = failureOf(origin, this.#configSection, status, document);
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
       // Replace the message of Node.js, which recommends a Node.js flag instead of our option.
-      const cause = UNTRUSTED.test(code ?? '')
-        ? `its certificate is not trusted (${code}). Add its CA to ${this.#section}.ca_file`
+      const cause = UNTRUSTED_CERTIFICATE_CODES.test(code ?? '')
+        ? `its certificate is not trusted (${code}). Add its CA to ${this.#configSection}.ca_file`
         : message || code;
-      why = failure('UNAVAILABLE', `${origin} cannot be reached: ${cause}.`);
+      callFailure = failure('UNAVAILABLE', `${origin} cannot be reached: ${cause}.`);
     }
     // Switch to the next address, unless a concurrent call has failed and switched already.
     if (usedAddressIndex === this.#addressIndex) {
       this.#addressIndex = (usedAddressIndex + 1) % this.#urls.length;
-      this.#retire();
+      this.#dropConnection();
     }
-    return why;
+    return callFailure;
   }
 
   /** Returns one `Peer` per address, each with its own connections. The caller closes them. */
   split(): Peer[] {
-    return this.#urls.map((url) => new Peer([url], this.#credentials, this.#section));
+    return this.#urls.map((url) => new Peer([url], this.#loadCredentials, this.#configSection));
   }
 
   close(): void {
@@ -98,16 +98,20 @@ export class Peer {
     this.#connection = undefined;
   }
 
-  /** Drops the connection. Calls in flight keep their sockets. */
-  #retire(): void {
+  /** Unlike `close`, lets calls in flight keep their sockets. */
+  #dropConnection(): void {
     this.#connection?.client.drain();
     this.#connection = undefined;
   }
 
   async #exchange(url: URL, body: string | undefined, silenceMs: number, signal?: AbortSignal) {
     if (this.#connection === undefined) {
-      const { authorization } = this.#credentials();
-      const client = new HttpClient({ tls: this.#credentials, allow: 'plain', keepAlive: true });
+      const { authorization } = this.#loadCredentials();
+      const client = new HttpClient({
+        tls: this.#loadCredentials,
+        allow: 'plain',
+        keepAlive: true,
+      });
       this.#connection = { client, authorization };
     }
     const { client, authorization } = this.#connection;

@@ -47,7 +47,7 @@ export const INCOMPLETE = failure(
 /**
  * Whether a mirror still lacks data, as it does while a full copy of the keys (`copy`) is in
  * progress. A standby is also incomplete if it has never caught up (`syncedAt` is 0), because
- * definitions such as unique indexes arrive only when it does.
+ * definitions such as unique indexes are copied only after it has caught up.
  */
 export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
   return copy !== undefined || (role === 'standby' && syncedAt === 0);
@@ -57,8 +57,8 @@ export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
  * Returns the generation of a revision. Revisions are divided into generations of `REVISIONS_APART`
  * (2^44) each. A standby has a higher generation than its source.
  */
-export function generationOf(at: number): number {
-  return Math.floor(at / REVISIONS_APART);
+export function generationOf(revisionNumber: number): number {
+  return Math.floor(revisionNumber / REVISIONS_APART);
 }
 
 export async function mirrorState(
@@ -92,10 +92,12 @@ export async function promote(client: Client, how: Promotion, timeoutMs: number)
 
 /** Moves a primary to a later generation. */
 export function advance(client: Client, generation: number, timeoutMs: number): StateResult {
-  // `base` becomes the oldest readable revision. The + 1 deliberately makes the generation's first
-  // revision unreadable. That revision stands in for the last common revision of two diverged
-  // regions if the real one is unknown. An export of the changes since then must fail, or it would
-  // silently miss the keys written in earlier generations.
+  // `base` becomes the oldest readable revision. The + 1 makes the generation's first revision
+  // unreadable, on purpose.
+  //
+  // If two regions have diverged and their last common revision is unknown, the generation's first
+  // revision is used in its place. An export of the changes since then would silently miss the keys
+  // written in earlier generations. With that revision unreadable, the export fails instead.
   const base = revision(generation * REVISIONS_APART + 1);
   return control(client, { kind: 'advance', base }, timeoutMs);
 }
@@ -147,7 +149,8 @@ export function follow(
       await expectNoDefinitions(client);
     // Discarding needs no permission if the peer has all of this store's writes, as nothing is
     // lost.
-    const discards = options.discards || (await isCopiedBy(client, peer, state, timeoutMs));
+    const discards =
+      options.discards || (await isDemotedAndFullyCopied(client, peer, state, timeoutMs));
     const nextGenerationStart =
       (Math.floor(Math.max(sourceInfo.revision ?? 0, ownRevision) / REVISIONS_APART) + 1) *
       REVISIONS_APART;
@@ -169,7 +172,7 @@ export function follow(
     } as const;
     const reply = await control(client, action, timeoutMs);
     if (!isFailure(reply) || !reply.detail.includes('not empty')) return reply;
-    return { ...reply, detail: `${reply.detail} ${remedyOf(state)}` };
+    return { ...reply, detail: `${reply.detail} ${notEmptyRemedyOf(state)}` };
   });
 }
 
@@ -208,13 +211,18 @@ async function expectNoDefinitions(client: MirrorClient): Promise<void> {
 }
 
 /** Whether this store is demoted and the peer has all of its writes. */
-async function isCopiedBy(client: MirrorClient, peer: Peer, state: MirrorState, timeoutMs: number) {
+async function isDemotedAndFullyCopied(
+  client: MirrorClient,
+  peer: Peer,
+  state: MirrorState,
+  timeoutMs: number,
+) {
   if (state.role !== 'demoted') return false;
-  const other = orThrow(await peerStatus(peer, timeoutMs));
-  return ((await copiedBy(client, other)) ?? -1) >= state.changedRevision;
+  const statusOfPeer = orThrow(await peerStatus(peer, timeoutMs));
+  return ((await copiedBy(client, statusOfPeer)) ?? -1) >= state.changedRevision;
 }
 
-function remedyOf({ role }: MirrorState): string {
+function notEmptyRemedyOf({ role }: MirrorState): string {
   if (role === 'primary') return 'To replace its keys, demote it, and follow with --discard.';
   return role === 'demoted'
     ? 'The peer may not have all of this store’s writes. Save them with `kvstore mirror export`, and follow with --discard.'

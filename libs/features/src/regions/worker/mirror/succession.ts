@@ -7,7 +7,7 @@
  * Invariants
  *   1. Region A yields to region B only if B's promotion is known to be the later one: B knew of
  *      A's promotion, and A did not know of B's. So at most one region yields.
- *   2. If A runs an earlier release, it lacks rule 1, and yields whenever its former standby B
+ *   2. If A runs an earlier release, it lacks invariant 1, and yields whenever its former standby B
  *      reports the primary role. To keep both from yielding, B normally stays the primary. B yields
  *      only if it has seen A demoted, which proves that A's promotion is the later one. B then
  *      yields before it reports its own role (`PeerMonitor.checkBeforeStatus`).
@@ -45,11 +45,13 @@ function knewOf(region: Status, other: Status): boolean {
     return runsEarlierRelease(region) && (region.cursor ?? 0) > (other.changed_revision ?? 0);
   }
   // Case 3: a region that handed over in a planned switch knew of the other's promotion, even if it
-  // never saw the result. The switch was planned if `other.lost_from` is unset, since a forced
-  // promotion sets it. `region` must also have become the primary again afterwards: its turn must
-  // be above the one that `other` has recorded. Without such a record, the result is false.
+  // never saw the result. Two things must hold:
+  //   - `region` was demoted. This is so if `other.lost_from`, which a forced promotion sets, is
+  //     unset.
+  //   - `region` became the primary again afterwards: `other` has recorded a turn of `region`, and
+  //     the current turn is higher.
   //
-  // If `region` runs an earlier release, that record itself proves the demotion, because `other`
+  // If `region` runs an earlier release, the second condition implies the first, because `other`
   // records the turn of such a region only on seeing it demoted.
   const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
   const hasHandedOver = isSuccessor(other, region) && wasDemoted;
@@ -76,7 +78,10 @@ function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;
 }
 
-/** A release that lacks rule 1 is recognized by not reporting `changed_revision`. */
+/**
+ * Whether the region runs a release that lacks invariant 1. Such a release does not report
+ * `changed_revision`.
+ */
 export function runsEarlierRelease(status: Status): boolean {
   return status.changed_revision === undefined;
 }

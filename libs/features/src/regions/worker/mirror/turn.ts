@@ -85,11 +85,11 @@ const ACKNOWLEDGE_MS = 1_000;
 const BATCH_DELAY_MS = 25;
 
 export class Turn {
-  readonly #parts: TurnParts;
-  readonly #state: MirrorState;
-  readonly #stop = new AbortController();
+  readonly #dependencies: TurnParts;
+  readonly #stateAtClaim: MirrorState;
+  readonly #abortController = new AbortController();
   readonly #inFlight: Promise<unknown>[] = [];
-  #step = 0;
+  #lastStepNumber = 0;
   #progress: Progress;
   /**
    * The revision of the source's access rules, and the digest of its settings (such as
@@ -99,7 +99,7 @@ export class Turn {
   #settingsDigest = '';
   /** All changes up to this revision of the source have been applied. */
   #appliedRevision: number;
-  #acknowledgedMs = -Infinity;
+  #acknowledgedAtMs = -Infinity;
   #fingerprint = '';
   /** The record about the source that was last stored. */
   #knownSource: KnownPeer | undefined;
@@ -107,8 +107,8 @@ export class Turn {
   /** `state` is the mirror state right after the claim. */
   constructor(parts: TurnParts, state: MirrorState) {
     const { sourceRevision, syncedAt, drained, problem } = state;
-    this.#parts = parts;
-    this.#state = state;
+    this.#dependencies = parts;
+    this.#stateAtClaim = state;
     this.#progress = { kind: 'progress', sourceRevision, syncedAt, drained, problem };
     this.#appliedRevision = state.cursor;
   }
@@ -121,7 +121,7 @@ export class Turn {
       RENEW_MS,
     );
     try {
-      await this.#copy();
+      await this.#followSource();
       return undefined;
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
@@ -133,21 +133,21 @@ export class Turn {
   }
 
   stop(): void {
-    this.#stop.abort();
+    this.#abortController.abort();
   }
 
   /**
    * Fetches and applies pages. The position `START` asks for a new full copy. A position that ends
    * with `END` means that a full copy has read all keys.
    */
-  async #copy(): Promise<void> {
-    const { signal } = this.#stop;
-    let position = storedPosition(this.#state);
+  async #followSource(): Promise<void> {
+    const { signal } = this.#abortController;
+    let position = storedPosition(this.#stateAtClaim);
     let prefetched: Promise<Page | Failure> | undefined;
-    this.#knownSource = await knownPeer(this.#parts.client, this.#state);
+    this.#knownSource = await knownPeer(this.#dependencies.client, this.#stateAtClaim);
     this.#fingerprint = this.#knownSource?.fingerprint ?? '';
     while (!signal.aborted) {
-      if (position.endsWith(END)) position = await this.#endCopy(position);
+      if (position.endsWith(END)) position = await this.#endFullCopy(position);
       const page = await (prefetched ?? this.#fetch(position, 0));
       if (signal.aborted) return;
       if (isFailure(page)) {
@@ -160,14 +160,14 @@ export class Turn {
             ? 'The source has compacted changes that were not copied. All keys will be copied again.'
             : page.detail,
         });
-        if (await this.#parts.trySwitchSource()) return;
+        if (await this.#dependencies.trySwitchSource()) return;
         continue;
       }
       position = page.next as string;
       this.#accessRevision = page.access ?? this.#accessRevision;
       this.#settingsDigest = page.digest ?? this.#settingsDigest;
       this.#fingerprint = page.fingerprint ?? this.#fingerprint;
-      // Prefetch the next page, except at the end of a full copy, where `#endCopy` must first
+      // Prefetch the next page, except at the end of a full copy, where `#endFullCopy` must first
       // supply the next position.
       prefetched = position.endsWith(END)
         ? undefined
@@ -181,15 +181,16 @@ export class Turn {
    * Stores the source's `turn` counter and fingerprint, if either has changed. Throws if this store
    * was promoted or claimed again meanwhile (invariant 4).
    */
-  async #storeSourceInfo(turn: number | undefined): Promise<void> {
-    const { source: cluster, sourceLineage: lineage } = this.#state;
+  async #storeSourceInfo(sourceTurn: number | undefined): Promise<void> {
+    const { source: cluster, sourceLineage: lineage } = this.#stateAtClaim;
     const fingerprint = this.#fingerprint;
-    if (turn === undefined) return;
-    if (turn === this.#knownSource?.turn && fingerprint === this.#knownSource.fingerprint) return;
-    const present = await ask(this.#parts.client, { kind: 'mirror' });
-    if (present.turn !== this.#state.turn) refuse('The turn of this gateway has ended.');
-    this.#knownSource = { cluster, lineage, turn, fingerprint };
-    await rememberPeer(this.#parts.client, this.#state, this.#knownSource);
+    if (sourceTurn === undefined) return;
+    if (sourceTurn === this.#knownSource?.turn && fingerprint === this.#knownSource.fingerprint)
+      return;
+    const stored = await ask(this.#dependencies.client, { kind: 'mirror' });
+    if (stored.turn !== this.#stateAtClaim.turn) refuse('The turn of this gateway has ended.');
+    this.#knownSource = { cluster, lineage, turn: sourceTurn, fingerprint };
+    await rememberPeer(this.#dependencies.client, this.#stateAtClaim, this.#knownSource);
   }
 
   /**
@@ -199,15 +200,15 @@ export class Turn {
   async #rememberDivergence({ extra }: Failure): Promise<void> {
     const common = extra?.['common_revision'];
     if (typeof common !== 'number') return;
-    const state = { ...this.#state, cursor: revision(this.#appliedRevision) };
-    await rememberDivergence(this.#parts.client, state, common);
+    const state = { ...this.#stateAtClaim, cursor: revision(this.#appliedRevision) };
+    await rememberDivergence(this.#dependencies.client, state, common);
   }
 
   /** Never rejects. */
   async #fetch(position: string, pauseMs: number): Promise<Page | Failure> {
-    const { client, peer } = this.#parts;
-    const { source, sourceLineage: lineage, namespace, prefix } = this.#state;
-    const { signal } = this.#stop;
+    const { client, peer } = this.#dependencies;
+    const { source, sourceLineage: lineage, namespace, prefix } = this.#stateAtClaim;
+    const { signal } = this.#abortController;
     if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
     // An acknowledgement tells the source which revision this mirror has applied, and is normally
     // sent every `ACKNOWLEDGE_MS`. Until the source's settings have arrived (the digest is still
@@ -215,7 +216,7 @@ export class Turn {
     // settings only in reply to such a request, and a standby must not count as complete without
     // the settings.
     const isAcknowledgementDue =
-      this.#settingsDigest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
+      this.#settingsDigest === '' || performance.now() - this.#acknowledgedAtMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;
     const fields = {
       mirror: clusterOf(client),
@@ -241,25 +242,25 @@ export class Turn {
     if (page.source !== source || typeof page.next !== 'string') {
       return failure('UNAVAILABLE', 'The source does not appear to be a KVStore.');
     }
-    if (isAcknowledgementDue) this.#acknowledgedMs = performance.now();
+    if (isAcknowledgementDue) this.#acknowledgedAtMs = performance.now();
     return { ...page, askedAt };
   }
 
   async #apply(page: Page): Promise<void> {
     const { rules, parts = [], settings, more = false, drained = 0 } = page;
     if (rules !== undefined) await this.#applyItems([{ kind: 'access', document: bytesOf(rules) }]);
-    for (const part of parts) await this.#startStep(bytesOf(part));
+    for (const encodedStep of parts) await this.#startStep(bytesOf(encodedStep));
     if (settings !== undefined) await this.#applySettings(decodeMirrorItems(bytesOf(settings)));
-    const { revision: reached } = parsePosition(page.next as string);
-    const sourceRevision = revision(Math.max(page.revision ?? 0, reached));
+    const { revision: reachedRevision } = parsePosition(page.next as string);
+    const sourceRevision = revision(Math.max(page.revision ?? 0, reachedRevision));
     await this.#storeProgress({
       sourceRevision,
       drained,
       problem: '',
       ...(!more && { syncedAt: page.askedAt }),
     });
-    this.#appliedRevision = reached;
-    this.#parts.onApplied();
+    this.#appliedRevision = reachedRevision;
+    this.#dependencies.onApplied();
   }
 
   /**
@@ -269,15 +270,15 @@ export class Turn {
   async #applySettings(items: readonly MirrorItem[]): Promise<void> {
     const textOf = ({ kind, namespace, name }: DefinitionId) => `${kind}/${namespace}/${name}`;
     const unmatched = new Map(
-      (await sharedDefinitions(this.#parts.client)).map((each) => [textOf(each.id), each]),
+      (await sharedDefinitions(this.#dependencies.client)).map((each) => [textOf(each.id), each]),
     );
     // The filter also removes the source's definitions from the map above, which leaves those to
     // delete.
     const changed = items.filter((item) => {
       if (item.kind !== 'definition') return true;
-      const present = unmatched.get(textOf(item.id));
+      const stored = unmatched.get(textOf(item.id));
       unmatched.delete(textOf(item.id));
-      return present === undefined || compareBytes(present.body, item.body ?? NOTHING) !== 0;
+      return stored === undefined || compareBytes(stored.body, item.body ?? NOTHING) !== 0;
     });
     const deletions = Array.from(unmatched.values(), ({ id }): MirrorItem => ({
       kind: 'definition',
@@ -288,14 +289,14 @@ export class Turn {
   }
 
   /**
-   * Deletes the keys that the copy has not written. Returns the position of the changes that follow
-   * the copy.
+   * Deletes the keys that the full copy has not written. Returns the position of the changes that
+   * follow the full copy.
    */
-  async #endCopy(position: string): Promise<string> {
+  async #endFullCopy(position: string): Promise<string> {
     let page: Partial<NamespacesResult> = {};
     const names = new Set<string>();
     do {
-      page = await ask(this.#parts.client, {
+      page = await ask(this.#dependencies.client, {
         kind: 'namespaces',
         at: page.at,
         resumeAt: page.resumeAt,
@@ -305,8 +306,8 @@ export class Turn {
     for (const namespace of names) {
       for (let from: Uint8Array | undefined = NOTHING; from !== undefined;) {
         // One sweep deletes a limited number of keys, and its outcome says where to continue.
-        const [part = NOTHING] = partsOf([{ kind: 'sweep', namespace, from }]);
-        const outcome = await this.#writeStep(part);
+        const [encodedStep = NOTHING] = partsOf([{ kind: 'sweep', namespace, from }]);
+        const outcome = await this.#writeStep(encodedStep);
         from = outcome.kind === 'range-deleted' ? outcome.next : undefined;
       }
     }
@@ -320,17 +321,18 @@ export class Turn {
    * are applied too.
    */
   async #storeProgress(progress: Partial<Progress>): Promise<void> {
-    const { log } = this.#parts;
-    const { problem: before } = this.#progress;
+    const { log } = this.#dependencies;
+    const { problem: previousProblem } = this.#progress;
     const { problem } = (this.#progress = { ...this.#progress, ...progress });
-    if (problem !== '' && before === '') log.event('warn', `the mirror is not copying: ${problem}`);
-    if (problem === '' && before !== '') log.event('info', 'the mirror is copying again');
+    if (problem !== '' && previousProblem === '')
+      log.event('warn', `the mirror is not copying: ${problem}`);
+    if (problem === '' && previousProblem !== '') log.event('info', 'the mirror is copying again');
     await this.#applyItems([this.#progress]);
   }
 
   /** Resolves when these and all earlier steps are applied. */
   async #applyItems(items: readonly MirrorItem[]): Promise<void> {
-    for (const part of partsOf(items)) await this.#startStep(part);
+    for (const encodedStep of partsOf(items)) await this.#startStep(encodedStep);
     await Promise.all(this.#inFlight.splice(0));
   }
 
@@ -351,9 +353,12 @@ export class Turn {
    * the step fails.
    */
   async #writeStep(items: Uint8Array): Promise<Outcome> {
-    const step = { turn: this.#state.turn, step: (this.#step += 1), items };
+    const step = { turn: this.#stateAtClaim.turn, step: (this.#lastStepNumber += 1), items };
     const { outcome } = orThrow(
-      await this.#parts.client.write({ kind: 'mirror-apply', ...ORIGIN, ...step }, TIMEOUT_MS),
+      await this.#dependencies.client.write(
+        { kind: 'mirror-apply', ...ORIGIN, ...step },
+        TIMEOUT_MS,
+      ),
     );
     if (outcome.kind !== 'rejected') return outcome;
     const isInvalid = outcome.code === RejectCode.invalidArgument;

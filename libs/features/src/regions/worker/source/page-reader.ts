@@ -49,23 +49,20 @@ export class PageReader {
   readonly parts = new Parts();
   readonly #client: MirrorClient;
   /** The page's memory reservation. `fits` extends the reservation if that is possible without waiting. */
-  readonly #room: PageRoom;
+  readonly #reservation: PageRoom;
   readonly #namespace: string;
   readonly #prefix: Uint8Array;
   readonly #endMs = performance.now() + PAGE_MS;
+  /** The last revision that a 'commit' item has reported to the mirror as complete. */
+  #lastReportedRevision = 0;
   /**
-   * The last revision that was reported to the mirror as complete, by a 'commit' item. Unrelated to
-   * a commit in Raft.
-   */
-  #committed = 0;
-  /**
-   * Whether changes may have been sent since `#committed`. Starts as true, because the previous
+   * Whether changes may have been sent since `#lastReportedRevision`. Starts as true, because the previous
    * page may have ended with such changes.
    */
-  #hasUncommittedChanges = true;
+  #needsCommitItem = true;
 
   constructor(client: MirrorClient, { namespace, prefix }: Range, room: PageRoom) {
-    this.#room = room;
+    this.#reservation = room;
     this.#client = client;
     this.#namespace = namespace;
     this.#prefix = encodeUtf8(prefix);
@@ -83,23 +80,23 @@ export class PageReader {
    */
   async read(from: Position, currentRevision: Revision): Promise<Position> {
     let at = from;
-    this.#committed = from.revision;
+    this.#lastReportedRevision = from.revision;
     const isCopy = from.place !== '';
     const isDone = (): boolean => (isCopy ? at.place === END : at.revision >= currentRevision);
     if (at.place === END) return at;
     // Reserve memory for the page only if there is something to read. A mirror that has caught up
     // merely waits for a change, and should hold no memory meanwhile.
-    if (!isDone()) await this.#room.reserve(2 * STEP_BYTES);
+    if (!isDone()) await this.#reservation.reserve(2 * STEP_BYTES);
     do at = await (isCopy ? this.#readKeys(at) : this.#readChanges(at));
     while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
-    this.#room.finish(this.parts.bytes);
+    this.#reservation.finish(this.parts.bytes);
     return at;
   }
 
   get #isFull(): boolean {
     const { bytes } = this.parts;
     const bytesMax = this.#namespace === '' ? PAGE_BYTES.standby : PAGE_BYTES.edge;
-    return bytes >= bytesMax || !this.#room.fits(bytes + STEP_BYTES);
+    return bytes >= bytesMax || !this.#reservation.fits(bytes + STEP_BYTES);
   }
 
   /**
@@ -108,10 +105,10 @@ export class PageReader {
    * in `taken`.
    */
   async #readChanges(from: Position): Promise<Position> {
-    const result = await this.#nextChanges(from);
+    const result = await this.#fetchChanges(from);
     if (result === undefined) return from;
     const bytes = Math.min(STEP_BYTES, inlineBytesOf(result.changes));
-    if (!this.#room.fits(this.parts.bytes + bytes)) return from;
+    if (!this.#reservation.fits(this.parts.bytes + bytes)) return from;
     // `revision` is the revision being read, whereas a `Position` names the complete one before it.
     let [revision, { taken, chunk }] = [from.revision + 1, from];
     for (const change of result.changes) {
@@ -122,14 +119,15 @@ export class PageReader {
       // 'commit' item for them in two cases: this change is about to be sent, or earlier changes
       // still await their 'commit' item. The second case cannot be put off, because the page may
       // end in the middle of this revision, where no 'commit' item is added.
-      if (taken === 0 && (this.#hasUncommittedChanges || this.#isInRange(change)))
+      if (taken === 0 && (this.#needsCommitItem || this.#isInRange(change)))
         this.#addCommitItem(lastComplete);
       const next = this.#isInRange(change) ? await this.#addChange(change, chunk) : undefined;
       // The page has filled up within a large value, and `next` is the chunk to continue at.
       if (next !== undefined) return { revision: lastComplete, taken, chunk: next, place: '' };
       [taken, chunk] = [taken + 1, 0];
     }
-    // The storage's position names the next revision to read, so subtract 1 to get a `Position`.
+    // `result.next` names the next revision to read, whereas a `Position` names the complete one
+    // before it.
     const { next } = result;
     const at = { revision: (next.revision - 1) as Revision, taken: next.taken, chunk, place: '' };
     if (at.taken === 0) this.#addCommitItem(at.revision);
@@ -137,27 +135,30 @@ export class PageReader {
   }
 
   #addCommitItem(revision: Revision): void {
-    if (revision <= this.#committed) return;
+    if (revision <= this.#lastReportedRevision) return;
     this.parts.add({ kind: 'commit', revision });
-    [this.#committed, this.#hasUncommittedChanges] = [revision, false];
+    [this.#lastReportedRevision, this.#needsCommitItem] = [revision, false];
   }
 
   /** Returns undefined if there are no new changes yet. */
-  async #nextChanges({ revision, taken }: Position): Promise<ChangesResult | undefined> {
+  async #fetchChanges({ revision, taken }: Position): Promise<ChangesResult | undefined> {
     const at = { revision: (revision + 1) as Revision, taken };
     const next = await this.#client.nextChanges(at, WAIT_MS);
     if (next.kind === 'changes') return next.result;
     if (next.kind === 'none') return undefined;
     // `nextChanges` has failed without giving a reason. Repeat the read as a query, whose reply
     // does give one.
-    const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
-    return ask(this.#client, { kind: 'changes', ...all, at });
+    const allKeys = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
+    return ask(this.#client, { kind: 'changes', ...allKeys, at });
   }
 
   #isInRange({ namespace, key }: Change): boolean {
-    const only = this.#namespace;
+    const wantedNamespace = this.#namespace;
     const prefix = this.#prefix;
-    return only === '' || (namespace === only && sharesPrefix(key, prefix, prefix.length));
+    return (
+      wantedNamespace === '' ||
+      (namespace === wantedNamespace && sharesPrefix(key, prefix, prefix.length))
+    );
   }
 
   /**
@@ -171,7 +172,7 @@ export class PageReader {
       this.parts.add({ kind: 'copied', place });
       return { ...from, place, chunk };
     };
-    let { namespace, key } = readPlace(from.place);
+    let { namespace, key } = parsePlace(from.place);
     if (this.#namespace !== '') namespace = this.#namespace;
     else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
       // A copy of all namespaces has just begun, or has finished a namespace. Find the next
@@ -180,9 +181,9 @@ export class PageReader {
       const found = await ask(this.#client, { kind: 'namespaces', at, resumeAt });
       // The query may stop before it has found a namespace with keys. Then continue where it
       // stopped.
-      const first = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
-      if (first === undefined) return recordProgress(END);
-      [namespace, key] = [first, NOTHING];
+      const nextNamespace = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
+      if (nextNamespace === undefined) return recordProgress(END);
+      [namespace, key] = [nextNamespace, NOTHING];
     }
     const { entries, resumeAt } = await ask(this.#client, {
       kind: 'range',
@@ -207,8 +208,8 @@ export class PageReader {
       if (record.chunks !== undefined) recordProgress(placeOf(namespace, key));
       chunk = 0;
     }
-    const isLast = resumeAt === undefined && this.#namespace !== '';
-    return recordProgress(isLast ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
+    const isCopyComplete = resumeAt === undefined && this.#namespace !== '';
+    return recordProgress(isCopyComplete ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
   }
 
   /**
@@ -219,7 +220,7 @@ export class PageReader {
     { namespace, key, record }: Change,
     firstChunk: number,
   ): Promise<number | undefined> {
-    this.#hasUncommittedChanges = true;
+    this.#needsCommitItem = true;
     if (record.kind === 'tombstone' || record.lease !== undefined) {
       this.parts.add({ kind: 'delete', namespace, key, hasExpired: isExpiry(record) });
       return undefined;
@@ -253,7 +254,7 @@ function placeOf(namespace: string, key: Uint8Array): string {
   return `${namespace}/${Buffer.from(key).toString('base64url')}`;
 }
 
-function readPlace(place: string): { readonly namespace: string; readonly key: Uint8Array } {
+function parsePlace(place: string): { readonly namespace: string; readonly key: Uint8Array } {
   const [namespace = '', key = ''] = place.split('/');
   return { namespace, key: Buffer.from(key, 'base64url') };
 }

@@ -43,7 +43,7 @@ import { settingItems } from './settings.ts';
 type Request = RequestOf<'MirrorRead'>;
 type Page = Draft<MirrorReadResponse>;
 
-const DEMOTED =
+const DEMOTED_MESSAGE =
   'The source was demoted, so newer writes are in another region. List the gateways of both regions in follow.';
 const START_OVER_REMEDY =
   'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
@@ -74,7 +74,7 @@ export async function readPage(
     turn: state.turn,
     revision: currentRevision,
   };
-  expectSource(sourceFields.source, state, request);
+  checkIsExpectedSource(sourceFields.source, state, request);
   // A standby copies all namespaces, and so names none. An edge names one.
   const isStandby = range.namespace === '';
   // A mirror that does not follow any store yet leaves `source` empty.
@@ -85,7 +85,7 @@ export async function readPage(
   const reader = new PageReader(client, range, room);
   const startsCopy = request.position === START;
   const from = startsCopy
-    ? reader.beginCopy(await startOfCopy(client, state, currentRevision))
+    ? reader.beginCopy(await revisionForNewCopy(client, state, currentRevision))
     : parsePosition(request.position);
   const proof = await proofOfRollback(client, request, from.revision, currentRevision);
   if (proof !== undefined) {
@@ -103,7 +103,7 @@ export async function readPage(
   // region. The edge may read up to the demotion, and is then refused.
   const isEdgeOfDemoted = isDemoted && !isStandby;
   if (isEdgeOfDemoted && from.place === '' && from.revision >= state.changedRevision)
-    refuse(DEMOTED);
+    refuse(DEMOTED_MESSAGE);
   // History after this revision is retained for a standby. A standby acknowledges its progress only
   // periodically, so the revision is undefined for the requests in between.
   const revisionToHold = startsCopy ? from.revision : (request.acknowledged ?? undefined);
@@ -130,14 +130,15 @@ export async function readPage(
     !request.fingerprint.startsWith(`${next.revision}.`);
   const fingerprint = needsFingerprint ? await fingerprintAt(client, next.revision) : undefined;
   const stateAfterRead = await ask(client, { kind: 'mirror' });
-  expectSource(clusterOf(client), stateAfterRead, request);
+  checkIsExpectedSource(clusterOf(client), stateAfterRead, request);
   // `access` is the revision of the access rules. Send the rules only if the standby has another
   // revision.
-  const rules = isStandby && stateAfterRead.access !== request.access && (await rulesOf(client));
+  const accessRules =
+    isStandby && stateAfterRead.access !== request.access && (await accessRulesOf(client));
   return {
     ...sourceFields,
     ...settings,
-    ...rules,
+    ...accessRules,
     next: positionText(next),
     more,
     fingerprint,
@@ -161,9 +162,9 @@ async function handshakeReply(
 ): Promise<Page> {
   const isDryRun = isStandby && typeof request.acknowledged === 'number';
   const settings = isDryRun && (await settingsOf(client, request, await sharedDefinitions(client)));
-  const rules = isDryRun && (await rulesOf(client));
+  const accessRules = isDryRun && (await accessRulesOf(client));
   const predecessor = await predecessorOf(client, state);
-  return { ...settings, ...rules, predecessor, parts: [], next: '', more: false, drained: 0 };
+  return { ...settings, ...accessRules, predecessor, parts: [], next: '', more: false, drained: 0 };
 }
 
 /**
@@ -173,11 +174,11 @@ async function handshakeReply(
 async function proofOfRollback(
   client: MirrorClient,
   { fingerprint }: Request,
-  copied: Revision,
+  mirrorRevision: Revision,
   currentRevision: Revision,
 ): Promise<string | undefined> {
-  if (copied > currentRevision) {
-    return `The source is at revision ${currentRevision}, and the mirror has ${copied}: the source has lost writes.`;
+  if (mirrorRevision > currentRevision) {
+    return `The source is at revision ${currentRevision}, and the mirror has ${mirrorRevision}: the source has lost writes.`;
   }
   if (!(await isForeign(client, fingerprint, currentRevision))) return undefined;
   return 'The source has lost writes that the mirror has, for example by starting from an older copy of its disk.';
@@ -189,7 +190,7 @@ async function proofOfRollback(
  * copy, and their expiries follow as changes. So the sinks of the next primary can still deliver
  * those expiries.
  */
-async function startOfCopy(
+async function revisionForNewCopy(
   client: MirrorClient,
   state: MirrorState,
   currentRevision: Revision,
@@ -206,16 +207,20 @@ async function predecessorOf(
 ): Promise<string | undefined> {
   if (state.role !== 'primary') return undefined;
   if (state.source !== '') return historyId(state.source, state.sourceLineage);
-  const known = await knownPeer(client, state);
-  return known && historyId(known.cluster, known.lineage);
+  const peer = await knownPeer(client, state);
+  return peer && historyId(peer.cluster, peer.lineage);
 }
 
-async function rulesOf(client: MirrorClient): Promise<Page> {
+async function accessRulesOf(client: MirrorClient): Promise<Page> {
   const { revision, document } = await ask(client, { kind: 'access' });
   return revision === 0 ? {} : { access: revision, rules: base64(document) };
 }
 
-function expectSource(cluster: string, { role, lineage }: MirrorState, request: Request): void {
+function checkIsExpectedSource(
+  cluster: string,
+  { role, lineage }: MirrorState,
+  request: Request,
+): void {
   if (request.mirror === cluster) {
     refuse('A store cannot follow itself: give it the address of the other store.');
   }

@@ -31,7 +31,7 @@ const POLL_MS = 100;
  * The switch is refused if the standby was last in sync longer ago than this. Neither region
  * accepts writes while the standby catches up with the demoted primary, so that wait must be short.
  */
-const SWITCH_AGE_MS_MAX = 10_000;
+const STANDBY_LAG_MS_MAX = 10_000;
 const SINK_REMEDY = 'Let it catch up, or discard its backlog with --skip-sinks.';
 export const EDGE_NOT_PROMOTABLE = 'An edge has only a part of the keys, and cannot be promoted.';
 
@@ -45,10 +45,10 @@ export function switchOver(
     const state = await ask(client, { kind: 'mirror' });
     if (state.role === 'primary') return state;
     const source = await switchableSource(client, state, peer, timeoutMs);
-    // On a retry the source may already be demoted, and the preparation is skipped.
+    // On a retry the source may already be demoted, and this wait is skipped.
     if (source.role === 'primary') {
-      // The preparation may use only the first half of the timeout.
-      const refusal = await prepare(client, peer, skipsSinks, endMs - timeoutMs / 2);
+      // This wait may use only the first half of the timeout.
+      const refusal = await waitForBuildsAndSinks(client, peer, skipsSinks, endMs - timeoutMs / 2);
       if (refusal !== undefined) return refusal;
     }
     const takeover = await catchFailure(() =>
@@ -94,28 +94,31 @@ export async function switchableSource(
  * Waits for index builds and sinks while the primary still accepts writes. Returns the reason if
  * the switch cannot begin.
  */
-async function prepare(
+async function waitForBuildsAndSinks(
   client: MirrorClient,
   peer: Peer,
   skipsSinks: boolean,
   endMs: number,
 ): Promise<Failure | undefined> {
-  const builds = await obstaclesLeftAfterWaiting(() => unfinishedIndexes(client, peer), endMs);
-  if (builds !== '') {
-    const detail = `Nothing was changed. ${builds} The switch is possible when the build is done.`;
+  const unfinishedBuilds = await obstaclesLeftAfterWaiting(
+    () => unfinishedIndexes(client, peer),
+    endMs,
+  );
+  if (unfinishedBuilds !== '') {
+    const detail = `Nothing was changed. ${unfinishedBuilds} The switch is possible when the build is done.`;
     return failure('CONDITION_FAILED', detail, { extra: { reason: 'index-building' } });
   }
   if (skipsSinks) return undefined;
   // The revision that the sinks must reach. The first poll fixes it, because the primary keeps
   // accepting writes.
-  let target: number | undefined;
-  const behind = await obstaclesLeftAfterWaiting(async () => {
+  let targetRevision: number | undefined;
+  const sinkBacklogs = await obstaclesLeftAfterWaiting(async () => {
     const sinks = await sinksAt(peer);
-    target ??= revisionOf(sinks);
-    return backlogs(sinks, target);
+    targetRevision ??= revisionOf(sinks);
+    return backlogs(sinks, targetRevision);
   }, endMs);
-  if (behind === '') return undefined;
-  return failure('CONDITION_FAILED', `Nothing was changed. ${behind} ${SINK_REMEDY}`);
+  if (sinkBacklogs === '') return undefined;
+  return failure('CONDITION_FAILED', `Nothing was changed. ${sinkBacklogs} ${SINK_REMEDY}`);
 }
 
 /**
@@ -130,32 +133,35 @@ async function takeOver(
   skipsSinks: boolean,
   endMs: number,
 ) {
-  const demoted = orThrow(
+  const demotedStatus = orThrow(
     await peer.call<Status>('POST', '/admin/mirror/demote', { if_cluster: source }, TIMEOUT_MS),
   );
   // The source's `turn` increases with every change of its role, and so identifies this demotion.
   // Once this store has copied all of the source's writes, the field `drained` of its mirror state
   // is set to that number.
-  const { turn = 0 } = demoted;
+  const { turn: demotionTurn = 0 } = demotedStatus;
   // A primary that runs an earlier release does not report the revision at which it was demoted.
-  const lastRevision = demoted.changed_revision ?? revisionOf(await sinksAt(peer));
+  const lastRevision = demotedStatus.changed_revision ?? revisionOf(await sinksAt(peer));
   // The primary's sinks, as the last poll below found them.
   let sinks: readonly Sink[] = [];
   const remaining = await obstaclesLeftAfterWaiting(async () => {
-    const builds = await unfinishedIndexes(client, peer);
-    if (builds.length > 0) return builds;
-    const { drained } = await ask(client, { kind: 'mirror' });
-    if (drained !== turn) return ['This store has not copied all writes of its source.'];
+    const unfinishedBuilds = await unfinishedIndexes(client, peer);
+    if (unfinishedBuilds.length > 0) return unfinishedBuilds;
+    const { drained: drainedTurn } = await ask(client, { kind: 'mirror' });
+    if (drainedTurn !== demotionTurn)
+      return ['This store has not copied all writes of its source.'];
     sinks = await sinksAt(peer);
-    const behind = skipsSinks ? [] : backlogs(sinks, lastRevision);
-    return behind.length === 0 ? [] : [...behind, SINK_REMEDY];
+    const sinkBacklogs = skipsSinks ? [] : backlogs(sinks, lastRevision);
+    return sinkBacklogs.length === 0 ? [] : [...sinkBacklogs, SINK_REMEDY];
   }, endMs);
   if (remaining !== '') refuse(remaining);
-  const promoted = orThrow(await promote(client, { kind: 'drained', turn }, TIMEOUT_MS));
+  const promoted = orThrow(
+    await promote(client, { kind: 'drained', turn: demotionTurn }, TIMEOUT_MS),
+  );
   // If this fails, the `PeerMonitor` records the demotion later.
-  await catchFailure(() => rememberDemotion(client, promoted, demoted));
+  await catchFailure(() => rememberDemotion(client, promoted, demotedStatus));
   // The time arrives as a string in JSON.
-  const demotedAt = new Date(demoted.changed_at ?? 0).getTime();
+  const demotedAt = new Date(demotedStatus.changed_at ?? 0).getTime();
   return {
     promoted,
     demotedAt,
@@ -190,7 +196,7 @@ function requireUpToDateStandby(
     );
   }
   if (copy !== undefined) refuse('Nothing was changed: the copy of the keys is not complete yet.');
-  if (problem === '' && logTimeMs - syncedAt <= SWITCH_AGE_MS_MAX) return;
+  if (problem === '' && logTimeMs - syncedAt <= STANDBY_LAG_MS_MAX) return;
   refuse(
     `Nothing was changed: the standby is behind. ${problem} If the primary is lost, promote with --force.`,
   );
