@@ -1,8 +1,9 @@
 /**
  * Writes an `Entry` straight from a stored record, as JSON or protobuf, without building a message
  * object. The numbers passed to the protobuf writers are the field numbers of `Entry` in
- * `kvstore.proto`. The `put…` functions write into the view that `to.reserve` returns, starting at
- * `to.length`. They return the end offset, which `to.commit` makes the new length.
+ * `kvstore.proto`. The `put…` functions write into the view that the writer's `reserve` returns,
+ * starting at the writer's `length`. They return the end offset, and `commit` stores that offset as
+ * the new length.
  *
  * Invariant: the output is byte for byte what `encodeJson` and `encodeMessage` produce for the same
  * record.
@@ -87,32 +88,34 @@ const JSON_END_BYTES_MAX = 3 * NAME_BYTES_MAX + INT_BYTES_MAX;
 const PROTO_NUMBERS_BYTES_MAX = 15 * VARINT_BYTES_MAX;
 
 const jsonNamespaces = new LiteralCache((name) => `,"namespace":${JSON.stringify(name)}`);
-const jsonTypes = new LiteralCache((name) => `,"content_type":${JSON.stringify(name)}`);
+const jsonContentTypes = new LiteralCache((name) => `,"content_type":${JSON.stringify(name)}`);
 const protoNamespaces = new LiteralCache((name) => name);
-const protoTypes = new LiteralCache((name) => name);
+const protoContentTypes = new LiteralCache((name) => name);
 
 /**
  * Writes an entry as a complete JSON object. The value is written as text if it is valid UTF-8, and
- * otherwise as base64: for invalid bytes, `to.utf8` writes nothing and returns false.
+ * otherwise as base64: for invalid bytes, `JsonWriter.utf8` writes nothing and returns false.
  */
 export function writeEntryJson(
-  to: JsonWriter,
+  writer: JsonWriter,
   namespace: string,
   key: EntryKey,
   record: EntryRecord,
 ): void {
   const { value, chunks, contentEncoding } = record;
-  beginJson(to, key).literal(jsonNamespaces.get(namespace));
-  if (chunks !== undefined) to.literal(OMITTED_BYTES).int(chunks.bytes);
-  else if (to.literal(VALUE).utf8(value, 0, value.length)) to.literal(AS_UTF8);
-  else to.base64(value).literal(AS_BASE64);
-  to.literal(jsonTypes.get(record.contentType));
-  if (contentEncoding !== undefined) to.literal(CONTENT_ENCODING).text(contentEncoding);
-  to.commit(putJsonNumbers(to.reserve(JSON_NUMBERS_BYTES_MAX), to.length, record));
-  if (record.tags.length === 0) to.literal(NO_TAGS);
-  else to.literal(TAGS).raw(JSON.stringify(tagsOf(record)));
+  beginJson(writer, key).literal(jsonNamespaces.get(namespace));
+  if (chunks !== undefined) writer.literal(OMITTED_BYTES).int(chunks.bytes);
+  else if (writer.literal(VALUE).utf8(value, 0, value.length)) writer.literal(AS_UTF8);
+  else writer.base64(value).literal(AS_BASE64);
+  writer.literal(jsonContentTypes.get(record.contentType));
+  if (contentEncoding !== undefined) writer.literal(CONTENT_ENCODING).text(contentEncoding);
+  writer.commit(putJsonNumbers(writer.reserve(JSON_NUMBERS_BYTES_MAX), writer.length, record));
+  if (record.tags.length === 0) writer.literal(NO_TAGS);
+  else writer.literal(TAGS).raw(JSON.stringify(tagsOf(record)));
   const checksum = checksumOf(record, value);
-  to.commit(putJsonEnd(to.reserve(JSON_END_BYTES_MAX), to.length, checksum, record.lease));
+  writer.commit(
+    putJsonEnd(writer.reserve(JSON_END_BYTES_MAX), writer.length, checksum, record.lease),
+  );
 }
 
 function putJsonNumbers(view: DataView, start: number, record: EntryRecord): number {
@@ -138,45 +141,45 @@ function putJsonEnd(
 }
 
 /** Writes a keys-only entry as a complete JSON object. */
-export function writeKeyJson(to: JsonWriter, key: EntryKey, entry: EntryVersion): void {
-  beginJson(to, key).literal(VERSION).int(entry.version);
-  to.literal(MOD_REVISION).int(entry.modRevision).literal(END);
+export function writeKeyJson(writer: JsonWriter, key: EntryKey, entry: EntryVersion): void {
+  beginJson(writer, key).literal(VERSION).int(entry.version);
+  writer.literal(MOD_REVISION).int(entry.modRevision).literal(END);
 }
 
-function beginJson(to: JsonWriter, key: EntryKey): JsonWriter {
-  to.literal(KEY);
-  if (typeof key === 'string') return to.text(key);
-  if (to.utf8(key.bytes, key.from, key.to)) return to;
-  // The key is not valid UTF-8, so `to.utf8` has written nothing.
-  return to.text(textOfBytes(key.bytes.subarray(key.from, key.to), 'utf8'));
+function beginJson(writer: JsonWriter, key: EntryKey): JsonWriter {
+  writer.literal(KEY);
+  if (typeof key === 'string') return writer.text(key);
+  if (writer.utf8(key.bytes, key.from, key.to)) return writer;
+  // The key is not valid UTF-8, so `utf8` has written nothing.
+  return writer.text(textOfBytes(key.bytes.subarray(key.from, key.to), 'utf8'));
 }
 
 /** Writes the fields of the message, without a length prefix. */
 export function writeEntryFields(
-  to: ProtoWriter,
+  writer: ProtoWriter,
   namespace: string,
   key: EntryKey,
   record: EntryRecord,
 ): void {
   const { value, chunks, contentEncoding, lease } = record;
-  writeNameField(to, 1, protoNamespaces.get(namespace));
-  writeKeyField(to, key);
-  if (chunks === undefined) to.bytes(3, value);
-  writeNameField(to, 4, protoTypes.get(record.contentType));
-  if (record.tags.length > 0) to.entryTexts(5, tagsOf(record));
-  to.commit(putNumberFields(to.reserve(PROTO_NUMBERS_BYTES_MAX), to.length, record));
-  if (contentEncoding !== undefined) to.text(13, contentEncoding);
+  writeLiteralField(writer, 1, protoNamespaces.get(namespace));
+  writeProtoKey(writer, key);
+  if (chunks === undefined) writer.bytes(3, value);
+  writeLiteralField(writer, 4, protoContentTypes.get(record.contentType));
+  if (record.tags.length > 0) writer.entryTexts(5, tagsOf(record));
+  writer.commit(putNumberFields(writer.reserve(PROTO_NUMBERS_BYTES_MAX), writer.length, record));
+  if (contentEncoding !== undefined) writer.text(13, contentEncoding);
   const checksum = checksumOf(record, value);
-  to.commit(putChecksumField(to.reserve(NAME_BYTES_MAX), to.length, checksum));
-  if (lease !== undefined) to.entryInt(16, lease);
-  if (chunks !== undefined) to.entryInt(17, chunks.bytes);
+  writer.commit(putChecksumField(writer.reserve(NAME_BYTES_MAX), writer.length, checksum));
+  if (lease !== undefined) writer.entryInt(16, lease);
+  if (chunks !== undefined) writer.entryInt(17, chunks.bytes);
 }
 
-function writeNameField(to: ProtoWriter, field: number, name: Literal): void {
+function writeLiteralField(writer: ProtoWriter, field: number, name: Literal): void {
   if (name.length === 0) return;
-  const view = to.reserve(1 + VARINT_BYTES_MAX + name.length + LITERAL_SLACK_BYTES);
-  const at = putVarint(view, putTag(view, to.length, field, BYTES), name.length);
-  to.commit(putLiteral(view, at, name));
+  const view = writer.reserve(1 + VARINT_BYTES_MAX + name.length + LITERAL_SLACK_BYTES);
+  const at = putVarint(view, putTag(view, writer.length, field, BYTES), name.length);
+  writer.commit(putLiteral(view, at, name));
 }
 
 function putNumberFields(view: DataView, start: number, record: EntryRecord): number {
@@ -201,18 +204,20 @@ function putUintField(view: DataView, at: number, field: number, value: number):
 }
 
 /** Writes a one-byte protobuf tag (field number and wire type), so the field number must be below 16. */
-function putTag(view: DataView, at: number, field: number, type: number): number {
-  view.setUint8(at, (field << 3) | type);
+function putTag(view: DataView, at: number, field: number, wireType: number): number {
+  view.setUint8(at, (field << 3) | wireType);
   return at + 1;
 }
 
 /** Writes the fields of a keys-only entry, without a length prefix. */
-export function writeKeyFields(to: ProtoWriter, key: EntryKey, entry: EntryVersion): void {
-  writeKeyField(to, key).uint(6, entry.version).uint(8, entry.modRevision);
+export function writeKeyFields(writer: ProtoWriter, key: EntryKey, entry: EntryVersion): void {
+  writeProtoKey(writer, key).uint(6, entry.version).uint(8, entry.modRevision);
 }
 
-function writeKeyField(to: ProtoWriter, key: EntryKey): ProtoWriter {
-  return typeof key === 'string' ? to.text(2, key) : to.shortText(2, key.bytes, key.from, key.to);
+function writeProtoKey(writer: ProtoWriter, key: EntryKey): ProtoWriter {
+  return typeof key === 'string'
+    ? writer.text(2, key)
+    : writer.shortText(2, key.bytes, key.from, key.to);
 }
 
 function checksumOf(record: EntryRecord, value: Uint8Array): number {

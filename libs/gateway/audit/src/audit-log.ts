@@ -45,7 +45,7 @@ export class AuditLog {
   readonly #anchors: Anchors;
   #anchoring: Promise<void> | undefined;
   #anchorFailure: string | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #anchorTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   constructor(options: AuditLogOptions) {
@@ -54,10 +54,10 @@ export class AuditLog {
     this.#options = options;
     this.#deliveries = destinations.map((each) => new Delivery(each, gateway, key, log));
     this.#anchors = new Anchors(gateway, store);
-    for (const delivery of this.#deliveries) observe(metrics, delivery);
+    for (const delivery of this.#deliveries) registerMetrics(metrics, delivery);
   }
 
-  /** The remote destinations that receive records unencrypted. */
+  /** The addresses of the remote destinations that receive records unencrypted. */
   get plainPlaces(): readonly string[] {
     const all = this.#options.destinations.map(({ destination }) => destination);
     return all.filter(({ isPlain }) => isPlain).map(({ place }) => place);
@@ -70,6 +70,7 @@ export class AuditLog {
   }
 
   start(): void {
+    // `true` marks the entry as important, so that it may use the queue's reserve space.
     this.record({ event: 'audit', operation: 'start', events: [...this.events] }, true);
     this.#scheduleAnchor(ANCHOR_RETRY_MS);
   }
@@ -109,8 +110,10 @@ export class AuditLog {
   addAndWait(encoded: string): Promise<boolean> {
     // Queue the entry as important for every destination, and keep the deliveries that had room for
     // it.
-    const queued = this.#deliveries.filter((delivery) => delivery.add(encoded, true));
-    return this.#withTimeout((signal) => Promise.any(queued.map((each) => each.flush(signal))));
+    const acceptingDeliveries = this.#deliveries.filter((delivery) => delivery.add(encoded, true));
+    return this.#withTimeout((signal) =>
+      Promise.any(acceptingDeliveries.map((each) => each.flush(signal))),
+    );
   }
 
   /**
@@ -119,13 +122,13 @@ export class AuditLog {
    */
   async close(): Promise<void> {
     this.#isClosed = true;
-    clearTimeout(this.#timer);
+    clearTimeout(this.#anchorTimer);
     const all = this.#deliveries;
     this.record({ event: 'audit', operation: 'stop' }, true);
     await this.#withTimeout((signal) => Promise.allSettled(all.map((each) => each.flush(signal))));
     await this.#withTimeout(async () => {
       await this.#anchoring;
-      await this.#anchor();
+      await this.#anchorChains();
     });
     await this.#withTimeout(() => Promise.allSettled(all.map((each) => each.close())));
   }
@@ -137,27 +140,33 @@ export class AuditLog {
   async #withTimeout(work: (signal: AbortSignal) => Promise<unknown>): Promise<boolean> {
     const timeout = new AbortController();
     const timer = setTimeout(() => timeout.abort(), this.#options.waitMs);
-    const done = work(timeout.signal).then(
+    const succeeded = work(timeout.signal).then(
       () => true,
       () => false,
     );
-    const isDone = await Promise.race([done, once(timeout.signal, 'abort').then(() => false)]);
+    const hasSucceededInTime = await Promise.race([
+      succeeded,
+      once(timeout.signal, 'abort').then(() => false),
+    ]);
     clearTimeout(timer);
     timeout.abort();
-    return isDone;
+    return hasSucceededInTime;
   }
 
-  #scheduleAnchor(ms: number): void {
+  #scheduleAnchor(delayMs: number): void {
     if (this.#isClosed) return;
     const { anchorEveryMs } = this.#options;
-    const anchor = async (): Promise<void> => {
-      await (this.#anchoring = this.#anchor());
+    const anchorAndReschedule = async (): Promise<void> => {
+      await (this.#anchoring = this.#anchorChains());
       this.#scheduleAnchor(this.#anchorFailure === undefined ? anchorEveryMs : ANCHOR_RETRY_MS);
     };
-    this.#timer = setTimeout(() => void anchor().catch(crash), Math.min(ms, anchorEveryMs)).unref();
+    this.#anchorTimer = setTimeout(
+      () => void anchorAndReschedule().catch(crash),
+      Math.min(delayMs, anchorEveryMs),
+    ).unref();
   }
 
-  async #anchor(): Promise<void> {
+  async #anchorChains(): Promise<void> {
     const { log } = this.#options;
     // A head is the latest HMAC of one destination's chain. Destinations that fail or return no
     // head are left out.
@@ -175,7 +184,7 @@ export class AuditLog {
   }
 }
 
-function observe(metrics: MetricRegistry, delivery: Delivery): void {
+function registerMetrics(metrics: MetricRegistry, delivery: Delivery): void {
   const { gateway, destination } = delivery.name;
   const labels = { gateway, destination };
   metrics.observedCounter(

@@ -39,15 +39,14 @@ export class Delivery {
   readonly #startedMs = Date.now();
   readonly #queue: string[] = [];
   #queueBytes = 0;
-  /** The number of entries that have left the queue. */
-  #sent = 0;
+  #dequeuedCount = 0;
   /**
-   * The pending `flush` calls: maps the function that resolves each call to the value of `#sent`
+   * The pending `flush` calls: maps the function that resolves each call to the value of `#dequeuedCount`
    * that the call waits for.
    */
-  readonly #waiters = new Map<() => void, number>();
+  readonly #flushWaiters = new Map<() => void, number>();
   /** The sequence number and HMAC of the last record that the destination has accepted. */
-  #head = NO_RECORD;
+  #lastAcceptedRecord = NO_RECORD;
   /** How many of the dropped entries are already counted in a `dropped` record (invariant 2). */
   #droppedReported = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -64,7 +63,7 @@ export class Delivery {
     // A syslog server may refuse lines after their write seemed to succeed. The destination keeps
     // those lines, and resends them with the next write.
     this.#destination.onRefused?.(() => {
-      this.#logState();
+      this.#logFailureChange();
       if (!this.#isSending) this.#scheduleSend(BATCH_RETRY.pauseMsMin);
     });
   }
@@ -77,7 +76,7 @@ export class Delivery {
 
   /** Records that the destination has accepted. */
   get writtenCount(): number {
-    return this.#head.seq;
+    return this.#lastAcceptedRecord.seq;
   }
 
   /**
@@ -108,9 +107,9 @@ export class Delivery {
     if (this.#queue.length > 0) {
       const { promise, resolve, reject } = Promise.withResolvers<void>();
       signal.addEventListener('abort', () => reject(signal.reason));
-      this.#waiters.set(resolve, this.#sent + this.#queue.length);
+      this.#flushWaiters.set(resolve, this.#dequeuedCount + this.#queue.length);
       if (!this.#isSending) this.#scheduleSend(0);
-      await promise.finally(() => this.#waiters.delete(resolve));
+      await promise.finally(() => this.#flushWaiters.delete(resolve));
     }
     await this.#destination.sync?.();
   }
@@ -120,9 +119,9 @@ export class Delivery {
    * record, or undefined if there is none.
    */
   async anchor(): Promise<Anchor | undefined> {
-    // Take the head before the sync, because records that are written during the sync may not be
-    // durable.
-    const head = this.#head;
+    // Note the last accepted record before the sync, because records that are written during the
+    // sync may not be durable.
+    const head = this.#lastAcceptedRecord;
     await this.#destination.sync?.();
     return head.seq === 0 ? undefined : { ...this.name, started: this.#startedMs, ...head };
   }
@@ -171,24 +170,25 @@ export class Delivery {
       this.#makeBatch(countMax, signal),
     );
     this.#isSending = false;
-    const isAwaited = this.#waiters.size > 0;
+    const isFlushWaiting = this.#flushWaiters.size > 0;
     // The destination has refused the batch, so a smaller one is tried at once.
     if (outcome.kind === 'split') return this.#scheduleSend(0);
     this.#writeFailure = outcome.kind === 'failed' ? outcome.reason : undefined;
-    this.#logState();
+    this.#logFailureChange();
     if (outcome.kind === 'failed') {
-      return this.#scheduleSend(isAwaited ? BATCH_RETRY.pauseMsMin : outcome.pauseMs);
+      return this.#scheduleSend(isFlushWaiting ? BATCH_RETRY.pauseMsMin : outcome.pauseMs);
     }
     const hasBacklog = outcome.count < queuedBeforeSend || this.#queueBytes >= BATCH_MAX.bytes / 2;
-    if (this.#queue.length > 0) this.#scheduleSend(isAwaited || hasBacklog ? 0 : BATCH_DELAY_MS);
+    if (this.#queue.length > 0)
+      this.#scheduleSend(isFlushWaiting || hasBacklog ? 0 : BATCH_DELAY_MS);
   }
 
   /**
-   * Chains the oldest queued entries into a batch. The queue and `#head` advance only when the
+   * Chains the oldest queued entries into a batch. The queue and `#lastAcceptedRecord` advance only when the
    * batch's `send` succeeds (invariant 3).
    */
   async #makeBatch(countMax: number, signal: AbortSignal): Promise<Batch> {
-    const opened = await this.#destination.prepare?.();
+    const newlyOpenedFile = await this.#destination.prepare?.();
     let [count, bytes] = [0, 0];
     for (const entry of this.#queue) {
       count++;
@@ -196,18 +196,17 @@ export class Delivery {
       if (count === countMax || bytes >= BATCH_MAX.bytes) break;
     }
     const entries = this.#queue.slice(0, count);
-    // `opened` is set if the destination has just opened a file. That file first gets an `open`
-    // record with its current size, so that a verifier can detect if bytes before the record are
-    // removed later.
-    if (opened !== undefined)
-      entries.unshift(encodeEntry({ event: 'audit', operation: 'open', ...opened }));
-    const { lines, head } = await this.#chainer.chain(this.#head, entries);
+    // A newly opened file first gets an `open` record with its current size, so that a verifier can
+    // detect if bytes before the record are removed later.
+    if (newlyOpenedFile !== undefined)
+      entries.unshift(encodeEntry({ event: 'audit', operation: 'open', ...newlyOpenedFile }));
+    const { lines, head } = await this.#chainer.chain(this.#lastAcceptedRecord, entries);
     const send = async (): Promise<void> => {
       await this.#destination.write(lines, signal);
       // `previous` is set if another program has deleted or truncated the file that was in use
       // before. Its value says which of the two happened.
-      if (opened?.previous !== undefined) this.#logFileLoss(opened.previous);
-      this.#head = head;
+      if (newlyOpenedFile?.previous !== undefined) this.#logFileLoss(newlyOpenedFile.previous);
+      this.#lastAcceptedRecord = head;
       this.#dequeue(count, bytes);
     };
     return { count, send };
@@ -216,9 +215,10 @@ export class Delivery {
   #dequeue(count: number, bytes: number): void {
     this.#queue.splice(0, count);
     this.#queueBytes -= bytes;
-    this.#sent += count;
+    this.#dequeuedCount += count;
     this.#enqueueDroppedCount();
-    for (const [resolve, sent] of this.#waiters) if (sent <= this.#sent) resolve();
+    for (const [resolve, awaitedCount] of this.#flushWaiters)
+      if (awaitedCount <= this.#dequeuedCount) resolve();
   }
 
   #enqueueDroppedCount(): void {
@@ -234,7 +234,7 @@ export class Delivery {
   }
 
   /** Logs the beginning and the end of a failure. */
-  #logState(): void {
+  #logFailureChange(): void {
     const { failing } = this;
     if (this.#isClosed || this.#isFailureLogged === (failing !== undefined)) return;
     this.#isFailureLogged = failing !== undefined;

@@ -22,11 +22,16 @@ export interface AuditFile {
 }
 
 export interface ChainSummary extends ChainName {
+  /** `from` and `to` are the times of the first and the last record found. */
   readonly from: string;
   readonly to: string;
+  /** `first` and `last` are the sequence numbers of the first and the last record found. */
   readonly first: number;
   readonly last: number;
-  /** Number of the last record that the store vouches for. */
+  /**
+   * The sequence number in the chain's anchor, up to which the store vouches for the records.
+   * Undefined if the chain has no anchor.
+   */
   readonly anchored: number | undefined;
   /** The number of entries that the gateway reported as dropped. */
   readonly dropped: number;
@@ -55,8 +60,8 @@ interface SignedRecord extends ChainName {
    */
   readonly offset?: number;
   /**
-   * Set on `open` records if another program deleted or truncated the previous file. The text says
-   * which of the two happened.
+   * The fate of the previous file: a text that says whether another program deleted or truncated
+   * it. Set only on the `open` record after such an event.
    */
   readonly previous?: string;
   /** Set on `dropped` records: how many entries the gateway has dropped. */
@@ -101,11 +106,11 @@ class Verifier {
   readonly #keys: ReadonlyMap<string, AuditKey>;
   readonly #anchors: ReadonlyMap<string, Anchor>;
   readonly #runs: Run[] = [];
-  readonly #dropped = new Map<string, number>();
-  readonly #unknownKeys = new Set<string>();
+  readonly #droppedByChain = new Map<string, number>();
+  readonly #unknownKeyIds = new Set<string>();
   readonly #faults: string[] = [];
   readonly #notes: string[] = [];
-  #records = 0;
+  #recordCount = 0;
 
   constructor(keys: readonly AuditKey[], anchors: readonly Anchor[]) {
     this.#keys = new Map(keys.map((key) => [key.id, key]));
@@ -131,7 +136,8 @@ class Verifier {
       if (incompletePlace !== undefined) this.#reportIncomplete(incompletePlace, record);
       incompletePlace = record === 'incomplete' ? place : undefined;
       if (typeof record !== 'object') continue;
-      if (isFileDestination(record)) this.#checkPosition(record, previousRecord, offset, place);
+      if (isFileDestination(record))
+        this.#checkNothingRemovedBefore(record, previousRecord, offset, place);
       this.#addRecord(record, runs, place);
       previousRecord = record;
     }
@@ -139,15 +145,15 @@ class Verifier {
   }
 
   finish(gateways: readonly string[] | undefined): Verdict {
-    for (const run of this.#runs) this.#checkOrder(run);
+    for (const run of this.#runs) this.#checkStepBack(run);
     const byChain = Map.groupBy(this.#runs, ({ first }) => first.chain);
     const chains = [...byChain.values()]
       .map((runs) => this.#joinRuns(runs))
       .sort((a, b) => a.from.localeCompare(b.from));
     for (const series of Map.groupBy(chains, seriesOf).values()) this.#checkSeries(series);
     this.#checkGateways(chains, gateways);
-    if (this.#records === 0) this.#addFault('there is no valid record');
-    return { records: this.#records, chains, faults: this.#faults, notes: this.#notes };
+    if (this.#recordCount === 0) this.#addFault('there is no valid record');
+    return { records: this.#recordCount, chains, faults: this.#faults, notes: this.#notes };
   }
 
   /**
@@ -165,13 +171,13 @@ class Verifier {
       return this.#addFault(`${place}: this is not an audit record`);
     }
     // A chain's id begins with the id of its HMAC key.
-    const id = chain.slice(0, KEY_ID_LENGTH);
-    const key = this.#keys.get(id);
+    const keyId = chain.slice(0, KEY_ID_LENGTH);
+    const key = this.#keys.get(keyId);
     if (key === undefined) {
-      if (this.#unknownKeys.has(id) || this.#faults.length >= FINDINGS_MAX) return undefined;
-      this.#unknownKeys.add(id);
+      if (this.#unknownKeyIds.has(keyId) || this.#faults.length >= FINDINGS_MAX) return undefined;
+      this.#unknownKeyIds.add(keyId);
       const given = [...this.#keys.keys()].join(', ');
-      return this.#addFault(`${place}: records need the key with the id ${id}; given: ${given}`);
+      return this.#addFault(`${place}: records need the key with the id ${keyId}; given: ${given}`);
     }
     const isSigned = key.mac(text.slice(0, -end.length)) === mac;
     const record = isSigned ? (JSON.parse(text) as SignedRecord) : undefined;
@@ -184,8 +190,9 @@ class Verifier {
   #reportIncomplete(place: string, next: SignedRecord | 'incomplete' | undefined): void {
     // The gateway stopped writing here if an `open` record or another incomplete line follows. The
     // end of the file is also passed as 'incomplete'.
-    const isAtEnd = next === 'incomplete' || next?.offset !== undefined;
-    if (isAtEnd) this.#addNote(`${place}: an incomplete record, probably left by a crash`);
+    const gatewayStoppedHere = next === 'incomplete' || next?.offset !== undefined;
+    if (gatewayStoppedHere)
+      this.#addNote(`${place}: an incomplete record, probably left by a crash`);
     else this.#addFault(`${place}: the record was changed`);
   }
 
@@ -193,7 +200,7 @@ class Verifier {
    * Detects records that were removed before this one. Within a file, a chain must begin with an
    * `open` record, whose `offset` says how many bytes preceded it.
    */
-  #checkPosition(
+  #checkNothingRemovedBefore(
     record: SignedRecord,
     previousRecord: SignedRecord | undefined,
     offset: number,
@@ -227,9 +234,9 @@ class Verifier {
       // A gateway signs only one record for each number, so this one is a copy.
       return this.#addNote(`${place}: record ${seq} has arrived twice`);
     }
-    this.#records++;
+    this.#recordCount++;
     if (record.event === 'audit' && record.operation === 'dropped') {
-      this.#dropped.set(chain, (this.#dropped.get(chain) ?? 0) + (record.count ?? 0));
+      this.#droppedByChain.set(chain, (this.#droppedByChain.get(chain) ?? 0) + (record.count ?? 0));
     }
     const anchor = this.#anchors.get(chain);
     if (anchor?.seq === seq && anchor.mac !== mac) {
@@ -251,7 +258,7 @@ class Verifier {
    * is always a fault. In the log of a receiving server, the run may be a resent batch. The run
    * must then catch up: if the numbers go back from 9 to 5, the run must reach at least 9.
    */
-  #checkOrder({ place, first, last, stepsBackFrom }: Run): void {
+  #checkStepBack({ place, first, last, stepsBackFrom }: Run): void {
     if (stepsBackFrom === undefined || (!isFileDestination(first) && last.seq >= stepsBackFrom))
       return;
     this.#addFault(
@@ -283,18 +290,25 @@ class Verifier {
       }
       if (last.seq > end.seq) end = last;
     }
-    const { gateway, destination, chain, time: from, seq: first, previous } = oldest.first;
-    if (previous !== undefined && first > 1) {
+    const {
+      gateway,
+      destination,
+      chain,
+      time: from,
+      seq: first,
+      previous: previousFileFate,
+    } = oldest.first;
+    if (previousFileFate !== undefined && first > 1) {
       this.#addFault(
-        `${oldest.place}: the file before this one was ${previous} while ${gateway} wrote it. Missing: ${recordsText(1, first - 1)}`,
+        `${oldest.place}: the file before this one was ${previousFileFate} while ${gateway} wrote it. Missing: ${recordsText(1, first - 1)}`,
       );
     }
-    const anchored = this.#anchors.get(chain)?.seq;
-    if (anchored !== undefined && anchored > end.seq) {
-      const missing = recordsText(end.seq + 1, anchored);
+    const anchoredSeq = this.#anchors.get(chain)?.seq;
+    if (anchoredSeq !== undefined && anchoredSeq > end.seq) {
+      const missing = recordsText(end.seq + 1, anchoredSeq);
       this.#addFault(`chain ${chain} of ${gateway}: its end was cut off. Missing: ${missing}`);
     }
-    const dropped = this.#dropped.get(chain) ?? 0;
+    const dropped = this.#droppedByChain.get(chain) ?? 0;
     return {
       gateway,
       destination,
@@ -305,7 +319,7 @@ class Verifier {
       to: end.time < from ? from : end.time,
       first,
       last: end.seq,
-      anchored,
+      anchored: anchoredSeq,
       dropped,
     };
   }
@@ -343,12 +357,15 @@ class Verifier {
     );
   }
 
-  #checkGateways(chains: readonly ChainSummary[], named: readonly string[] | undefined): void {
+  #checkGateways(
+    chains: readonly ChainSummary[],
+    expectedGateways: readonly string[] | undefined,
+  ): void {
     const destinations = new Set(chains.map(({ destination }) => destination));
     const anchors = [...this.#anchors.values()].filter((each) =>
       destinations.has(each.destination),
     );
-    const missing = new Set(named ?? anchors.map(({ gateway }) => gateway));
+    const missing = new Set(expectedGateways ?? anchors.map(({ gateway }) => gateway));
     for (const { gateway } of chains) missing.delete(gateway);
     for (const gateway of missing) {
       this.#addFault(

@@ -28,6 +28,7 @@ export type RefusalCode = 'ERR_HTTP_REQUEST_TIMEOUT' | 'HPE_INVALID_EOF_STATE';
 /** The state and callbacks shared by all connections. */
 export interface ConnectionOwner {
   readonly limits: Http1Limits;
+  /** Parses request heads, and holds the fields of the head that it parsed last. */
   readonly head: HeadParser;
   /**
    * Whether the fast path serves a request, judged by its head. If not, the connection is handed
@@ -36,8 +37,8 @@ export interface ConnectionOwner {
   readonly serves: (target: string, head: RequestHead) => boolean;
   readonly servesBody: (target: string, head: RequestHead, body: Buffer) => boolean;
   readonly handler: (request: Http1Request) => void;
-  /** Returns the last lines of a response head. `last` is true for the connection's final response. */
-  headEnding(last: boolean): string;
+  /** Returns the last lines of a response head. */
+  headEnding(isFinalResponse: boolean): string;
   /** Asks the owner to call the connection's `flush` at the end of the event-loop turn. */
   scheduleFlush(connection: Http1Connection): void;
   /** Passes the socket to the `node:http` server. Unread bytes have been unshifted onto it. */
@@ -49,7 +50,7 @@ export interface ConnectionOwner {
 
 type State = 'open' | 'leaving' | 'ending' | 'gone';
 
-/** Bodies up to this size are joined with their heads, and with other answers. */
+/** Response bodies up to this size are sent in one write with their heads, and with other responses. */
 const JOINED_BYTES_MAX = 8 * 1024;
 /**
  * How long a connection stays open after `refuse` has sent an error response. Closing immediately
@@ -70,7 +71,7 @@ export class Http1Connection implements AnswerSink {
   /** The oldest and newest requests whose responses have not been written yet. */
   #oldestRequest: Http1Request | undefined;
   #newestRequest: Http1Request | undefined;
-  #unanswered = 0;
+  #unwrittenResponses = 0;
   /** The chunks received so far of an incomplete request. */
   #requestChunks: Buffer[] = [];
   #requestChunkBytes = 0;
@@ -78,8 +79,8 @@ export class Http1Connection implements AnswerSink {
    * The full size of the incomplete request. 0 while its head is incomplete, so that parsing is
    * retried after every chunk.
    */
-  #needBytes = 0;
-  #headReads = 0;
+  #expectedRequestBytes = 0;
+  #partialHeadReads = 0;
   #output = '';
   #isFlushScheduled = false;
   #draining = false;
@@ -89,25 +90,22 @@ export class Http1Connection implements AnswerSink {
   #requestStartMs: number;
   #lastActivityMs: number;
   /** The socket's unsent bytes at the last stall check. An unchanged count is taken as no progress. */
-  #stalledBytes = 0;
+  #lastUnsentBytes = 0;
   /** Whether the response to the oldest request is being streamed in parts. */
   #isStreaming = false;
-  /** Called when the socket has drained or closed. */
-  #onWritable: (() => void) | undefined;
+  /** Wakes the streamed response that waits for the socket to become writable or to close. */
+  #resumeStreaming: (() => void) | undefined;
 
   constructor(socket: Socket, owner: ConnectionOwner, nowMs: number) {
     this.socket = socket;
     this.#owner = owner;
     this.#requestStartMs = nowMs;
     this.#lastActivityMs = nowMs;
-    socket.on('data', this.#onData).on('drain', this.#onDrain).on('end', this.#onEnd);
+    socket.on('data', this.#onData).on('drain', this.#onSocketWritable).on('end', this.#onPeerEnd);
     socket.on('error', this.#onError).on('close', this.#onClose);
   }
 
-  /**
-   * Closes the connection once the requests in flight are answered. Unrelated to the socket's
-   * 'drain' event.
-   */
+  /** Closes the connection once the requests in flight are answered. */
   drain(): void {
     this.#draining = true;
     if (this.#state === 'open' && this.#isIdle) this.#end();
@@ -127,7 +125,7 @@ export class Http1Connection implements AnswerSink {
       this.#output = '';
     }
     if (this.#state === 'ending') this.socket.destroySoon();
-    else this.#proceed();
+    else this.#resumePendingWork();
   }
 
   /**
@@ -143,7 +141,7 @@ export class Http1Connection implements AnswerSink {
     const { idleMsMax, firstByteMsMax, tickMs } = this.#owner.limits;
     const quietMs = nowMs - this.#lastActivityMs;
     if (this.#isStreaming && quietMs > idleMsMax) this.destroy();
-    if (this.#unanswered > 0 || this.#isFlushScheduled) return;
+    if (this.#unwrittenResponses > 0 || this.#isFlushScheduled) return;
     if (this.socket.writableLength > 0) this.#checkStall(nowMs, quietMs > idleMsMax);
     else if (this.#state === 'ending') {
       if (quietMs > LINGER_MS) this.destroy();
@@ -164,12 +162,13 @@ export class Http1Connection implements AnswerSink {
     this.#lastActivityMs = nowMs;
     if (this.#requestChunkBytes === 0) {
       this.#requestStartMs = nowMs;
-      this.#read(chunk);
+      this.#parseRequests(chunk);
       return;
     }
     this.#requestChunks.push(chunk);
     this.#requestChunkBytes += chunk.length;
-    if (this.#requestChunkBytes >= this.#needBytes) this.#read(this.#takeRequestChunks());
+    if (this.#requestChunkBytes >= this.#expectedRequestBytes)
+      this.#parseRequests(this.#takeRequestChunks());
     else if (this.#requestChunks.length === this.#owner.limits.requestReadsMax) {
       this.#startHandover(this.#takeRequestChunks());
     }
@@ -183,12 +182,12 @@ export class Http1Connection implements AnswerSink {
   }
 
   /** Parses and dispatches all complete requests in `bytes`. */
-  #read(bytes: Buffer): void {
+  #parseRequests(bytes: Buffer): void {
     const { head } = this.#owner;
     let at = 0;
     // Check the state each time: a synchronous response may have been the connection's last.
     while (at < bytes.length && this.#state === 'open') {
-      if (this.#isAtLimit) return this.#pauseAndUnread(bytes.subarray(at));
+      if (this.#isAtLimit) return this.#pauseAndPutBack(bytes.subarray(at));
       const verdict = head.parse(bytes, at);
       if (verdict === 'partial') return this.#keepPartialHead(bytes.subarray(at));
       if (verdict === 'unusual' || !this.#owner.serves(head.target, head)) {
@@ -197,30 +196,30 @@ export class Http1Connection implements AnswerSink {
       const bodyAt = at + head.headBytes;
       const end = bodyAt + head.bodyBytes;
       if (end > bytes.length) return this.#keepRequestChunk(bytes.subarray(at), end - at);
-      if (this.#mustWait(head.method)) return this.#pauseAndUnread(bytes.subarray(at));
+      if (this.#mustWait(head.method)) return this.#pauseAndPutBack(bytes.subarray(at));
       const body = head.bodyBytes === 0 ? NOTHING : bytes.subarray(bodyAt, end);
       if (!this.#owner.servesBody(head.target, head, body))
         return this.#startHandover(bytes.subarray(at));
-      this.#headReads = 0;
+      this.#partialHeadReads = 0;
       this.#dispatch(body);
       at = end;
     }
   }
 
   /**
-   * Keeps an incomplete request head until more bytes arrive. `#headReads` counts the socket reads
+   * Keeps an incomplete request head until more bytes arrive. `#partialHeadReads` counts the socket reads
    * that this head has taken. After too many, the connection is handed over.
    */
-  #keepPartialHead(part: Buffer): void {
-    this.#headReads++;
-    if (this.#headReads === this.#owner.limits.headReadsMax) this.#startHandover(part);
-    else this.#keepRequestChunk(part, 0);
+  #keepPartialHead(piece: Buffer): void {
+    this.#partialHeadReads++;
+    if (this.#partialHeadReads === this.#owner.limits.headReadsMax) this.#startHandover(piece);
+    else this.#keepRequestChunk(piece, 0);
   }
 
-  #keepRequestChunk(part: Buffer, needBytes: number): void {
-    this.#requestChunks.push(part);
-    this.#requestChunkBytes = part.length;
-    this.#needBytes = needBytes;
+  #keepRequestChunk(piece: Buffer, expectedBytes: number): void {
+    this.#requestChunks.push(piece);
+    this.#requestChunkBytes = piece.length;
+    this.#expectedRequestBytes = expectedBytes;
   }
 
   #dispatch(body: Buffer): void {
@@ -229,7 +228,7 @@ export class Http1Connection implements AnswerSink {
     if (this.#newestRequest === undefined) this.#oldestRequest = request;
     else this.#newestRequest.next = request;
     this.#newestRequest = request;
-    this.#unanswered++;
+    this.#unwrittenResponses++;
     this.#owner.handler(request);
   }
 
@@ -240,13 +239,14 @@ export class Http1Connection implements AnswerSink {
    */
   #mustWait(method: string): boolean {
     return (
-      this.#newestRequest !== undefined && isRead(this.#newestRequest.method) !== isRead(method)
+      this.#newestRequest !== undefined &&
+      isReadMethod(this.#newestRequest.method) !== isReadMethod(method)
     );
   }
 
   get #isAtLimit(): boolean {
     const { pipelineMax, outputBytesMax } = this.#owner.limits;
-    if (this.#unanswered >= pipelineMax) return true;
+    if (this.#unwrittenResponses >= pipelineMax) return true;
     return this.#output.length + this.socket.writableLength > outputBytesMax;
   }
 
@@ -254,7 +254,7 @@ export class Http1Connection implements AnswerSink {
    * Pauses the socket and puts `unread` back, which starts at a request boundary. The socket's
    * 'end' event then comes only after these bytes.
    */
-  #pauseAndUnread(unread: Buffer): void {
+  #pauseAndPutBack(unread: Buffer): void {
     this.socket.pause();
     this.socket.unshift(unread);
   }
@@ -274,58 +274,61 @@ export class Http1Connection implements AnswerSink {
   answered(request: Http1Request): void {
     if (this.#state === 'gone') {
       // The connection is closed, but a handler may be awaiting its streamed response.
-      // `#writeParts` then writes nothing, and only signals completion.
-      if (request.parts !== undefined) this.#writeParts(request, request.parts).catch(crash);
+      // `#streamResponse` then writes nothing, and only signals completion.
+      if (request.parts !== undefined) this.#streamResponse(request, request.parts).catch(crash);
       return;
     }
-    if (request === this.#oldestRequest && !this.#isStreaming) this.#writeAnswers();
+    if (request === this.#oldestRequest && !this.#isStreaming) this.#writeReadyResponses();
   }
 
   /**
    * Writes the ready responses in request order. Stops at a streamed response, after which
-   * `#partsWritten` calls this method again.
+   * `#finishStreamedResponse` calls this method again.
    */
-  #writeAnswers(): void {
-    let first = this.#oldestRequest;
-    while (first?.answered === true) {
-      if (first.parts !== undefined) {
+  #writeReadyResponses(): void {
+    let oldest = this.#oldestRequest;
+    while (oldest?.answered === true) {
+      if (oldest.parts !== undefined) {
         this.#isStreaming = true;
-        this.#writeParts(first, first.parts).catch(crash);
+        this.#streamResponse(oldest, oldest.parts).catch(crash);
         return;
       }
-      const next: Http1Request | undefined = first.next;
+      const next: Http1Request | undefined = oldest.next;
       // Unlink, so that an old request retains neither later requests nor its payload.
-      first.next = undefined;
-      this.#unanswered--;
+      oldest.next = undefined;
+      this.#unwrittenResponses--;
       this.#oldestRequest = next;
-      this.#write(first);
-      first.payload = '';
-      first = next;
+      this.#writeResponse(oldest);
+      oldest.payload = '';
+      oldest = next;
     }
-    if (first === undefined) this.#newestRequest = undefined;
+    if (oldest === undefined) this.#newestRequest = undefined;
   }
 
-  #write({ head, payload }: Http1Request): void {
-    const last = this.#draining && this.#state === 'open' && this.#hasNoRequests;
-    if (last) this.#state = 'ending';
-    const text = this.#output + head + this.#owner.headEnding(last);
+  #writeResponse({ head, payload }: Http1Request): void {
+    const isFinalResponse = this.#draining && this.#state === 'open' && this.#hasNoRequests;
+    if (isFinalResponse) this.#state = 'ending';
+    const text = this.#output + head + this.#owner.headEnding(isFinalResponse);
     if (typeof payload === 'string') this.#output = text + payload;
     else if (payload.length <= JOINED_BYTES_MAX) this.#output = text + latin1(payload);
     else this.#writeSeparately(text, payload);
     this.#scheduleFlush();
   }
 
-  async #writeParts(request: Http1Request, { parts, onDone, onError }: AnswerParts): Promise<void> {
+  async #streamResponse(
+    request: Http1Request,
+    { parts, onDone, onError }: AnswerParts,
+  ): Promise<void> {
     if (this.#state !== 'gone') {
       this.socket.write(this.#output + request.head + this.#owner.headEnding(false), 'latin1');
       this.#output = '';
     }
     try {
-      for await (const part of parts) {
+      for await (const piece of parts) {
         if (this.#isGone) break;
         this.#lastActivityMs = performance.now();
-        if (!this.socket.write(part))
-          await new Promise<void>((resolve) => (this.#onWritable = resolve));
+        if (!this.socket.write(piece))
+          await new Promise<void>((resolve) => (this.#resumeStreaming = resolve));
         if (this.#isGone) break;
       }
     } catch (error) {
@@ -334,7 +337,7 @@ export class Http1Connection implements AnswerSink {
       return;
     }
     onDone();
-    if (!this.#isGone) this.#partsWritten(request);
+    if (!this.#isGone) this.#finishStreamedResponse(request);
   }
 
   /** A getter avoids stale type narrowing: the state can change while a response is written. */
@@ -342,14 +345,14 @@ export class Http1Connection implements AnswerSink {
     return this.#state === 'gone';
   }
 
-  #partsWritten(request: Http1Request): void {
+  #finishStreamedResponse(request: Http1Request): void {
     this.#isStreaming = false;
     this.#lastActivityMs = performance.now();
     this.#oldestRequest = request.next;
     request.next = undefined;
-    this.#unanswered--;
+    this.#unwrittenResponses--;
     if (this.#oldestRequest === undefined) this.#newestRequest = undefined;
-    this.#writeAnswers();
+    this.#writeReadyResponses();
     // Schedule a flush even without output, because `flush` also resumes a paused socket, in which
     // further requests may be waiting.
     this.#scheduleFlush();
@@ -374,12 +377,12 @@ export class Http1Connection implements AnswerSink {
    * paused, open connection reads again once it is below its limits. A pending handover or close
    * takes place once all responses are written.
    */
-  #proceed(): void {
+  #resumePendingWork(): void {
     if (this.#state === 'open' && this.#isPaused) {
       if (!this.#isAtLimit) this.socket.resume();
-    } else if (this.#unanswered > 0 || this.#output !== '') return;
+    } else if (this.#unwrittenResponses > 0 || this.#output !== '') return;
     else if (this.#state === 'leaving') this.#handOver();
-    else if (this.#peerEnded) this.#endWithPeer();
+    else if (this.#peerEnded) this.#endAfterPeerEnded();
     else if (this.#draining && this.#hasNoRequests) this.#end();
   }
 
@@ -387,7 +390,7 @@ export class Http1Connection implements AnswerSink {
 
   /** False while the socket is paused, because requests may be waiting in it. */
   get #hasNoRequests(): boolean {
-    return this.#unanswered === 0 && this.#requestChunkBytes === 0 && !this.#isPaused;
+    return this.#unwrittenResponses === 0 && this.#requestChunkBytes === 0 && !this.#isPaused;
   }
 
   get #isIdle(): boolean {
@@ -397,21 +400,24 @@ export class Http1Connection implements AnswerSink {
   /** Starts the handover to the `node:http` server, which will read `unread` first. */
   #startHandover(unread: Buffer): void {
     this.#state = 'leaving';
-    this.#pauseAndUnread(unread);
-    this.#proceed();
+    this.#pauseAndPutBack(unread);
+    this.#resumePendingWork();
   }
 
   #handOver(): void {
     const socket = this.socket;
     if (socket.destroyed) return;
     this.#state = 'gone';
-    socket.off('data', this.#onData).off('drain', this.#onDrain).off('end', this.#onEnd);
+    socket
+      .off('data', this.#onData)
+      .off('drain', this.#onSocketWritable)
+      .off('end', this.#onPeerEnd);
     socket.off('error', this.#onError).off('close', this.#onClose);
     this.#owner.handOver(this, socket);
     socket.resume();
   }
 
-  #endWithPeer(): void {
+  #endAfterPeerEnded(): void {
     if (this.#requestChunkBytes > 0) this.#refuse('HPE_INVALID_EOF_STATE');
     else this.#end();
   }
@@ -429,12 +435,12 @@ export class Http1Connection implements AnswerSink {
   }
 
   /** Handles a peer that reads its responses very slowly or not at all. */
-  #checkStall(nowMs: number, tooLong: boolean): void {
+  #checkStall(nowMs: number, isQuietTooLong: boolean): void {
     const { writableLength } = this.socket;
-    if (writableLength !== this.#stalledBytes) {
-      this.#stalledBytes = writableLength;
+    if (writableLength !== this.#lastUnsentBytes) {
+      this.#lastUnsentBytes = writableLength;
       this.#lastActivityMs = nowMs;
-    } else if (tooLong) this.destroy();
+    } else if (isQuietTooLong) this.destroy();
   }
 
   #dropRequestChunks(): void {
@@ -442,20 +448,20 @@ export class Http1Connection implements AnswerSink {
     this.#requestChunkBytes = 0;
   }
 
-  readonly #onDrain = (): void => {
-    this.#notifyWritable();
-    if (this.#state !== 'ending') this.#proceed();
+  readonly #onSocketWritable = (): void => {
+    this.#wakeStreamedResponse();
+    if (this.#state !== 'ending') this.#resumePendingWork();
   };
 
-  #notifyWritable(): void {
-    const onWritable = this.#onWritable;
-    this.#onWritable = undefined;
-    onWritable?.();
+  #wakeStreamedResponse(): void {
+    const resumeStreaming = this.#resumeStreaming;
+    this.#resumeStreaming = undefined;
+    resumeStreaming?.();
   }
 
-  readonly #onEnd = (): void => {
+  readonly #onPeerEnd = (): void => {
     this.#peerEnded = true;
-    if (this.#state === 'open') this.#proceed();
+    if (this.#state === 'open') this.#resumePendingWork();
   };
 
   readonly #onError = (): void => {
@@ -465,13 +471,14 @@ export class Http1Connection implements AnswerSink {
   readonly #onClose = (): void => {
     this.#state = 'gone';
     this.#dropRequestChunks();
-    // End the streamed responses that are still queued, which `answered` does in the state 'gone'.
-    // Skip a response that is already streaming: `#notifyWritable` wakes its loop, which then ends.
+    // Call `answered` for each queued request. In the state 'gone', that only ends the request's
+    // streamed response, if it has one. Skip a response that is already streaming:
+    // `#wakeStreamedResponse` wakes its loop, which then ends.
     let waiting = this.#isStreaming ? this.#oldestRequest?.next : this.#oldestRequest;
     for (; waiting !== undefined; waiting = waiting.next) this.answered(waiting);
     this.#oldestRequest = undefined;
     this.#newestRequest = undefined;
-    this.#notifyWritable();
+    this.#wakeStreamedResponse();
     this.#owner.closed(this);
   };
 }
@@ -480,6 +487,6 @@ function latin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 }
 
-function isRead(method: string): boolean {
+function isReadMethod(method: string): boolean {
   return method === 'GET' || method === 'HEAD';
 }

@@ -3,14 +3,14 @@
  * 5).
  *
  * The parser accepts an unambiguous subset of what Node's parser accepts. An accepted head gets the
- * verdict `whole`, and an incomplete one `partial`. Anything else gets `unusual`, never an error
+ * verdict `whole`, and an incomplete one `mayStillMatch`. Anything else gets `unusual`, never an error
  * response, and is handed over to Node's server. One parser serves all connections of a hot edge;
  * its public properties hold the last complete head until the next call.
  *
  * Invariants
  *   1. Node's parser reads a `whole` head the same way: same target, fields and body length.
  *   2. No byte is read before `start`, or past the end of the head or its size limit.
- *   3. A head is `partial` only if further bytes can still make it `whole`.
+ *   3. A head is `mayStillMatch` only if further bytes can still make it `whole`.
  */
 import { FieldNames, FieldRole } from './field-names.ts';
 
@@ -41,7 +41,7 @@ export type HeadVerdict = 'whole' | 'partial' | 'unusual';
 interface Method {
   readonly name: string;
   readonly body: boolean;
-  /** The method, a space and the prefix of the target. */
+  /** The bytes with which a request line begins: the method, a space and the prefix of the target. */
   readonly start: Buffer;
 }
 
@@ -65,13 +65,13 @@ export class HeadParser implements RequestHead {
   headBytes = 0;
   bodyBytes = 0;
   readonly #methods: readonly Method[];
-  readonly #names: FieldNames;
+  readonly #fieldNames: FieldNames;
   readonly #headBytesMax: number;
   readonly #bodyBytesMax: number;
   /** The input of the current `parse` call. The initial value is only a placeholder. */
   #bytes: Buffer = REQUEST_LINE_END;
-  #at = 0;
-  #end = 0;
+  #offset = 0;
+  #readLimit = 0;
   #allowsBody = false;
   #hostSeen = false;
   #lengthSeen = false;
@@ -84,7 +84,7 @@ export class HeadParser implements RequestHead {
         start: Buffer.from(`${name} ${methodPrefix}`, 'latin1'),
       }),
     );
-    this.#names = new FieldNames(fields);
+    this.#fieldNames = new FieldNames(fields);
     this.#headBytesMax = headBytesMax;
     this.#bodyBytesMax = bodyBytesMax;
   }
@@ -92,12 +92,12 @@ export class HeadParser implements RequestHead {
   /** Parses the head of the request that begins at `start`, which may continue beyond the end of `bytes`. */
   parse(bytes: Buffer, start: number): HeadVerdict {
     this.#bytes = bytes;
-    this.#at = start;
-    this.#end = Math.min(bytes.length, start + this.#headBytesMax);
+    this.#offset = start;
+    this.#readLimit = Math.min(bytes.length, start + this.#headBytesMax);
     let verdict = this.#parseRequestLine();
     if (verdict === 'whole') verdict = this.#parseFieldLines();
-    if (verdict === 'whole') this.headBytes = this.#at - start;
-    const isAtSizeLimit = this.#end - start === this.#headBytesMax;
+    if (verdict === 'whole') this.headBytes = this.#offset - start;
+    const isAtSizeLimit = this.#readLimit - start === this.#headBytesMax;
     return verdict === 'partial' && isAtSizeLimit ? 'unusual' : verdict;
   }
 
@@ -108,12 +108,12 @@ export class HeadParser implements RequestHead {
   }
 
   #parseRequestLine(): HeadVerdict {
-    const start = this.#at;
+    const start = this.#offset;
     const verdict = this.#parseMethodAndPrefix();
     if (verdict !== 'whole') return verdict;
     const bytes = this.#bytes;
-    const end = this.#end;
-    let at = this.#at;
+    const end = this.#readLimit;
+    let at = this.#offset;
     while (at < end) {
       const byte = bytes[at] as number;
       // The target ends at the first byte that is not visible ASCII, or at a `#`. Unless that byte
@@ -121,7 +121,7 @@ export class HeadParser implements RequestHead {
       if (byte <= SPACE || byte > 0x7e || byte === HASH) break;
       at++;
     }
-    this.#at = at;
+    this.#offset = at;
     const lineVerdict = this.#consumeLiteral(REQUEST_LINE_END);
     if (lineVerdict === 'whole')
       this.target = bytes.toString('latin1', start + this.method.length + 1, at);
@@ -129,7 +129,7 @@ export class HeadParser implements RequestHead {
   }
 
   #parseMethodAndPrefix(): HeadVerdict {
-    let partial = false;
+    let mayStillMatch = false;
     for (const method of this.#methods) {
       const verdict = this.#consumeLiteral(method.start);
       if (verdict === 'whole') {
@@ -137,9 +137,9 @@ export class HeadParser implements RequestHead {
         this.#allowsBody = method.body;
         return verdict;
       }
-      if (verdict === 'partial') partial = true;
+      if (verdict === 'partial') mayStillMatch = true;
     }
-    return partial ? 'partial' : 'unusual';
+    return mayStillMatch ? 'partial' : 'unusual';
   }
 
   #parseFieldLines(): HeadVerdict {
@@ -147,8 +147,8 @@ export class HeadParser implements RequestHead {
     this.bodyBytes = 0;
     this.#hostSeen = false;
     this.#lengthSeen = false;
-    while (this.#at < this.#end) {
-      if (this.#bytes[this.#at] === CR) return this.#parseHeadEnd();
+    while (this.#offset < this.#readLimit) {
+      if (this.#bytes[this.#offset] === CR) return this.#parseHeadEnd();
       const verdict = this.#parseFieldLine();
       if (verdict !== 'whole') return verdict;
     }
@@ -156,18 +156,18 @@ export class HeadParser implements RequestHead {
   }
 
   #parseHeadEnd(): HeadVerdict {
-    if (this.#at + 1 === this.#end) return 'partial';
-    if (this.#bytes[this.#at + 1] !== LF || !this.#hostSeen) return 'unusual';
-    this.#at += 2;
+    if (this.#offset + 1 === this.#readLimit) return 'partial';
+    if (this.#bytes[this.#offset + 1] !== LF || !this.#hostSeen) return 'unusual';
+    this.#offset += 2;
     return 'whole';
   }
 
   /** `name: value CRLF`; a value that is empty, or ends in white space, is unusual. */
   #parseFieldLine(): HeadVerdict {
     const bytes = this.#bytes;
-    const end = this.#end;
-    const nameStart = this.#at;
-    const nameEnd = this.#names.tokenEnd(bytes, nameStart, end);
+    const end = this.#readLimit;
+    const nameStart = this.#offset;
+    const nameEnd = this.#fieldNames.tokenEnd(bytes, nameStart, end);
     if (nameEnd === end) return 'partial';
     if (bytes[nameEnd] !== COLON || nameEnd === nameStart) return 'unusual';
     let start = nameEnd + 1;
@@ -182,14 +182,17 @@ export class HeadParser implements RequestHead {
     if (bytes[at] !== CR || at === start || bytes[at - 1] === SPACE) return 'unusual';
     if (at + 1 === end) return 'partial';
     if (bytes[at + 1] !== LF) return 'unusual';
-    this.#at = at + 2;
+    this.#offset = at + 2;
     return this.#acceptField(nameStart, nameEnd, start, at) ? 'whole' : 'unusual';
   }
 
-  /** False when the field makes the request unusual. */
+  /**
+   * Handles a field whose value lies between `start` and `end`. Returns false if the field makes
+   * the request unusual.
+   */
   #acceptField(nameStart: number, nameEnd: number, start: number, end: number): boolean {
     const bytes = this.#bytes;
-    const found = this.#names.find(bytes, nameStart, nameEnd);
+    const found = this.#fieldNames.find(bytes, nameStart, nameEnd);
     switch (found.role) {
       case FieldRole.skipped:
         return true;
@@ -225,13 +228,13 @@ export class HeadParser implements RequestHead {
    * leading zeros, or announces more bytes than the method allows.
    */
   #parseContentLength(start: number, end: number): boolean {
-    const digits = end - start;
-    if (this.#lengthSeen || digits > LENGTH_DIGITS_MAX) return false;
+    const digitCount = end - start;
+    if (this.#lengthSeen || digitCount > LENGTH_DIGITS_MAX) return false;
     this.#lengthSeen = true;
     let length = 0;
     for (let at = start; at < end; at++) {
       const digit = (this.#bytes[at] as number) - ZERO;
-      if (digit < 0 || digit > 9 || (at === start && digit === 0 && digits > 1)) return false;
+      if (digit < 0 || digit > 9 || (at === start && digit === 0 && digitCount > 1)) return false;
       length = length * 10 + digit;
     }
     this.bodyBytes = length;
@@ -241,11 +244,11 @@ export class HeadParser implements RequestHead {
   /** Consumes exactly the bytes of `literal`. */
   #consumeLiteral(literal: Buffer): HeadVerdict {
     const bytes = this.#bytes;
-    const start = this.#at;
-    const count = Math.min(literal.length, this.#end - start);
+    const start = this.#offset;
+    const count = Math.min(literal.length, this.#readLimit - start);
     for (let i = 0; i < count; i++) if (bytes[start + i] !== literal[i]) return 'unusual';
     if (count < literal.length) return 'partial';
-    this.#at = start + count;
+    this.#offset = start + count;
     return 'whole';
   }
 }

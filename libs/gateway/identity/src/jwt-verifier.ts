@@ -74,11 +74,11 @@ export class JwtVerifier {
   readonly #options: JwtOptions;
   readonly #parts: JwtParts;
   /** Undefined if the keys come from a file. */
-  #provider: ProviderKeys | undefined;
+  #providerKeys: ProviderKeys | undefined;
   /** Undefined until the provider has answered. */
-  #keys: KeySet | undefined;
-  /** Finds the key of a token in `#keys`. Created lazily for the first token. */
-  #keyOf: JWTVerifyGetKey | undefined;
+  #keySet: KeySet | undefined;
+  /** Finds the key of a token in `#keySet`. Created lazily for the first token. */
+  #findKey: JWTVerifyGetKey | undefined;
 
   private constructor(options: JwtOptions, parts: JwtParts) {
     this.#options = options;
@@ -102,8 +102,8 @@ export class JwtVerifier {
 
   /** Never rejects. */
   async verify(token: string): Promise<VerifiedIdentity | Failure> {
-    if (this.#keys === undefined) await this.#provider?.refreshIfDue();
-    if (this.#keys === undefined) {
+    if (this.#keySet === undefined) await this.#providerKeys?.refreshIfDue();
+    if (this.#keySet === undefined) {
       const detail = 'tokens cannot be checked: the identity provider has not sent its keys yet';
       return failure('UNAVAILABLE', detail, { retryAfterMs: KEYS_TIMEOUT_MS });
     }
@@ -116,13 +116,13 @@ export class JwtVerifier {
 
   #startFetchingKeys(): void {
     const { keys, tls } = this.#options;
-    const refused = refusedAddress(keys, ['https', 'http']);
-    if (refused !== undefined) {
+    const addressProblem = refusedAddress(keys, ['https', 'http']);
+    if (addressProblem !== undefined) {
       const remedy = 'Specify the jwks_uri of the identity provider, which begins with https://.';
-      throw configError(`the address of the keys for tokens ${refused}`, remedy);
+      throw configError(`the address of the keys for tokens ${addressProblem}`, remedy);
     }
     const limits = { bytesMax: KEYS_BYTES_MAX, timeoutMs: KEYS_TIMEOUT_MS };
-    this.#provider = new ProviderKeys({
+    this.#providerKeys = new ProviderKeys({
       fetch: async () => parseKeySet(await fetchBytes({ url: keys, tls, ...limits })),
       onChange: (keys) => this.#setKeys(keys),
       log: this.#parts.log,
@@ -134,11 +134,11 @@ export class JwtVerifier {
   async #followFile(): Promise<void> {
     const { keys: path } = this.#options;
     const { followKeyFile, log, shutdown, lookMs } = this.#parts;
-    const first = await readKeySet(path);
-    this.#setKeys(first);
+    const initialKeys = await readKeySet(path);
+    this.#setKeys(initialKeys);
     followKeyFile({
       paths: [path],
-      first,
+      first: initialKeys,
       read: () => readKeySet(path),
       isSame: isSameKeySet,
       onChange: (keys) => this.#setKeys(keys),
@@ -150,9 +150,9 @@ export class JwtVerifier {
   }
 
   #setKeys(keys: KeySet): void {
-    const isFirst = this.#keys === undefined;
-    this.#keys = keys;
-    this.#keyOf = undefined;
+    const isFirst = this.#keySet === undefined;
+    this.#keySet = keys;
+    this.#findKey = undefined;
     if (isFirst) return;
     this.#parts.log.event('info', 'the keys for tokens have changed', { keys: keys.keys.length });
     this.#parts.onKeysChanged?.();
@@ -166,7 +166,7 @@ export class JwtVerifier {
   async #verifiedPayloadOf(token: string): Promise<JWTPayload> {
     // Imported lazily, because loading it would add 100 ms to every start.
     const jose = await import('jose');
-    const keys = this.#keys;
+    const keys = this.#keySet;
     try {
       return await this.#verifyWithKeys(jose, token);
     } catch (error) {
@@ -176,8 +176,8 @@ export class JwtVerifier {
       const mayBeRotated =
         error instanceof JWKSNoMatchingKey || error instanceof JWSSignatureVerificationFailed;
       if (!mayBeRotated) throw error;
-      await this.#provider?.refreshIfDue();
-      if (this.#keys === keys) throw error;
+      await this.#providerKeys?.refreshIfDue();
+      if (this.#keySet === keys) throw error;
       return await this.#verifyWithKeys(jose, token);
     }
   }
@@ -191,9 +191,9 @@ export class JwtVerifier {
       clockTolerance: CLOCK_TOLERANCE_S,
       currentDate: new Date(this.#nowMs()),
     };
-    this.#keyOf ??= jose.createLocalJWKSet({ keys: [...(this.#keys?.keys ?? [])] });
+    this.#findKey ??= jose.createLocalJWKSet({ keys: [...(this.#keySet?.keys ?? [])] });
     try {
-      return (await jose.jwtVerify(token, this.#keyOf, options)).payload;
+      return (await jose.jwtVerify(token, this.#findKey, options)).payload;
     } catch (error) {
       if (!(error instanceof jose.errors.JWKSMultipleMatchingKeys)) throw error;
       // The token has no key id and several keys match its type, so try each one. jose's error is
@@ -247,19 +247,21 @@ export class JwtVerifier {
  * `client_id` does (RFC 7519, 4.1.3).
  */
 function audienceFault(
-  { aud, client_id: client }: JWTPayload,
+  { aud, client_id: clientId }: JWTPayload,
   { audience, audienceClaim = 'aud' }: JwtOptions,
 ): string | undefined {
   const wrongAudience = 'the token is for another audience';
   if (aud !== undefined && ![aud].flat().includes(audience)) {
-    const seen = JSON.stringify(aud).slice(0, SHOWN_AUDIENCE_LENGTH_MAX);
-    return `${wrongAudience}: its aud is ${seen}, and jwt.audience is "${audience}". Have the provider add that audience`;
+    const shownAudience = JSON.stringify(aud).slice(0, SHOWN_AUDIENCE_LENGTH_MAX);
+    return `${wrongAudience}: its aud is ${shownAudience}, and jwt.audience is "${audience}". Have the provider add that audience`;
   }
   if (audienceClaim === 'client_id') {
-    return client === audience ? undefined : `${wrongAudience}: its client_id is not jwt.audience`;
+    return clientId === audience
+      ? undefined
+      : `${wrongAudience}: its client_id is not jwt.audience`;
   }
   if (aud !== undefined) return undefined;
-  const remedy = client === undefined ? '' : '. Set jwt.audience_claim to client_id to accept it';
+  const remedy = clientId === undefined ? '' : '. Set jwt.audience_claim to client_id to accept it';
   return `${wrongAudience}: it has no claim aud${remedy}`;
 }
 

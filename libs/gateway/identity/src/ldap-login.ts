@@ -45,6 +45,7 @@ export interface LdapOptions {
 interface Login {
   readonly username: string;
   readonly password: string;
+  /** True for the recheck of a password that was correct before. */
   readonly wasRight: boolean;
 }
 
@@ -53,7 +54,7 @@ const CONCURRENCY = 8;
 const INVALID_DN_SYNTAX = 34;
 
 /** Result codes (RFC 4511) with which servers refuse a login: the user, its password, or both. */
-const REFUSALS: ReadonlySet<unknown> = new Set([
+const LOGIN_REFUSAL_CODES: ReadonlySet<unknown> = new Set([
   19, // constraintViolation: too many wrong passwords
   32, // noSuchObject
   48, // inappropriateAuthentication: the user has no password
@@ -65,15 +66,15 @@ const REFUSALS: ReadonlySet<unknown> = new Set([
 export class LdapLogin {
   readonly #options: LdapOptions;
   readonly #server: LdapServer;
-  readonly #names: BindNames;
+  readonly #bindNames: BindNames;
   /** Limits concurrent binds and failed attempts, and lets identical concurrent logins share one bind. */
   readonly #checks = new GuardedChecks({ atOnce: CONCURRENCY });
 
   private constructor(options: LdapOptions) {
     this.#server = serverOf(options);
-    this.#names = new BindNames(options.userDn);
+    this.#bindNames = new BindNames(options.userDn);
     this.#options = options;
-    checkGroupOptions(options, this.#names);
+    checkGroupOptions(options, this.#bindNames);
   }
 
   /** Opens no connection yet. Throws `StartError` if the options are invalid. */
@@ -98,37 +99,37 @@ export class LdapLogin {
     wasRight = false,
   ): Promise<readonly string[] | false | Failure> {
     const { groups = [], userBase } = this.#options;
-    return this.#withBind({ username, password, wasRight }, 'groups', (client, name) => {
+    return this.#withBind({ username, password, wasRight }, 'groups', (client, bindName) => {
       // Without `userBase`, the bind name is the DN of the user's entry, so only that entry is
       // searched (`base`). Otherwise the whole subtree is searched (`sub`).
       const where = {
-        base: userBase ?? name,
+        base: userBase ?? bindName,
         scope: userBase === undefined ? 'base' : 'sub',
       } as const;
-      return groupsAmong(client, { ...where, ...this.#names.attributeOf(username) }, groups);
+      return groupsAmong(client, { ...where, ...this.#bindNames.attributeOf(username) }, groups);
     });
   }
 
   /**
-   * Binds as the user, then runs `use`. Identical concurrent logins with the same `purpose` share
+   * Binds as the user, then runs `afterBind`. Identical concurrent logins with the same `purpose` share
    * one result.
    */
   async #withBind<Answer>(
     { username, password, wasRight }: Login,
     purpose: string,
-    use: (client: Client, name: string) => Promise<Answer>,
+    afterBind: (client: Client, bindName: string) => Promise<Answer>,
   ): Promise<Answer | false | Failure> {
     // A bind with an empty password is anonymous, and succeeds (RFC 4513, section 5.1.2). NUL is
     // refused too, because some servers truncate a password there.
     if (password === '' || password.includes('\0') || !isUsername(username)) return false;
-    const name = this.#names.of(username);
-    if (name === undefined) return false;
+    const bindName = this.#bindNames.of(username);
+    if (bindName === undefined) return false;
     const bindAndUse = (): Promise<Answer | false | Failure> =>
       withConnection(this.#server, async (client) => {
-        await client.bind(name, password);
-        return use(client, name);
+        await client.bind(bindName, password);
+        return afterBind(client, bindName);
       }).catch((error: unknown) =>
-        REFUSALS.has(resultCodeOf(error)) ? false : unavailable(error),
+        LOGIN_REFUSAL_CODES.has(resultCodeOf(error)) ? false : unavailable(error),
       );
     return await this.#checks.check(
       foldUsername(username),
@@ -140,10 +141,10 @@ export class LdapLogin {
 }
 
 function checkGroupOptions({ groups = [], userBase }: LdapOptions, { isDn }: BindNames): void {
-  const bare = groups.find((group) => !group.includes('='));
-  if (bare !== undefined) {
-    const remedy = `Write it as cn=${bare},ou=groups,dc=example,dc=org.`;
-    throw configError(`the group ${bare} in ldap.group_roles is not a DN`, remedy);
+  const nonDnGroup = groups.find((group) => !group.includes('='));
+  if (nonDnGroup !== undefined) {
+    const remedy = `Write it as cn=${nonDnGroup},ou=groups,dc=example,dc=org.`;
+    throw configError(`the group ${nonDnGroup} in ldap.group_roles is not a DN`, remedy);
   }
   const needsBase = groups.length > 0 && !isDn;
   if (needsBase && userBase === undefined) {
@@ -163,12 +164,12 @@ function checkGroupOptions({ groups = [], userBase }: LdapOptions, { isDn }: Bin
 
 function serverOf({ url, startTls, tls, timeoutMs = TIMEOUT_MS }: LdapOptions): LdapServer {
   // The last argument allows `ldap://` to another machine, which is safe unless StartTLS is turned
-  // off. `refused` is also set whenever `target` is undefined.
-  const refused = refusedAddress(url, ['ldaps', 'ldap'], startTls !== false);
+  // off. `addressProblem` is also set whenever `target` is undefined.
+  const addressProblem = refusedAddress(url, ['ldaps', 'ldap'], startTls !== false);
   const target = targetOf(url);
-  if (refused !== undefined || target === undefined) {
+  if (addressProblem !== undefined || target === undefined) {
     const remedy = 'Specify it as ldaps://HOST, or as ldap://HOST with StartTLS.';
-    throw configError(`the address of the LDAP server ${refused}`, remedy);
+    throw configError(`the address of the LDAP server ${addressProblem}`, remedy);
   }
   const { scheme, host, port } = target;
   if (scheme === 'ldaps') {
@@ -192,9 +193,9 @@ function unavailable(error: unknown): Failure {
 
 function causeOf(error: unknown): string {
   if (error instanceof StartTlsRefused) return 'refuses StartTLS, so no password is sent to it';
-  const result = resultCodeOf(error);
-  if (result === INVALID_DN_SYNTAX) return 'does not accept names of the form of ldap.user_dn';
-  if (result !== undefined) return `cannot check passwords now (result code ${result})`;
+  const resultCode = resultCodeOf(error);
+  if (resultCode === INVALID_DN_SYNTAX) return 'does not accept names of the form of ldap.user_dn';
+  if (resultCode !== undefined) return `cannot check passwords now (result code ${resultCode})`;
   const code = errorCode(error) ?? 'ABORT_ERR';
   if (/CERT|^UNABLE_TO_/.test(code)) {
     return `has a certificate that is not trusted (${code}): check ldap.ca_file and ldap.url`;

@@ -12,16 +12,20 @@ import { JSON_CONTENT_TYPE, storedJson, takesJsonValue } from './json-value.ts';
 import { JSON_MEMBER, NESTING_MAX } from './parse-json.ts';
 import { numberRange, enumValue, enumChoices } from './values.ts';
 
-type Fields = Record<string, unknown>;
+type JsonObject = Record<string, unknown>;
 type Names = ReadonlySet<string>;
 
-const NONE: Names = new Set();
+const NO_NAMES: Names = new Set();
 
 /**
  * `value` is the result of `parseJson`. `nonBodyFields` names the fields that the request has outside
  * of its body. Missing fields get their defaults.
  */
-export function decodeJson<M>(schema: MessageSchema<M>, value: unknown, nonBodyFields = NONE): M {
+export function decodeJson<M>(
+  schema: MessageSchema<M>,
+  value: unknown,
+  nonBodyFields = NO_NAMES,
+): M {
   return decodeObject(schema, value, '', nonBodyFields) as M;
 }
 
@@ -33,10 +37,10 @@ function decodeObject(
   schema: MessageSchema,
   value: unknown,
   path: string,
-  nonBodyFields = NONE,
-): Fields {
+  nonBodyFields = NO_NAMES,
+): JsonObject {
   if (!isObject(value)) {
-    const names = knownFields(schema, nonBodyFields)
+    const names = bodyFieldsOf(schema, nonBodyFields)
       .map(({ name }) => name)
       .join(', ');
     return refuse(
@@ -49,15 +53,15 @@ function decodeObject(
   // A message with bytes fields accepts one member that is not in its schema: `ENCODING`, which
   // says how those fields are written.
   const encoding = schema.hasBytes ? encodingIn(value, path) : 'utf8';
-  const decoded = newMessage(schema) as Fields;
+  const decoded = newMessage(schema) as JsonObject;
   for (const name of Object.keys(value)) {
     if (nonBodyFields.has(name))
       refuse(`has ${name} again: it is already set in the URL or a header`);
     const field = schema.byName.get(name);
     if (field !== undefined) {
-      decoded[name] = fieldValue(field, value[name], path + name, encoding);
+      decoded[name] = decodeField(field, value[name], path + name, encoding);
     } else if (name !== ENCODING || !schema.hasBytes) {
-      refuse(unknownFieldText(name, knownFields(schema, nonBodyFields), path));
+      refuse(unknownFieldText(name, bodyFieldsOf(schema, nonBodyFields), path));
     }
   }
   for (const { name, rule, type } of schema.fields) {
@@ -71,7 +75,11 @@ function decodeObject(
  * A client may pass a value as JSON, in the member `json`. Converts that form to the ordinary one:
  * text in `value`, with a JSON content type by default.
  */
-function withJsonAsText(schema: MessageSchema, { json, ...fields }: Fields, path: string): Fields {
+function withJsonAsText(
+  schema: MessageSchema,
+  { json, ...fields }: JsonObject,
+  path: string,
+): JsonObject {
   for (const name of ['value', 'number', ENCODING, 'content_encoding']) {
     if (Object.hasOwn(fields, name)) refuse(`has both ${path}json and ${name}: use only one`);
   }
@@ -82,11 +90,11 @@ function withJsonAsText(schema: MessageSchema, { json, ...fields }: Fields, path
   return fields;
 }
 
-function knownFields({ fields }: MessageSchema, nonBodyFields: Names): readonly FieldSchema[] {
+function bodyFieldsOf({ fields }: MessageSchema, nonBodyFields: Names): readonly FieldSchema[] {
   return fields.filter(({ name }) => !nonBodyFields.has(name));
 }
 
-function encodingIn(value: Fields, path: string): Encoding {
+function encodingIn(value: JsonObject, path: string): Encoding {
   const encoding = Object.hasOwn(value, ENCODING) ? value[ENCODING] : 'utf8';
   if (encoding === 'utf8' || encoding === 'base64') return encoding;
   return refuse(`needs ${path}${ENCODING}, "utf8" or "base64"`);
@@ -103,18 +111,23 @@ function unknownFieldText(name: string, known: readonly FieldSchema[], path: str
 }
 
 /** Decodes one field. Only an optional field accepts null, which leaves it unset. */
-function fieldValue(field: FieldSchema, value: unknown, path: string, encoding: Encoding): unknown {
+function decodeField(
+  field: FieldSchema,
+  value: unknown,
+  path: string,
+  encoding: Encoding,
+): unknown {
   if (value === null && field.rule === 'optional') return undefined;
-  if (field.rule === 'map') return mapOf(value, path);
+  if (field.rule === 'map') return decodeMap(value, path);
   if (field.rule !== 'list') return decodeItem(field.type, value, path, encoding);
   if (!Array.isArray(value)) return refuse(`needs ${path}, a list`);
   return value.map((item, i) => decodeItem(field.type, item, `${path}[${i}]`, encoding));
 }
 
-function mapOf(value: unknown, path: string): Fields {
+function decodeMap(value: unknown, path: string): JsonObject {
   if (!isObject(value)) return refuse(`needs ${path}, a JSON object of strings`);
   // No prototype, because the keys come from the client.
-  const map = Object.create(null) as Fields;
+  const map = Object.create(null) as JsonObject;
   for (const [name, text] of Object.entries(value)) {
     map[requireString(name, path)] = requireString(text, `${path}.${name.slice(0, 64)}`);
   }
@@ -141,7 +154,7 @@ function decodeItem(
     case 'time':
       return timeOf(value) ?? refuseType(type, path);
     default:
-      return numberOf(value, type, path);
+      return decodeNumber(value, type, path);
   }
 }
 
@@ -150,11 +163,11 @@ function requireString(value: unknown, path: string): string {
   return value.isWellFormed() ? value : refuse(`has half a surrogate pair in ${path}`);
 }
 
-function numberOf(value: unknown, type: ScalarKind, path: string): number {
+function decodeNumber(value: unknown, type: ScalarKind, path: string): number {
   if (typeof value !== 'number' || !(type === 'double' || Number.isInteger(value)))
     return refuseType(type, path);
-  const { min, max, shown } = numberRange(type);
-  return value >= min && value <= max ? value : refuse(`needs ${path}, ${shown}`);
+  const { min, max, shown: rangeText } = numberRange(type);
+  return value >= min && value <= max ? value : refuse(`needs ${path}, ${rangeText}`);
 }
 
 const ISO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/;
@@ -176,7 +189,7 @@ function describeType(type: FieldSchema['type']): string {
   return type === 'time' ? 'a time such as 2026-01-02T03:04:05.678Z' : 'an integer';
 }
 
-function isObject(value: unknown): value is Fields {
+function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 

@@ -18,12 +18,12 @@ import { onOneLine, type ValueForm, withJsonMember } from './value-form.ts';
 type Fields = Readonly<Record<string, unknown>>;
 /**
  * Returns the JSON text of a value. All bytes fields of one message share one `encoding`: base64 if
- * any of them needs it, and UTF-8 otherwise. The JSON object names it in an extra member, after the
- * first bytes field.
+ * any of them needs it, and UTF-8 otherwise. The JSON object names that encoding in an extra
+ * member, after the first bytes field.
  */
 type Write = (value: unknown, encoding: Encoding, form: ValueForm) => string;
 
-interface Member {
+interface MemberWriter {
   /** The member's name as JSON, followed by a colon. */
   readonly head: string;
   readonly isBytes: boolean;
@@ -36,7 +36,7 @@ interface Member {
  * If the caller asks for the `ValueForm` 'json', a stored JSON value is embedded as it is, in a
  * member named `json`, instead of as a string in `value`.
  */
-const INLINED: Member = {
+const INLINE_JSON_MEMBER: MemberWriter = {
   head: `"${JSON_MEMBER}":`,
   isBytes: false,
   write: (value) => onOneLine(textOfBytes(value as Uint8Array, 'utf8')),
@@ -63,21 +63,21 @@ export function* jsonParts<M>(
   given: Draft<M>,
   form: ValueForm = 'text',
 ): Generator<string> {
-  const message = inForm(given, form);
-  const encoding = encodingOfAll(namesOfBytesIn(schema), message);
+  const message = applyValueForm(given, form);
+  const encoding = encodingOfAll(bytesFieldNamesOf(schema), message);
   let isEncodingMemberDone = false;
   let separator = '{';
   for (const [name, value] of Object.entries(message)) {
     if (value === undefined) continue;
     if (name === JSON_MEMBER) {
-      yield separator + INLINED.head;
+      yield separator + INLINE_JSON_MEMBER.head;
       separator = ',';
       for (const text of textSlices(value as Uint8Array, 'utf8')) yield onOneLine(text);
       continue;
     }
     const field = schema.byName.get(name);
     assert(field !== undefined, `${schema.name} has no field ${name}`);
-    const { head, isBytes, write, writeItem } = memberOf(field);
+    const { head, isBytes, write, writeItem } = memberWriterOf(field);
     yield separator + head;
     separator = ',';
     if (value === null) yield 'null';
@@ -100,10 +100,10 @@ function* listParts(
   form: ValueForm,
 ): Generator<string> {
   const schema = typeof type === 'object' && type.is === 'message' ? type : undefined;
-  const namesOfBytes = schema === undefined ? [] : namesOfBytesIn(schema);
+  const bytesFieldNames = schema === undefined ? [] : bytesFieldNamesOf(schema);
   let separator = '[';
   for (const item of items) {
-    if (schema !== undefined && namesOfBytes.some((name) => isLong(item[name]))) {
+    if (schema !== undefined && bytesFieldNames.some((name) => isLong(item[name]))) {
       yield separator;
       yield* jsonParts(schema, item, form);
     } else yield separator + write(item, encoding, form);
@@ -112,8 +112,8 @@ function* listParts(
   yield separator === '[' ? '[]' : ']';
 }
 
-/** For the form 'json', moves a stored JSON value from the member `value` to `json` (see `INLINED`). */
-function inForm(message: unknown, form: ValueForm): Fields {
+/** For the form 'json', moves a stored JSON value from the member `value` to `json` (see `INLINE_JSON_MEMBER`). */
+function applyValueForm(message: unknown, form: ValueForm): Fields {
   return form === 'json' ? withJsonMember(message as Fields) : (message as Fields);
 }
 
@@ -121,7 +121,7 @@ function isLong(value: unknown): boolean {
   return value instanceof Uint8Array && value.length > SLICE_BYTES;
 }
 
-function namesOfBytesIn({ fields }: Pick<MessageSchema, 'fields'>): readonly string[] {
+function bytesFieldNamesOf({ fields }: Pick<MessageSchema, 'fields'>): readonly string[] {
   return fields.filter(({ type }) => type === 'bytes').map(({ name }) => name);
 }
 
@@ -135,13 +135,13 @@ function writerOf(schema: MessageSchema): Write {
 }
 
 function objectWriter(schema: MessageSchema): Write {
-  const members = new Map(schema.fields.map((field) => [field.name, memberOf(field)]));
-  members.set(JSON_MEMBER, INLINED);
-  const namesOfBytes = namesOfBytesIn(schema);
+  const members = new Map(schema.fields.map((field) => [field.name, memberWriterOf(field)]));
+  members.set(JSON_MEMBER, INLINE_JSON_MEMBER);
+  const bytesFieldNames = bytesFieldNamesOf(schema);
   return (value, _encoding, form) => {
-    const message = inForm(value, form);
-    const encoding = encodingOfAll(namesOfBytes, message);
-    let isEncodingMemberDone = namesOfBytes.length === 0;
+    const message = applyValueForm(value, form);
+    const encoding = encodingOfAll(bytesFieldNames, message);
+    let isEncodingMemberDone = bytesFieldNames.length === 0;
     let text = '{';
     for (const name in message) {
       const field = message[name];
@@ -167,7 +167,7 @@ function encodingOfAll(names: readonly string[], message: Fields): Encoding {
   return 'utf8';
 }
 
-function memberOf({ name, type, rule }: FieldSchema): Member {
+function memberWriterOf({ name, type, rule }: FieldSchema): MemberWriter {
   const write = rule === 'map' ? (value: unknown) => JSON.stringify(value) : writerOfType(type);
   const isList = rule === 'list';
   return {

@@ -8,20 +8,20 @@ import { type Literal, LITERAL_SLACK_BYTES, putLiteral, viewOf } from '../litera
 import { textOfBytes } from './encoding.ts';
 import { INT_BYTES_MAX, putInt } from './json-numbers.ts';
 
-const SCRATCH_BYTES = 16 * 1024;
+const SCRATCH_BYTES_INITIAL = 16 * 1024;
 /** The largest scratch buffer that is reused. A page of a hundred entries fits. */
-const KEPT_BYTES_MAX = 256 * 1024;
-/** Longer texts are converted faster by the runtime. */
-const ASCII_LOOP_MAX = 64;
+const SCRATCH_BYTES_MAX = 256 * 1024;
+/** Strings up to this length are copied in a loop. For longer ones, `JSON.stringify` is faster. */
+const TEXT_LOOP_CHARS_MAX = 64;
 /** Longer byte strings are copied in one go, and then checked eight bytes at a time. */
-const LOOP_BYTES_MAX = 32;
+const UTF8_LOOP_BYTES_MAX = 32;
 const ESCAPE_BYTES_MAX = '\\u0000'.length;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
 export class JsonWriter {
-  #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
-  #view = viewOf(this.#bytes);
+  #buffer = Buffer.allocUnsafeSlow(SCRATCH_BYTES_INITIAL);
+  #view = viewOf(this.#buffer);
   #offset = 0;
 
   get length(): number {
@@ -29,14 +29,17 @@ export class JsonWriter {
   }
 
   literal(text: Literal): this {
-    this.#reserve(text.length + LITERAL_SLACK_BYTES);
+    this.#ensureCapacity(text.length + LITERAL_SLACK_BYTES);
     this.#offset = putLiteral(this.#view, this.#offset, text);
     return this;
   }
 
-  /** Lets the caller write up to `count` bytes directly at offset `length`, and then call `commit`. */
+  /**
+   * Lets the caller write up to `count` bytes directly into the returned view, starting at
+   * `this.length`. The caller must then call `commit` with the offset at which its bytes end.
+   */
   reserve(count: number): DataView {
-    this.#reserve(count);
+    this.#ensureCapacity(count);
     return this.#view;
   }
 
@@ -47,17 +50,17 @@ export class JsonWriter {
 
   /** Writes text that is already JSON. */
   raw(json: string): this {
-    this.#reserve(Buffer.byteLength(json));
-    this.#offset += this.#bytes.write(json, this.#offset);
+    this.#ensureCapacity(Buffer.byteLength(json));
+    this.#offset += this.#buffer.write(json, this.#offset);
     return this;
   }
 
   /** Writes a string with its quotes. */
   text(text: string): this {
     const { length } = text;
-    if (length > ASCII_LOOP_MAX) return this.raw(JSON.stringify(text));
-    this.#reserve(length + 2);
-    const into = this.#bytes;
+    if (length > TEXT_LOOP_CHARS_MAX) return this.raw(JSON.stringify(text));
+    this.#ensureCapacity(length + 2);
+    const into = this.#buffer;
     let at = this.#offset;
     into[at++] = QUOTE;
     for (let i = 0; i < length; i++) {
@@ -79,12 +82,14 @@ export class JsonWriter {
    */
   utf8(bytes: Uint8Array, from: number, to: number): boolean {
     const start = this.#offset;
-    this.#reserve(to - from + 2);
-    let into = this.#bytes;
+    this.#ensureCapacity(to - from + 2);
+    let into = this.#buffer;
     let isUtf8Checked = false;
     into[start] = QUOTE;
     const plainLength =
-      to - from > LOOP_BYTES_MAX ? this.#copyPlain(bytes, from, to, start + 1) : 0;
+      to - from > UTF8_LOOP_BYTES_MAX
+        ? this.#copyAndMeasurePlainPrefix(bytes, from, to, start + 1)
+        : 0;
     let at = start + 1 + plainLength;
     for (let i = from + plainLength; i < to; i++) {
       const byte = bytes[i] as number;
@@ -98,11 +103,11 @@ export class JsonWriter {
         isUtf8Checked = true;
         into[at++] = byte;
       } else {
-        // An escape needs more room than was reserved. Advance the offset first, because `#reserve`
+        // An escape needs more room than was reserved. Advance the offset first, because `#ensureCapacity`
         // may replace the buffer, and keeps only the bytes before the offset.
         this.#offset = at;
-        this.#reserve(ESCAPE_BYTES_MAX + to - i);
-        into = this.#bytes;
+        this.#ensureCapacity(ESCAPE_BYTES_MAX + to - i);
+        into = this.#buffer;
         const escape = ESCAPES[byte] as string;
         for (let n = 0; n < escape.length; n++) into[at++] = escape.charCodeAt(n);
       }
@@ -115,10 +120,10 @@ export class JsonWriter {
   /** Writes the bytes as a base64 string. */
   base64(bytes: Uint8Array): this {
     const text = textOfBytes(bytes, 'base64');
-    this.#reserve(text.length + 2);
-    this.#bytes[this.#offset++] = QUOTE;
-    this.#offset += this.#bytes.write(text, this.#offset, 'latin1');
-    this.#bytes[this.#offset++] = QUOTE;
+    this.#ensureCapacity(text.length + 2);
+    this.#buffer[this.#offset++] = QUOTE;
+    this.#offset += this.#buffer.write(text, this.#offset, 'latin1');
+    this.#buffer[this.#offset++] = QUOTE;
     return this;
   }
 
@@ -130,10 +135,10 @@ export class JsonWriter {
   /** Returns the document, which the caller then owns, and resets the writer. */
   finish(): Buffer {
     const length = this.#offset;
-    const scratch = this.#bytes;
+    const scratch = this.#buffer;
     this.#offset = 0;
-    if (scratch.length > KEPT_BYTES_MAX) {
-      this.#setBuffer(Buffer.allocUnsafeSlow(SCRATCH_BYTES));
+    if (scratch.length > SCRATCH_BYTES_MAX) {
+      this.#setBuffer(Buffer.allocUnsafeSlow(SCRATCH_BYTES_INITIAL));
       return scratch.subarray(0, length);
     }
     const document = Buffer.allocUnsafe(length);
@@ -151,9 +156,9 @@ export class JsonWriter {
    * Copies the bytes to offset `at`, and returns the length of the prefix that is known to need no
    * escaping.
    */
-  #copyPlain(bytes: Uint8Array, from: number, to: number, at: number): number {
+  #copyAndMeasurePlainPrefix(bytes: Uint8Array, from: number, to: number, at: number): number {
     const length = to - from;
-    this.#bytes.set(length === bytes.length ? bytes : bytes.subarray(from, to), at);
+    this.#buffer.set(length === bytes.length ? bytes : bytes.subarray(from, to), at);
     const view = this.#view;
     let plainLength = 0;
     for (; plainLength + 8 <= length; plainLength += 8) {
@@ -163,18 +168,18 @@ export class JsonWriter {
     return plainLength;
   }
 
-  #reserve(count: number): void {
-    if (this.#offset + count > this.#bytes.length) this.#grow(this.#offset + count);
+  #ensureCapacity(count: number): void {
+    if (this.#offset + count > this.#buffer.length) this.#grow(this.#offset + count);
   }
 
   #grow(needed: number): void {
-    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#bytes.length * 2));
-    this.#bytes.copy(grown, 0, 0, this.#offset);
+    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
+    this.#buffer.copy(grown, 0, 0, this.#offset);
     this.#setBuffer(grown);
   }
 
   #setBuffer(scratch: Buffer<ArrayBuffer>): void {
-    this.#bytes = scratch;
+    this.#buffer = scratch;
     this.#view = viewOf(scratch);
   }
 }

@@ -61,12 +61,16 @@ const defaults: Readonly<Record<ScalarKind, unknown>> = {
 };
 
 class MessageReader {
-  #items = 0;
+  #itemCount = 0;
   #textChars = 0;
 
   read(reader: ProtoReader, schema: MessageSchema, into: Fields): void {
-    for (let number = reader.nextField(); number !== 0; number = reader.nextField()) {
-      const field = schema.byNumber.get(number);
+    for (
+      let fieldNumber = reader.nextField();
+      fieldNumber !== 0;
+      fieldNumber = reader.nextField()
+    ) {
+      const field = schema.byNumber.get(fieldNumber);
       if (field === undefined) reader.skip();
       else this.#readField(reader, field, into);
     }
@@ -120,7 +124,7 @@ class MessageReader {
   }
 
   #countItem(): void {
-    if (++this.#items > ITEMS_MAX) throw new DecodeError('too many items');
+    if (++this.#itemCount > ITEMS_MAX) throw new DecodeError('too many items');
   }
 
   #readText(reader: ProtoReader, name: string): string {
@@ -132,14 +136,18 @@ class MessageReader {
     );
   }
 
-  #readValue(reader: ProtoReader, field: FieldSchema, earlier: unknown): unknown {
+  #readValue(reader: ProtoReader, field: FieldSchema, previousOccurrence: unknown): unknown {
     const { type } = field;
     if (type === 'time')
-      return readTimestampMs(reader.message(), field.name, earlier as number | undefined);
+      return readTimestampMs(
+        reader.message(),
+        field.name,
+        previousOccurrence as number | undefined,
+      );
     if (type === 'text') return this.#readText(reader, field.name);
     if (typeof type !== 'object') return readScalar(reader, type, field.name);
-    if (type.is === 'enum') return enumName(reader, type, field.name);
-    const message = (earlier ?? newMessage(type)) as Fields;
+    if (type.is === 'enum') return readEnumName(reader, type, field.name);
+    const message = (previousOccurrence ?? newMessage(type)) as Fields;
     this.read(reader.message(), type, message);
     return message;
   }
@@ -177,8 +185,8 @@ function requireFinite(value: number, name: string): number {
   return value;
 }
 
-function requireAtMost(value: number, max: number, name: string, shown: string): number {
-  if (value > max) throw new FieldError(`The field ${name} is above ${shown}.`);
+function requireAtMost(value: number, max: number, name: string, maxAsText: string): number {
+  if (value > max) throw new FieldError(`The field ${name} is above ${maxAsText}.`);
   return value;
 }
 
@@ -187,19 +195,22 @@ function requireSafeInteger(value: number, name: string): number {
   return value;
 }
 
-function enumName(reader: ProtoReader, type: EnumSchema, field: string): string {
+function readEnumName(reader: ProtoReader, type: EnumSchema, field: string): string {
   const name = type.names.get(reader.uint64());
   if (name === undefined)
     throw new FieldError(`The field ${field} is not a value of ${type.name}.`);
   return name;
 }
 
-/** Reads a `google.protobuf.Timestamp`. Like any message, it is merged into an `earlier` one. */
-function readTimestampMs(reader: ProtoReader, name: string, earlier = 0): number {
-  // Split `earlier` into the two fields. The fraction of a second must not be negative, even before
-  // 1970.
-  const millis = ((earlier % 1_000) + 1_000) % 1_000;
-  let seconds = Math.round((earlier - millis) / 1_000);
+/**
+ * Reads a `google.protobuf.Timestamp`. If the field has occurred before, the two values are merged,
+ * as for any message.
+ */
+function readTimestampMs(reader: ProtoReader, name: string, previousOccurrence = 0): number {
+  // Split `previousOccurrence` into seconds and nanoseconds. The fraction of a second must not be negative,
+  // even before 1970.
+  const millis = ((previousOccurrence % 1_000) + 1_000) % 1_000;
+  let seconds = Math.round((previousOccurrence - millis) / 1_000);
   let nanos = millis * 1_000_000;
   for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
     if (field === 1 && reader.matchOrSkip(WireType.varint)) seconds = reader.int64();

@@ -25,20 +25,20 @@ const TAG_MAX = 0xffff_ffff;
 
 export class ProtoReader {
   readonly #bytes: Buffer;
-  #at: number;
+  #offset: number;
   readonly #end: number;
-  #field = 0;
+  #fieldNumber = 0;
   #wireType = 0;
 
   /** The message is `bytes[start, end)`. */
   constructor(bytes: Buffer, start = 0, end = bytes.length) {
     this.#bytes = bytes;
-    this.#at = start;
+    this.#offset = start;
     this.#end = end;
   }
 
   get done(): boolean {
-    return this.#at === this.#end;
+    return this.#offset === this.#end;
   }
 
   get wireType(): number {
@@ -47,15 +47,15 @@ export class ProtoReader {
 
   /** The number of the next field, or 0 at the end. */
   nextField(): number {
-    if (this.#at === this.#end) return 0;
-    const start = this.#at;
+    if (this.#offset === this.#end) return 0;
+    const start = this.#offset;
     const tag = this.uint64();
-    if (tag > TAG_MAX || this.#at - start > TAG_BYTES_MAX)
+    if (tag > TAG_MAX || this.#offset - start > TAG_BYTES_MAX)
       throw new DecodeError('a field number is too large');
-    this.#field = tag >>> 3;
+    this.#fieldNumber = tag >>> 3;
     this.#wireType = tag & 7;
-    if (this.#field === 0) throw new DecodeError('a field has the number 0');
-    return this.#field;
+    if (this.#fieldNumber === 0) throw new DecodeError('a field has the number 0');
+    return this.#fieldNumber;
   }
 
   /** Whether the value has this wire type; if not, it is skipped. */
@@ -70,8 +70,8 @@ export class ProtoReader {
     let value = 0;
     let scale = 1;
     for (let count = 0; count < VARINT_BYTES_MAX; count++) {
-      if (this.#at >= this.#end) throw new DecodeError('a number is truncated');
-      const byte = bytes[this.#at++] as number;
+      if (this.#offset >= this.#end) throw new DecodeError('a number is truncated');
+      const byte = bytes[this.#offset++] as number;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
       scale *= VARINT_BASE;
@@ -84,9 +84,9 @@ export class ProtoReader {
    * byte. Negative values are exact down to -2^53.
    */
   int64(): number {
-    const start = this.#at;
+    const start = this.#offset;
     const value = this.uint64();
-    const last = this.#at - 1;
+    const last = this.#offset - 1;
     if (last - start < VARINT_BYTES_MAX - 1 || ((this.#bytes[last] as number) & 1) === 0)
       return value;
     // The number is negative. Its unsigned form is near 2^64, where a double loses precision. So
@@ -102,68 +102,68 @@ export class ProtoReader {
 
   /** Reads a two's complement integer without rounding. */
   bigInt64(): bigint {
-    const start = this.#at;
+    const start = this.#offset;
     const rounded = this.uint64();
     if (rounded <= Number.MAX_SAFE_INTEGER) return BigInt(rounded);
     let value = 0n;
-    for (let at = this.#at - 1; at >= start; at--)
+    for (let at = this.#offset - 1; at >= start; at--)
       value = (value << 7n) | BigInt((this.#bytes[at] as number) & 0x7f);
     return BigInt.asIntN(64, value);
   }
 
   double(): number {
     this.#skipBytes(8);
-    return this.#bytes.readDoubleLE(this.#at - 8);
+    return this.#bytes.readDoubleLE(this.#offset - 8);
   }
 
   bool(): boolean {
     // The offset of the varint's tenth byte, if it is that long.
-    const last = this.#at + VARINT_BYTES_MAX - 1;
+    const last = this.#offset + VARINT_BYTES_MAX - 1;
     const value = this.uint64();
     // Reject a varint of more than 64 bits: nine bytes hold 63, so the tenth may only be 0 or 1.
     // Other decoders drop the extra bits, and could read false where this one would read true.
-    if (this.#at > last && (this.#bytes[last] as number) > 1)
+    if (this.#offset > last && (this.#bytes[last] as number) > 1)
       throw new DecodeError('a number has more than 64 bits');
     return value !== 0;
   }
 
   /** Returns a view of the input, not a copy. */
   bytes(): Buffer {
-    // The first argument is evaluated first, and moves `#at` to the end of the value.
-    return this.#bytes.subarray(this.#skipDelimited(), this.#at);
+    // The first argument is evaluated first, and moves `#offset` to the end of the value.
+    return this.#bytes.subarray(this.#skipDelimited(), this.#offset);
   }
 
   text(): string {
     const start = this.#skipDelimited();
-    const encoding = this.#checkText(start) ? 'latin1' : 'utf8';
-    return start === this.#at ? '' : this.#bytes.toString(encoding, start, this.#at);
+    const encoding = this.#checkUtf8AndDetectAscii(start) ? 'latin1' : 'utf8';
+    return start === this.#offset ? '' : this.#bytes.toString(encoding, start, this.#offset);
   }
 
   /** Returns the validated UTF-8 bytes of a string, as a view of the input. */
   utf8(): Buffer {
     const start = this.#skipDelimited();
-    this.#checkText(start);
-    return this.#bytes.subarray(start, this.#at);
+    this.#checkUtf8AndDetectAscii(start);
+    return this.#bytes.subarray(start, this.#offset);
   }
 
   /** A nested message. */
   message(): ProtoReader {
-    return new ProtoReader(this.#bytes, this.#skipDelimited(), this.#at);
+    return new ProtoReader(this.#bytes, this.#skipDelimited(), this.#offset);
   }
 
   /** Advances past a length-delimited value, and returns its start offset. */
   #skipDelimited(): number {
     const length = this.uint64();
-    const start = this.#at;
+    const start = this.#offset;
     if (length > this.#end - start) throw new DecodeError('a length exceeds the message');
-    this.#at = start + length;
+    this.#offset = start + length;
     return start;
   }
 
   /** Checks that the value just read is UTF-8. Returns true if it is also known to be ASCII. */
-  #checkText(start: number): boolean {
-    if (isShortAscii(this.#bytes, start, this.#at)) return true;
-    if (isUtf8(this.#bytes.subarray(start, this.#at))) return false;
+  #checkUtf8AndDetectAscii(start: number): boolean {
+    if (isShortAscii(this.#bytes, start, this.#offset)) return true;
+    if (isUtf8(this.#bytes.subarray(start, this.#offset))) return false;
     throw new DecodeError('a string is not UTF-8');
   }
 
@@ -179,7 +179,7 @@ export class ProtoReader {
         this.#skipDelimited();
         return;
       case WireType.startGroup:
-        return this.#skipGroup(this.#field, depth + 1);
+        return this.#skipGroup(this.#fieldNumber, depth + 1);
       case WireType.fixed32:
         return this.#skipBytes(4);
       default:
@@ -188,8 +188,8 @@ export class ProtoReader {
   }
 
   #skipBytes(count: number): void {
-    if (count > this.#end - this.#at) throw new DecodeError('a value is truncated');
-    this.#at += count;
+    if (count > this.#end - this.#offset) throw new DecodeError('a value is truncated');
+    this.#offset += count;
   }
 
   #skipGroup(field: number, depth: number): void {

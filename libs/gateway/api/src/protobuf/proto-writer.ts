@@ -15,9 +15,12 @@ import {
   VARINT_BYTES_MAX,
 } from './proto-numbers.ts';
 
-const SCRATCH_BYTES = 16 * 1024;
-/** Size limit for reusing the scratch buffer. A page of a hundred entries fits. */
-const KEPT_BYTES_MAX = 256 * 1024;
+const SCRATCH_BYTES_INITIAL = 16 * 1024;
+/**
+ * A scratch buffer that has grown beyond this size is not reused. A page of a hundred keys with
+ * their values fits.
+ */
+const SCRATCH_BYTES_MAX = 256 * 1024;
 /**
  * `entryText` copies ASCII strings up to this length in a loop. The limit must stay below 128, so
  * that the length fits in one byte.
@@ -27,8 +30,8 @@ const ASCII_LOOP_MAX = 64;
 const FIXED64 = 1;
 
 export class ProtoWriter {
-  #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
-  #view = viewOf(this.#bytes);
+  #buffer = Buffer.allocUnsafeSlow(SCRATCH_BYTES_INITIAL);
+  #view = viewOf(this.#buffer);
   #offset = 0;
   /**
    * The size in bytes that `entryMessage` leaves for a length prefix, estimated from earlier nested
@@ -41,11 +44,11 @@ export class ProtoWriter {
   }
 
   /**
-   * Lets the caller write up to `count` bytes directly at offset `length`. The caller must then
-   * call `commit` with the offset at which its bytes end.
+   * Lets the caller write up to `count` bytes directly into the returned view, starting at
+   * `this.length`. The caller must then call `commit` with the offset at which its bytes end.
    */
   reserve(count: number): DataView {
-    this.#reserve(count);
+    this.#ensureCapacity(count);
     return this.#view;
   }
 
@@ -57,17 +60,17 @@ export class ProtoWriter {
   /** An integer of 0..2^53-1. */
   uint(field: number, value: number): this {
     if (value === 0) return this;
-    this.#reserve(VARINT_BYTES_MAX * 2);
-    this.#varint((field << 3) | VARINT);
-    this.#varint(value);
+    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
+    this.#writeVarint((field << 3) | VARINT);
+    this.#writeVarint(value);
     return this;
   }
 
   /** Writes any safe integer, even 0. */
   entryInt(field: number, value: number): this {
-    this.#reserve(VARINT_BYTES_MAX * 2);
-    this.#varint((field << 3) | VARINT);
-    if (value >= 0) this.#varint(value);
+    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
+    this.#writeVarint((field << 3) | VARINT);
+    if (value >= 0) this.#writeVarint(value);
     else this.#offset = putNegative(this.#view, this.#offset, value);
     return this;
   }
@@ -75,11 +78,11 @@ export class ProtoWriter {
   /** Any 64-bit integer. */
   bigInt(field: number, value: bigint): this {
     if (value === 0n) return this;
-    this.#reserve(VARINT_BYTES_MAX * 2);
-    this.#varint((field << 3) | VARINT);
+    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
+    this.#writeVarint((field << 3) | VARINT);
     let rest = BigInt.asUintN(64, value);
-    for (; rest >= 0x80n; rest >>= 7n) this.#bytes[this.#offset++] = Number(rest & 0x7fn) | 0x80;
-    this.#bytes[this.#offset++] = Number(rest);
+    for (; rest >= 0x80n; rest >>= 7n) this.#buffer[this.#offset++] = Number(rest & 0x7fn) | 0x80;
+    this.#buffer[this.#offset++] = Number(rest);
     return this;
   }
 
@@ -87,23 +90,23 @@ export class ProtoWriter {
   packed(field: number, values: readonly number[]): this {
     if (values.length === 0) return this;
     return this.message(field, () => {
-      this.#reserve(VARINT_BYTES_MAX * values.length);
-      for (const value of values) this.#varint(value);
+      this.#ensureCapacity(VARINT_BYTES_MAX * values.length);
+      for (const value of values) this.#writeVarint(value);
     });
   }
 
   /** Writes a double, even 0. */
   entryDouble(field: number, value: number): this {
-    this.#reserve(VARINT_BYTES_MAX * 2);
-    this.#varint((field << 3) | FIXED64);
-    this.#offset = this.#bytes.writeDoubleLE(value, this.#offset);
+    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
+    this.#writeVarint((field << 3) | FIXED64);
+    this.#offset = this.#buffer.writeDoubleLE(value, this.#offset);
     return this;
   }
 
   packedDoubles(field: number, values: readonly number[]): this {
     if (values.length === 0) return this;
-    this.#beginField(field, 8 * values.length);
-    for (const value of values) this.#offset = this.#bytes.writeDoubleLE(value, this.#offset);
+    this.#beginLengthDelimitedField(field, 8 * values.length);
+    for (const value of values) this.#offset = this.#buffer.writeDoubleLE(value, this.#offset);
     return this;
   }
 
@@ -131,8 +134,8 @@ export class ProtoWriter {
    * same `prefixBytes` to `close`.
    */
   open(field: number, prefixBytes = 1): number {
-    this.#reserve(VARINT_BYTES_MAX * 2);
-    this.#varint((field << 3) | BYTES);
+    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
+    this.#writeVarint((field << 3) | BYTES);
     this.#offset += prefixBytes;
     return this.#offset - prefixBytes;
   }
@@ -145,10 +148,10 @@ export class ProtoWriter {
   finish(): Buffer {
     const length = this.#offset;
     this.#offset = 0;
-    const scratch = this.#bytes;
-    if (scratch.length > KEPT_BYTES_MAX) {
-      this.#bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
-      this.#view = viewOf(this.#bytes);
+    const scratch = this.#buffer;
+    if (scratch.length > SCRATCH_BYTES_MAX) {
+      this.#buffer = Buffer.allocUnsafeSlow(SCRATCH_BYTES_INITIAL);
+      this.#view = viewOf(this.#buffer);
       return scratch.subarray(0, length);
     }
     const message = Buffer.allocUnsafe(length);
@@ -166,10 +169,10 @@ export class ProtoWriter {
   entryText(field: number, value: string): this {
     const { length } = value;
     if (length > ASCII_LOOP_MAX) return this.entryBytes(field, Buffer.from(value, 'utf8'));
-    this.#reserve(VARINT_BYTES_MAX * 2 + ASCII_LOOP_MAX);
+    this.#ensureCapacity(VARINT_BYTES_MAX * 2 + ASCII_LOOP_MAX);
     const start = this.#offset;
-    this.#varint((field << 3) | BYTES);
-    const bytes = this.#bytes;
+    this.#writeVarint((field << 3) | BYTES);
+    const bytes = this.#buffer;
     let at = this.#offset;
     bytes[at++] = length;
     for (let i = 0; i < length; i++) {
@@ -187,8 +190,8 @@ export class ProtoWriter {
 
   /** Writes a bytes field, even an empty one. */
   entryBytes(field: number, value: Uint8Array): this {
-    this.#beginField(field, value.length);
-    this.#bytes.set(value, this.#offset);
+    this.#beginLengthDelimitedField(field, value.length);
+    this.#buffer.set(value, this.#offset);
     this.#offset += value.length;
     return this;
   }
@@ -200,8 +203,8 @@ export class ProtoWriter {
   shortText(field: number, bytes: Uint8Array, from: number, to: number): this {
     if (from === to) return this;
     const start = this.#offset;
-    this.#beginField(field, to - from);
-    const into = this.#bytes;
+    this.#beginLengthDelimitedField(field, to - from);
+    const into = this.#buffer;
     let at = this.#offset;
     let combinedBits = 0;
     // For a few bytes, a loop copies faster than `subarray` and `set`. ORing the bytes together
@@ -219,13 +222,13 @@ export class ProtoWriter {
   }
 
   /**
-   * Like `message`, but passes `message` to `write`, and leaves the estimated `#estimatedPrefixBytes` for
-   * the length prefix instead of one byte.
+   * Writes a nested message by calling `write(this, message)`. Leaves `#estimatedPrefixBytes` bytes
+   * for the length prefix, whereas the method `message()` always leaves one.
    */
   entryMessage<M>(field: number, write: (writer: this, message: M) => void, message: M): this {
     const prefixBytes = this.#estimatedPrefixBytes;
-    this.#reserve(VARINT_BYTES_MAX * 2);
-    this.#varint((field << 3) | BYTES);
+    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
+    this.#writeVarint((field << 3) | BYTES);
     const start = this.#offset;
     this.#offset += prefixBytes;
     write(this, message);
@@ -261,9 +264,9 @@ export class ProtoWriter {
    * of `finish`.
    */
   bytesHeader(field: number, length: number): this {
-    this.#reserve(VARINT_BYTES_MAX * 2);
-    this.#varint((field << 3) | BYTES);
-    this.#varint(length);
+    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
+    this.#writeVarint((field << 3) | BYTES);
+    this.#writeVarint(length);
     return this;
   }
 
@@ -276,13 +279,13 @@ export class ProtoWriter {
     const length = this.#offset - start - prefixBytes;
     const needed = length < 0x80 ? 1 : length < 0x4000 ? 2 : varintBytes(length);
     if (needed !== prefixBytes) {
-      this.#reserve(VARINT_BYTES_MAX);
-      this.#bytes.copyWithin(start + needed, start + prefixBytes, this.#offset);
+      this.#ensureCapacity(VARINT_BYTES_MAX);
+      this.#buffer.copyWithin(start + needed, start + prefixBytes, this.#offset);
       this.#estimatedPrefixBytes = needed;
     }
     // `putVarint` cannot be used here: it stores four bytes at once, and would overwrite the start
     // of the message.
-    const bytes = this.#bytes;
+    const bytes = this.#buffer;
     let at = start;
     let rest = length;
     for (; rest >= 0x80; rest >>>= 7) bytes[at++] = rest | 0x80;
@@ -292,13 +295,13 @@ export class ProtoWriter {
   }
 
   /** Writes the tag and length of a field, and reserves at least `length` bytes for its content. */
-  #beginField(field: number, length: number): void {
-    this.#reserve(VARINT_BYTES_MAX * 2 + length);
+  #beginLengthDelimitedField(field: number, length: number): void {
+    this.#ensureCapacity(VARINT_BYTES_MAX * 2 + length);
     const view = this.#view;
     this.#offset = putVarint(view, putVarint(view, this.#offset, (field << 3) | BYTES), length);
   }
 
-  #varint(value: number): void {
+  #writeVarint(value: number): void {
     this.#offset = putVarint(this.#view, this.#offset, value);
   }
 
@@ -306,12 +309,12 @@ export class ProtoWriter {
    * Grows the buffer, if needed, so that `count` more bytes fit. Most callers ask for two varints:
    * the field's tag, and its value or length.
    */
-  #reserve(count: number): void {
+  #ensureCapacity(count: number): void {
     const needed = this.#offset + count;
-    if (needed <= this.#bytes.length) return;
-    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#bytes.length * 2));
-    this.#bytes.copy(grown, 0, 0, this.#offset);
-    this.#bytes = grown;
+    if (needed <= this.#buffer.length) return;
+    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
+    this.#buffer.copy(grown, 0, 0, this.#offset);
+    this.#buffer = grown;
     this.#view = viewOf(grown);
   }
 }

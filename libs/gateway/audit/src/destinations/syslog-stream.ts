@@ -47,14 +47,17 @@ export class SyslogStream {
    */
   #stage: 'probation' | 'unproven' | 'proven' = 'probation';
   #keptFrames = '';
-  #resending = Promise.resolve();
-  /** Set by a failed probation or a TLS alert. The next connection then gets the longer probation. */
+  #keptFramesResent = Promise.resolve();
+  /**
+   * Whether the server has refused a connection, as shown by a failed probation or a TLS alert.
+   * Cleared when a probation succeeds.
+   */
   #wasRefused = false;
   /**
-   * Set when a connection seems to have been refused after its probation. `refusal` reports it
-   * until a later connection has stayed open for `untilAgeMs`.
+   * A suspected refusal of a connection that had passed its probation. The getter `refusal` returns
+   * `reason` until a later connection has stayed open for `untilAgeMs`.
    */
-  #lateRefusal: { readonly reason: string; readonly untilAgeMs: number } | undefined;
+  #suspectedRefusal: { readonly reason: string; readonly untilAgeMs: number } | undefined;
 
   constructor(dial: () => Socket, time: Time) {
     this.#dial = dial;
@@ -66,8 +69,8 @@ export class SyslogStream {
    * not have arrived. Undefined if there is no such suspicion.
    */
   get refusal(): string | undefined {
-    if (this.#lateRefusal === undefined) return undefined;
-    const { reason, untilAgeMs } = this.#lateRefusal;
+    if (this.#suspectedRefusal === undefined) return undefined;
+    const { reason, untilAgeMs } = this.#suspectedRefusal;
     const ageMs = this.#stage === 'probation' ? 0 : (this.#connection?.ageMs ?? 0);
     return ageMs > untilAgeMs ? undefined : reason;
   }
@@ -81,7 +84,7 @@ export class SyslogStream {
     if (this.#connection?.isOpen === false) await this.#connection.closed;
     signal.throwIfAborted();
     const connection = this.#connection ?? (await this.#connect(signal));
-    if (this.#stage === 'probation') await this.#writeFirst(connection, frames, signal);
+    if (this.#stage === 'probation') await this.#writeDuringProbation(connection, frames, signal);
     else await connection.closeOnAbort(signal, connection.write(frames));
     if (!connection.isOpen) throw new Error('it has closed the connection');
     if (this.#stage === 'proven') return;
@@ -100,18 +103,18 @@ export class SyslogStream {
     this.#stage = 'probation';
     connection.closed.then(() => this.#onClosed(connection)).catch(crash);
     await connection.closeOnAbort(signal, connection.waitUntilConnected());
-    if (this.#keptFrames !== '') this.#resending = connection.write(this.#keptFrames);
+    if (this.#keptFrames !== '') this.#keptFramesResent = connection.write(this.#keptFrames);
     return connection;
   }
 
-  async #writeFirst(
+  async #writeDuringProbation(
     connection: SyslogConnection,
     frames: string,
     signal: AbortSignal,
   ): Promise<void> {
     // An abort leaves the connection open here, because on a slow link resending the kept frames
     // can outlast several calls of `write`.
-    await Promise.race([this.#resending, once(signal, 'abort')]);
+    await Promise.race([this.#keptFramesResent, once(signal, 'abort')]);
     signal.throwIfAborted();
     await connection.closeOnAbort(signal, connection.write(frames));
     const probationMs = this.#wasRefused ? PROBATION_MS.afterRefusal : PROBATION_MS.usual;
@@ -129,12 +132,12 @@ export class SyslogStream {
     // Report the refusal until a new connection has lasted twice as long as this one, or long
     // enough that an orderly close no longer suggests a refusal.
     const untilAgeMs = Math.min(2 * connection.ageMs, REFUSAL_AGE_MS_MAX.close);
-    this.#lateRefusal = { reason: connection.refusal, untilAgeMs };
+    this.#suspectedRefusal = { reason: connection.refusal, untilAgeMs };
     this.onRefused?.();
   }
 
   #discardKeptFrames(): void {
     this.#keptFrames = '';
-    this.#lateRefusal = undefined;
+    this.#suspectedRefusal = undefined;
   }
 }

@@ -22,20 +22,20 @@ export interface MessageSink {
 /** A limit for the collected bytes of all calls. */
 export class BufferBudget {
   readonly #bytesMax: number;
-  #used = 0;
+  #usedBytes = 0;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
   tryReserve(bytes: number): boolean {
-    if (this.#used + bytes > this.#bytesMax) return false;
-    this.#used += bytes;
+    if (this.#usedBytes + bytes > this.#bytesMax) return false;
+    this.#usedBytes += bytes;
     return true;
   }
 
   release(bytes: number): void {
-    this.#used -= bytes;
+    this.#usedBytes -= bytes;
   }
 }
 
@@ -65,8 +65,8 @@ export class MessageReader {
    * The buffer of the message that is being collected, which starts as `EMPTY`. Undefined between
    * messages.
    */
-  #collected: Buffer | undefined;
-  #receivedBytes = 0;
+  #messageBuffer: Buffer | undefined;
+  #messageBytesReceived = 0;
   /** Bytes that were taken from the budget. */
   #reservedBytes = 0;
   #stopped = false;
@@ -87,14 +87,14 @@ export class MessageReader {
 
   /** Whether a message has begun and is not complete. */
   get hasPartialMessage(): boolean {
-    return this.#prefixBytesReceived > 0 || this.#collected !== undefined;
+    return this.#prefixBytesReceived > 0 || this.#messageBuffer !== undefined;
   }
 
   push(bytes: Buffer, start: number, end: number): void {
     let at = start;
     while (at < end && !this.#stopped) {
       at =
-        this.#collected === undefined
+        this.#messageBuffer === undefined
           ? this.#beginMessage(bytes, at, end)
           : this.#collect(bytes, at, end);
     }
@@ -103,7 +103,7 @@ export class MessageReader {
   /** Frees the buffer. Nothing is delivered afterwards. */
   stop(): void {
     this.#stopped = true;
-    this.#collected = undefined;
+    this.#messageBuffer = undefined;
     this.release();
   }
 
@@ -136,32 +136,32 @@ export class MessageReader {
       this.#sink.message(bytes.subarray(at, at + this.#messageLength));
       return at + this.#messageLength;
     }
-    this.#receivedBytes = 0;
-    this.#collected = EMPTY;
+    this.#messageBytesReceived = 0;
+    this.#messageBuffer = EMPTY;
     this.#sink.onLengthAnnounced?.(this.#messageLength);
     return at;
   }
 
   #collect(bytes: Buffer, at: number, end: number): number {
-    const count = Math.min(this.#messageLength - this.#receivedBytes, end - at);
-    if (!this.#ensureCapacity(this.#receivedBytes + count)) {
+    const count = Math.min(this.#messageLength - this.#messageBytesReceived, end - at);
+    if (!this.#ensureCapacity(this.#messageBytesReceived + count)) {
       this.#refuse(NO_ROOM);
       return end;
     }
-    const collected = this.#collected as Buffer;
-    bytes.copy(collected, this.#receivedBytes, at, at + count);
-    this.#receivedBytes += count;
-    if (this.#receivedBytes === this.#messageLength) {
-      const message = collected.subarray(0, this.#messageLength);
-      this.#collected = undefined;
+    const messageBuffer = this.#messageBuffer as Buffer;
+    bytes.copy(messageBuffer, this.#messageBytesReceived, at, at + count);
+    this.#messageBytesReceived += count;
+    if (this.#messageBytesReceived === this.#messageLength) {
+      const message = messageBuffer.subarray(0, this.#messageLength);
+      this.#messageBuffer = undefined;
       this.#sink.message(message);
     }
     return at + count;
   }
 
   #ensureCapacity(needed: number): boolean {
-    const old = this.#collected as Buffer;
-    if (needed <= old.length) return true;
+    const oldBuffer = this.#messageBuffer as Buffer;
+    if (needed <= oldBuffer.length) return true;
     // Grow to the next power of two. While a request waits for memory, the peer can send only the
     // stream's initial flow-control window, normally 64 KiB. That size is a power of two itself, so
     // the buffer of a waiting request never grows beyond it.
@@ -169,12 +169,12 @@ export class MessageReader {
       this.#messageLength,
       Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),
     );
-    const more = size - old.length;
-    if (!this.#budget.tryReserve(more)) return false;
-    this.#reservedBytes += more;
+    const extraBytes = size - oldBuffer.length;
+    if (!this.#budget.tryReserve(extraBytes)) return false;
+    this.#reservedBytes += extraBytes;
     const grown = Buffer.allocUnsafe(size);
-    old.copy(grown, 0, 0, this.#receivedBytes);
-    this.#collected = grown;
+    oldBuffer.copy(grown, 0, 0, this.#messageBytesReceived);
+    this.#messageBuffer = grown;
     return true;
   }
 

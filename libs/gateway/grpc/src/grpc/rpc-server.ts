@@ -39,14 +39,18 @@ export interface RpcServerOptions {
   readonly limits?: Partial<Http2Limits>;
   /** Called when a handler throws. The client gets the status INTERNAL. */
   readonly onError: (error: unknown) => void;
-  /** Called with the first connection, and twice a second while there are connections. */
+  /** Called when the first connection opens, and twice a second while there are connections. */
   readonly onTick?: () => void;
   /** Called for each connection that is closed at once because there are too many. */
   readonly onDrop?: () => void;
 }
 
-const ADMITTED_SHARE = 1 / 2;
-const WAITING_SHARE = 3 / 8;
+/**
+ * The fractions of `bufferedBytesMax` for large messages that have reserved memory, and for calls
+ * that wait to reserve it.
+ */
+const LARGE_MESSAGES_SHARE = 1 / 2;
+const WAITING_CALLS_SHARE = 3 / 8;
 
 type Method =
   | { readonly kind: 'unary'; readonly handler: UnaryHandler }
@@ -69,14 +73,14 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     this.#refusalOf = options.refusalOf;
     const budget = new BufferBudget(bufferedBytesMax);
     // A large message must reserve its size in this semaphore before the client may send all of it.
-    // The reservations may total `ADMITTED_SHARE` of the budget. A call that waits for its
+    // The reservations may total `LARGE_MESSAGES_SHARE` of the budget. A call that waits for its
     // reservation still buffers one initial flow-control window, so only as many calls may wait as
-    // fit in `WAITING_SHARE`. The rest of the budget is for small messages.
+    // fit in `WAITING_CALLS_SHARE`. The rest of the budget is for small messages.
     const largeMessages = new ByteSemaphore(
-      bufferedBytesMax * ADMITTED_SHARE,
-      (bufferedBytesMax * WAITING_SHARE) / FIRST_WINDOW_BYTES,
+      bufferedBytesMax * LARGE_MESSAGES_SHARE,
+      (bufferedBytesMax * WAITING_CALLS_SHARE) / FIRST_WINDOW_BYTES,
     );
-    const decompressor = new Decompressor(messageBytesMax, bufferedBytesMax * ADMITTED_SHARE);
+    const decompressor = new Decompressor(messageBytesMax, bufferedBytesMax * LARGE_MESSAGES_SHARE);
     this.#limits = {
       messageBytesMax,
       responseBytesMax,

@@ -6,7 +6,7 @@
  * Invariants
  *   1. A writer that waits after `write` returns false is never cut off because of unsent bytes. At
  *      most `HIGH_WATER_BYTES` plus one message are queued here.
- *   2. A writer that does not wait is cut off if it writes while more than `WAITING_BYTES_MAX` are
+ *   2. A writer that does not wait is cut off if it writes while more than `CUT_OFF_BYTES` are
  *      queued.
  *   3. `onEnd` is called once, unless `end` was called before. Afterwards nothing is called or
  *      sent.
@@ -34,7 +34,7 @@ import { StatusCode, type Status } from './status.ts';
 const HIGH_WATER_BYTES = 64 * 1024;
 /** A waiting writer may continue once the queue has shrunk to this size. */
 const LOW_WATER_BYTES = 16 * 1024;
-const WAITING_BYTES_MAX = 1024 * 1024;
+const CUT_OFF_BYTES = 1024 * 1024;
 const TIMER_MS_MAX = 0x7fff_ffff;
 
 const NO_PREFIX = Buffer.alloc(0);
@@ -72,7 +72,7 @@ export class StreamCall implements StreamReceiver {
   readonly #details: CallDetails;
   readonly #limits: CallLimits;
   readonly #headers: Buffer;
-  readonly #deadline: NodeJS.Timeout | undefined;
+  readonly #deadlineTimer: NodeJS.Timeout | undefined;
   #headersSent = false;
   #awaitsDrain = false;
   #isEnded = false;
@@ -94,7 +94,7 @@ export class StreamCall implements StreamReceiver {
     // a long-lived call too early.
     if (timeoutMs !== undefined && timeoutMs <= TIMER_MS_MAX) {
       const leftMs = Math.max(timeoutMs - (performance.now() - stream.arrivedMs), 1);
-      this.#deadline = setTimeout(
+      this.#deadlineTimer = setTimeout(
         () => this.cut(DEADLINE_PASSED, ErrorCode.cancel),
         leftMs,
       ).unref();
@@ -149,7 +149,7 @@ export class StreamCall implements StreamReceiver {
       this.cut(tooLarge('response', message.length, responseBytesMax));
       return false;
     }
-    if (stream.queuedBytes > HIGH_WATER_BYTES && this.#isTooSlow()) {
+    if (stream.queuedBytes > HIGH_WATER_BYTES && this.#isQueueOverfull()) {
       this.cut(TOO_SLOW);
       return false;
     }
@@ -277,13 +277,13 @@ export class StreamCall implements StreamReceiver {
   }
 
   /** Whether too many bytes are queued, on the whole connection (`overfull`) or on this stream. */
-  #isTooSlow(): boolean {
-    return this.#stream.overfull || this.#stream.queuedBytes > WAITING_BYTES_MAX;
+  #isQueueOverfull(): boolean {
+    return this.#stream.overfull || this.#stream.queuedBytes > CUT_OFF_BYTES;
   }
 
   #markEnded(): void {
     this.#isEnded = true;
-    clearTimeout(this.#deadline);
+    clearTimeout(this.#deadlineTimer);
     this.onReleased();
   }
 }

@@ -43,15 +43,15 @@ export type UnaryHandler = (message: Buffer, call: UnaryCall) => void;
 export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   /** The request is a single message, so a peer that does not finish it in time is cut off. */
   readonly endsSoon = true;
-  /** Sent with the status of `respond` and `fail`. */
+  /** Trailing metadata, which `respond` and `fail` send with the status. */
   trailing: ResponseMetadata | undefined;
   readonly #stream: Http2Stream;
   readonly #details: CallDetails;
   readonly #handler: UnaryHandler;
   readonly #limits: CallLimits;
   #reader: MessageReader | undefined;
-  #message: Buffer | undefined;
-  #permit: Permit | undefined;
+  #requestMessage: Buffer | undefined;
+  #memoryPermit: Permit | undefined;
   #decompressedBytes = 0;
   #wasHandlerCalled = false;
   #answered = false;
@@ -122,7 +122,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     const trailerBlock = metadata
       ? trailers({ code: StatusCode.ok, message: '', metadata })
       : OK_TRAILERS;
-    this.#stream.answer(this.#headers, prefix, message, trailerBlock);
+    this.#stream.answer(this.#responseHeaders, prefix, message, trailerBlock);
   }
 
   fail(status: Status): void {
@@ -137,7 +137,12 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
    */
   startStream(): StreamCall {
     this.#markAnswered();
-    const streamCall = new StreamCall(this.#stream, this.#details, this.#limits, this.#headers);
+    const streamCall = new StreamCall(
+      this.#stream,
+      this.#details,
+      this.#limits,
+      this.#responseHeaders,
+    );
     this.#stream.receiver = streamCall;
     return streamCall;
   }
@@ -157,7 +162,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     // `onRequestEnd`.
     if (this.#reader === undefined && !this.#stream.remoteOpen) {
       if (this.#isOneWholeMessage(bytes, start, end)) {
-        this.#message = bytes.subarray(start + PREFIX_BYTES, end);
+        this.#requestMessage = bytes.subarray(start + PREFIX_BYTES, end);
         return;
       }
     }
@@ -172,16 +177,16 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
    * has only one.
    */
   onLengthAnnounced(length: number): void {
-    if (this.#message !== undefined) return this.refused(WRONG_MESSAGE_COUNT);
+    if (this.#requestMessage !== undefined) return this.refused(WRONG_MESSAGE_COUNT);
     if (PREFIX_BYTES + length <= FIRST_WINDOW_BYTES) return;
-    this.#permit = this.#limits.largeMessages.acquire(length, () => this.#stream.resume());
-    if (this.#permit === undefined) this.refused(NO_ROOM);
-    else this.#stream.isPaused = !this.#permit.isGranted;
+    this.#memoryPermit = this.#limits.largeMessages.acquire(length, () => this.#stream.resume());
+    if (this.#memoryPermit === undefined) this.refused(NO_ROOM);
+    else this.#stream.isPaused = !this.#memoryPermit.isGranted;
   }
 
   onRequestEnd(): void {
     if (this.#answered) return;
-    const message = this.#message;
+    const message = this.#requestMessage;
     if (message === undefined || this.#reader?.hasPartialMessage === true)
       return this.refused(WRONG_MESSAGE_COUNT);
     // The decompressor reads `coding` and `compressed`, and then calls `onDecompressed`.
@@ -194,7 +199,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   get compressed(): Buffer | undefined {
-    return this.#message;
+    return this.#requestMessage;
   }
 
   onDecompressed(result: Buffer | Status): void {
@@ -204,7 +209,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   #invokeHandler(message: Buffer): void {
-    this.#message = undefined;
+    this.#requestMessage = undefined;
     this.#wasHandlerCalled = true;
     try {
       this.#handler(message, this);
@@ -217,11 +222,11 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   /** Called when the stream is reset or lost. Returns true if the handler is still working. */
   onReset(): boolean {
     this.#cancelled = true;
-    this.#message = undefined;
+    this.#requestMessage = undefined;
     const isHandlerRunning = this.#wasHandlerCalled && !this.#answered;
     // Keep the memory permit while the handler runs, because the handler still has the message in
     // memory.
-    if (!isHandlerRunning) this.#free();
+    if (!isHandlerRunning) this.#releaseMemory();
     return isHandlerRunning;
   }
 
@@ -233,11 +238,13 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     // Nothing to do: a single answer never waits for room.
   }
 
+  /** Called by the `MessageReader` with a complete request message. */
   message(bytes: Buffer): void {
-    if (this.#message === undefined) this.#message = bytes;
+    if (this.#requestMessage === undefined) this.#requestMessage = bytes;
     else this.refused(WRONG_MESSAGE_COUNT);
   }
 
+  /** Rejects the request with `status`, unless the call has been answered already. */
   refused(status: Status): void {
     if (!this.#answered) this.fail(status);
   }
@@ -246,7 +253,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
    * The response headers. If the request was compressed, they also list the accepted compression
    * formats.
    */
-  get #headers(): Buffer {
+  get #responseHeaders(): Buffer {
     return this.#reader?.isCompressed === true ? HEADERS_WITH_CODINGS : RESPONSE_HEADERS;
   }
 
@@ -267,14 +274,14 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   #markAnswered(): void {
     assert(!this.#answered, 'a call was answered twice');
     this.#answered = true;
-    this.#free();
+    this.#releaseMemory();
   }
 
-  #free(): void {
+  #releaseMemory(): void {
     // Only a call with a reader can have reserved memory.
     if (this.#reader === undefined) return;
     this.#reader.stop();
-    this.#permit?.release();
+    this.#memoryPermit?.release();
     if (this.#reader.isCompressed) this.#limits.decompressor.release(this, this.#decompressedBytes);
     this.#decompressedBytes = 0;
   }

@@ -33,13 +33,13 @@ export class HeaderDecoder {
   readonly #listBytesMax: number;
   /**
    * Reads HPACK integers. The last argument of `read` says how many low bits of the first octet
-   * belong to the integer. Afterwards `#integer.at` is the position after the integer.
+   * belong to the integer. Afterwards `#integerReader.at` is the position after the integer.
    */
-  readonly #integer = new IntegerReader();
+  readonly #integerReader = new IntegerReader();
   #fields: HeaderField[] = [];
   #listBytes = 0;
   /** The position after the last complete field. */
-  #at = 0;
+  #decodedEnd = 0;
 
   constructor(limits: HeaderLimits) {
     this.#table = new DynamicTable(limits.tableBytesMax);
@@ -56,7 +56,7 @@ export class HeaderDecoder {
 
   decode(bytes: Buffer, start: number, end: number): HeaderList {
     this.begin();
-    this.#decode(bytes, start, end);
+    this.#decodeFields(bytes, start, end);
     return this.finish();
   }
 
@@ -71,21 +71,21 @@ export class HeaderDecoder {
    */
   add(bytes: Buffer): number {
     try {
-      this.#decode(bytes, 0, bytes.length);
+      this.#decodeFields(bytes, 0, bytes.length);
     } catch (error) {
       if (!(error instanceof BlockEndsError)) throw error;
     }
-    return this.#at;
+    return this.#decodedEnd;
   }
 
   /**
    * Accounts for a literal field that the caller skipped for being too large for both the list and
-   * the table. The list then counts as too large. If the field was to be added to the table
-   * (`indexed`), the table is emptied, as HPACK requires.
+   * the table. The list then counts as too large. If the field was to be added to the table, the
+   * table is emptied, as HPACK requires.
    */
-  skipField(indexed: boolean): void {
+  skipField(addsToTable: boolean): void {
     this.#listBytes = Infinity;
-    if (indexed) this.#table.clear();
+    if (addsToTable) this.#table.clear();
   }
 
   finish(): HeaderList {
@@ -93,9 +93,10 @@ export class HeaderDecoder {
     return { fields: tooLarge ? [] : this.#fields, tooLarge };
   }
 
-  #decode(bytes: Buffer, start: number, end: number): void {
-    this.#at = start;
-    while (this.#at < end) this.#at = this.#decodeField(bytes, this.#at, end);
+  #decodeFields(bytes: Buffer, start: number, end: number): void {
+    this.#decodedEnd = start;
+    while (this.#decodedEnd < end)
+      this.#decodedEnd = this.#decodeField(bytes, this.#decodedEnd, end);
   }
 
   /**
@@ -104,62 +105,64 @@ export class HeaderDecoder {
    * any other literal.
    */
   #decodeField(bytes: Buffer, at: number, end: number): number {
-    const integer = this.#integer;
+    const integerReader = this.#integerReader;
     const octet = bytes[at] as number;
     if (octet >= 0x80) {
-      this.#addField(this.#table.field(integer.read(bytes, at, end, 7)));
-      return integer.at;
+      this.#addField(this.#table.field(integerReader.read(bytes, at, end, 7)));
+      return integerReader.at;
     }
+    // The last two arguments are the prefix bits of the name's index, and whether the field is
+    // added to the table.
     if (octet >= 0x40) return this.#decodeLiteral(bytes, at, end, 6, true);
     if (octet < 0x20) return this.#decodeLiteral(bytes, at, end, 4, false);
     // The remaining kind, 001, is a table size update, which is allowed only before a block's first
     // field.
     if (this.#listBytes > 0) throw new HpackError('a table size update follows a field');
-    this.#table.resize(integer.read(bytes, at, end, 5));
-    return integer.at;
+    this.#table.resize(integerReader.read(bytes, at, end, 5));
+    return integerReader.at;
   }
 
   #decodeLiteral(
     bytes: Buffer,
     start: number,
     end: number,
-    bits: number,
-    indexed: boolean,
+    prefixBits: number,
+    addsToTable: boolean,
   ): number {
-    const integer = this.#integer;
-    // The table index of the field's name begins in the low `bits` bits of the first octet. 0 means
+    const integerReader = this.#integerReader;
+    // The table index of the field's name begins in the low `prefixBits` bits of the first octet. 0 means
     // that the name follows as a string.
-    const index = integer.read(bytes, start, end, bits);
-    let at = integer.at;
+    const nameIndex = integerReader.read(bytes, start, end, prefixBits);
+    let at = integerReader.at;
     let name: string;
-    if (index === 0) {
+    if (nameIndex === 0) {
       name = this.#readString(bytes, at, end);
-      at = integer.at;
+      at = integerReader.at;
     } else {
-      name = this.#table.field(index).name;
+      name = this.#table.field(nameIndex).name;
     }
     const value = this.#readString(bytes, at, end);
     const field = { name, value };
     this.#addField(field);
-    if (indexed) this.#table.add(field);
-    return integer.at;
+    if (addsToTable) this.#table.add(field);
+    return integerReader.at;
   }
 
   /**
-   * Reads a string, which is Huffman-coded if its first bit is set. Leaves `#integer.at` after the
+   * Reads a string, which is Huffman-coded if its first bit is set. Leaves `#integerReader.at` after the
    * string.
    */
   #readString(bytes: Buffer, start: number, end: number): string {
-    const integer = this.#integer;
-    const length = integer.read(bytes, start, end, 7);
-    const from = integer.at;
+    const integerReader = this.#integerReader;
+    const length = integerReader.read(bytes, start, end, 7);
+    const from = integerReader.at;
     const to = from + length;
     if (to > end) throw new BlockEndsError('a header string passes the end of its block');
-    integer.at = to;
+    integerReader.at = to;
     if ((bytes[start] as number) < 0x80) return bytes.toString('latin1', from, to);
     // The shortest Huffman code has 5 bits, which bounds the decoded length.
-    const room = Math.ceil((length * 8) / 5);
-    if (scratch.length < room) scratch = Buffer.allocUnsafeSlow(room);
+    const decodedBytesMax = Math.ceil((length * 8) / 5);
+    if (scratch.length < decodedBytesMax) scratch = Buffer.allocUnsafeSlow(decodedBytesMax);
     return scratch.toString('latin1', 0, decodeHuffman(bytes, from, to, scratch));
   }
 

@@ -10,7 +10,7 @@
  *
  * A connection error is thrown (`ConnectionError`, `HpackError`) and leads to GOAWAY. A stream
  * error leads to RST_STREAM at once. To stop floods, token buckets limit the resets that the peer
- * causes, and idle frames (frames that advance no request).
+ * causes, and useless frames, which advance no request ("idle frames" in `Http2Limits`).
  */
 import type { HeaderField } from '../hpack/static-table.ts';
 import { ClosedStreams } from './closed-streams.ts';
@@ -36,8 +36,8 @@ export interface RequestHandler<Request> {
   encodeRefusal(kind: 'malformed' | 'too-large', why: string): Buffer;
 }
 
-/** Each new stream refunds this many tokens to the budget of idle frames. */
-const IDLE_FRAMES_PER_STREAM = 2;
+/** Each new stream refunds this many tokens to the budget of useless frames. */
+const USELESS_FRAMES_PER_STREAM = 2;
 
 export class Http2Connection<Request = unknown> implements SenderHost {
   /** The current time. `Http2Session` sets it. */
@@ -48,34 +48,34 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   readonly #handler: RequestHandler<Request>;
   readonly #output: Output;
   readonly #sender: Sender;
-  readonly #heads: RequestHeads<Request>;
+  readonly #headDecoder: RequestHeads<Request>;
   readonly #partialBlock: HeaderBlock;
-  readonly #peer = new PeerSettings();
+  readonly #peerSettings = new PeerSettings();
   readonly #streams = new Map<number, Http2Stream>();
   /**
    * Recent streams that this side ended while the peer was still sending. Late frames on them are
    * not an error.
    */
   readonly #endedEarly = new ClosedStreams();
-  readonly #resets: TokenBucket;
-  readonly #idleFrames: TokenBucket;
+  readonly #resetBudget: TokenBucket;
+  readonly #uselessFrameBudget: TokenBucket;
   readonly #onPingAck: (payload: Buffer) => void;
   /** Caches the stream of the last frame, because DATA usually follows its HEADERS. */
   #lastUsedStream: Http2Stream | undefined;
   /** The highest stream id on which the peer has sent a request. */
   #lastId = 0;
-  #workingStreamCount = 0;
+  #runningHandlerCount = 0;
   /** Streams that were answered since the last reset. Each refunds one token to the budget of resets. */
   #answeredSinceReset = 0;
   /** The initial receive window of each stream. */
-  readonly #firstWindow: number;
-  #receiveWindow: number;
+  readonly #initialStreamWindow: number;
+  #connectionReceiveWindow: number;
   #settingsSeen = false;
   /**
    * Streams with higher ids are refused, as GOAWAY has announced. Before GOAWAY it is the highest
    * possible id, 2^31-1, which equals `WINDOW_MAX`.
    */
-  #idMax = WINDOW_MAX;
+  #acceptedIdMax = WINDOW_MAX;
 
   constructor(options: {
     readonly limits: Http2Limits;
@@ -92,14 +92,18 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.nowMs = nowMs;
     this.idleSinceMs = nowMs;
     this.#sender = new Sender(options.output, this, limits.queuedBytesMax);
-    this.#heads = new RequestHeads(limits.headerListBytesMax, (fields) =>
+    this.#headDecoder = new RequestHeads(limits.headerListBytesMax, (fields) =>
       handler.interpretHeaders(fields),
     );
-    this.#partialBlock = new HeaderBlock(limits, this.#heads.split);
-    this.#resets = new TokenBucket(limits.resetBurst, limits.resetsPerSecond, nowMs);
-    this.#idleFrames = new TokenBucket(limits.idleFrameBurst, limits.idleFramesPerSecond, nowMs);
-    this.#firstWindow = firstWindowOf(limits);
-    this.#receiveWindow = limits.connectionWindowBytes;
+    this.#partialBlock = new HeaderBlock(limits, this.#headDecoder.split);
+    this.#resetBudget = new TokenBucket(limits.resetBurst, limits.resetsPerSecond, nowMs);
+    this.#uselessFrameBudget = new TokenBucket(
+      limits.idleFrameBurst,
+      limits.idleFramesPerSecond,
+      nowMs,
+    );
+    this.#initialStreamWindow = firstWindowOf(limits);
+    this.#connectionReceiveWindow = limits.connectionWindowBytes;
   }
 
   get settingsSeen(): boolean {
@@ -116,7 +120,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   /** Refuses all later streams. */
   refuseNewStreams(): void {
-    this.#idMax = this.#lastId;
+    this.#acceptedIdMax = this.#lastId;
   }
 
   /** Handles one frame of the peer. Throws `ConnectionError` or `HpackError`. */
@@ -150,14 +154,14 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       case FrameType.goaway:
         if (id !== 0) throw protocolError('GOAWAY on a stream');
         if (end - start < 8) throw frameSizeError('GOAWAY');
-        return this.#chargeIdleFrame();
+        return this.#chargeUselessFrame();
       case FrameType.pushPromise:
         throw protocolError('PUSH_PROMISE from a client');
       case FrameType.priority:
         if (id === 0) throw protocolError('PRIORITY on stream 0');
         return this.#onPriority(id, end - start);
       default:
-        return this.#chargeIdleFrame();
+        return this.#chargeUselessFrame();
     }
   };
 
@@ -171,20 +175,20 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       this.#endedEarly.add(stream.id);
       this.#writeReset(stream.id, ErrorCode.noError);
     }
-    this.#close(stream);
+    this.#closeStream(stream);
   }
 
   /** Called when the stream's handler has finished. May be called more than once. */
   onWorkEnd(stream: Http2Stream): void {
     if (!stream.working) return;
     stream.working = false;
-    this.#workingStreamCount--;
+    this.#runningHandlerCount--;
   }
 
   resetStream(stream: Http2Stream, code: ErrorCode): void {
     if (stream.remoteOpen) this.#endedEarly.add(stream.id);
     this.#writeReset(stream.id, code);
-    this.#drop(stream);
+    this.#dropStream(stream);
   }
 
   /** Sends queued data. Called when windows have grown or the socket accepts more. */
@@ -194,7 +198,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   /** Called when the connection is lost. */
   dropAll(): void {
-    for (const stream of this.#streams.values()) this.#drop(stream);
+    for (const stream of this.#streams.values()) this.#dropStream(stream);
   }
 
   /** Called when the server closes. */
@@ -236,9 +240,9 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     // to refuse the data, and `onLocalEnd` would otherwise send a needless reset.
     if (endsStream) stream.remoteOpen = false;
     if (from < to) stream.receiver?.data(bytes, from, to);
-    else if (!endsStream) this.#chargeIdleFrame();
+    else if (!endsStream) this.#chargeUselessFrame();
     if (endsStream) this.#onRemoteEnd(stream);
-    else if (stream.alive) this.#replenishWindow(stream);
+    else if (stream.alive) this.#replenishStreamWindow(stream);
   }
 
   #onRemoteEnd(stream: Http2Stream): void {
@@ -268,8 +272,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if ((flags & Flag.endHeaders) === 0)
       this.#partialBlock.begin(id, endsStream, bytes.subarray(from, to));
     else if (id > this.#lastId)
-      this.#onRequest(id, endsStream, this.#heads.decode(bytes, from, to));
-    else this.#onTrailers(id, endsStream, this.#heads.decodeTrailers(bytes, from, to));
+      this.#onRequest(id, endsStream, this.#headDecoder.decode(bytes, from, to));
+    else this.#onTrailers(id, endsStream, this.#headDecoder.decodeTrailers(bytes, from, to));
   }
 
   #onContinuation(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
@@ -278,8 +282,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#partialBlock.add(id, bytes.subarray(start, end));
     if ((flags & Flag.endHeaders) === 0) return;
     const list = this.#partialBlock.finish();
-    if (id > this.#lastId) this.#onRequest(id, endStream, this.#heads.fromHeaderList(list));
-    else this.#onTrailers(id, endStream, this.#heads.areValidTrailers(list));
+    if (id > this.#lastId) this.#onRequest(id, endStream, this.#headDecoder.fromHeaderList(list));
+    else this.#onTrailers(id, endStream, this.#headDecoder.areValidTrailers(list));
   }
 
   #onTrailers(id: number, endsStream: boolean, isValid: boolean): void {
@@ -296,25 +300,26 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   #onRequest(id: number, endsStream: boolean, head: Head<Request>): void {
     this.#lastId = id;
-    if (id > this.#idMax) return this.#refuse(id, endsStream, ErrorCode.refusedStream);
+    if (id > this.#acceptedIdMax)
+      return this.#resetUnopened(id, endsStream, ErrorCode.refusedStream);
     if (head.kind !== 'request') return this.#refuseFields(id, endsStream, head);
     const { streamsMax } = this.#limits;
-    const full = this.#streams.size >= streamsMax || this.#workingStreamCount >= streamsMax;
+    const full = this.#streams.size >= streamsMax || this.#runningHandlerCount >= streamsMax;
     if (full || this.#sender.isOverfull)
-      return this.#refuse(id, endsStream, ErrorCode.refusedStream);
-    const { initialWindow } = this.#peer;
+      return this.#resetUnopened(id, endsStream, ErrorCode.refusedStream);
+    const { initialWindow } = this.#peerSettings;
     const { contentLength, request } = head;
     const stream = new Http2Stream(
       { id, arrivedMs: this.nowMs, contentLength },
-      { receive: this.#firstWindow, send: initialWindow },
+      { receive: this.#initialStreamWindow, send: initialWindow },
       this.#sender,
-      this.#replenishWindow,
+      this.#replenishStreamWindow,
     );
     stream.remoteOpen = !endsStream;
     this.#streams.set(id, stream);
     this.#lastUsedStream = stream;
-    this.#workingStreamCount++;
-    this.#idleFrames.refund(IDLE_FRAMES_PER_STREAM);
+    this.#runningHandlerCount++;
+    this.#uselessFrameBudget.refund(USELESS_FRAMES_PER_STREAM);
     stream.receiver = this.#handler.open(stream, request);
     if (endsStream) this.#onRemoteEnd(stream);
   }
@@ -334,23 +339,22 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     const answer = this.#handler.encodeRefusal(head.kind, why);
     this.#output.writeFrame(FrameType.headers, Flag.endHeaders | Flag.endStream, id, answer);
     if (endsStream) this.#chargeReset();
-    else this.#refuse(id, endsStream, code);
+    else this.#resetUnopened(id, endsStream, code);
   }
 
-  /** Resets a stream that was not opened. */
-  #refuse(id: number, endsStream: boolean, code: ErrorCode): void {
+  #resetUnopened(id: number, endsStream: boolean, code: ErrorCode): void {
     this.#chargeReset();
     if (!endsStream) this.#endedEarly.add(id);
     this.#writeReset(id, code);
   }
 
   /**
-   * PRIORITY is ignored, and counts as an idle frame. The exception is a payload of other than 5
+   * PRIORITY is ignored, and counts as a useless frame. The exception is a payload of other than 5
    * bytes on an open stream, which is a stream error (RFC 9113, section 6.3).
    */
   #onPriority(id: number, length: number): void {
     const stream = length === 5 ? undefined : this.#streams.get(id);
-    if (stream === undefined) this.#chargeIdleFrame();
+    if (stream === undefined) this.#chargeUselessFrame();
     else this.#streamError(stream, ErrorCode.frameSizeError);
   }
 
@@ -377,9 +381,9 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     // still open streams with lower ids.
     if (id > this.#lastId && (id & 1) === 1) return this.#chargeReset();
     const stream = this.#findOpenStream(id, 'RST_STREAM');
-    if (stream === undefined) return this.#chargeIdleFrame();
+    if (stream === undefined) return this.#chargeUselessFrame();
     this.#chargeReset();
-    this.#drop(stream);
+    this.#dropStream(stream);
   }
 
   #onSettings(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
@@ -388,13 +392,13 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if (ack) {
       if (end !== start) throw frameSizeError('an acknowledgement of SETTINGS');
       if (!this.#settingsSeen) throw protocolError('no SETTINGS');
-      return this.#chargeIdleFrame();
+      return this.#chargeUselessFrame();
     }
     this.#settingsSeen = true;
-    this.#chargeIdleFrame();
-    const before = this.#peer.initialWindow;
-    this.#peer.apply(bytes, start, end);
-    const change = this.#peer.initialWindow - before;
+    this.#chargeUselessFrame();
+    const before = this.#peerSettings.initialWindow;
+    this.#peerSettings.apply(bytes, start, end);
+    const change = this.#peerSettings.initialWindow - before;
     if (change !== 0) {
       for (const stream of this.#streams.values()) {
         if (!this.#sender.widenStream(stream, change)) {
@@ -408,7 +412,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #onPing(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if (id !== 0) throw protocolError('PING on a stream');
     if (end - start !== 8) throw frameSizeError('PING');
-    this.#chargeIdleFrame();
+    this.#chargeUselessFrame();
     const payload = bytes.subarray(start, end);
     if ((flags & Flag.ack) !== 0) this.#onPingAck(payload);
     else this.#output.writeFrame(FrameType.ping, Flag.ack, 0, payload);
@@ -431,14 +435,14 @@ export class Http2Connection<Request = unknown> implements SenderHost {
    * Handles DATA or HEADERS after the end of a stream. There are three cases:
    *   1. The stream is still open, but the peer had ended its request. This is a stream error.
    *   2. This side ended the stream early. The frame may have been in flight, and is ignored. The
-   *      frame counts as idle unless it carries body bytes.
-   *   3. On any other closed stream, the frame counts as idle, and is answered with a reset.
+   *      frame counts as useless unless it carries body bytes.
+   *   3. On any other closed stream, the frame counts as useless, and is answered with a reset.
    */
-  #onFrameAfterEnd(id: number, stream: Http2Stream | undefined, hasBytes: boolean): void {
+  #onFrameAfterEnd(id: number, stream: Http2Stream | undefined, hasBodyBytes: boolean): void {
     if (stream !== undefined) return this.#streamError(stream, ErrorCode.streamClosed);
-    const endedHere = this.#endedEarly.has(id);
-    if (!endedHere || !hasBytes) this.#chargeIdleFrame();
-    if (!endedHere) this.#writeReset(id, ErrorCode.streamClosed);
+    const wasEndedEarly = this.#endedEarly.has(id);
+    if (!wasEndedEarly || !hasBodyBytes) this.#chargeUselessFrame();
+    if (!wasEndedEarly) this.#writeReset(id, ErrorCode.streamClosed);
   }
 
   /**
@@ -447,20 +451,21 @@ export class Http2Connection<Request = unknown> implements SenderHost {
    * many are buffered.
    */
   #consumeConnectionWindow(count: number): void {
-    this.#receiveWindow -= count;
-    if (this.#receiveWindow < 0) {
+    this.#connectionReceiveWindow -= count;
+    if (this.#connectionReceiveWindow < 0) {
       throw new ConnectionError(ErrorCode.flowControlError, 'DATA beyond the window');
     }
     const size = this.#limits.connectionWindowBytes;
-    if (this.#receiveWindow >= size >>> 1) return;
-    this.#writeWindowUpdate(0, size - this.#receiveWindow);
-    this.#receiveWindow = size;
+    if (this.#connectionReceiveWindow >= size >>> 1) return;
+    this.#writeWindowUpdate(0, size - this.#connectionReceiveWindow);
+    this.#connectionReceiveWindow = size;
   }
 
-  readonly #replenishWindow = (stream: Http2Stream): void => {
+  readonly #replenishStreamWindow = (stream: Http2Stream): void => {
     // Most requests fit the initial window, and need no WINDOW_UPDATE.
     const isSmall =
-      stream.receivedBytes < this.#firstWindow && stream.receiveWindow >= this.#firstWindow >>> 1;
+      stream.receivedBytes < this.#initialStreamWindow &&
+      stream.receiveWindow >= this.#initialStreamWindow >>> 1;
     if (isSmall || stream.isPaused) return;
     const size = this.#limits.streamWindowBytes;
     if (stream.receiveWindow >= size >>> 1) return;
@@ -475,15 +480,15 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   /** Aborts a stream: discards its unsent data, closes it, and notifies its receiver. */
-  #drop(stream: Http2Stream): void {
+  #dropStream(stream: Http2Stream): void {
     this.#sender.dropQueue(stream);
-    this.#close(stream);
+    this.#closeStream(stream);
     // `onReset` returns true if the handler is still working. The stream then counts against
     // `streamsMax` until it is answered.
     if (stream.receiver?.onReset() !== true) this.onWorkEnd(stream);
   }
 
-  #close(stream: Http2Stream): void {
+  #closeStream(stream: Http2Stream): void {
     stream.alive = false;
     this.#streams.delete(stream.id);
     if (this.#lastUsedStream === stream) this.#lastUsedStream = undefined;
@@ -491,13 +496,13 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #chargeReset(): void {
-    this.#resets.refund(this.#answeredSinceReset);
+    this.#resetBudget.refund(this.#answeredSinceReset);
     this.#answeredSinceReset = 0;
-    this.#charge(this.#resets, 'stream resets');
+    this.#charge(this.#resetBudget, 'stream resets');
   }
 
-  #chargeIdleFrame(): void {
-    this.#charge(this.#idleFrames, 'useless frames');
+  #chargeUselessFrame(): void {
+    this.#charge(this.#uselessFrameBudget, 'useless frames');
   }
 
   #charge(budget: TokenBucket, what: string): void {

@@ -5,7 +5,7 @@
  * Invariants
  *   1. DATA never exceeds the connection's window, the stream's window, or the smallest maximum
  *      frame size.
- *   2. A stream is in `#waiting` exactly while it has a queue. After it has sent a frame, it moves
+ *   2. A stream is in `#queuedStreams` exactly while it has a queue. After it has sent a frame, it moves
  *      behind the others.
  *   3. While the socket applies backpressure, DATA stays in the queues. Their size is limited by
  *      the windows and the number of streams.
@@ -55,13 +55,13 @@ export class Sender implements StreamSender {
   readonly #output: Output;
   readonly #host: SenderHost;
   readonly #queuedBytesMax: number;
-  readonly #waiting = new Set<Http2Stream>();
+  readonly #queuedStreams = new Set<Http2Stream>();
   /**
    * Streams whose queue has room again. `pump` notifies their `receiver`, which is the local
    * handler of the stream, not the peer.
    */
-  #drainedStreams: Http2Stream[] = [];
-  #window = WINDOW_DEFAULT;
+  #streamsWithRoom: Http2Stream[] = [];
+  #connectionWindow = WINDOW_DEFAULT;
   #queuedBytes = 0;
 
   constructor(output: Output, host: SenderHost, queuedBytesMax: number) {
@@ -97,14 +97,14 @@ export class Sender implements StreamSender {
   ): void {
     if (!this.#maySendElseEndWork(stream)) return;
     const length = prefix.length + message.length;
-    const sendableBytes = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
+    const sendableBytes = Math.min(this.#connectionWindow, stream.sendWindow, FRAME_BYTES_MAX);
     if (length > sendableBytes || (length > UNQUEUED_BYTES_MAX && this.isBackedUp)) {
       this.sendHeaders(stream, headers, false);
       this.#enqueue(stream, prefix, message);
       this.sendTrailers(stream, trailers);
       return;
     }
-    this.#window -= length;
+    this.#connectionWindow -= length;
     stream.sendWindow -= length;
     const out = this.#output;
     const { id } = stream;
@@ -126,7 +126,7 @@ export class Sender implements StreamSender {
       if (endStream) this.#host.onWorkEnd(stream);
       return;
     }
-    this.#writeBlock(stream.id, block, endStream ? Flag.endStream : 0);
+    this.#writeHeaderBlock(stream.id, block, endStream ? Flag.endStream : 0);
     if (endStream) this.#finishStream(stream);
   }
 
@@ -134,12 +134,12 @@ export class Sender implements StreamSender {
     if (!stream.alive || !stream.localOpen) return;
     const out = this.#output;
     const length = prefix.length + message.length;
-    const sendableBytes = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
+    const sendableBytes = Math.min(this.#connectionWindow, stream.sendWindow, FRAME_BYTES_MAX);
     if (stream.queue !== undefined || length > sendableBytes || out.isBlocked) {
       this.#enqueue(stream, prefix, message);
       return this.#sendQueued(stream);
     }
-    this.#window -= length;
+    this.#connectionWindow -= length;
     stream.sendWindow -= length;
     const at = out.reserve(FRAME_HEAD_BYTES + length);
     writeFrameHead(out.bytes, at, length, FrameType.data, 0, stream.id);
@@ -149,7 +149,7 @@ export class Sender implements StreamSender {
   sendTrailers(stream: Http2Stream, block: Buffer): void {
     if (!this.#maySendElseEndWork(stream)) return;
     if (stream.queue === undefined) {
-      this.#writeBlock(stream.id, block, Flag.endStream);
+      this.#writeHeaderBlock(stream.id, block, Flag.endStream);
       this.#finishStream(stream);
       return;
     }
@@ -165,8 +165,8 @@ export class Sender implements StreamSender {
 
   /** The peer has widened the connection's window. `pump` uses the new room. */
   widenConnection(increment: number): void {
-    this.#window += increment;
-    if (this.#window > WINDOW_MAX) {
+    this.#connectionWindow += increment;
+    if (this.#connectionWindow > WINDOW_MAX) {
       throw new ConnectionError(ErrorCode.flowControlError, 'a window above 2^31-1');
     }
   }
@@ -182,14 +182,14 @@ export class Sender implements StreamSender {
     this.#queuedBytes -= stream.queuedBytes;
     stream.queue = undefined;
     stream.trailers = undefined;
-    this.#waiting.delete(stream);
+    this.#queuedStreams.delete(stream);
     stream.onQueueEnd?.();
     stream.onQueueEnd = undefined;
   }
 
-  /** Streams whose queue has made no progress since `beforeMs`. */
+  /** Returns the streams whose queue last made progress before the time `beforeMs`. */
   stalledStreams(beforeMs: number): readonly Http2Stream[] {
-    return [...this.#waiting].filter(({ movedMs }) => movedMs < beforeMs);
+    return [...this.#queuedStreams].filter(({ movedMs }) => movedMs < beforeMs);
   }
 
   /**
@@ -197,23 +197,23 @@ export class Sender implements StreamSender {
    * receivers of streams that have room again.
    */
   pump(): void {
-    for (const stream of this.#waiting) {
-      if (this.#output.isBlocked || this.#window <= 0) break;
-      if (!this.#sendFrame(stream) || stream.queue === undefined) continue;
+    for (const stream of this.#queuedStreams) {
+      if (this.#output.isBlocked || this.#connectionWindow <= 0) break;
+      if (!this.#sendDataFrame(stream) || stream.queue === undefined) continue;
       // Move the stream to the end, or the first streams would use up the whole window. This loop
       // then reaches the stream again, after the others.
-      this.#waiting.delete(stream);
-      this.#waiting.add(stream);
+      this.#queuedStreams.delete(stream);
+      this.#queuedStreams.add(stream);
     }
-    if (this.#drainedStreams.length === 0) return;
-    const drainedStreams = this.#drainedStreams;
-    this.#drainedStreams = [];
-    for (const stream of drainedStreams) stream.receiver?.onSendRoom();
+    if (this.#streamsWithRoom.length === 0) return;
+    const streamsWithRoom = this.#streamsWithRoom;
+    this.#streamsWithRoom = [];
+    for (const stream of streamsWithRoom) stream.receiver?.onSendRoom();
   }
 
   /** Sends as much as possible of one stream. */
   #sendQueued(stream: Http2Stream): void {
-    while (stream.queue !== undefined && !this.#output.isBlocked && this.#sendFrame(stream));
+    while (stream.queue !== undefined && !this.#output.isBlocked && this.#sendDataFrame(stream));
   }
 
   /**
@@ -230,7 +230,7 @@ export class Sender implements StreamSender {
     if (stream.queue === undefined) {
       stream.queue = new SendQueue();
       stream.movedMs = this.#host.nowMs;
-      this.#waiting.add(stream);
+      this.#queuedStreams.add(stream);
     }
     stream.queue.push(prefix);
     stream.queue.push(message);
@@ -238,14 +238,19 @@ export class Sender implements StreamSender {
   }
 
   /** Sends one frame. Returns false if a window is used up. */
-  #sendFrame(stream: Http2Stream): boolean {
+  #sendDataFrame(stream: Http2Stream): boolean {
     const queue = stream.queue as SendQueue;
-    const length = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX, queue.length);
+    const length = Math.min(
+      this.#connectionWindow,
+      stream.sendWindow,
+      FRAME_BYTES_MAX,
+      queue.length,
+    );
     if (length <= 0) return false;
     const at = this.#output.reserve(FRAME_HEAD_BYTES + length);
     writeFrameHead(this.#output.bytes, at, length, FrameType.data, 0, stream.id);
     queue.take(this.#output.bytes, at + FRAME_HEAD_BYTES, length);
-    this.#window -= length;
+    this.#connectionWindow -= length;
     this.#queuedBytes -= length;
     stream.sendWindow -= length;
     stream.movedMs = this.#host.nowMs;
@@ -253,7 +258,7 @@ export class Sender implements StreamSender {
     // disables the notification.
     if (queue.length <= stream.roomBelow) {
       stream.roomBelow = -1;
-      this.#drainedStreams.push(stream);
+      this.#streamsWithRoom.push(stream);
     }
     if (queue.length === 0) this.#onQueueEmptied(stream);
     return true;
@@ -263,7 +268,7 @@ export class Sender implements StreamSender {
     const { trailers } = stream;
     this.dropQueue(stream);
     if (trailers === undefined) return;
-    this.#writeBlock(stream.id, trailers, Flag.endStream);
+    this.#writeHeaderBlock(stream.id, trailers, Flag.endStream);
     this.#finishStream(stream);
   }
 
@@ -274,7 +279,7 @@ export class Sender implements StreamSender {
   }
 
   /** Writes HEADERS, and CONTINUATION if the block does not fit in one frame. */
-  #writeBlock(id: number, block: Uint8Array, flags: number): void {
+  #writeHeaderBlock(id: number, block: Uint8Array, flags: number): void {
     const max = FRAME_BYTES_MAX;
     const firstFrameFlags = block.length <= max ? Flag.endHeaders | flags : flags;
     this.#output.writeFrame(FrameType.headers, firstFrameFlags, id, block.subarray(0, max));

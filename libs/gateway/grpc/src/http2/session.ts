@@ -38,9 +38,9 @@ export interface SessionOwner {
 
 type State = 'open' | 'draining' | 'ended' | 'closed';
 
-/** The payloads of the two kinds of PING. A payload must have exactly 8 bytes. */
-const KEEPALIVE = Buffer.from('keepaliv', 'latin1');
-const DRAIN = Buffer.from('drain...', 'latin1');
+/** The payload of a PING must have exactly 8 bytes. */
+const KEEPALIVE_PING_PAYLOAD = Buffer.from('keepaliv', 'latin1');
+const DRAIN_PING_PAYLOAD = Buffer.from('drain...', 'latin1');
 /** If the peer does not answer the PING of a drain, the final GOAWAY is sent after this time. */
 const DRAIN_PING_MS_MAX = 1_000;
 
@@ -50,6 +50,7 @@ export class Http2Session {
   readonly #limits: Http2Limits;
   readonly #output: Output;
   readonly #parser: FrameParser;
+  /** Handles the parsed frames, and owns the streams. */
   readonly #connection: Http2Connection;
   readonly #openedMs: number;
   #state: State = 'open';
@@ -58,11 +59,11 @@ export class Http2Session {
    * When the unanswered keepalive PING was sent, if there is one. Any data from the peer counts as
    * an answer.
    */
-  #pingedMs: number | undefined;
+  #keepaliveSentAtMs: number | undefined;
   #drainStartedMs = 0;
   #hasSentFinalGoaway = false;
   #endedMs = 0;
-  #paused = false;
+  #isReadingPaused = false;
 
   constructor(
     socket: Duplex,
@@ -83,7 +84,7 @@ export class Http2Session {
     this.#parser = new FrameParser(this.#connection.handleFrame);
     this.#sendPreface();
     socket.on('data', (chunk: Buffer) => this.#read(chunk));
-    socket.on('drain', () => this.#onSocketDrain());
+    socket.on('drain', () => this.#onSocketWritable());
     socket.on('end', () => socket.end());
     socket.on('error', () => socket.destroy());
     socket.on('close', () => this.#onSocketClose());
@@ -92,9 +93,9 @@ export class Http2Session {
   /** Writes everything that was produced in this turn. */
   flush(): void {
     this.#output.flush();
-    if (this.#state === 'draining') this.#maybeEnd();
-    if (!this.#paused && this.#output.waitingBytes > this.#limits.outputBytesMax) {
-      this.#paused = true;
+    if (this.#state === 'draining') this.#endIfDrained();
+    if (!this.#isReadingPaused && this.#output.waitingBytes > this.#limits.outputBytesMax) {
+      this.#isReadingPaused = true;
       this.#socket.pause();
     }
   }
@@ -112,7 +113,7 @@ export class Http2Session {
     // `WINDOW_MAX` (2^31-1) is also the highest stream id, so this GOAWAY refuses nothing.
     this.#sendGoaway(WINDOW_MAX, ErrorCode.noError, '');
     // The zeros mean no flags and stream 0, which stands for the whole connection.
-    this.#output.writeFrame(FrameType.ping, 0, 0, DRAIN);
+    this.#output.writeFrame(FrameType.ping, 0, 0, DRAIN_PING_PAYLOAD);
     this.#connection.drainStreams();
   }
 
@@ -139,7 +140,7 @@ export class Http2Session {
     this.#keepAlive(nowMs);
     if (this.#state === 'draining') {
       if (nowMs - this.#drainStartedMs > DRAIN_PING_MS_MAX) this.#sendFinalGoaway();
-      this.#maybeEnd();
+      this.#endIfDrained();
     } else if (this.#connection.streamCount === 0) {
       if (nowMs - this.#connection.idleSinceMs > idleMsMax) this.drain();
     }
@@ -163,7 +164,7 @@ export class Http2Session {
     if (this.#state === 'ended') return;
     const nowMs = performance.now();
     this.#lastActivityMs = nowMs;
-    this.#pingedMs = undefined;
+    this.#keepaliveSentAtMs = undefined;
     this.#connection.nowMs = nowMs;
     try {
       this.#parser.push(chunk);
@@ -184,33 +185,33 @@ export class Http2Session {
   }
 
   /**
-   * Handles the socket's 'drain' event, which is unrelated to `drain()`: the socket has sent its
-   * buffered data. This also counts as a sign of life, because the peer is reading, however slowly.
+   * Called when the socket has sent its buffered data. This counts as a sign of life, because the
+   * peer is reading, however slowly.
    */
-  #onSocketDrain(): void {
+  #onSocketWritable(): void {
     const nowMs = performance.now();
     this.#lastActivityMs = nowMs;
     this.#connection.nowMs = nowMs;
     this.#output.onDrain();
     this.#connection.pump();
-    if (this.#state === 'draining') this.#maybeEnd();
-    if (!this.#paused || this.#output.waitingBytes > this.#limits.outputBytesMax) return;
-    this.#paused = false;
+    if (this.#state === 'draining') this.#endIfDrained();
+    if (!this.#isReadingPaused || this.#output.waitingBytes > this.#limits.outputBytesMax) return;
+    this.#isReadingPaused = false;
     this.#socket.resume();
   }
 
   #keepAlive(nowMs: number): void {
     const { keepaliveMs, keepaliveTimeoutMs } = this.#limits;
-    if (this.#pingedMs !== undefined) {
-      if (nowMs - this.#pingedMs > keepaliveTimeoutMs) this.destroy();
+    if (this.#keepaliveSentAtMs !== undefined) {
+      if (nowMs - this.#keepaliveSentAtMs > keepaliveTimeoutMs) this.destroy();
     } else if (nowMs - this.#lastActivityMs > keepaliveMs) {
-      this.#pingedMs = nowMs;
-      this.#output.writeFrame(FrameType.ping, 0, 0, KEEPALIVE);
+      this.#keepaliveSentAtMs = nowMs;
+      this.#output.writeFrame(FrameType.ping, 0, 0, KEEPALIVE_PING_PAYLOAD);
     }
   }
 
   #onPingAck(payload: Buffer): void {
-    if (this.#state === 'draining' && payload.equals(DRAIN)) this.#sendFinalGoaway();
+    if (this.#state === 'draining' && payload.equals(DRAIN_PING_PAYLOAD)) this.#sendFinalGoaway();
   }
 
   /** Refuses all later streams, and tells the peer the last accepted one. */
@@ -226,7 +227,7 @@ export class Http2Session {
    * Output that was still buffered could be lost, because the socket is destroyed `lingerMsMax`
    * after the end.
    */
-  #maybeEnd(): void {
+  #endIfDrained(): void {
     if (!this.#hasSentFinalGoaway || this.#connection.streamCount > 0) return;
     if (this.#output.waitingBytes === 0) this.#end();
   }

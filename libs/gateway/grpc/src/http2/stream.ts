@@ -25,8 +25,9 @@ export interface StreamReceiver {
   /** The peer has sent the whole request. */
   onRequestEnd(): void;
   /**
-   * The stream no longer exists. Returns true if work for it continues. The stream then counts
-   * against the connection's stream limit until it is answered, although that answer is not sent.
+   * Called when the stream is reset or lost. Returns true if work for it continues. The stream then
+   * counts against the connection's stream limit until it is answered, although that answer is not
+   * sent.
    */
   onReset(): boolean;
   /** Called when the server closes. A call that would stay open until the peer ends it must end now. */

@@ -17,7 +17,7 @@ import {
 } from 'node:http';
 import { failure, type Failure } from '@kvstore/contract';
 
-const ANY = '*';
+const WILDCARD = '*';
 const SUBDOMAIN = /^[a-z0-9_-][a-z0-9_.-]*$/;
 const ADMIN = '/api/v1/admin';
 
@@ -46,12 +46,12 @@ export class CrossOrigin {
 
   /** `origins` are written as browsers send them, or `*`. An empty list allows no cross-origin use. */
   constructor(origins: readonly string[]) {
-    this.#allowsAnyOrigin = origins.includes(ANY);
-    const listed = origins.filter((origin) => origin !== ANY);
-    this.#exactOrigins = new Set(listed.filter((origin) => !origin.includes(ANY)));
+    this.#allowsAnyOrigin = origins.includes(WILDCARD);
+    const listed = origins.filter((origin) => origin !== WILDCARD);
+    this.#exactOrigins = new Set(listed.filter((origin) => !origin.includes(WILDCARD)));
     this.#patterns = listed
-      .filter((origin) => origin.includes(ANY))
-      .map((origin) => origin.split(ANY));
+      .filter((origin) => origin.includes(WILDCARD))
+      .map((origin) => origin.split(WILDCARD));
     this.#vary = listed.length > 0 ? ['vary', 'Origin'] : [];
   }
 
@@ -64,7 +64,7 @@ export class CrossOrigin {
    * URL as it was sent.
    */
   fieldsFor(origin: string | undefined, target: string): FlatFields {
-    const allowed = this.#allowedFor(origin, target);
+    const allowed = this.#allowOriginValue(origin, target);
     if (allowed === undefined) return this.#vary;
     const expose = ['access-control-expose-headers', EXPOSED_HEADERS];
     return ['access-control-allow-origin', allowed, ...expose, ...this.#vary];
@@ -80,7 +80,7 @@ export class CrossOrigin {
     url = '',
   }: IncomingMessage): Readonly<Record<string, string>> | undefined {
     if (method !== 'OPTIONS' || headers['access-control-request-method'] === undefined) return;
-    if (this.#allowedFor(headers.origin, url) === undefined) return;
+    if (this.#allowOriginValue(headers.origin, url) === undefined) return;
     return {
       'access-control-allow-methods': METHODS,
       'access-control-allow-headers': ALLOWED_HEADERS,
@@ -95,7 +95,7 @@ export class CrossOrigin {
    */
   refusalOf({ method, headers, url = '' }: IncomingMessage): Failure | undefined {
     if (method !== 'POST' || !isCrossOrigin(headers['sec-fetch-site'])) return undefined;
-    return this.#allowedFor(headers.origin, url) === undefined ? notAllowed() : undefined;
+    return this.#allowOriginValue(headers.origin, url) === undefined ? notAllowed() : undefined;
   }
 
   /** Refuses WebSockets from disallowed origins. Browsers let any page open a WebSocket and read from it. */
@@ -106,15 +106,15 @@ export class CrossOrigin {
     // so comparing `Origin` with `Host` is the fallback.
     if (origin === undefined || site === 'same-origin') return undefined;
     if (site === undefined && URL.parse(origin)?.host === host?.toLowerCase()) return undefined;
-    return this.#allowedFor(origin, url) === undefined ? notAllowed() : undefined;
+    return this.#allowOriginValue(origin, url) === undefined ? notAllowed() : undefined;
   }
 
   /** Returns the value for `Access-Control-Allow-Origin`, or undefined if the origin is not allowed. */
-  #allowedFor(origin: string | undefined, target: string): string | undefined {
+  #allowOriginValue(origin: string | undefined, target: string): string | undefined {
     if (origin === undefined) return undefined;
     if (this.#exactOrigins.has(origin)) return origin;
     if (isAdministrative(target)) return undefined;
-    if (this.#allowsAnyOrigin) return ANY;
+    if (this.#allowsAnyOrigin) return WILDCARD;
     return this.#patterns.some((pattern) => matches(origin, pattern)) ? origin : undefined;
   }
 }
@@ -158,12 +158,19 @@ type Fields = OutgoingHttpHeaders | OutgoingHttpHeader[];
 /** Returns a response class that adds the CORS headers to every response, whichever code writes it. */
 export function responseClass(crossOrigin: CrossOrigin): typeof ServerResponse {
   return class<R extends IncomingMessage = IncomingMessage> extends ServerResponse<R> {
-    override writeHead(status: number, first?: string | Fields, second?: Fields): this {
+    override writeHead(
+      status: number,
+      messageOrFields?: string | Fields,
+      fieldsAfterMessage?: Fields,
+    ): this {
       const { headers, url = '' } = this.req;
       const corsHeaders = crossOrigin.fieldsFor(headers.origin, url);
-      if (typeof first !== 'string')
-        return super.writeHead(status, [...flattenHeaders(first), ...corsHeaders]);
-      return super.writeHead(status, first, [...flattenHeaders(second), ...corsHeaders]);
+      if (typeof messageOrFields !== 'string')
+        return super.writeHead(status, [...flattenHeaders(messageOrFields), ...corsHeaders]);
+      return super.writeHead(status, messageOrFields, [
+        ...flattenHeaders(fieldsAfterMessage),
+        ...corsHeaders,
+      ]);
     }
   };
 }

@@ -43,9 +43,9 @@ export interface HttpAppOptions {
   /** Origins whose pages may use the routes, or `*`; by default none. */
   readonly corsOrigins?: readonly string[];
   /**
-   * Returns a failure to refuse a request on any route, or undefined to serve it. Not called for
-   * hot routes, WebSockets or CORS preflights. `route` is the declared path of the matching route,
-   * or undefined if none matches.
+   * Checks each request, on any route. Returns the failure with which the request is refused, or
+   * undefined to serve it. Not called for hot routes, WebSockets or CORS preflights. `route` is the
+   * declared path of the matching route, or undefined if none matches.
    */
   readonly refusalOf?: (
     request: IncomingMessage,
@@ -104,9 +104,9 @@ export class HttpApp {
     const webSocketRoutes = new WebSocketRoutes(crossOrigin);
     const adapter = fastifyAdapter(limits, filter, crossOrigin, webSocketRoutes);
     configure(adapter, routes, limits, options);
-    checkOrigins(adapter, crossOrigin, webSocketRoutes);
+    addOriginHook(adapter, crossOrigin, webSocketRoutes);
     if (options.refusalOf !== undefined) addRefusalHook(adapter, options.refusalOf);
-    if (options.routeFields !== undefined) addRouteFields(adapter, options.routeFields);
+    if (options.routeFields !== undefined) addRouteHeadersHook(adapter, options.routeFields);
     const app = await NestFactory.create<NestFastifyApplication>(root, adapter, {
       logger: options.log,
       bodyParser: false,
@@ -151,14 +151,14 @@ export class HttpApp {
   }
 
   /**
-   * Routes each connection to the front listener that `open` creates. The listener passes a
+   * Routes each connection to the front listener that `createListener` creates. The listener passes a
    * connection on to the HTTP server by calling `serve`. Call this method after `serveHot`, and
    * before `listen`.
    */
-  setFrontListener(open: (serve: (socket: Socket) => void) => FrontListener): void {
+  setFrontListener(createListener: (serve: (socket: Socket) => void) => FrontListener): void {
     const server = this.#server;
     const originalListeners = server.listeners('connection');
-    const listener = open((socket) => {
+    const listener = createListener((socket) => {
       for (const each of originalListeners) Reflect.apply(each, server, [socket]);
     });
     server.removeAllListeners('connection');
@@ -167,11 +167,11 @@ export class HttpApp {
   }
 
   /**
-   * Passes WebSocket connections for `target` to `take`, which has to close them before `close` can
+   * Passes WebSocket connections for `target` to `handler`, which has to close them before `close` can
    * resolve. They count as connections of the server.
    */
-  serveWebSocket(target: string, take: UpgradeHandler): void {
-    this.#webSockets.add(target, take);
+  serveWebSocket(target: string, handler: UpgradeHandler): void {
+    this.#webSockets.add(target, handler);
   }
 
   /** Resolves with the bound port (`port` 0 takes a free one); throws `StartError`. */
@@ -201,8 +201,8 @@ export class HttpApp {
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
     // Repeat the sweep, because Node closes only the connections that are idle when it stops
     // accepting, and not those that become idle afterwards.
-    const sweep = setInterval(() => this.#server.closeIdleConnections(), SWEEP_MS);
-    const force = setTimeout(() => {
+    const sweepTimer = setInterval(() => this.#server.closeIdleConnections(), SWEEP_MS);
+    const forceCloseTimer = setTimeout(() => {
       this.#hotRouteServer?.cut();
       this.#server.closeAllConnections();
       this.#frontListener?.cut();
@@ -212,8 +212,8 @@ export class HttpApp {
       await this.#app.close();
       await drained;
     } finally {
-      clearInterval(sweep);
-      clearTimeout(force);
+      clearInterval(sweepTimer);
+      clearTimeout(forceCloseTimer);
     }
   }
 }
@@ -280,8 +280,10 @@ function configure(
   );
   fastify.addHook('onRoute', (route) => routes.add(route.method, route.url));
   // Makes pipelined reads and writes on one connection wait for each other.
-  const turns = new Turns();
-  fastify.addHook('onRequest', (request, reply) => turns.waitForTurn(request.raw, reply.raw));
+  const pipelineOrder = new Turns();
+  fastify.addHook('onRequest', (request, reply) =>
+    pipelineOrder.waitForTurn(request.raw, reply.raw),
+  );
   fastify.addHook('onRequest', (request, _reply, done) => {
     if (request.headers.host === undefined && request.raw.httpVersion === '1.1') {
       done(new FailureException(failure('INVALID_ARGUMENT', 'The Host header is missing.')));
@@ -304,7 +306,7 @@ function configure(
   });
 }
 
-function checkOrigins(
+function addOriginHook(
   adapter: FastifyAdapter,
   crossOrigin: CrossOrigin,
   webSocketRoutes: WebSocketRoutes,
@@ -328,13 +330,13 @@ function addRefusalHook(
   });
 }
 
-function addRouteFields(
+function addRouteHeadersHook(
   adapter: FastifyAdapter,
   routeFields: NonNullable<HttpAppOptions['routeFields']>,
 ): void {
   adapter.getInstance().addHook('onRequest', (request, reply, done) => {
-    const fieldsOf = routeFields.get(request.routeOptions.url ?? '');
-    if (fieldsOf !== undefined) reply.headers(fieldsOf());
+    const headersOf = routeFields.get(request.routeOptions.url ?? '');
+    if (headersOf !== undefined) reply.headers(headersOf());
     done();
   });
 }
