@@ -87,9 +87,9 @@ export interface ApiHooks {
   /** Observes the keys that callers use. At most one feature may provide this hook. */
   readonly keyMonitor?: KeyMonitor;
   /**
-   * Creates the gate that every caller's write passes after its access check. The gate writes to
-   * `client`. Handlers look the gate up by class, like the objects in `state`. At most one feature
-   * may provide this hook.
+   * Creates a write gate. Each write of a caller goes through the access check, then through the
+   * gate, and then to `client`. Handlers look the gate up by class, like the objects in `state`. At
+   * most one feature may provide this hook.
    */
   openWriteGate?(client: KvClient): WriteGate;
   /**

@@ -70,7 +70,7 @@ export interface Codec<C extends Call, Input, Output, Answer = void> {
     context: OperationContext,
   ): Answer | Promise<Answer>;
   /** Also called if `encode` throws after a part of the answer was sent. */
-  fail(call: C, why: Failure): Answer;
+  fail(call: C, callFailure: Failure): Answer;
 }
 
 export interface CallsParts {
@@ -129,10 +129,10 @@ export class Calls {
       handlers: coreHandlers,
       traits: coreTraits,
     };
-    const owner = features.find((each) => name in each.handlers) ?? core;
-    let handler = owner.handlers[name] as Handler<Name>;
+    const owningFeature = features.find((each) => name in each.handlers) ?? core;
+    let handler = owningFeature.handlers[name] as Handler<Name>;
     for (const each of hooks) handler = each.wrapHandler?.(name, handler) ?? handler;
-    const traits: OperationTraits = owner.traits?.[name] ?? {};
+    const traits: OperationTraits = owningFeature.traits?.[name] ?? {};
     // Reserve memory for the reply of a read, unless its handler does so itself.
     if (isDeclaredRead(name) && traits.reservesMemory !== true) handler = withCountedReply(handler);
     const audit = this.#parts.audit?.operation(protocol, name, traits.audit);
@@ -180,9 +180,9 @@ export class Calls {
   }
 
   /**
-   * Identifies the caller. `verify` does the slow checks, and returns undefined if none are needed.
-   * `admit` then returns the result. Protocols also use this method before any call, for a
-   * connection or for the header of a request.
+   * Identifies the caller. `authenticator.verify` does the slow checks, and returns undefined if
+   * none are needed. `authenticator.admit` then returns the result. Protocols also use this method
+   * before any call, for a connection or for the header of a request.
    */
   authenticate(credentials: Credentials): Caller | Failure | Promise<Caller | Failure> {
     const { authenticator } = this.#parts;
@@ -246,8 +246,8 @@ export class Calls {
     call: C,
     trace: Trace | undefined,
   ): Promise<Answer> {
-    // Every path that fails the call sets `why`, so that the `finally` block can record it.
-    let why: Failure | undefined;
+    // Every path that fails the call sets `callFailure`, so that the `finally` block can record it.
+    let callFailure: Failure | undefined;
     const callAudit = audit?.begin(call);
     const memory = call.memory ?? new AnswerMemory(this.#parts.gateway.answers, call);
     try {
@@ -255,13 +255,13 @@ export class Calls {
       // then runs as anonymous, and its handler verifies the ticket. Such input is decoded early,
       // without a principal, to look for the ticket.
       const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
-      const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
-      const caller = pending instanceof Promise ? await pending : pending;
+      const authentication = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
+      const caller = authentication instanceof Promise ? await authentication : authentication;
       callAudit?.setAuthentication(caller);
       // `admitRequest` charges the user's rate limit, and returns the caller's `Store` (invariant
       // 1) or a refusal.
       const store = isFailure(caller) ? caller : this.#parts.stores.admitRequest(caller);
-      if (isFailure(store)) return codec.fail(call, (why = store));
+      if (isFailure(store)) return codec.fail(call, (callFailure = store));
       const decoded = codec.decode(call, store.caller.principal);
       const input = decoded instanceof Promise ? await decoded : decoded;
       const context = this.#contextOf(call, store, memory);
@@ -271,19 +271,19 @@ export class Calls {
         checkTimeout(context.timeoutMs) ??
         (callAudit?.isChange === true ? await callAudit.recordBeforeRun() : undefined);
       const output = refusal ?? (await handler(input, context));
-      if (isFailure(output)) return codec.fail(call, (why = output));
+      if (isFailure(output)) return codec.fail(call, (callFailure = output));
       callAudit?.setOutput(output);
       const answer = codec.encode(call, output, input, context);
       return answer instanceof Promise ? await answer : answer;
     } catch (error) {
-      why = this.failureOf(error, call.requestId, name);
-      return codec.fail(call, why);
+      callFailure = this.failureOf(error, call.requestId, name);
+      return codec.fail(call, callFailure);
     } finally {
       // `call.memory` belongs to a larger answer of which this call is a part, and is released by
       // the owner of that answer.
       if (memory !== call.memory) releaseWhenSent(memory, call);
-      monitor.record(why?.code ?? 'OK', call.arrivedMs, call, trace);
-      callAudit?.end(why);
+      monitor.record(callFailure?.code ?? 'OK', call.arrivedMs, call, trace);
+      callAudit?.end(callFailure);
     }
   }
 

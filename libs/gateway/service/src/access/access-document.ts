@@ -57,12 +57,12 @@ export interface AccessDocument {
 
 export const NO_DOCUMENT: AccessDocument = { roles: [], users: [] };
 
-const ROLE = /^[A-Za-z0-9][\w.-]{0,62}$/;
+const ROLE_NAME_PATTERN = /^[A-Za-z0-9][\w.-]{0,62}$/;
 /**
  * Names that no user may have, because the store uses them as the principals of its own token and
  * of requests without credentials.
  */
-const RESERVED: ReadonlySet<string> = new Set(['token', 'anonymous']);
+const RESERVED_USERNAMES: ReadonlySet<string> = new Set(['token', 'anonymous']);
 /**
  * The methods that use `Authorization: Basic`. Their user names cannot contain a colon, because the
  * first colon ends the name.
@@ -91,7 +91,7 @@ export function documentFault({ roles, users, limits = [] }: AccessDocument): st
 }
 
 export function isRoleName(name: unknown): name is string {
-  return typeof name === 'string' && ROLE.test(name);
+  return typeof name === 'string' && ROLE_NAME_PATTERN.test(name);
 }
 
 function roleFault({ name, permissions, claim_permissions = [] }: Role): string | undefined {
@@ -118,8 +118,8 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
   if (!AUTH_METHODS.includes(method)) {
     return `has the auth_method ${quoted(method)}, which is not one of ${AUTH_METHODS.join(', ')}`;
   }
-  const missing = user.roles.find((role) => !roles.has(role));
-  if (missing !== undefined) return `has the role ${quoted(missing)}, which does not exist`;
+  const unknownRole = user.roles.find((role) => !roles.has(role));
+  if (unknownRole !== undefined) return `has the role ${quoted(unknownRole)}, which does not exist`;
   const invalid = namespaces.find((each) => checkNamespace(each) !== undefined);
   if (invalid !== undefined)
     return `has ${quoted(invalid)} in namespaces, which is not a valid namespace`;
@@ -140,7 +140,7 @@ export function limitsFault(limits: { readonly [Name in keyof UserLimits]: unkno
 }
 
 function usernameFault(username: string): string | undefined {
-  if (RESERVED.has(username)) return 'has a name that is reserved by the store';
+  if (RESERVED_USERNAMES.has(username)) return 'has a name that is reserved by the store';
   return isUsername(username) ? undefined : `has an invalid name: use ${USERNAME_FORM}`;
 }
 

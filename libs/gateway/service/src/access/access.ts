@@ -22,8 +22,8 @@ import { unusedSettings } from './unused-settings.ts';
 import { warningsOfRole, writtenRole } from './written-role.ts';
 
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
-const EVENTUAL_READ_MS = 1_000;
-const READ_MS = 2_000;
+const REPLICA_PROBE_TIMEOUT_MS = 1_000;
+const TIMEOUT_MS = 2_000;
 const PAUSE_MS = 100;
 /**
  * A dummy read. Its key is irrelevant: any answer carries the revision of the rules, and so
@@ -41,9 +41,9 @@ type RulesClient = Pick<KvClient, 'get' | 'query' | 'write'>;
 export class Access implements AccessView {
   readonly #log: EventLog;
   readonly #listeners = new Set<() => void>();
-  readonly #threads: ThreadChannel<number> | undefined;
+  readonly #threadChannel: ThreadChannel<number> | undefined;
   #rules = NO_RULES;
-  readonly #initial: AccessDocument | undefined;
+  readonly #initialRules: AccessDocument | undefined;
   #client: RulesClient | undefined;
   #wantedRevision = 0;
   #reading: Promise<void> | undefined;
@@ -55,10 +55,10 @@ export class Access implements AccessView {
    */
   constructor(log: EventLog, initial?: AccessDocument, thread?: GatewayThread) {
     this.#log = log;
-    this.#threads = thread?.channel<number>('access rules', (revision) =>
+    this.#threadChannel = thread?.channel<number>('access rules', (revision) =>
       this.waitForRevision(revision),
     );
-    this.#initial = initial;
+    this.#initialRules = initial;
     if (initial !== undefined) this.#rules = new Rules(0, encodeDocument(initial));
   }
 
@@ -77,8 +77,8 @@ export class Access implements AccessView {
    */
   attachClient(client: RulesClient): void {
     this.#client = client;
-    if (this.#initial !== undefined)
-      this.#storeInitial(client, encodeDocument(this.#initial)).catch(crash);
+    if (this.#initialRules !== undefined)
+      this.#storeInitial(client, encodeDocument(this.#initialRules)).catch(crash);
   }
 
   /** Calls `listener` whenever the rules change. Returns a function that unsubscribes. */
@@ -101,12 +101,13 @@ export class Access implements AccessView {
   }
 
   async loadRevisionOnAllThreads(revision: number): Promise<void> {
-    await Promise.all([this.waitForRevision(revision), this.#threads?.askOthers(revision)]);
+    await Promise.all([this.waitForRevision(revision), this.#threadChannel?.askOthers(revision)]);
   }
 
   /**
    * Loads the current rules if this copy is stale. Reading `PROBE` is enough, because the client
-   * calls `waitForRevision` before it returns an answer. For requests that read no key.
+   * calls `waitForRevision` before it returns an answer. Requests that read no key need this
+   * method.
    */
   async refresh(timeoutMs: number): Promise<Failure | undefined> {
     const answer = await this.#client?.get(PROBE, timeoutMs);
@@ -118,7 +119,7 @@ export class Access implements AccessView {
    * without a majority and must not wake an idle consensus.
    */
   async refreshFromReplica(): Promise<void> {
-    await this.#client?.get({ ...PROBE, ...EVENTUAL }, EVENTUAL_READ_MS);
+    await this.#client?.get({ ...PROBE, ...EVENTUAL }, REPLICA_PROBE_TIMEOUT_MS);
   }
 
   /**
@@ -126,7 +127,7 @@ export class Access implements AccessView {
    * store to become ready.
    */
   async waitUntilKnown(): Promise<void> {
-    while (!this.#stopped && (await this.refresh(READ_MS)) !== undefined) await pause();
+    while (!this.#stopped && (await this.refresh(TIMEOUT_MS)) !== undefined) await pause();
   }
 
   /**
@@ -134,11 +135,11 @@ export class Access implements AccessView {
    * `logins` describes the configured login methods.
    */
   async warnOfUnusedSettings(logins = ALL_LOGINS): Promise<void> {
-    if (this.#initial === undefined && !assignsRoles(logins)) return;
+    if (this.#initialRules === undefined && !assignsRoles(logins)) return;
     await this.waitUntilKnown();
     const { document, isUnreadable } = this.#rules;
     if (this.#stopped || isUnreadable) return;
-    for (const warning of unusedSettings(document, this.#initial ?? NO_DOCUMENT, logins)) {
+    for (const warning of unusedSettings(document, this.#initialRules ?? NO_DOCUMENT, logins)) {
       this.#log.event('warn', warning, {});
     }
   }
@@ -160,9 +161,9 @@ export class Access implements AccessView {
     while (this.revision === 0 && !this.#stopped) {
       // The last argument is the revision of the rules that authorized the write: 0, as there are
       // none yet.
-      const done = await client.write(command, READ_MS, 0);
-      if (done.kind === 'decided' && done.outcome.kind === 'access-set') {
-        await this.waitForRevision(done.outcome.access);
+      const written = await client.write(command, TIMEOUT_MS, 0);
+      if (written.kind === 'decided' && written.outcome.kind === 'access-set') {
+        await this.waitForRevision(written.outcome.access);
         this.#log.event(
           'info',
           'initialized the store with the roles and users from the configuration',
@@ -171,8 +172,8 @@ export class Access implements AccessView {
         for (const warning of this.#rules.document.roles.map(writtenRole).flatMap(warningsOfRole)) {
           this.#log.event('warn', warning, {});
         }
-      } else if (done.kind === 'decided' && done.outcome.kind === 'rejected') {
-        await this.waitForRevision(done.outcome.actualVersion);
+      } else if (written.kind === 'decided' && written.outcome.kind === 'rejected') {
+        await this.waitForRevision(written.outcome.actualVersion);
       }
       if (this.revision === 0) await pause();
     }
@@ -186,7 +187,7 @@ export class Access implements AccessView {
     while (this.revision < this.#wantedRevision && !this.#stopped) {
       for (const consistency of [EVENTUAL, LINEARIZABLE]) {
         if (this.revision >= this.#wantedRevision) break;
-        const answer = await this.#client?.query({ kind: 'access' }, consistency, READ_MS);
+        const answer = await this.#client?.query({ kind: 'access' }, consistency, TIMEOUT_MS);
         if (answer?.kind === 'answered') this.#install(answer.result);
       }
       if (this.revision < this.#wantedRevision) await pause();

@@ -102,8 +102,8 @@ export class GuardedClient implements KvClient {
   readonly #access: Access;
   readonly #limits: Limits;
   /**
-   * Sends authorized writes to the cluster. A gate may check them further, for example against
-   * schemas.
+   * The last step of authorized writes, which sends them to the cluster. This gate may check them
+   * further, for example against schemas.
    */
   readonly #gate: WriteGate;
   readonly #keyMonitor: KeyMonitor;
@@ -199,7 +199,7 @@ export class GuardedClient implements KvClient {
   }
 
   async write(request: WriteRequest & RequestStep, timeoutMs: number): Promise<WriteResult> {
-    const endMs = performance.now() + timeoutMs;
+    const deadlineMs = performance.now() + timeoutMs;
     for (let attempt = 0, leftMs = timeoutMs; attempt < ATTEMPTS_MAX && leftMs > 0; attempt++) {
       // Read the revision first: the rules may change during the authorization.
       const { revision } = this.#access;
@@ -216,10 +216,12 @@ export class GuardedClient implements KvClient {
         this.#limits.chargeWrite(user, request);
       if (refusal !== undefined) return refusal;
       if (attempt === 0) this.#keyMonitor.recordWrite(request);
-      const command = this.#withPrincipal(user?.isGuest === true ? withGuestKey(request) : request);
+      const command = this.#withCurrentPrincipal(
+        user?.isGuest === true ? withGuestKey(request) : request,
+      );
       let result = await this.#gate.write(command, leftMs, revision);
       // The gate may resend the write, for example after validating it against newer schemas.
-      const retried = this.#gate.retry?.(command, result, endMs, revision);
+      const retried = this.#gate.retry?.(command, result, deadlineMs, revision);
       if (retried !== undefined) result = await retried;
       if (result.kind === 'decided' && result.outcome.kind === 'access-set') {
         // This write changed the rules, and `outcome.access` is their new revision. Answer only
@@ -230,7 +232,7 @@ export class GuardedClient implements KvClient {
       // them before it returns the result.
       if (!hadOutdatedRules(result))
         return user && isIsolated(user) ? withoutUsage(result) : result;
-      leftMs = Math.floor(endMs - performance.now());
+      leftMs = Math.floor(deadlineMs - performance.now());
     }
     const detail = 'The access rules kept changing. Nothing was written. Try again.';
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
@@ -339,7 +341,7 @@ export class GuardedClient implements KvClient {
     const rateLimited = limitedUser && this.#limits.watch(limitedUser);
     const unsubscribe = this.#access.onChange(() => {
       const why = this.#cachedRefusal(needsOfWatch, request);
-      if (why !== undefined) end(why);
+      if (why !== undefined) endWithRefusal(why);
     });
     const cleanUp = (): void => {
       const holdsSlot = !hasEnded && limitedUser !== undefined && rateLimited === undefined;
@@ -351,7 +353,7 @@ export class GuardedClient implements KvClient {
       cleanUp();
       watch.close();
     };
-    const end = (why: Failure): void => {
+    const endWithRefusal = (why: Failure): void => {
       if (hasEnded) return;
       const { delivered } = watch;
       close();
@@ -367,7 +369,7 @@ export class GuardedClient implements KvClient {
     });
     const refusal = rateLimited ?? this.#cachedRefusal(needsOfWatch, request);
     // Deferred, so that the caller has the watch before being notified that it has ended.
-    if (refusal !== undefined) queueMicrotask(() => end(refusal));
+    if (refusal !== undefined) queueMicrotask(() => endWithRefusal(refusal));
     return {
       get delivered() {
         return watch.delivered;
@@ -378,7 +380,7 @@ export class GuardedClient implements KvClient {
   }
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure> {
-    return this.#runAuthorizedReport(needsOfStatus, undefined, () =>
+    return this.#runWithLeaderlessAuthorization(needsOfStatus, undefined, () =>
       this.#client.status(timeoutMs),
     );
   }
@@ -388,7 +390,8 @@ export class GuardedClient implements KvClient {
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
     const send = () => this.#client.encryption(request, timeoutMs);
-    if (request === 'status') return this.#runAuthorizedReport(needsOfEncryption, request, send);
+    if (request === 'status')
+      return this.#runWithLeaderlessAuthorization(needsOfEncryption, request, send);
     return (await this.#authorizeByLatestRules(needsOfEncryption, request, timeoutMs)) ?? send();
   }
 
@@ -397,12 +400,15 @@ export class GuardedClient implements KvClient {
    * founded there are no rules to read, and afterwards `init` changes nothing.
    */
   async init(timeoutMs: number): Promise<InitResult> {
-    return this.#runAuthorizedReport(needsOfInit, undefined, () => this.#client.init(timeoutMs));
+    return this.#runWithLeaderlessAuthorization(needsOfInit, undefined, () =>
+      this.#client.init(timeoutMs),
+    );
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
     const send = (): Promise<MemberList | Failure> => this.#client.members(request, timeoutMs);
-    if (request.kind === 'list') return this.#runAuthorizedReport(needsOfMembers, request, send);
+    if (request.kind === 'list')
+      return this.#runWithLeaderlessAuthorization(needsOfMembers, request, send);
     return (await this.#authorizeByLatestRules(needsOfMembers, request, timeoutMs)) ?? send();
   }
 
@@ -410,7 +416,7 @@ export class GuardedClient implements KvClient {
     const send = (): Promise<BackupReport | Failure> => this.#client.backups(request, timeoutMs);
     const report =
       request.kind === 'list'
-        ? await this.#runAuthorizedReport(needsOfBackups, request, send)
+        ? await this.#runWithLeaderlessAuthorization(needsOfBackups, request, send)
         : ((await this.#authorizeByLatestRules(needsOfBackups, request, timeoutMs)) ??
           (await send()));
     return isFailure(report) ? report : this.#filterBackupReport(report);
@@ -418,7 +424,7 @@ export class GuardedClient implements KvClient {
 
   /** Returns the keys that this gateway has sampled, filtered to those that the caller may list. */
   async sampledKeys(): Promise<SampledKeys | Failure> {
-    const report = await this.#runAuthorizedReport(needsOfStatus, undefined, () =>
+    const report = await this.#runWithLeaderlessAuthorization(needsOfStatus, undefined, () =>
       this.#keyMonitor.reportOfAllThreads(),
     );
     const user = this.#authorizedUser;
@@ -436,7 +442,11 @@ export class GuardedClient implements KvClient {
 
   /** The caller's principal, roles and permissions. */
   async whoAmI(): Promise<Standing | Failure> {
-    const refusal = await this.#runAuthorizedReport(needsNothing, undefined, async () => undefined);
+    const refusal = await this.#runWithLeaderlessAuthorization(
+      needsNothing,
+      undefined,
+      async () => undefined,
+    );
     return refusal ?? this.#callerInfo;
   }
 
@@ -458,7 +468,7 @@ export class GuardedClient implements KvClient {
 
   /** Checks the request against the cached rules only. Returns undefined if they allow it. */
   #cachedRefusal<Subject>(needsOf: NeedsOf<Subject>, subject: Subject): Failure | undefined {
-    const user = this.#user;
+    const user = this.#userOrFailure;
     if (user === undefined || isFailure(user)) return user;
     const missing = needsOf(subject, this.definitionKinds).find((need) => !allows(user, need));
     return missing && permissionDenied(user, missing);
@@ -499,11 +509,12 @@ export class GuardedClient implements KvClient {
   }
 
   /**
-   * Authorizes and runs a report about the cluster. While the report runs, the rules are refreshed
-   * from a single storage (`Access.refreshFromReplica`), and the caller is then authorized again.
-   * No leader is asked for the rules, so this works even if the cluster has no majority.
+   * Authorizes and runs a request, usually for a report about the cluster. While the request runs,
+   * the rules are refreshed from a single storage (`Access.refreshFromReplica`), and the caller is
+   * then authorized again. No leader is asked for the rules, so this works even if the cluster has
+   * no majority.
    */
-  async #runAuthorizedReport<Subject, Report>(
+  async #runWithLeaderlessAuthorization<Subject, Report>(
     needsOf: NeedsOf<Subject>,
     subject: Subject,
     send: () => Promise<Report>,
@@ -516,7 +527,7 @@ export class GuardedClient implements KvClient {
   }
 
   /** Updates the principal, which changes if the credentials are verified late. */
-  #withPrincipal(request: WriteRequest): WriteRequest {
+  #withCurrentPrincipal(request: WriteRequest): WriteRequest {
     const { principal } = this.#caller;
     return request.principal === principal ? request : { ...request, principal };
   }
@@ -525,7 +536,7 @@ export class GuardedClient implements KvClient {
    * The caller's user under the cached rules, a failure if its login is not valid, or undefined if
    * the caller is unrestricted.
    */
-  get #user(): KnownUser | Failure | undefined {
+  get #userOrFailure(): KnownUser | Failure | undefined {
     // `isOwner` exempts the caller from the rules. `isKnown` means that the caller has
     // authenticated. `mapped` is set if the caller is not a user of the store, and gets its roles
     // from its groups or as a guest.
@@ -543,7 +554,7 @@ export class GuardedClient implements KvClient {
    * undefined if the login is not valid, a case that `#cachedRefusal` reports.
    */
   get #authorizedUser(): KnownUser | undefined {
-    const user = this.#user;
+    const user = this.#userOrFailure;
     return user === undefined || isFailure(user) ? undefined : user;
   }
 

@@ -84,14 +84,14 @@ export class RoleTable {
   resolve(user: User | MappedUser, claims: Claims): KnownUser {
     const isMapped = 'sourceName' in user;
     const isGuest = user.auth_method === 'none';
-    const bindings = isMapped ? bindingsOf(user) : [bindingOf(user)];
-    const prefixKeys = keysWithPrefix(Buffer.from(isMapped ? '' : (user.namespace_prefix ?? '')));
-    const expansion = new Expansion(claims, this.#separators);
+    const bindings = isMapped ? bindingsOf(user) : [storedUserBinding(user)];
+    const prefixRange = keysWithPrefix(Buffer.from(isMapped ? '' : (user.namespace_prefix ?? '')));
+    const expander = new ClaimExpander(claims, this.#separators);
     // A guest gets only permissions on keys (the service `kvstore`), whatever else its roles grant.
-    const granted = bindings.flatMap(({ roles, namespaces }) =>
+    const unnarrowedGrants = bindings.flatMap(({ roles, namespaces }) =>
       roles
         .flatMap((name) => this.#roles.get(name) ?? [])
-        .flatMap((role) => expansion.permissionsOf(role))
+        .flatMap((role) => expander.permissionsOf(role))
         .filter(({ service }) => service === 'kvstore' || !isGuest)
         .map((permission) => ({ ...permission, namespaces })),
     );
@@ -100,19 +100,19 @@ export class RoleTable {
     const effectiveBindings = bindings.filter(
       ({ roles }) => !isMapped || roles.some((it) => this.has(it)),
     );
-    const missing = rolesOf(bindings).filter((role) => !this.has(role));
+    const missingRoles = rolesOf(bindings).filter((role) => !this.has(role));
     return {
       ...user,
       roles: rolesOf(bindings).filter((role) => this.has(role)),
       namespaces: namespacesOf(effectiveBindings),
       isGuest,
-      claimValues: expansion.values.size === 0 ? undefined : Object.fromEntries(expansion.values),
-      allowed: [...new Set(granted.map(({ text }) => text))],
-      grants: granted.flatMap((grant) => narrowed(grant, prefixKeys) ?? []),
+      claimValues: expander.values.size === 0 ? undefined : Object.fromEntries(expander.values),
+      allowed: [...new Set(unnarrowedGrants.map(({ text }) => text))],
+      grants: unnarrowedGrants.flatMap((grant) => narrowed(grant, prefixRange) ?? []),
       warnings: [
         ...(isMapped && user.warning !== undefined ? [user.warning] : []),
-        ...missing.map((role) => `The role ${role} does not exist.`),
-        ...expansion.warnings,
+        ...missingRoles.map((role) => `The role ${role} does not exist.`),
+        ...expander.warnings,
         ...rolesOf(bindings).flatMap((role) => this.#roles.get(role)?.warning ?? []),
       ],
     };
@@ -120,7 +120,7 @@ export class RoleTable {
 }
 
 /** Inserts the claims of one caller into permissions, and reads each claim once. */
-class Expansion {
+class ClaimExpander {
   readonly values = new Map<string, readonly string[]>();
   readonly warnings = new Set<string>();
   readonly #claims: Claims;
@@ -136,7 +136,7 @@ class Expansion {
   }
 
   #expand(permission: ClaimPermission): readonly LiteralPermission[] {
-    const expanded = expand(permission, (name) => this.values.get(name) ?? this.#read(name));
+    const expanded = expand(permission, (name) => this.values.get(name) ?? this.#readClaim(name));
     if (expanded !== undefined) return expanded;
     this.warnings.add(
       `"${permission.text}" grants nothing, because its claims expand to more than ${RANGES_MAX} ranges.`,
@@ -144,7 +144,7 @@ class Expansion {
     return [];
   }
 
-  #read(name: string): readonly string[] {
+  #readClaim(name: string): readonly string[] {
     const { usable, fault } = valuesOf(this.#claims(name), this.#separators);
     if (fault !== undefined) this.warnings.add(`The claim ${name} ${fault}, and grants nothing.`);
     this.values.set(name, usable);
@@ -168,7 +168,7 @@ function parseRole({ name, permissions, claim_permissions: withClaims = [] }: Ro
 }
 
 /** Returns the only binding of a stored user. An empty list of namespaces means all namespaces. */
-function bindingOf({ roles, namespaces = [] }: User): RoleBinding {
+function storedUserBinding({ roles, namespaces = [] }: User): RoleBinding {
   return namespaces.length === 0 ? { roles } : { roles, namespaces };
 }
 
@@ -181,8 +181,8 @@ function namespacesOf(bindings: readonly RoleBinding[]): readonly string[] | und
  * Restricts a grant to the keys in a range. Returns undefined if the grant has no key in that
  * range. Grants of other services than `kvstore` do not concern keys, and are not restricted.
  */
-function narrowed(grant: Grant, prefixKeys: KeyRange): Grant | undefined {
+function narrowed(grant: Grant, prefixRange: KeyRange): Grant | undefined {
   const { service, verbs, namespaces } = grant;
-  const keys = service === 'kvstore' ? common(grant.keys, prefixKeys) : ALL_KEYS;
+  const keys = service === 'kvstore' ? common(grant.keys, prefixRange) : ALL_KEYS;
   return keys && { service, verbs, keys, namespaces };
 }

@@ -6,8 +6,8 @@
  * call can be refused. If a later call (`isFollowUp`) could be refused, a large request would use
  * up its allowance partway through on every retry, and never finish.
  *
- * A meter tracks the usage of one user or namespace. The meters of idle users are dropped, so their
- * number tracks the number of active users.
+ * A meter tracks the usage of one user or namespace. The meters of idle users are dropped, so only
+ * active users take memory.
  */
 import type { RequestStep } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
@@ -28,11 +28,11 @@ const SWEEP_SIZE_MIN = 1_000;
 
 export class Limits {
   readonly #access: Access;
-  readonly #kinds: DefinitionKinds;
+  readonly #definitionKinds: DefinitionKinds;
   readonly #openMeter: OpenMeter;
   readonly #userMeters = new Map<string, Meter>();
   readonly #namespaceMeters = new Map<string, Meter>();
-  #sweepSize = SWEEP_SIZE_MIN;
+  #nextSweepAtSize = SWEEP_SIZE_MIN;
 
   constructor(
     access: Access,
@@ -41,7 +41,7 @@ export class Limits {
   ) {
     this.#openMeter = openMeter;
     this.#access = access;
-    this.#kinds = kinds;
+    this.#definitionKinds = kinds;
     access.onChange(() => {
       for (const [namespace, meter] of this.#namespaceMeters) {
         if (access.rules.limitOf(namespace) !== undefined) continue;
@@ -74,7 +74,7 @@ export class Limits {
     if (user?.bytes_per_second === undefined && namespaceLimit === undefined) return undefined;
     // Administrative commands (those that need a permission on the cluster) carry a namespace too.
     // They are exempt, so that the namespace's clients cannot prevent a change of its limit.
-    if (needsOfWrite(request, this.#kinds)[0]?.service === 'cluster') return undefined;
+    if (needsOfWrite(request, this.#definitionKinds)[0]?.service === 'cluster') return undefined;
     const { isFollowUp = false } = request;
     const bytes = valueBytesOf(request);
     return (
@@ -101,10 +101,10 @@ export class Limits {
    */
   #userMeter(username: string): Meter {
     const meters = this.#userMeters;
-    if (meters.size >= this.#sweepSize) {
+    if (meters.size >= this.#nextSweepAtSize) {
       const nowMs = performance.now();
       for (const [name, meter] of meters) if (meter.isIdle(nowMs)) meters.delete(name);
-      this.#sweepSize = Math.max(2 * meters.size, SWEEP_SIZE_MIN);
+      this.#nextSweepAtSize = Math.max(2 * meters.size, SWEEP_SIZE_MIN);
     }
     return this.#getOrOpenMeter('user', username);
   }
@@ -120,20 +120,22 @@ export class Limits {
   }
 
   #charge(
-    limited: KnownUser | NamespaceLimit | undefined,
+    limitHolder: KnownUser | NamespaceLimit | undefined,
     rate: Rate,
-    count: number,
+    amount: number,
     cannotBeRefused = false,
   ): Failure | undefined {
-    const perSecond = limited?.[rate];
-    if (limited === undefined || perSecond === undefined || count === 0) return undefined;
-    const isUser = 'username' in limited;
+    const perSecond = limitHolder?.[rate];
+    if (limitHolder === undefined || perSecond === undefined || amount === 0) return undefined;
+    const isUser = 'username' in limitHolder;
     const meter = isUser
-      ? this.#userMeter(limited.username)
-      : this.#getOrOpenMeter('namespace', limited.namespace);
-    const waitMs = meter.charge(rate, perSecond, count, cannotBeRefused);
+      ? this.#userMeter(limitHolder.username)
+      : this.#getOrOpenMeter('namespace', limitHolder.namespace);
+    const waitMs = meter.charge(rate, perSecond, amount, cannotBeRefused);
     if (waitMs === 0) return undefined;
-    const who = isUser ? limited.username : `All clients of the namespace ${limited.namespace}`;
+    const who = isUser
+      ? limitHolder.username
+      : `All clients of the namespace ${limitHolder.namespace}`;
     const unit = rate === 'requests_per_second' ? 'requests' : 'bytes';
     return rateLimitFailure(who, `${perSecond} ${unit} a second`, waitMs);
   }

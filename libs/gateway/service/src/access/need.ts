@@ -34,8 +34,8 @@ export type Need =
       /** The name of the index that covers these keys, for the error message. */
       readonly index?: string;
       /**
-       * The whole key range of `index`, of which a query may ask for only a part (`keys`). Besides
-       * covering `keys`, the caller's permission must overlap this range.
+       * The whole key range of `index`. A query may ask for only a part of it, which is `keys`. The
+       * caller's permission must cover `keys`, and must also overlap this range.
        */
       readonly indexKeys?: KeyRange;
     }
@@ -148,7 +148,7 @@ function needsOfNested(namespace: string, root: Branch): readonly Need[] {
   return needs;
 }
 
-/** Reading a single key does not need `list`, just as in a get. */
+/** Reading a single key does not need `listNeed`, just as in a get. */
 function needsOfSpan(namespace: string, { key, end }: Span, verbs: readonly KeyVerb[]): Need[] {
   if (end === undefined) {
     const needed = verbs.includes('read') ? verbs.filter((verb) => verb !== 'list') : verbs;
@@ -221,18 +221,24 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
 
 /** Without a kind, the query reads the definitions of all kinds. */
 function needsOfDefinitions(kind: string | undefined, kinds: DefinitionKinds): readonly Need[] {
-  const read = kind === undefined ? kinds.all : [kinds.of(kind)];
-  const verbs = new Set(read.map(({ permissions }) => permissions.read));
+  const queriedKinds = kind === undefined ? kinds.all : [kinds.of(kind)];
+  const verbs = new Set(queriedKinds.map(({ permissions }) => permissions.read));
   return Array.from(verbs, (verb) => ({ service: 'cluster', verb }));
 }
 
-function needsOfRange({ namespace, prefix, from, to: end, give }: RangeQuery): readonly Need[] {
+function needsOfRange({
+  namespace,
+  prefix,
+  from,
+  to: end,
+  give: resultForm,
+}: RangeQuery): readonly Need[] {
   const to = end?.length === 0 ? undefined : end;
   const keys = common(keysWithPrefix(prefix), { from, to });
   // An empty range reveals nothing.
   if (keys === undefined) return [keyNeed('list', namespace, 'some')];
-  const list = keyNeed('list', namespace, keys);
-  return give === 'entries' ? [list, keyNeed('read', namespace, keys)] : [list];
+  const listNeed = keyNeed('list', namespace, keys);
+  return resultForm === 'entries' ? [listNeed, keyNeed('read', namespace, keys)] : [listNeed];
 }
 
 /**
@@ -294,11 +300,11 @@ export function needsOfEncryption(request: EncryptionRequest): readonly Need[] {
 
 export function needsOfBackups(request: BackupRequest): readonly Need[] {
   const isRead = request.kind === 'list' || request.kind === 'restore-state';
-  const backups: Need = { service: 'backup', verb: isRead ? 'read' : 'write' };
-  if (request.kind !== 'restore') return [backups];
+  const backupNeed: Need = { service: 'backup', verb: isRead ? 'read' : 'write' };
+  if (request.kind !== 'restore') return [backupNeed];
   // The backup service writes under its own identity, so this is the only check of these keys.
   const { namespace, prefix = '' } = request;
-  return [backups, keyNeed('write', namespace, keysWithPrefix(Buffer.from(prefix)))];
+  return [backupNeed, keyNeed('write', namespace, keysWithPrefix(Buffer.from(prefix)))];
 }
 
 export function needsOfClusterWrite(): readonly Need[] {

@@ -21,9 +21,9 @@ import type { KeyNeed, Need } from './need.ts';
 import { parsePermission, type Permission, type Service, type Verb } from './permission.ts';
 
 /**
- * The fields of an authenticated caller that the rules need. `mapped` is set if the caller's roles
- * come from the configuration, as through group mappings, and not from a stored user. `claims` are
- * the attributes of the caller's identity, to which permissions can refer.
+ * The fields of an authenticated caller that the rules need. `mapped` is the user, with roles, that
+ * the configuration derives for the caller, as through group mappings. It is undefined for a stored
+ * user. `claims` are the attributes of the caller's identity, to which permissions can refer.
  */
 interface Login {
   readonly principal: string;
@@ -46,8 +46,8 @@ export class Rules {
   readonly roles: RoleTable;
   readonly #users: ReadonlyMap<string, User>;
   readonly #limits: ReadonlyMap<string, NamespaceLimit>;
-  #resolved = new WeakMap<Login, KnownUser>();
-  #cachedGrants = 0;
+  #usersByLogin = new WeakMap<Login, KnownUser>();
+  #cachedGrantCount = 0;
   #foldedNames: ReadonlySet<string> | undefined;
 
   constructor(revision: number, stored: Uint8Array | undefined) {
@@ -99,19 +99,20 @@ export class Rules {
    * user overrides.
    */
   resolve(login: Login): KnownUser | undefined {
-    const cached = this.#resolved.get(login);
+    const cached = this.#usersByLogin.get(login);
     if (cached !== undefined) return cached;
-    const { principal, mapped, claims = NO_CLAIMS } = login;
-    const user = mapped ?? this.#users.get(principal);
-    if (user === undefined || (mapped !== undefined && this.overrides(mapped))) return undefined;
-    if (this.#cachedGrants > CACHED_GRANTS_MAX) {
-      this.#resolved = new WeakMap();
-      this.#cachedGrants = 0;
+    const { principal, mapped: mappedUser, claims = NO_CLAIMS } = login;
+    const user = mappedUser ?? this.#users.get(principal);
+    if (user === undefined || (mappedUser !== undefined && this.overrides(mappedUser)))
+      return undefined;
+    if (this.#cachedGrantCount > CACHED_GRANTS_MAX) {
+      this.#usersByLogin = new WeakMap();
+      this.#cachedGrantCount = 0;
     }
-    const known = this.roles.resolve(user, claims);
-    this.#resolved.set(login, known);
-    this.#cachedGrants += known.grants.length;
-    return known;
+    const resolvedUser = this.roles.resolve(user, claims);
+    this.#usersByLogin.set(login, resolvedUser);
+    this.#cachedGrantCount += resolvedUser.grants.length;
+    return resolvedUser;
   }
 }
 

@@ -32,24 +32,24 @@ interface Advice {
 export type Finding = Advice & { readonly rule: string };
 
 const MIB = 1024 ** 2;
-/** Cache misses per minute. Fewer than this cost little, whatever the hit rate. */
-const MISSES_MIN = 6_000;
+/** Fewer cache misses than this cost little, whatever the hit rate. */
+const MISSES_PER_MINUTE_MIN = 6_000;
 const HIT_PERCENT_GOOD = 90;
 /**
  * Below this fraction of its size limit, a cache is still filling. The fraction is less than 1
  * because even a cache that is too small is not always full: a compaction evicts the blocks of the
  * segments that it replaces.
  */
-const CACHE_FULL = 0.75;
+const CACHE_FULL_FRACTION = 0.75;
 /** The largest `block_cache_size`. */
 const CACHE_BYTES_MAX = 64 * 1024 * MIB;
 /** The factor applied to the memory that a process needs to start, to leave room for data. */
 const HEADROOM = 1.5;
 const SLOW_SYNC_US = 100_000;
-/** Writes per minute. With fewer, the 99th percentile is a single outlier. */
-const WRITES_MIN = 100;
+/** With fewer writes than this, the 99th percentile of fsync times is a single outlier. */
+const WRITES_PER_MINUTE_MIN = 100;
 /** The disk space that a revision takes in addition to its key and value. */
-const REVISION_BYTES = 150;
+const REVISION_OVERHEAD_BYTES = 150;
 /** History is large if it reaches both this multiple of the live data and this fraction of the disk. */
 const HISTORY_LARGE = { ofLive: 3, ofDisk: 0.1 };
 /**
@@ -72,7 +72,7 @@ const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>>
   'busy-thread': perNode(busyThread),
   'cache-misses': perNode(cacheMisses),
   'history-size': largeHistory,
-  'hot-key': hotKeys,
+  'hot-key': hotKeyAdvice,
 };
 
 export function findings(observed: Observed): readonly Finding[] {
@@ -123,14 +123,16 @@ function riskOfSecondStore({ nodes }: Observed): readonly Advice[] {
     const founders = consensus?.foundsWith;
     if (founders === undefined) return [];
     const members = nodes.map((each) => each.node);
-    const others = members.filter((name) => !founders.includes(name));
-    if (others.length === 0) return [];
+    const nonFounders = members.filter((name) => !founders.includes(name));
+    if (nonFounders.length === 0) return [];
     // Bootstrapping requires every founder that the options name, even one that has since been
     // removed.
-    const named = founders.map((name) => (members.includes(name) ? name : `${name} (removed)`));
+    const founderLabels = founders.map((name) =>
+      members.includes(name) ? name : `${name} (removed)`,
+    );
     return {
       node,
-      evidence: `a second, empty store could be founded if ${named.join(', ')} started without data while ${others.join(', ')} could not be reached`,
+      evidence: `a second, empty store could be founded if ${founderLabels.join(', ')} started without data while ${nonFounders.join(', ')} could not be reached`,
       option: 'wait_for_init',
       value: 'true',
       remedy:
@@ -167,7 +169,7 @@ function unsafeWorkLimit({ nodes }: Observed): readonly Advice[] {
 function slowFsync({ consensus, storage }: NodeStatus): Advice | undefined {
   const syncUs = consensus?.usage?.syncP99Us ?? 0;
   const writes = storage?.usage?.writes ?? 0;
-  if (syncUs < SLOW_SYNC_US || writes < WRITES_MIN) return undefined;
+  if (syncUs < SLOW_SYNC_US || writes < WRITES_PER_MINUTE_MIN) return undefined;
   return {
     evidence: `an fsync of the log took ${Math.round(syncUs / 1_000)} ms at p99 in the last minute`,
     option: 'data_dir',
@@ -197,8 +199,8 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
   const { memory, usage } = storage;
   if (memory.limitBytes < memory.neededBytes) return undefined;
   const { cacheMisses: misses = 0, cacheHitPercent = 100 } = usage ?? {};
-  if (misses < MISSES_MIN || cacheHitPercent >= HIT_PERCENT_GOOD) return undefined;
-  if (memory.cacheBytes < CACHE_FULL * memory.cacheLimitBytes) return undefined;
+  if (misses < MISSES_PER_MINUTE_MIN || cacheHitPercent >= HIT_PERCENT_GOOD) return undefined;
+  if (memory.cacheBytes < CACHE_FULL_FRACTION * memory.cacheLimitBytes) return undefined;
   if (memory.cacheLimitBytes >= CACHE_BYTES_MAX) return undefined;
   return {
     evidence: `${misses} lookups (${100 - cacheHitPercent} %) missed the full block cache of ${sizeText(memory.cacheLimitBytes)} in the last minute`,
@@ -207,12 +209,12 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
 }
 
 /**
- * Advises one of three ways to enlarge the cache, in this order: `tuning: auto`, which needs no
- * additional memory, twice the memory limit, or a doubled `block_cache_size`.
+ * Advises the first of three ways to enlarge the cache that applies: set `tuning: auto` (which
+ * needs no additional memory), double the memory limit, or double `block_cache_size`.
  *
- *  `cacheSizedBy` says where the cache's size comes
- * from: an option, the memory limit, or the default. `poolBytes` is the memory that memtables and
- * the cache share under `tuning: auto`, and 0 if their sizes are fixed.
+ * `cacheSizedBy` says where the cache's size comes from: an option, the memory limit, or the
+ * default. `poolBytes` is the memory that memtables and the cache share under `tuning: auto`, and 0
+ * if their sizes are fixed.
  */
 function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const { cacheSizedBy, poolBytes, cacheLimitBytes, limitBytes, neededBytes } = memory;
@@ -226,15 +228,17 @@ function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const wanted = Math.min(doubled, CACHE_BYTES_MAX);
   // `neededBytes` already includes a cache size that an option has set, so only the increase is
   // added in that case.
-  const added = cacheSizedBy === 'option' ? wanted - cacheLimitBytes : wanted;
-  const needed = HEADROOM * (neededBytes + added);
+  const addedBytes = cacheSizedBy === 'option' ? wanted - cacheLimitBytes : wanted;
+  const requiredLimitBytes = HEADROOM * (neededBytes + addedBytes);
   const steps = ['Set it'];
   if (poolBytes > 0) steps.push('remove tuning: auto (an explicit size disables it)');
-  if (needed > limitBytes)
-    steps.push(`raise the node's memory and memory_limit to ${sizeValue(needed)}`);
+  if (requiredLimitBytes > limitBytes)
+    steps.push(
+      `raise the node's memory and memory_limit to ${sizeOptionValue(requiredLimitBytes)}`,
+    );
   return {
     option: 'block_cache_size',
-    value: sizeValue(wanted),
+    value: sizeOptionValue(wanted),
     remedy: `${steps.join(', ')} and restart the node.`,
   };
 }
@@ -242,7 +246,7 @@ function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
 function moreMemory(bytes: number): Omit<Advice, 'evidence'> {
   return {
     option: 'memory_limit',
-    value: sizeValue(bytes),
+    value: sizeOptionValue(bytes),
     remedy: 'Give the container or machine that much memory, set the option and restart the node.',
   };
 }
@@ -257,7 +261,7 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
     const disk = storage?.capacity?.find(({ resource }) => resource === 'storage');
     if (storage?.history === undefined || disk === undefined) continue;
     const { history, revision, segmentBytes } = storage;
-    const liveBytes = storage.bytes + REVISION_BYTES * storage.keys;
+    const liveBytes = storage.bytes + REVISION_OVERHEAD_BYTES * storage.keys;
     // Estimate the size of history as everything in the segments that is not live data.
     const bytes = segmentBytes - liveBytes;
     if (bytes < HISTORY_LARGE.ofLive * liveBytes) continue;
@@ -283,7 +287,7 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
   return [];
 }
 
-function hotKeys({ hotKeys: { keys, seconds } }: Observed): readonly Advice[] {
+function hotKeyAdvice({ hotKeys: { keys, seconds } }: Observed): readonly Advice[] {
   // Require the reads of a whole minute, so that a burst just after the start does not count.
   const readsMin = HOT_READS_PER_SECOND * MINUTE_SECONDS;
   return keys
@@ -297,6 +301,6 @@ function hotKeys({ hotKeys: { keys, seconds } }: Observed): readonly Advice[] {
     }));
 }
 
-function sizeValue(bytes: number): string {
+function sizeOptionValue(bytes: number): string {
   return `${Math.ceil(bytes / MIB)}MB`;
 }

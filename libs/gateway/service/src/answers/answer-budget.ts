@@ -88,16 +88,16 @@ export class AnswerBudget {
   #isSweepScheduled = false;
 
   constructor(
-    bytesMax = BYTES_DEFAULT,
+    nodeBytesMax = BYTES_DEFAULT,
     clock: Pick<Clock, 'monotonicMs'> = systemClock,
     timers: Timers = systemTimers,
     ledger?: AnswerLedger,
   ) {
     const threads = ledger?.threads ?? 1;
-    this.bytesMax = Math.floor(bytesMax / threads);
-    this.answerBytesMax = Math.floor((bytesMax * 2) / 3);
-    this.#nodeBytesMax = bytesMax;
-    this.#sharedBytesMax = Math.floor((bytesMax - this.answerBytesMax) / threads);
+    this.bytesMax = Math.floor(nodeBytesMax / threads);
+    this.answerBytesMax = Math.floor((nodeBytesMax * 2) / 3);
+    this.#nodeBytesMax = nodeBytesMax;
+    this.#sharedBytesMax = Math.floor((nodeBytesMax - this.answerBytesMax) / threads);
     this.#ledger = ledger;
     this.#clock = clock;
     this.#timers = timers;
@@ -130,21 +130,21 @@ export class AnswerBudget {
    * either fit into the shared third or get priority.
    */
   tryGrant(account: Account, bytes: number): boolean {
-    const total = account.bytes + bytes;
-    if (account.isClosed || total > this.answerBytesMax) return false;
-    if (isSmall(account, total)) {
-      account.bytes = total;
+    const answerBytesAfter = account.bytes + bytes;
+    if (account.isClosed || answerBytesAfter > this.answerBytesMax) return false;
+    if (isSmall(account, answerBytesAfter)) {
+      account.bytes = answerBytesAfter;
       return true;
     }
     // This thread's usage after the grant. An answer that was small until now adds its earlier
     // bytes too.
-    const heldBytes = this.#heldBytes + (account.isCounted ? bytes : total);
-    if (!this.#fitsNode(heldBytes)) return false;
-    if (!this.#fitsShared(account, heldBytes) && !this.#claimPriority(account)) return false;
+    const heldBytes = this.#heldBytes + (account.isCounted ? bytes : answerBytesAfter);
+    if (!this.#fitsNodeBudget(heldBytes)) return false;
+    if (!this.#fitsSharedThird(account, heldBytes) && !this.#claimPriority(account)) return false;
     // Check again, because another thread may have had priority during the first check. That thread
     // may have taken more memory after the check, and then released the priority.
-    if (this.#priorityAccount === account && !this.#fitsNode(heldBytes)) return false;
-    this.#setCountedBytes(account, total);
+    if (this.#priorityAccount === account && !this.#fitsNodeBudget(heldBytes)) return false;
+    this.#setCountedBytes(account, answerBytesAfter);
     return true;
   }
 
@@ -196,7 +196,7 @@ export class AnswerBudget {
     this.#ledger?.setHeld(this.#heldBytes);
   }
 
-  #fitsNode(heldBytes: number): boolean {
+  #fitsNodeBudget(heldBytes: number): boolean {
     // Assume that every other thread holds at least its full part of the shared third, because it
     // may take that much at any time.
     const othersBytes = this.#ledger?.bytesHeldByOthers(this.#sharedBytesMax) ?? 0;
@@ -207,7 +207,7 @@ export class AnswerBudget {
    * Whether `heldBytes` fits into this thread's part of the shared third. An answer on a backed-up
    * connection may fill that part only halfway.
    */
-  #fitsShared(account: Account, heldBytes: number): boolean {
+  #fitsSharedThird(account: Account, heldBytes: number): boolean {
     const sharedBytes =
       heldBytes - (this.#priorityAccount?.isCounted ? this.#priorityAccount.bytes : 0);
     const sharedBytesMax = this.#sharedBytesMax;

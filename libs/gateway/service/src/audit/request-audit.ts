@@ -31,7 +31,10 @@ export interface OperationAudit {
 interface Operation {
   readonly protocol: string;
   readonly name: string;
-  /** Undefined if the operation is recorded only when access is refused. */
+  /**
+   * The event under which the operation is recorded. Undefined if it is recorded only when access
+   * is refused.
+   */
   readonly event: AuditEvent | undefined;
   readonly isAdministrative: boolean;
   /** True only for an administrative change that is audited. A write of ordinary data does not count. */
@@ -43,7 +46,7 @@ interface Operation {
   readonly subjectOf?: ((input: object, output?: object) => Subject) | undefined;
 }
 
-interface Output {
+interface HandlerOutput {
   readonly revision?: number;
   readonly succeeded?: boolean;
   /** etcd's API returns the revision in this header. */
@@ -82,13 +85,13 @@ export class RequestAudit {
     const event =
       this.log.events.has(eventType) && traits.isRoutine !== true ? eventType : undefined;
     const isRead = traits.isRead ?? route?.method === 'GET';
-    const isChange = event === 'admin_operations' && !isRead;
+    const isAuditedAdminChange = event === 'admin_operations' && !isRead;
     const operation = {
       protocol,
       name,
       event,
       isAdministrative,
-      isChange,
+      isChange: isAuditedAdminChange,
       subjectOf: traits.subjectOf,
     } as const;
     return {
@@ -151,7 +154,7 @@ class AuditedRequest {
   #isAuthenticationRefused = false;
   #caller: { readonly principal: string } | undefined;
   #input: object | undefined;
-  #output: Output | undefined;
+  #output: HandlerOutput | undefined;
 
   constructor(
     log: AuditRecorder,
@@ -192,9 +195,14 @@ class AuditedRequest {
     this.#caller = client;
   }
 
-  /** Returns the refusal if no destination has accepted the record in time. */
+  /**
+   * Records that the change was requested. Returns a failure if no destination has accepted the
+   * record in time.
+   */
   async recordBeforeRun(): Promise<Failure | undefined> {
-    const isRecorded = await this.#log.recordAndWait(this.#entry('admin_operations', 'REQUESTED'));
+    const isRecorded = await this.#log.recordAndWait(
+      this.#buildEntry('admin_operations', 'REQUESTED'),
+    );
     return isRecorded ? undefined : NOT_RECORDED;
   }
 
@@ -210,22 +218,24 @@ class AuditedRequest {
   end(error: Failure | undefined): void {
     // A batch can succeed although some of its keys were denied. It then counts as an authorization
     // failure, with those keys listed first.
-    const denied = this.#output && deniedKeysOf(this.#output);
-    const refusal = this.#refusalEventOf(denied === undefined ? error?.code : 'PERMISSION_DENIED');
-    const event = refusal ?? this.#operation.event;
+    const deniedKeys = this.#output && deniedKeysOf(this.#output);
+    const refusalEvent = this.#refusalEventOf(
+      deniedKeys === undefined ? error?.code : 'PERMISSION_DENIED',
+    );
+    const event = refusalEvent ?? this.#operation.event;
     if (event === undefined) return;
-    const entry = this.#entry(event, error?.code ?? 'OK');
+    const entry = this.#buildEntry(event, error?.code ?? 'OK');
     if (event === 'authentication_failure') {
       this.#log.record(
         { ...entry, principal: undefined, ...this.#claimedIdentity() },
         this.isChange,
       );
-    } else if (denied === undefined) {
+    } else if (deniedKeys === undefined) {
       this.#log.record(entry, this.isChange);
     } else {
-      const others = entry.keys?.filter((key) => !denied.includes(key)) ?? [];
-      const keys = [...denied, ...others].slice(0, KEYS_MAX);
-      this.#log.record({ ...entry, keys, denied_count: denied.length });
+      const others = entry.keys?.filter((key) => !deniedKeys.includes(key)) ?? [];
+      const keys = [...deniedKeys, ...others].slice(0, KEYS_MAX);
+      this.#log.record({ ...entry, keys, denied_count: deniedKeys.length });
     }
   }
 
@@ -273,7 +283,7 @@ class AuditedRequest {
     return operation.subjectOf?.(input, this.#output) ?? subjectOf(operation.name, input);
   }
 
-  #entry(event: AuditEvent, result: string) {
+  #buildEntry(event: AuditEvent, result: string) {
     const { protocol, name } = this.#operation;
     const input = this.#input;
     const { namespace, keys, count, parameters } = this.#subject();

@@ -23,11 +23,11 @@ export interface Caller {
   readonly principal: string;
   /** Whether the caller is the store's owner, who may do everything, regardless of the access rules. */
   readonly isOwner?: boolean;
-  /** The caller has authenticated as the user `principal`. */
+  /** Whether the caller has authenticated as the user `principal`. */
   readonly isKnown?: boolean;
   /**
-   * Set if the caller is not a user of the store. Such a caller gets either the roles that its
-   * groups map to, or the roles of a guest.
+   * The name, roles and limits of a caller that is not a user of the store. Such a caller gets
+   * either the roles that its groups map to, or the roles of a guest. Undefined for other callers.
    */
   readonly mapped?: MappedUser | undefined;
   /**
@@ -36,20 +36,20 @@ export interface Caller {
    */
   readonly claims?: Claims | undefined;
   /**
-   * Set if the store holds the caller's password. The id changes with the password, and does not
-   * reveal it.
+   * An id of the caller's password, if the store holds that password. The id changes with the
+   * password, and does not reveal it.
    */
   readonly passwordId?: string | undefined;
   /** The reason why the caller's credentials are no longer valid. */
   readonly revoked?: Failure | undefined;
   /**
-   * Set if the credentials were not verified, because the store had no users at the time. Calling
-   * the function verifies them.
+   * Verifies the caller's credentials. Present only if they were not verified at first, because the
+   * store had no users at the time.
    */
   readonly verify?: () => Promise<Caller | Failure>;
   /**
-   * Keeps the caller in the cache of logins until the returned function is called. Call that
-   * function only once.
+   * Keeps the caller in the cache of logins until the returned function is called. The returned
+   * function must be called only once.
    */
   readonly pin?: () => () => void;
 }

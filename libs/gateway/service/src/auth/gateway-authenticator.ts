@@ -73,10 +73,12 @@ export class GatewayAuthenticator implements Authenticator {
   }
 
   /**
-   * Identifies the caller. The first case that applies decides: 1. Without credentials, the caller
-   * is a guest, if guests are configured. 2. A valid token from `auth_token_file` is accepted. 3.
-   * If there are users or configured roles, `#identities` decides. 4. If there is a token file, the
-   * request is refused. 5. Otherwise the store is open, and the caller is anonymous.
+   * Identifies the caller. The first case that applies decides:
+   *   1. Without credentials, the caller is a guest, if guests are configured.
+   *   2. A valid token from `auth_token_file` is accepted.
+   *   3. If there are users or configured roles, `#identities` decides.
+   *   4. If there is a token file, the request is refused.
+   *   5. Otherwise the store is open, and the caller is anonymous.
    */
   admit(credentials: Credentials): Caller | Failure {
     if (credentials === undefined && this.#guest !== undefined) return this.#guest;

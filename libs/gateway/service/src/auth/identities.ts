@@ -45,7 +45,7 @@ const REFUSALS_MAX = 1_000;
 const FRESH_MS = 60_000;
 const REFUSAL_MS = 1_000;
 const RULES_REFRESH_TIMEOUT_MS = 2_000;
-const CHECKS_MAX = 3;
+const CHECK_ATTEMPTS_MAX = 3;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 const MISSING = failure(
@@ -85,7 +85,7 @@ const RULES_KEEP_CHANGING = failure(
 );
 
 /** An authenticated caller, shared by all requests with the same credentials. */
-class User implements Caller {
+class CachedCaller implements Caller {
   readonly kind = 'caller';
   readonly isKnown = true;
   readonly principal: string;
@@ -120,13 +120,13 @@ class User implements Caller {
   }
 }
 
-interface Refusal {
+interface CachedRefusal {
   readonly answer: Failure;
   readonly freshUntilMs: number;
 }
 
 interface Entry {
-  readonly answer: User;
+  readonly answer: CachedCaller;
   readonly freshUntilMs: number;
   readonly expiryTimer: NodeJS.Timeout | undefined;
 }
@@ -147,8 +147,8 @@ export class Identities {
   /** The credentials of the entries that are not pinned, oldest first. */
   readonly #evictable = new Set<string>();
   /** Keyed by credentials, oldest first. Separate from `#entries` because of invariant 4. */
-  readonly #refusals = new Map<string, Refusal>();
-  readonly #pending = new Map<string, Promise<void>>();
+  readonly #refusals = new Map<string, CachedRefusal>();
+  readonly #pendingChecks = new Map<string, Promise<void>>();
   readonly #onRevoked: () => void;
 
   constructor(
@@ -173,12 +173,12 @@ export class Identities {
   verify(credentials: string): Promise<void> | undefined {
     const entry = this.#refusals.get(credentials) ?? this.#entries.get(credentials);
     if (entry !== undefined && Date.now() < entry.freshUntilMs) return undefined;
-    const pending = this.#pending.get(credentials);
+    const pending = this.#pendingChecks.get(credentials);
     if (pending !== undefined) return pending;
     const verifying = this.#authenticate(credentials).finally(() =>
-      this.#pending.delete(credentials),
+      this.#pendingChecks.delete(credentials),
     );
-    this.#pending.set(credentials, verifying);
+    this.#pendingChecks.set(credentials, verifying);
     return verifying;
   }
 
@@ -192,12 +192,12 @@ export class Identities {
   async #authenticate(credentials: string): Promise<void> {
     const parsed = readCredentials(credentials);
     if (parsed === undefined) return this.#cacheRefusal(credentials, UNREADABLE);
-    const found = await this.#checkWithCurrentRules(parsed, this.#entries.has(credentials));
-    if (isFailure(found)) return this.#cacheRefusal(credentials, found);
-    const user = new User(found, () => this.#requeue(credentials));
+    const result = await this.#checkWithCurrentRules(parsed, this.#entries.has(credentials));
+    if (isFailure(result)) return this.#cacheRefusal(credentials, result);
+    const user = new CachedCaller(result, () => this.#requeue(credentials));
     // The password may have been changed during the check.
     if (!this.#isStillValid(user)) return this.#authenticate(credentials);
-    this.#cacheUser(credentials, user, found);
+    this.#cacheCaller(credentials, user, result);
   }
 
   /**
@@ -209,21 +209,21 @@ export class Identities {
     parsed: ParsedCredentials,
     wasAccepted: boolean,
   ): Promise<Authenticated | Failure> {
-    for (let attempt = 1; attempt <= CHECKS_MAX; attempt++) {
+    for (let attempt = 1; attempt <= CHECK_ATTEMPTS_MAX; attempt++) {
       const { revision } = this.#access;
-      const found = await this.#check(parsed, wasAccepted);
-      if (!isFailure(found) || found.code !== 'UNAUTHENTICATED') return found;
+      const result = await this.#check(parsed, wasAccepted);
+      if (!isFailure(result) || result.code !== 'UNAUTHENTICATED') return result;
       if (attempt === 1) {
         const outage = await this.#access.refresh(RULES_REFRESH_TIMEOUT_MS);
         if (outage !== undefined) return outage;
       }
-      if (this.#access.revision === revision) return found;
+      if (this.#access.revision === revision) return result;
     }
     return RULES_KEEP_CHANGING;
   }
 
   /** Whether the current rules still accept the way in which this user authenticated. */
-  #isStillValid({ principal, fingerprint, mapped }: User): boolean {
+  #isStillValid({ principal, fingerprint, mapped }: CachedCaller): boolean {
     const { rules } = this.#access;
     if (mapped !== undefined) return !rules.overrides(mapped);
     const storedUser = rules.userOf(principal);
@@ -243,14 +243,18 @@ export class Identities {
     if (this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
   }
 
-  #cacheUser(credentials: string, newUser: User, { user, validUntilMs }: Authenticated): void {
+  #cacheCaller(
+    credentials: string,
+    newCaller: CachedCaller,
+    { user, validUntilMs }: Authenticated,
+  ): void {
     const nowMs = Date.now();
-    const before = this.#entries.get(credentials);
+    const previousEntry = this.#entries.get(credentials);
     // An unchanged user keeps its object, because open watches learn of a revocation through it.
-    const isSame = before?.answer.fingerprint === newUser.fingerprint;
-    const answer = isSame ? before.answer : newUser;
-    if (before !== undefined && !isSame) this.#revokeAndNotify(credentials, GROUPS_CHANGED);
-    clearTimeout(before?.expiryTimer);
+    const isSame = previousEntry?.answer.fingerprint === newCaller.fingerprint;
+    const answer = isSame ? previousEntry.answer : newCaller;
+    if (previousEntry !== undefined && !isSame) this.#revokeAndNotify(credentials, GROUPS_CHANGED);
+    clearTimeout(previousEntry?.expiryTimer);
     this.#refusals.delete(credentials);
     const dependsOnRulesOnly =
       user.auth_method === 'certificate' || user.auth_method === 'password';
@@ -305,10 +309,10 @@ export class Identities {
    * thousands.
    */
   async #recheckTokens(): Promise<void> {
-    for (const credentials of new Set([...this.#entries.keys(), ...this.#pending.keys()])) {
+    for (const credentials of new Set([...this.#entries.keys(), ...this.#pendingChecks.keys()])) {
       if (readCredentials(credentials)?.kind !== 'jwt') continue;
       // A check in progress may still use the old keys.
-      await this.#pending.get(credentials);
+      await this.#pendingChecks.get(credentials);
       await this.#authenticate(credentials);
     }
   }
@@ -347,11 +351,12 @@ export class Identities {
   }
 
   /**
-   * There are three cases: 1. No stored user has the name, and LDAP groups are mapped: the
-   * directory checks the password, and the groups give the roles. 2. The stored user has the method
-   * `ldap`: the directory checks the password. 3. Otherwise the password is checked against the
-   * stored hash. This check also runs for an unknown name, so that its duration does not reveal
-   * which users exist.
+   * There are three cases:
+   *   1. No stored user has the name, and LDAP groups are mapped: the directory checks the
+   *      password, and the groups give the roles.
+   *   2. The stored user has the method `ldap`: the directory checks the password.
+   *   3. Otherwise the password is checked against the stored hash. This check also runs for an
+   *      unknown name, so that its duration does not reveal which users exist.
    */
   async #checkPassword(
     { username, password, sender }: PasswordLogin,
@@ -369,13 +374,13 @@ export class Identities {
       const detail = 'This gateway is not configured for LDAP: set ldap.url and ldap.user_dn.';
       return failure('UNAVAILABLE', detail);
     }
-    const isAccepted =
+    const verdict =
       user?.auth_method === 'ldap' && ldap !== undefined
         ? await ldap(username, password, wasAccepted, sender)
         : await this.#verifiers.password(username, password, user?.password_hash, sender);
     // An object is a `Failure`: the password could not be checked.
-    if (typeof isAccepted === 'object') return isAccepted;
-    return isAccepted && user !== undefined ? { user } : WRONG_PASSWORD;
+    if (typeof verdict === 'object') return verdict;
+    return verdict && user !== undefined ? { user } : WRONG_PASSWORD;
   }
 
   /**
@@ -389,10 +394,10 @@ export class Identities {
     if (ldapSessions === undefined) return EXPIRED;
     const password = await ldapSessions.passwordOf(session);
     if (password !== undefined) return this.#check({ kind: 'password', username, password }, true);
-    const isConfirmed = await ldapSessions.isConfirmed(session);
-    if (isConfirmed === false) return EXPIRED;
+    const confirmation = await ldapSessions.isConfirmed(session);
+    if (confirmation === false) return EXPIRED;
     // A result that is not a boolean is a `Failure`: the confirmation could not be checked.
-    if (isConfirmed !== true) return isConfirmed;
+    if (confirmation !== true) return confirmation;
     if (groups !== undefined) return this.#mapGroups('ldap', username, groups);
     const user = this.#access.rules.userOf(username);
     return user?.auth_method === 'ldap' ? { user } : whyOutdated(user);
@@ -411,8 +416,8 @@ export class Identities {
     // A stored user takes precedence over group mappings, even if its name differs in details such
     // as case.
     if (groups !== undefined && !this.#access.rules.hasNameLike(username)) {
-      const found = this.#mapGroups('jwt', username, groups, whyNoGroups);
-      return isFailure(found) ? found : { ...found, validUntilMs, claims };
+      const result = this.#mapGroups('jwt', username, groups, whyNoGroups);
+      return isFailure(result) ? result : { ...result, validUntilMs, claims };
     }
     const user = this.#access.rules.userOf(username);
     return user?.auth_method === 'jwt'

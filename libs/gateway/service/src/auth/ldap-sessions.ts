@@ -47,7 +47,7 @@ interface IssuedSession {
 
 const NAMESPACE = 'ldap-sessions';
 const MINUTE_MS = 60_000;
-const CONFIRMATION_MS = 3 * MINUTE_MS;
+const CONFIRMATION_TTL_MS = 3 * MINUTE_MS;
 /**
  * A session ends after this time without a use. A token lives for an hour after its last use, and
  * the extra minutes allow for uses being noticed only once a minute.
@@ -64,7 +64,7 @@ export class LdapSessions {
   readonly #client: KvClient;
   readonly #queryDirectory: QueryDirectory;
   /** The sessions of this issuer by id, the least recently used one first. */
-  readonly #issued = new Map<string, IssuedSession>();
+  readonly #issuedById = new Map<string, IssuedSession>();
   #timer: NodeJS.Timeout | undefined;
 
   /** `client` has no access checks. */
@@ -78,25 +78,25 @@ export class LdapSessions {
    * no writes, the session is valid only at this gateway.
    */
   async open(login: LdapCredentials): Promise<LdapSession | Failure> {
-    const earlier = [...this.#issued.values()].find((each) => isSameLogin(each.login, login));
+    const earlier = [...this.#issuedById.values()].find((each) => isSameLogin(each.login, login));
     const issued = earlier ?? { id: randomUUID(), login, usedAtMs: 0 };
     this.#touch(issued);
     this.#schedule();
-    return this.#confirm(issued);
+    return this.#recheckAndConfirm(issued);
   }
 
   /** Returns undefined unless this gateway is the issuer. The call counts as a use. */
   passwordOf({ id }: LdapSession): string | undefined {
-    const issued = this.#issued.get(id);
+    const issued = this.#issuedById.get(id);
     if (issued !== undefined) this.#touch(issued);
     return issued?.login.password;
   }
 
   /** Checks a session of another issuer. The call counts as a use. */
   async isConfirmed(session: LdapSession): Promise<boolean | Failure> {
-    const now = currentMinute();
+    const thisMinute = currentMinute();
     // The issuer may not have confirmed this minute yet, or its clock may be ahead.
-    for (const minute of [now, now - 1, now + 1]) {
+    for (const minute of [thisMinute, thisMinute - 1, thisMinute + 1]) {
       const found = await this.#hasLease(confirmationId(session, minute));
       if (found === true) await this.#setLease(usageId(session.id), IDLE_MS);
       if (found !== false) return found;
@@ -110,17 +110,17 @@ export class LdapSessions {
    */
   async confirmAll(): Promise<void> {
     // Iterate over a copy, because each use moves a session to the end of the map.
-    const all = [...this.#issued.values()];
+    const all = [...this.#issuedById.values()];
     for (const issued of all) {
-      if (!this.#issued.has(issued.id)) continue;
-      if (await this.#isIdle(issued)) this.#issued.delete(issued.id);
-      else await this.#confirm(issued);
+      if (!this.#issuedById.has(issued.id)) continue;
+      if (await this.#isIdle(issued)) this.#issuedById.delete(issued.id);
+      else await this.#recheckAndConfirm(issued);
     }
   }
 
   stop(): void {
     clearTimeout(this.#timer);
-    this.#issued.clear();
+    this.#issuedById.clear();
   }
 
   #schedule(): void {
@@ -130,15 +130,15 @@ export class LdapSessions {
   async #tick(): Promise<void> {
     await this.confirmAll();
     this.#timer = undefined;
-    if (this.#issued.size > 0) this.#schedule();
+    if (this.#issuedById.size > 0) this.#schedule();
   }
 
   #touch(issued: IssuedSession): void {
     issued.usedAtMs = Date.now();
-    this.#issued.delete(issued.id);
-    this.#issued.set(issued.id, issued);
-    const [oldest = issued.id] = this.#issued.keys();
-    if (this.#issued.size > SESSIONS_MAX) this.#issued.delete(oldest);
+    this.#issuedById.delete(issued.id);
+    this.#issuedById.set(issued.id, issued);
+    const [oldest = issued.id] = this.#issuedById.keys();
+    if (this.#issuedById.size > SESSIONS_MAX) this.#issuedById.delete(oldest);
   }
 
   /**
@@ -154,19 +154,19 @@ export class LdapSessions {
    * Checks the login with the directory, and creates this minute's confirmation lease. Skips both
    * if that lease is already stored.
    */
-  async #confirm(issued: IssuedSession): Promise<LdapSession | Failure> {
+  async #recheckAndConfirm(issued: IssuedSession): Promise<LdapSession | Failure> {
     const { id, login, confirmed } = issued;
     const minute = currentMinute();
     if (confirmed?.minute === minute) return confirmed.session;
     const groups = await this.#queryDirectory(login);
     if (groups === false) {
       // End the session: further LDAP logins with the outdated password could lock the account.
-      this.#issued.delete(id);
+      this.#issuedById.delete(id);
       return REFUSED;
     }
     if (isFailure(groups)) return groups;
     const session = { id, username: login.username, groups: login.isMapped ? groups : undefined };
-    const isStored = await this.#setLease(confirmationId(session, minute), CONFIRMATION_MS);
+    const isStored = await this.#setLease(confirmationId(session, minute), CONFIRMATION_TTL_MS);
     if (isStored) issued.confirmed = { minute, session };
     return session;
   }

@@ -62,7 +62,7 @@ export function checkWrite(request: ClientWrite): Failure | undefined {
     checkNamespace(request.namespace) ??
     checkKeyAndConditions(request) ??
     checkIdempotencyKey(request.idempotencyKey) ??
-    checkKind(request)
+    checkKindSpecificFields(request)
   );
 }
 
@@ -71,7 +71,7 @@ function checkKeyAndConditions(request: ClientWrite): Failure | undefined {
   return checkKey(request.key) ?? checkConditions(request.conditions);
 }
 
-function checkKind(request: ClientWrite): Failure | undefined {
+function checkKindSpecificFields(request: ClientWrite): Failure | undefined {
   switch (request.kind) {
     case 'put':
     case 'put-upload':
@@ -154,7 +154,9 @@ function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure 
     const refusal = checkKey(key);
     if (refusal !== undefined) return refusal;
   }
-  return checkOperations(success) ?? checkOperations(failureOperations) ?? checkSize(request);
+  return (
+    checkOperations(success) ?? checkOperations(failureOperations) ?? checkTransactionSize(request)
+  );
 }
 
 /** The keys of a nested transaction need not be UTF-8. */
@@ -168,10 +170,10 @@ function checkNested(
     if (leaf.kind === 'put' && leaf.value.length > Limits.inlineBytesMax)
       return checkValue(leaf.value);
   }
-  return checkSize(request);
+  return checkTransactionSize(request);
 }
 
-function checkSize(request: TransactionRequest): Failure | undefined {
+function checkTransactionSize(request: TransactionRequest): Failure | undefined {
   const { transactionBytesMax: bytesMax } = Limits;
   // Try a cheap upper bound first, to avoid encoding the transaction.
   if (commandBytesMax(request) <= bytesMax) return undefined;
@@ -189,7 +191,7 @@ export function storedBytesOf(request: TransactionRequest): number {
 
 function checkOperations(operations: readonly Operation[]): Failure | undefined {
   // For each operation, the index of an earlier one that writes the same key, or -1.
-  const earlier = earlierWrites(operations);
+  const earlierWriteIndexes = earlierWrites(operations);
   for (let index = 0; index < operations.length; index++) {
     const operation = operations[index] as Operation;
     const refusal =
@@ -199,8 +201,8 @@ function checkOperations(operations: readonly Operation[]): Failure | undefined 
     if (refusal !== undefined) {
       return { ...refusal, detail: `Operation ${index}: ${refusal.detail}` };
     }
-    if (operation.kind === 'get' || earlier[index] === -1) continue;
-    const detail = `Operations ${earlier[index]} and ${index} write the same key: a transaction may write a key only once.`;
+    if (operation.kind === 'get' || earlierWriteIndexes[index] === -1) continue;
+    const detail = `Operations ${earlierWriteIndexes[index]} and ${index} write the same key: a transaction may write a key only once.`;
     return failure('INVALID_ARGUMENT', detail);
   }
   return undefined;

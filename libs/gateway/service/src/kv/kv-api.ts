@@ -152,7 +152,7 @@ export class KvApi {
     const refusal = checkTimeout(timeoutMs) ?? checkWrite(request);
     if (refusal === undefined) return this.#send(request, timeoutMs);
     if (refusal.code !== 'VALUE_TOO_LARGE') return Promise.resolve(refusal);
-    const send = (small: Request) => this.#send(small, timeoutMs);
+    const send = (reducedRequest: Request) => this.#send(reducedRequest, timeoutMs);
     return this.values.transact(request, refusal, this.#uploadSteps, send, timeoutMs);
   }
 
@@ -164,8 +164,8 @@ export class KvApi {
     // command.
     const refusal = checkWrite({ ...request, value: value.subarray(0, 0) });
     if (refusal !== undefined) return Promise.resolve(refusal);
-    const whole = { bytes: value.length, parts: inOnePart(value) };
-    return this.values.put(attributes, whole, this.#uploadSteps, timeoutMs);
+    const incomingValue = { bytes: value.length, parts: inOnePart(value) };
+    return this.values.put(attributes, incomingValue, this.#uploadSteps, timeoutMs);
   }
 
   /**

@@ -39,8 +39,8 @@ export interface Call extends RequestFacts, Recipient {
   /** `KV-Retry-Age`: milliseconds since the first try of a write that may have been applied. */
   readonly retryAge?: string | undefined;
   /**
-   * Set if the call is part of a larger answer, and shares that answer's memory reservation. The
-   * owner of the larger answer closes the reservation.
+   * The memory reservation of a larger answer, if this call is part of one. The call shares the
+   * reservation, and the owner of the larger answer closes it.
    */
   readonly memory?: AnswerMemory;
   /**
@@ -100,7 +100,7 @@ export interface OperationContext extends Store {
   /** Reserves memory for the data that the handler has read, until the answer is sent. */
   readonly memory: AnswerMemory;
   readonly identity: GatewayIdentity;
-  /** The requests of this gateway within the last minute. */
+  /** Statistics on this gateway's requests within the last minute. */
   readonly recent: Pick<RequestMonitor, 'lastMinute'>;
   /** The principal of the request. */
   readonly principal: string;
@@ -112,7 +112,7 @@ export interface OperationContext extends Store {
   /** The per-gateway state objects of the features. */
   readonly featureState: Instances;
   readonly gateway: GatewayContext;
-  /** Time limit for the whole operation. Already checked. */
+  /** Time limit for the whole operation. The value has been validated. */
   readonly timeoutMs: number;
 }
 

@@ -33,11 +33,14 @@ export interface GatewayIdentity {
   readonly openGateways?: (timeoutMs: number) => Promise<readonly string[]>;
   /** Returns a warning while an import from etcd is not finished. Absent if there is no etcd port. */
   readonly unfinishedImport?: (timeoutMs: number) => Promise<string | undefined>;
-  /** Absent unless the nodes connect to each other directly. */
+  /** Returns the link addresses of the nodes. Absent unless the nodes connect to each other directly. */
   readonly addresses?: () => Promise<NodeAddresses>;
-  /** Absent if this process cannot admit new nodes. */
+  /** Creates an invitation for a new node. Absent if this process cannot admit new nodes. */
   readonly invite?: () => Promise<Invitation | Failure>;
-  /** Absent if the backup service does not run within the nodes of this cluster. */
+  /**
+   * Reports which nodes make backups. Absent if the backup service does not run within the nodes of
+   * this cluster.
+   */
   readonly backups?: () => Promise<BackupDuties>;
 }
 
@@ -145,19 +148,20 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
   const progress = leaderConsensus?.progress.find((candidate) => candidate.node === node.node);
   const matchIndexIfLeader =
     consensus !== undefined && consensus === leaderConsensus ? consensus.durableIndex : null;
-  const fault = faultOf(
+  const consensusFault = faultOf(
     consensus?.diskFault,
     consensus?.spaceError !== undefined,
     progress?.isStuck,
   );
+  // The second argument says whether the log is out of space, which does not apply to a storage.
   const storageFault = faultOf(storage?.diskFault, false, progress?.isStorageStuck);
   return {
     node: node.node,
     role: progress === undefined || progress.votes ? 'voter' : 'learner',
     raft_state: consensus?.role ?? null,
     match_index: progress?.matchIndex ?? matchIndexIfLeader,
-    healthy: consensus !== undefined && fault === null && (progress?.healthy ?? true),
-    fault,
+    healthy: consensus !== undefined && consensusFault === null && (progress?.healthy ?? true),
+    fault: consensusFault,
     host: node.host ?? null,
     log: consensus
       ? {
@@ -184,11 +188,11 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
 /** A cause that the member reports takes precedence over the symptom that the leader sees. */
 function faultOf(
   reportedFault: MemberFault | undefined,
-  isFull: boolean,
+  isLogDiskFull: boolean,
   isStuck = false,
 ): MemberFault | null {
   if (reportedFault !== undefined) return reportedFault;
-  if (isFull) return 'disk-full';
+  if (isLogDiskFull) return 'disk-full';
   return isStuck ? 'stuck' : null;
 }
 

@@ -47,7 +47,7 @@ export interface SmallWrites {
 export class ChunkShare {
   /** Called after each small write. */
   onWrite: (() => void) | undefined;
-  readonly #max: number;
+  readonly #widthMax: number;
   #width: number;
   #inFlight = 0;
   /** The most chunks that were in flight at once during this window. */
@@ -59,13 +59,13 @@ export class ChunkShare {
 
   constructor(max: number) {
     assert(max >= 1, 'at least one chunk must be allowed in flight');
-    this.#max = max;
+    this.#widthMax = max;
     this.#width = max;
   }
 
   /** Average number of chunks that may be in flight. A value below 1 means one at a time, with pauses. */
   widthAt(nowMs: number): number {
-    return nowMs - this.#lastWriteMs > SILENCE_MS ? this.#max : this.#width;
+    return nowMs - this.#lastWriteMs > SILENCE_MS ? this.#widthMax : this.#width;
   }
 
   recordChunkStart(): void {
@@ -123,7 +123,7 @@ export class ChunkShare {
       meanMs <= MEAN_FACTOR_MAX * baseline.meanMs &&
       slowestMs <= SLOWEST_FACTOR_MAX * baseline.slowestMs;
     if (isFastEnough) {
-      this.#width = Math.min(this.#max, this.#width * GROWTH);
+      this.#width = Math.min(this.#widthMax, this.#width * GROWTH);
     } else {
       // Back off from what the uploads have really used, which may be less than the width.
       this.#width = Math.max(WIDTH_MIN, BACK_OFF * Math.min(this.#width, this.#peakInFlight));
@@ -131,7 +131,7 @@ export class ChunkShare {
   }
 }
 
-/** Creates a share that measures the small writes of `client`. */
+/** Creates a `ChunkShare` that measures the small writes of `client`. */
 export function createChunkShare(
   client: Pick<KvClient, 'onWriteDecided'>,
   max: number,

@@ -31,14 +31,14 @@ const EMPTY_VALUE = new Uint8Array(0);
 /** Chooses the puts whose values to upload. Fails if the transaction is invalid even then. */
 export function putsToUpload(request: TransactionRequest): readonly Put[] | Failure {
   const puts = putsOf(request).toSorted((a, b) => b.value.length - a.value.length);
-  const largest = puts[0]?.value.length ?? 0;
-  if (largest > Limits.valueBytesMax) return valueTooLarge(largest);
+  const largestBytes = puts[0]?.value.length ?? 0;
+  if (largestBytes > Limits.valueBytesMax) return valueTooLarge(largestBytes);
   const chosen = puts.filter(({ value }) => value.length > Limits.inlineBytesMax);
   // Validate before measuring: an invalid field may be impossible to encode.
-  const invalid = checkWrite(draftOf(request, chosen));
+  const draftFailure = checkWrite(draftOf(request, chosen));
   // If the draft is valid, `chosen` is enough. If it is invalid for a reason other than size, more
   // uploads cannot help.
-  if (invalid?.code !== 'VALUE_TOO_LARGE') return invalid ?? chosen;
+  if (draftFailure?.code !== 'VALUE_TOO_LARGE') return draftFailure ?? chosen;
   let excessBytes =
     storedBytesOf(draftOf(request, chosen)) + UPLOAD_COUNT_BYTES - Limits.transactionBytesMax;
   // The transaction is still too large, so also upload values that are within
@@ -64,7 +64,7 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
 
 /** Uploads the values of `puts`, and passes the transaction that names them to `send`. */
 export async function transactWithUploads<Request extends TransactionRequest, Done extends Outcome>(
-  uploading: UploadContext,
+  context: UploadContext,
   request: Request,
   puts: readonly Put[],
   send: (request: Request) => Promise<Done | Failure>,
@@ -72,11 +72,11 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
   const { namespace, principal, idempotencyKey } = request;
   const finishedUploads = new Map<Put, Staged>();
   const remaining = [...puts];
-  let refusal: Failure | undefined;
+  let uploadFailure: Failure | undefined;
   // Uploads the next value. Returns false if none is left, or an earlier upload has failed.
   const uploadNext = async (): Promise<boolean> => {
     const put = remaining.shift();
-    if (put === undefined || refusal !== undefined) return false;
+    if (put === undefined || uploadFailure !== undefined) return false;
     const { key, value } = put;
     const target = {
       namespace,
@@ -85,8 +85,8 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
       conditions: [],
       isFollowUp: finishedUploads.size > 0,
     };
-    const result = await stage(uploading, target, inOnePart(value), value.length).catch(failureOf);
-    if (isFailure(result)) refusal ??= result;
+    const result = await stage(context, target, inOnePart(value), value.length).catch(failureOf);
+    if (isFailure(result)) uploadFailure ??= result;
     else finishedUploads.set(put, result);
     return true;
   };
@@ -98,16 +98,16 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
   // check. `isFollowUp` is false only if there was nothing to upload.
   const isFollowUp = await uploadNext();
   await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, uploadRemaining));
-  const done =
-    refusal === undefined
+  const transactionResult =
+    uploadFailure === undefined
       ? await send({ ...withUploads(request, finishedUploads), isFollowUp })
-      : asNotWritten(refusal);
+      : asNotWritten(uploadFailure);
   // Discard the uploads if the transaction may have ended without using them: it has definitely
   // failed, or its outcome may be that of an earlier request with the same idempotency key.
-  if (mayBeUnused(done, idempotencyKey)) {
+  if (mayBeUnused(transactionResult, idempotencyKey)) {
     for (const { discard } of finishedUploads.values()) discard();
   }
-  return done;
+  return transactionResult;
 }
 
 function failureOf(error: unknown): Failure {
@@ -119,8 +119,8 @@ function failureOf(error: unknown): Failure {
  * Converts an upload's COMMIT_UNKNOWN into a definite failure. The transaction itself was never
  * sent, so it has certainly changed nothing.
  */
-function asNotWritten(refusal: Failure): Failure {
-  if (refusal.code !== 'COMMIT_UNKNOWN') return refusal;
+function asNotWritten(uploadFailure: Failure): Failure {
+  if (uploadFailure.code !== 'COMMIT_UNKNOWN') return uploadFailure;
   return failure('DEADLINE_EXCEEDED', 'A value was not stored in time. Nothing was changed.');
 }
 
@@ -145,16 +145,18 @@ function withUploads<Request extends TransactionRequest>(
 ): Request {
   type AnyOperation = Operation | NestedOperation;
   const withUploadReference = (each: AnyOperation): object => {
-    if (each.kind === 'branch') return { ...each, ...listsOf(each) };
+    if (each.kind === 'branch') return { ...each, ...rewrittenOperationsOf(each) };
     const upload = each.kind === 'put' ? uploads.get(each) : undefined;
     if (each.kind !== 'put' || upload === undefined) return each;
     const { chunks, checksum } = upload;
     // `whole` keeps the full value in the gateway, which validates it against schemas.
     return { ...each, value: EMPTY_VALUE, uploaded: { chunks, checksum, whole: each.value } };
   };
-  const listsOf = (branch: Record<'success' | 'failure', readonly AnyOperation[]>) => ({
+  const rewrittenOperationsOf = (
+    branch: Record<'success' | 'failure', readonly AnyOperation[]>,
+  ) => ({
     success: branch.success.map(withUploadReference),
     failure: branch.failure.map(withUploadReference),
   });
-  return { ...request, ...listsOf(request) };
+  return { ...request, ...rewrittenOperationsOf(request) };
 }

@@ -2,10 +2,11 @@
  * Limits how many chunks of large values are in flight to the store, because small writes queue
  * behind them. Further chunks wait in order of arrival.
  *
- * Each chunk in flight takes a slot. Two limits, called widths, bound the number of slots. `#latencyWidth`
- * grows only while the chunks do not slow each other down, which shows that the path has spare
- * capacity (as in TCP Vegas, Brakmo and Peterson 1995). `#shareWidth` comes from a `ChunkShare`,
- * which measures the small writes. That limit can fall to one chunk at a time, with pauses.
+ * Each chunk in flight takes a slot. Two limits, called widths, bound the number of slots.
+ * `#latencyWidth` grows only while the chunks do not slow each other down, which shows that the
+ * path to the store has spare capacity (as in TCP Vegas, Brakmo and Peterson 1995). `#shareWidth`
+ * comes from a `ChunkShare`, which measures the small writes. That limit can fall to one chunk at a
+ * time, with pauses.
  *
  * After a pause, the next chunk starts when a small write has just been answered. At that moment no
  * write is in flight, and a client that writes periodically has the most time until its next write.
@@ -24,7 +25,7 @@ export interface SlotsOptions {
 }
 
 export class Slots {
-  readonly #max: number;
+  readonly #slotsMax: number;
   readonly #share: ChunkShare | undefined;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #timers: Timers;
@@ -39,7 +40,7 @@ export class Slots {
   #meanLatencyMs = 0;
 
   constructor(max: number, { share, clock, timers }: SlotsOptions = {}) {
-    this.#max = max;
+    this.#slotsMax = max;
     this.#share = share;
     this.#clock = clock ?? systemClock;
     this.#timers = timers ?? systemTimers;
@@ -50,7 +51,7 @@ export class Slots {
   }
 
   async run<Result>(work: () => Promise<Result>): Promise<Result> {
-    if (this.#taken < this.#limit) this.#taken += 1;
+    if (this.#taken < this.#slotLimit) this.#taken += 1;
     // `#release` takes the slot on behalf of the waiter that it wakes.
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const startMs = this.#clock.monotonicMs();
@@ -67,12 +68,15 @@ export class Slots {
 
   /**
    * How many chunks may be in flight now: the smaller of the two widths. The share's width is first
-   * raised to at least 1, and to what the invariant needs.
+   * raised to at least 1, and far enough that uploads keep their minimum speed (the invariant
+   * above).
    */
-  get #limit(): number {
+  get #slotLimit(): number {
     // The concurrency needed to send all waiting chunks within `CHUNK_INTERVAL_MS_MAX`.
-    const needed = Math.ceil((this.#waiting.length * this.#meanLatencyMs) / CHUNK_INTERVAL_MS_MAX);
-    return Math.floor(Math.min(this.#latencyWidth, Math.max(1, needed, this.#shareWidth)));
+    const neededSlots = Math.ceil(
+      (this.#waiting.length * this.#meanLatencyMs) / CHUNK_INTERVAL_MS_MAX,
+    );
+    return Math.floor(Math.min(this.#latencyWidth, Math.max(1, neededSlots, this.#shareWidth)));
   }
 
   get #shareWidth(): number {
@@ -88,19 +92,19 @@ export class Slots {
     const share = this.#share;
     const shareWidth = this.#shareWidth;
     // The longest pause that still lets all waiting chunks be sent within `CHUNK_INTERVAL_MS_MAX`.
-    const spareMs = CHUNK_INTERVAL_MS_MAX / (this.#waiting.length + 1) - this.#meanLatencyMs;
+    const pauseMsMax = CHUNK_INTERVAL_MS_MAX / (this.#waiting.length + 1) - this.#meanLatencyMs;
     // `#taken` still counts this slot, so a pause begins only when no other chunk is in flight.
-    const shouldPause = shareWidth < 1 && spareMs > 0 && this.#taken <= 1;
+    const shouldPause = shareWidth < 1 && pauseMsMax > 0 && this.#taken <= 1;
     if (share === undefined || !shouldPause) {
       this.#release();
       return;
     }
-    const pauseMs = Math.min(tookMs / shareWidth - tookMs, spareMs);
+    const pauseMs = Math.min(tookMs / shareWidth - tookMs, pauseMsMax);
     // The pause should end just after a small write, so its length may differ a little from
-    // `pauseMs`. During the last `windowMs` before `latestMs`, the first small write that is
-    // answered ends the pause. Without such a write, the pause ends at `latestMs`.
+    // `pauseMs`. During the last `windowMs` before `latestEndMs`, the first small write that is
+    // answered ends the pause. Without such a write, the pause ends at `latestEndMs`.
     const windowMs = Math.min(pauseMs, ALIGNMENT_MS_MAX);
-    const latestMs = Math.min(pauseMs + windowMs / 2, spareMs);
+    const latestEndMs = Math.min(pauseMs + windowMs / 2, pauseMsMax);
     const endPause = (): void => {
       share.onWrite = undefined;
       for (const timer of timers) timer.cancel();
@@ -108,14 +112,14 @@ export class Slots {
       this.#timers.endOfTurn(() => this.#release());
     };
     const timers = [
-      this.#timers.after(latestMs - windowMs, () => (share.onWrite = endPause)),
-      this.#timers.after(latestMs, endPause),
+      this.#timers.after(latestEndMs - windowMs, () => (share.onWrite = endPause)),
+      this.#timers.after(latestEndMs, endPause),
     ];
   }
 
   #release(): void {
     this.#taken -= 1;
-    while (this.#taken < this.#limit) {
+    while (this.#taken < this.#slotLimit) {
       const next = this.#waiting.shift();
       if (next === undefined) break;
       this.#taken += 1;
@@ -130,10 +134,11 @@ export class Slots {
     // Estimates how many of the chunks in flight are in a queue. Latency above the base is time
     // spent queueing. For example, if a chunk took twice the base latency, half of the chunks count
     // as queued.
-    const queued = this.#taken * (1 - this.#baseLatencyMs / tookMs);
-    if (queued > QUEUED_MAX) this.#latencyWidth = Math.max(1, this.#latencyWidth - WIDTH_STEP);
-    else if (queued < QUEUED_MAX / 2)
-      this.#latencyWidth = Math.min(this.#max, this.#latencyWidth + WIDTH_STEP);
+    const queuedChunks = this.#taken * (1 - this.#baseLatencyMs / tookMs);
+    if (queuedChunks > QUEUED_MAX)
+      this.#latencyWidth = Math.max(1, this.#latencyWidth - WIDTH_STEP);
+    else if (queuedChunks < QUEUED_MAX / 2)
+      this.#latencyWidth = Math.min(this.#slotsMax, this.#latencyWidth + WIDTH_STEP);
   }
 }
 

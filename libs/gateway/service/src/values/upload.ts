@@ -75,22 +75,28 @@ export interface Staged extends Uploaded {
 
 /** `parts` may have any size. `announcedBytes` is the size of the value, if it is known. */
 export async function upload(
-  uploading: UploadContext,
-  put: PutAttributes,
+  context: UploadContext,
+  attributes: PutAttributes,
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,
 ): Promise<PutOutcome | Failure> {
-  const { idempotencyKey } = put;
+  const { idempotencyKey } = attributes;
   // Conditions are checked early, so that a value is not uploaded in vain. A request with an
   // idempotency key skips the early check, because it may be the retry of a write that was already
   // applied. Such a retry must succeed, even though the first write may have made the conditions
   // false.
-  const conditions = idempotencyKey === undefined ? put.conditions : [];
-  const staged = await stage(uploading, { ...put, conditions }, parts, announcedBytes);
+  const conditions = idempotencyKey === undefined ? attributes.conditions : [];
+  const staged = await stage(context, { ...attributes, conditions }, parts, announcedBytes);
   if (isFailure(staged)) return staged;
   const { chunks, checksum, discard } = staged;
-  const finalPut = { ...put, kind: 'put-upload', value: EMPTY_VALUE, chunks, checksum } as const;
-  const result = await uploading.steps.put({ ...finalPut, isFollowUp: true }, uploading.timeoutMs);
+  const finalPut = {
+    ...attributes,
+    kind: 'put-upload',
+    value: EMPTY_VALUE,
+    chunks,
+    checksum,
+  } as const;
+  const result = await context.steps.put({ ...finalPut, isFollowUp: true }, context.timeoutMs);
   if (mayBeUnused(result, idempotencyKey)) discard();
   return result;
 }
@@ -119,20 +125,20 @@ export async function stage(
   // `upload-begin` can be limited: it is sent with the caller's own `isFollowUp`.
   const commonFields = { namespace, principal, idempotencyKey: undefined, isFollowUp: true };
   // `bytes` is 0 if the size is not known in advance.
-  const begin = {
+  const beginCommand = {
     kind: 'upload-begin',
     ...commonFields,
     key,
     conditions,
     bytes: announcedBytes ?? 0,
   } as const;
-  const begun = await steps.stage({ ...begin, isFollowUp }, timeoutMs);
+  const begun = await steps.stage({ ...beginCommand, isFollowUp }, timeoutMs);
   if (isFailure(begun)) return begun;
-  const { upload: id } = begun;
+  const { upload: uploadId } = begun;
   const discard = (): void => {
     // Best effort: if this fails, the chunks expire after an hour.
     steps
-      .stage({ kind: 'upload-discard', ...commonFields, upload: id }, timeoutMs)
+      .stage({ kind: 'upload-discard', ...commonFields, upload: uploadId }, timeoutMs)
       .catch(crashIfInvariant);
   };
 
@@ -147,34 +153,34 @@ export async function stage(
   /** Buffers are reused: they live so long that only a full garbage collection would free them. */
   const freeBuffers: Uint8Array[] = [];
   let checksum = 0;
-  let count = 0;
-  let bytes = 0;
+  let chunkCount = 0;
+  let totalBytes = 0;
   try {
     for await (const chunk of inChunks(parts, freeBuffers)) {
-      bytes += chunk.length;
-      if (bytes > Limits.valueBytesMax) throw new FailureException(valueTooLarge(undefined));
+      totalBytes += chunk.length;
+      if (totalBytes > Limits.valueBytesMax) throw new FailureException(valueTooLarge(undefined));
       checksum = crc32c(chunk, checksum);
       // Make room for this chunk.
       await drainTo(chunksInFlightMax() - 1);
-      const n = count;
+      const chunkIndex = chunkCount;
       const command = {
         kind: 'upload-chunk',
         ...commonFields,
-        upload: id,
-        n,
+        upload: uploadId,
+        n: chunkIndex,
         bytes: chunk,
       } as const;
-      // `chunks` counts the chunks stored so far. A chunk that arrives before its predecessor is
-      // ignored without a failure, and must be sent again.
-      const isStored = ({ chunks }: UploadOutcome): boolean => chunks > n;
+      // The outcome's `chunks` is the number of chunks stored so far. A chunk that arrives before
+      // its predecessor is ignored without a failure, and must be sent again.
+      const isStored = ({ chunks }: UploadOutcome): boolean => chunks > chunkIndex;
       const send = async (leftMs: number): Promise<UploadOutcome | Failure> => {
         const result = permanentFailure ?? (await steps.stage(command, leftMs));
         if (isFailure(result) && !TRANSIENT_CODES.has(result.code)) permanentFailure = result;
         return result;
       };
-      const stored = slots.run(() => sendWithRetries(send, isStored, timeoutMs));
-      inFlight.push(stored.finally(() => freeBuffers.push(chunk)));
-      count += 1;
+      const sending = slots.run(() => sendWithRetries(send, isStored, timeoutMs));
+      inFlight.push(sending.finally(() => freeBuffers.push(chunk)));
+      chunkCount += 1;
     }
     await drainTo(0);
   } catch (error) {
@@ -182,7 +188,12 @@ export async function stage(
     discard();
     throw error;
   }
-  return { kind: 'staged', chunks: { upload: id, count, bytes }, checksum, discard };
+  return {
+    kind: 'staged',
+    chunks: { upload: uploadId, count: chunkCount, bytes: totalBytes },
+    checksum,
+    discard,
+  };
 }
 
 /** Sends a chunk until it is stored, fails permanently, or runs out of time. */

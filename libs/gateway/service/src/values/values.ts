@@ -44,13 +44,13 @@ export class Values {
   readonly #client: KvClient;
   readonly #writeSlots: ValueBounds['slots'];
   readonly #readSlots = new Slots(CHUNKS_AT_ONCE);
-  readonly #uploads: SharedCount;
-  readonly #reads: SharedCount;
+  readonly #uploadCount: SharedCount;
+  readonly #readCount: SharedCount;
 
   constructor(client: KvClient, shared?: ValueBounds) {
     this.#client = client;
-    this.#uploads = shared?.uploads ?? new SharedCount();
-    this.#reads = shared?.reads ?? new SharedCount();
+    this.#uploadCount = shared?.uploads ?? new SharedCount();
+    this.#readCount = shared?.reads ?? new SharedCount();
     this.#writeSlots =
       shared?.slots ??
       new Slots(CHUNKS_AT_ONCE, { share: createChunkShare(client, CHUNKS_AT_ONCE) });
@@ -58,12 +58,12 @@ export class Values {
 
   /** The number of large values being written. */
   get uploads(): number {
-    return this.#uploads.value;
+    return this.#uploadCount.value;
   }
 
   /** The number of large values being read. */
   get reads(): number {
-    return this.#reads.value;
+    return this.#readCount.value;
   }
 
   /**
@@ -71,7 +71,7 @@ export class Values {
    * if any. `steps` sends the commands to the store.
    */
   async put(
-    put: PutAttributes,
+    attributes: PutAttributes,
     { bytes, parts }: IncomingValue,
     steps: Steps,
     timeoutMs: number,
@@ -84,12 +84,17 @@ export class Values {
       // value is announced as large, so that the store can refuse the upload before any of it is
       // read.
       const isAnnouncedLarge = bytes !== undefined && bytes > Limits.inlineBytesMax;
-      if (!isAnnouncedLarge && (await readSmall(rest, first))) {
+      if (!isAnnouncedLarge && (await bufferUpToInlineLimit(rest, first))) {
         const [firstPart = new Uint8Array(0), ...laterParts] = first;
         const value = laterParts.length === 0 ? firstPart : Buffer.concat(first);
-        return await steps.put({ ...put, value }, timeoutMs);
+        return await steps.put({ ...attributes, value }, timeoutMs);
       }
-      return await this.#upload(put, { bytes, parts: prepended(first, rest) }, steps, timeoutMs);
+      return await this.#upload(
+        attributes,
+        { bytes, parts: prepended(first, rest) },
+        steps,
+        timeoutMs,
+      );
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
       throw error;
@@ -100,18 +105,18 @@ export class Values {
   }
 
   async #upload(
-    put: PutAttributes,
+    attributes: PutAttributes,
     { bytes, parts }: IncomingValue,
     steps: Steps,
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
-    const done = await this.#runUpload(steps, timeoutMs, (uploadContext) =>
-      upload(uploadContext, put, parts, bytes),
+    const outcome = await this.#runUpload(steps, timeoutMs, (uploadContext) =>
+      upload(uploadContext, attributes, parts, bytes),
     );
     // UNAVAILABLE may mean that the cluster's feature level does not allow chunks yet.
-    if (!isFailure(done) || done.code !== 'UNAVAILABLE') return done;
+    if (!isFailure(outcome) || outcome.code !== 'UNAVAILABLE') return outcome;
     return (
-      this.#refuseBelowLevel(valueTooLarge(bytes, Limits.inlineBytesMax), CHUNKS_LEVEL) ?? done
+      this.#refuseBelowLevel(valueTooLarge(bytes, Limits.inlineBytesMax), CHUNKS_LEVEL) ?? outcome
     );
   }
 
@@ -143,9 +148,9 @@ export class Values {
     work: (uploadContext: UploadContext) => Promise<Done>,
   ): Promise<Done | Failure> {
     try {
-      if (this.#uploads.add(1) > UPLOADS_MAX) return tooMany('large values are being written');
-      // Each upload may have its share of `CHUNKS_AT_ONCE` chunks in flight. Further chunks would
-      // only wait for a slot, and hold memory meanwhile.
+      if (this.#uploadCount.add(1) > UPLOADS_MAX) return tooMany('large values are being written');
+      // The running uploads divide `CHUNKS_AT_ONCE` among them, with at least one chunk in flight
+      // each. Further chunks would only wait for a slot, and hold memory meanwhile.
       const chunksPerUpload = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.uploads));
       return await work({
         steps,
@@ -154,7 +159,7 @@ export class Values {
         timeoutMs,
       });
     } finally {
-      this.#uploads.add(-1);
+      this.#uploadCount.add(-1);
     }
   }
 
@@ -163,9 +168,9 @@ export class Values {
    * the cluster below it.
    */
   #refuseBelowLevel({ detail }: Failure, level: number): Failure | undefined {
-    const { upgradePending: pending, featureLevel } = this.#client;
-    if (featureLevel >= level || pending.length === 0) return undefined;
-    const requirement = `Larger ones need ${levelRequirement(pending)}.`;
+    const { upgradePending: outdatedProcesses, featureLevel } = this.#client;
+    if (featureLevel >= level || outdatedProcesses.length === 0) return undefined;
+    const requirement = `Larger ones need ${levelRequirement(outdatedProcesses)}.`;
     return failure('VALUE_TOO_LARGE', `${detail} ${requirement}`);
   }
 
@@ -175,7 +180,7 @@ export class Values {
    * still send an error response.
    */
   async read(entry: KvEntry, timeoutMs: number): Promise<OutgoingValue | Failure> {
-    const parts = this.#parts(entry, timeoutMs);
+    const parts = this.#readParts(entry, timeoutMs);
     try {
       const first = await parts.next();
       return {
@@ -189,14 +194,14 @@ export class Values {
     }
   }
 
-  async *#parts(entry: KvEntry, timeoutMs: number): AsyncGenerator<Uint8Array> {
+  async *#readParts(entry: KvEntry, timeoutMs: number): AsyncGenerator<Uint8Array> {
     const { value, chunks, checksum, modRevision: minRevision } = entry;
     if (chunks === undefined) {
       yield value;
       return;
     }
     try {
-      if (this.#reads.add(1) > READS_MAX)
+      if (this.#readCount.add(1) > READS_MAX)
         throw new FailureException(tooMany('large values are being read'));
       const options = followUp(minRevision);
       let runningCrc = 0;
@@ -214,7 +219,7 @@ export class Values {
         yield chunk;
       }
     } finally {
-      this.#reads.add(-1);
+      this.#readCount.add(-1);
     }
   }
 
@@ -224,7 +229,7 @@ export class Values {
     const value = new Uint8Array(sizeOf(entry));
     let at = 0;
     try {
-      for await (const part of this.#parts(entry, timeoutMs)) {
+      for await (const part of this.#readParts(entry, timeoutMs)) {
         value.set(part, at);
         at += part.length;
       }
@@ -237,7 +242,10 @@ export class Values {
 }
 
 /** Moves parts to `into` until they exceed the inline limit. Returns whether the value ended before that. */
-async function readSmall(parts: AsyncIterator<Uint8Array>, into: Uint8Array[]): Promise<boolean> {
+async function bufferUpToInlineLimit(
+  parts: AsyncIterator<Uint8Array>,
+  into: Uint8Array[],
+): Promise<boolean> {
   let bytes = 0;
   for (let next = await parts.next(); next.done !== true; next = await parts.next()) {
     into.push(next.value);

@@ -47,7 +47,7 @@ interface QueuedRevision {
   readonly hold: Hold | undefined;
 }
 
-const WAITING_MAX = 16;
+const QUEUED_MAX = 16;
 /** A message up to this size needs no reservation while its client keeps up. */
 export const SMALL_MESSAGE_BYTES = 16 * 1024;
 /**
@@ -75,17 +75,17 @@ export class ChangeQueue {
   readonly #output: WatchOutput;
   readonly #memory: WatchMemory;
   readonly #owner: QueueOwner;
-  readonly #waiting: QueuedRevision[] = [];
+  readonly #queued: QueuedRevision[] = [];
   /**
-   * The memory requested for the revision that was declined, with that revision's `#sharingKeyOf`.
-   * Once the hold is granted, the watch reads the revision again.
+   * The memory requested for the revision that was declined. `key` is that revision's sharing key
+   * (`#sharingKeyOf`). Once the hold is granted, the watch reads the revision again.
    */
   #declined: { readonly key: string | undefined; readonly hold: Hold<WatchedRevision> } | undefined;
   /** The reservations of the message that is being built. */
   #buildingHolds: Hold[] | undefined;
   /** The reservations for the last message written. Set while the output is full. */
   #unsentHolds: readonly (Hold | undefined)[] | undefined;
-  #isPaused = false;
+  #isWatchPaused = false;
 
   constructor(
     client: KvClient,
@@ -103,7 +103,7 @@ export class ChangeQueue {
   }
 
   get isEmpty(): boolean {
-    return this.#waiting.length === 0;
+    return this.#queued.length === 0;
   }
 
   /**
@@ -113,27 +113,27 @@ export class ChangeQueue {
   add(watched: WatchedRevision): Delivered {
     if (this.#canBypassQueue(watched)) {
       // An output without a format queues revisions itself, so it gets a copy that keeps no reply
-      // buffer alive. `renderCached(detached)` returns `detached(watched)`, cached on the revision.
-      this.#write(this.#output.format === undefined ? watched.renderCached(detached) : watched);
+      // buffer alive. `renderCached(detachedCopy)` returns `detachedCopy(watched)`, cached on the revision.
+      this.#write(this.#output.format === undefined ? watched.renderCached(detachedCopy) : watched);
     } else {
-      const waiting = this.#admit(watched);
-      if (waiting === undefined) return 'declined';
-      this.#waiting.push(waiting);
+      const admitted = this.#admit(watched);
+      if (admitted === undefined) return 'declined';
+      this.#queued.push(admitted);
       this.#sendNext();
     }
     // Even while the output is full, one revision is queued. Otherwise every short delay of the
     // client would make the watch reread the next revision from history.
-    const waitingMax = this.#unsentHolds === undefined ? WAITING_MAX : 1;
+    const queuedMax = this.#unsentHolds === undefined ? QUEUED_MAX : 1;
     // Pages of a snapshot go one at a time: the watch pauses until the page is written and the
     // output has room.
-    this.#isPaused =
-      watched.snapshot === undefined ? this.#waiting.length >= waitingMax : !this.#isIdle;
-    return !this.#isPaused;
+    this.#isWatchPaused =
+      watched.snapshot === undefined ? this.#queued.length >= queuedMax : !this.#isIdle;
+    return !this.#isWatchPaused;
   }
 
   /** Called when the output has room again. */
   resume(): void {
-    this.#releaseUnsent();
+    this.#handOverUnsentHolds();
     // An output without a format has its own queue, and room there does not mean that the client
     // has read anything.
     if (this.#output.format !== undefined) this.#memory.backlogs.onDrained(this.#output.connection);
@@ -142,8 +142,8 @@ export class ChangeQueue {
 
   close(): void {
     this.isClosed = true;
-    this.#releaseUnsent();
-    this.#dropWaiting();
+    this.#handOverUnsentHolds();
+    this.#dropQueued();
   }
 
   get #isIdle(): boolean {
@@ -179,7 +179,7 @@ export class ChangeQueue {
     const declined = this.#declined;
     this.#declined = undefined;
     if (declined === undefined && this.isEmpty && heapBytes <= TINY_BYTES)
-      return { watched: watched.renderCached(detached), hold: undefined };
+      return { watched: watched.renderCached(detachedCopy), hold: undefined };
     const key = this.#sharingKeyOf(watched);
     // True if this is the declined revision, read again. The reservation made for it is then
     // reused.
@@ -189,9 +189,9 @@ export class ChangeQueue {
     // A snapshot page may have a different size when it is read again.
     if (isDeclinedRevision) hold.resize(heapBytes);
     if (hold.isGranted)
-      return { watched: hold.getOrCreateValue(() => watched.renderCached(detached)), hold };
+      return { watched: hold.getOrCreateValue(() => watched.renderCached(detachedCopy)), hold };
     this.#declined = { key, hold };
-    this.#resumeAfter(hold).catch(this.#onError);
+    this.#resumeWatchWhenGranted(hold).catch(this.#onError);
     return undefined;
   }
 
@@ -201,29 +201,29 @@ export class ChangeQueue {
    */
   readonly #onError = (error: unknown): void => this.#owner.threw(error);
 
-  async #resumeAfter(hold: Hold): Promise<void> {
+  async #resumeWatchWhenGranted(hold: Hold): Promise<void> {
     await hold.granted;
     if (this.#declined?.hold === hold) this.#owner.onRoomAvailable();
   }
 
   /**
    * Sends queued revisions until the output is full or the queue is empty. For an output with a
-   * format, this starts only one `#send`, which calls this method again when it is done.
+   * format, this starts only one `#buildAndWrite`, which calls this method again when it is done.
    */
   #sendNext(): void {
     const { format } = this.#output;
     while (!this.isClosed && this.#buildingHolds === undefined && this.#unsentHolds === undefined) {
-      const [next] = this.#waiting;
+      const [next] = this.#queued;
       if (next === undefined) return this.#resumeWatch();
-      if (format !== undefined) return void this.#send(next, format).catch(this.#onError);
+      if (format !== undefined) return void this.#buildAndWrite(next, format).catch(this.#onError);
       this.#write(next.watched, next.hold);
-      this.#waiting.shift();
+      this.#queued.shift();
     }
   }
 
   #resumeWatch(): void {
-    if (!this.#isPaused) return;
-    this.#isPaused = false;
+    if (!this.#isWatchPaused) return;
+    this.#isWatchPaused = false;
     this.#owner.onRoomAvailable();
   }
 
@@ -237,7 +237,7 @@ export class ChangeQueue {
    * Watches that need the same message share both the message and its reservation. If the queue is
    * closed during an `await`, `close` releases the reservations.
    */
-  async #send(
+  async #buildAndWrite(
     { watched, hold: revisionHold }: QueuedRevision,
     format: MessageFormat,
   ): Promise<void> {
@@ -254,17 +254,17 @@ export class ChangeQueue {
     await hold.granted;
     if (this.isClosed) return;
     const changesBytes = format.bytesOf(watched.renderCached(sizesOf));
-    const shared = hold.getOrCreateValue(
+    const sharedMessage = hold.getOrCreateValue(
       () => new SharedMessage(watched, { format, withPrevious, bytesMax, readsMax }),
     );
-    const message = changesBytes > bytesMax ? undefined : await shared.read(this);
+    const message = changesBytes > bytesMax ? undefined : await sharedMessage.read(this);
     if (this.isClosed) return;
     if (message === undefined) {
-      this.#dropWaiting();
+      this.#dropQueued();
       return this.#owner.onTooLarge(watched, bytesMax);
     }
-    const messageBytes = changesBytes + format.bytesOf(shared.previousSizes);
-    hold.resize(shared.previousSizes.heapBytes + messageBytes);
+    const messageBytes = changesBytes + format.bytesOf(sharedMessage.previousSizes);
+    hold.resize(sharedMessage.previousSizes.heapBytes + messageBytes);
     if (messageBytes > SMALL_MESSAGE_BYTES && this.#output.connection.copiesMessages === true) {
       const copy = this.#memory.copies.hold(messageBytes);
       holds.push(copy);
@@ -272,7 +272,7 @@ export class ChangeQueue {
       if (this.isClosed) return;
     }
     this.#write(message, revisionHold, ...holds);
-    this.#waiting.shift();
+    this.#queued.shift();
     this.#buildingHolds = undefined;
     this.#sendNext();
   }
@@ -280,29 +280,29 @@ export class ChangeQueue {
   #write(watched: WatchedRevision, ...holds: readonly (Hold | undefined)[]): void {
     const hasRoom = this.#output.changes(watched);
     this.lastSent = watched.revision;
-    // Without a hold, this call only lets `backlogs` notice a slow connection. `#releaseUnsent`
+    // Without a hold, this call only lets `backlogs` notice a slow connection. `#handOverUnsentHolds`
     // passes the holds.
     this.#memory.backlogs.recordWrite(this.#output.connection);
     this.#unsentHolds = holds;
-    if (hasRoom) this.#releaseUnsent();
+    if (hasRoom) this.#handOverUnsentHolds();
   }
 
   /**
    * Hands the last message's reservations to `backlogs`, which releases them once the client has
    * read the message.
    */
-  #releaseUnsent(): void {
+  #handOverUnsentHolds(): void {
     for (const hold of this.#unsentHolds ?? [])
       this.#memory.backlogs.recordWrite(this.#output.connection, hold);
     this.#unsentHolds = undefined;
   }
 
-  #dropWaiting(): void {
+  #dropQueued(): void {
     this.#declined?.hold.release();
     this.#declined = undefined;
     for (const hold of this.#buildingHolds ?? []) hold.release();
     this.#buildingHolds = undefined;
-    for (const { hold } of this.#waiting.splice(0)) hold?.release();
+    for (const { hold } of this.#queued.splice(0)) hold?.release();
   }
 
   /**
@@ -336,7 +336,7 @@ export class ChangeQueue {
  * Copies keys and values. They are views into a reply buffer, so a small queued revision would
  * otherwise keep the whole buffer alive.
  */
-function detached(watched: WatchedRevision): WatchedRevision {
+function detachedCopy(watched: WatchedRevision): WatchedRevision {
   if (watched.renderCached(sizesOf).heapBytes > COPIED_BYTES_MAX) return watched;
   return new WatchedRevision(watched.revision, watched.changes.map(copyOf), watched.snapshot);
 }

@@ -48,10 +48,13 @@ export class CurrentWatch implements Watch {
   readonly #parts: SnapshotParts;
   readonly #request: WatchRequest;
   readonly #sink: WatchSink;
-  /** The underlying watch, or undefined after closing. Replacing it abandons any snapshot in progress. */
-  #watch: Watch | undefined;
+  /**
+   * The cluster client's ordinary watch, or undefined after closing. Replacing it abandons any
+   * snapshot in progress.
+   */
+  #underlyingWatch: Watch | undefined;
   /** Changes after this revision come next. `INCOMPLETE` until the last page of a snapshot. */
-  #after = INCOMPLETE;
+  #resumeAfter = INCOMPLETE;
   /** True while changes are delivered, and false during a snapshot. */
   #isFollowing = false;
   #hasReportedOpen = false;
@@ -68,38 +71,37 @@ export class CurrentWatch implements Watch {
     // For a watch on an index, `readyAt` is the revision at which the index became ready. Replacing
     // an index creates no new revision. So a client that resumes at exactly `readyAt` may have seen
     // the former index, and needs a new snapshot.
-    const isAmbiguous = after === matchOf(request.range)?.index.build.readyAt;
-    if (after === INCOMPLETE || isAmbiguous) this.#beginSnapshot();
+    const mayHaveSeenFormerIndex = after === matchOf(request.range)?.index.build.readyAt;
+    if (after === INCOMPLETE || mayHaveSeenFormerIndex) this.#beginSnapshot();
     else this.#followChanges(after);
   }
 
   /** The revision from which a client would resume. Undefined until the watch has opened. */
   get delivered(): Revision | undefined {
     if (!this.#hasReportedOpen) return undefined;
-    return this.#isFollowing ? (this.#watch?.delivered ?? this.#after) : this.#after;
+    return this.#isFollowing
+      ? (this.#underlyingWatch?.delivered ?? this.#resumeAfter)
+      : this.#resumeAfter;
   }
 
   resume(): void {
     clearTimeout(this.#stallTimer);
     this.#stallTimer = undefined;
     this.#onRoom?.();
-    this.#watch?.resume();
+    this.#underlyingWatch?.resume();
   }
 
   close(): void {
     clearTimeout(this.#stallTimer);
-    this.#watch?.close();
-    this.#watch = undefined;
+    this.#underlyingWatch?.close();
+    this.#underlyingWatch = undefined;
   }
 
-  /**
-   * Opens a new underlying watch from now on, and sends a snapshot at the revision at which that
-   * watch opens.
-   */
+  /** Opens a new underlying watch at the store's current revision, and sends a snapshot of that revision. */
   #beginSnapshot(): void {
-    this.#after = INCOMPLETE;
+    this.#resumeAfter = INCOMPLETE;
     this.#isFirstPage = true;
-    this.#replaceWatch(undefined, {
+    this.#replaceUnderlyingWatch(undefined, {
       open: (revision) => {
         this.#sendSnapshot(revision).catch(this.#parts.threw);
         this.#reportOpen();
@@ -111,27 +113,30 @@ export class CurrentWatch implements Watch {
   }
 
   #followChanges(after: Revision): void {
-    this.#after = after;
-    this.#replaceWatch(after, {
+    this.#resumeAfter = after;
+    this.#replaceUnderlyingWatch(after, {
       open: () => this.#reportOpen(),
       deliver: (revision) => this.#deliver(revision),
       end: (why, delivered) => this.#restartOrEnd(why, delivered),
     });
   }
 
-  #replaceWatch(after: Revision | undefined, sink: WatchSink): void {
+  #replaceUnderlyingWatch(after: Revision | undefined, sink: WatchSink): void {
     // An open watch waits out an outage instead of failing. The replacement must do so too, because
     // to the client it is the same watch.
     const waitsForStore = this.#hasReportedOpen || this.#request.waitsForStore === true;
     this.#isFollowing = after !== undefined;
-    this.#watch?.close();
-    this.#watch = this.#parts.client.watch({ ...this.#request, after, waitsForStore }, sink);
+    this.#underlyingWatch?.close();
+    this.#underlyingWatch = this.#parts.client.watch(
+      { ...this.#request, after, waitsForStore },
+      sink,
+    );
   }
 
   #reportOpen(): void {
     if (this.#hasReportedOpen) return;
     this.#hasReportedOpen = true;
-    this.#sink.open(this.#after);
+    this.#sink.open(this.#resumeAfter);
   }
 
   /**
@@ -139,46 +144,46 @@ export class CurrentWatch implements Watch {
    * watch has been replaced or closed.
    */
   async #sendSnapshot(revision: Revision): Promise<void> {
-    const watchAtStart = this.#watch;
-    let next: PageStart | 'done';
+    const watchOfSnapshot = this.#underlyingWatch;
+    let nextPageStart: PageStart | 'done';
     await this.#waitForRoom();
-    while (this.#watch === watchAtStart) {
-      if (next === 'done') return this.#followChanges(revision);
-      next = await this.#sendPage(revision, next);
-      if (this.#watch === watchAtStart) await this.#waitForRoom();
+    while (this.#underlyingWatch === watchOfSnapshot) {
+      if (nextPageStart === 'done') return this.#followChanges(revision);
+      nextPageStart = await this.#sendPage(revision, nextPageStart);
+      if (this.#underlyingWatch === watchOfSnapshot) await this.#waitForRoom();
     }
   }
 
   /**
-   * Reads and delivers one page, and returns where the next page begins. Returns `start` if the
+   * Reads and delivers one page, and returns where the next page begins. Returns `pageStart` if the
    * read failed or the sink declined the page, so that the same page is tried again.
    */
-  async #sendPage(revision: Revision, start: PageStart): Promise<PageStart | 'done'> {
-    const { client, reads } = this.#parts;
-    const watchAtStart = this.#watch;
-    const page = await reads.run(async () =>
-      this.#watch === watchAtStart
-        ? readSnapshotPage(client, this.#request.range, revision, start)
+  async #sendPage(revision: Revision, pageStart: PageStart): Promise<PageStart | 'done'> {
+    const { client, reads: readLimiter } = this.#parts;
+    const watchOfSnapshot = this.#underlyingWatch;
+    const page = await readLimiter.run(async () =>
+      this.#underlyingWatch === watchOfSnapshot
+        ? readSnapshotPage(client, this.#request.range, revision, pageStart)
         : undefined,
     );
-    if (page === undefined || this.#watch !== watchAtStart) return start;
+    if (page === undefined || this.#underlyingWatch !== watchOfSnapshot) return pageStart;
     if (isFailure(page)) {
       if (errorRow(page.code).retryable) await sleep(RETRY_MS);
       else this.#restartOrEnd(page);
-      return start;
+      return pageStart;
     }
     // Copy the key, because a view would keep the whole page alive.
-    const next = page.resumeAt === undefined ? 'done' : new Uint8Array(page.resumeAt);
+    const nextPageStart = page.resumeAt === undefined ? 'done' : new Uint8Array(page.resumeAt);
     // Skip empty pages. In a watch on an index, their number would reveal how many index rows
     // belong to keys outside the watched prefix.
-    if (page.changes.length === 0 && next !== 'done') return next;
+    if (page.changes.length === 0 && nextPageStart !== 'done') return nextPageStart;
     const pageFlags = { first: this.#isFirstPage, last: page.resumeAt === undefined };
-    const position = pageFlags.last ? revision : INCOMPLETE;
-    if (this.#deliver(new WatchedRevision(position, page.changes, pageFlags)) === 'declined')
-      return start;
-    this.#after = position;
+    const pageRevision = pageFlags.last ? revision : INCOMPLETE;
+    if (this.#deliver(new WatchedRevision(pageRevision, page.changes, pageFlags)) === 'declined')
+      return pageStart;
+    this.#resumeAfter = pageRevision;
     this.#isFirstPage = false;
-    return next;
+    return nextPageStart;
   }
 
   #deliver(revision: WatchedRevision): Delivered {
@@ -202,13 +207,13 @@ export class CurrentWatch implements Watch {
   #restartOrEnd(why: Failure, delivered = this.delivered): void {
     // Start a new snapshot if the watch's revision can no longer be read. A snapshot whose
     // underlying watch never opened had no revision to lose, so its failure ends the watch.
-    const hadPosition = this.#isFollowing || this.#watch?.delivered !== undefined;
+    const hadPosition = this.#isFollowing || this.#underlyingWatch?.delivered !== undefined;
     if (isPositionLost(why) && hadPosition) this.#beginSnapshot();
     else this.#end(why, delivered);
   }
 
   #end(why: Failure, delivered = this.delivered): void {
-    if (this.#watch === undefined) return;
+    if (this.#underlyingWatch === undefined) return;
     this.close();
     this.#sink.end(why, delivered);
   }

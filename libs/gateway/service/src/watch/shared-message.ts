@@ -2,8 +2,8 @@
  * Builds the message for one revision, shared by all watches with the same range and format.
  * Watches may ask for each key's previous entry, as it was before the change. These entries are
  * read once for all watches, a few at a time. A previous value that does not fit into the message
- * is left out, and its entry reports only its size. Values above 320 KiB are always treated that
- * way.
+ * is left out, and its entry reports only its size. Previous values above 320 KiB are always left
+ * out.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followUp, type KvClient, type KvEntry, WatchedRevision } from '@kvstore/cluster-client';
@@ -24,7 +24,7 @@ export interface MessageOptions {
  * A watch that waits for the message. Each such watch has permission to read the whole range, so
  * the `client` of any one watch can fetch the previous entries for all of them.
  */
-interface Reader {
+interface WaitingWatch {
   readonly client: KvClient;
   readonly isClosed: boolean;
 }
@@ -43,7 +43,7 @@ export class SharedMessage {
   readonly previousSizes = new EventSizes();
   readonly #watched: WatchedRevision;
   readonly #options: MessageOptions;
-  readonly #readers: Reader[] = [];
+  readonly #waitingWatches: WaitingWatch[] = [];
   #result: Promise<WatchedRevision | undefined> | undefined;
 
   constructor(watched: WatchedRevision, options: MessageOptions) {
@@ -55,8 +55,8 @@ export class SharedMessage {
    * Returns undefined if the message is too large even without previous values. Throws
    * `FailureException`.
    */
-  read(reader: Reader): Promise<WatchedRevision | undefined> {
-    this.#readers.push(reader);
+  read(watch: WaitingWatch): Promise<WatchedRevision | undefined> {
+    this.#waitingWatches.push(watch);
     return (this.#result ??= this.#build());
   }
 
@@ -79,24 +79,24 @@ export class SharedMessage {
   async #readAllPrevious(): Promise<(KvEntry | undefined)[] | undefined> {
     const { format, bytesMax, readsMax } = this.#options;
     const { changes } = this.#watched;
-    // `room` is the space that the changes themselves leave for previous entries. Each previous
-    // entry takes its bare size (`bareSizesOf`) in any case. `valueRoom` is the part of the rest
+    // `roomForPrevious` is the space that the changes themselves leave for previous entries. Each previous
+    // entry takes its bare size (`bareSizesOf`) in any case. `roomForValues` is the part of the rest
     // that the values may still take.
-    const room = bytesMax - format.bytesOf(this.#watched.renderCached(sizesOf));
-    let valueRoom = (room - format.bytesOf(bareSizesOf(changes))) * VALUES_SHARE;
-    if (valueRoom < 0) return undefined;
+    const roomForPrevious = bytesMax - format.bytesOf(this.#watched.renderCached(sizesOf));
+    let roomForValues = (roomForPrevious - format.bytesOf(bareSizesOf(changes))) * VALUES_SHARE;
+    if (roomForValues < 0) return undefined;
     const previous: (KvEntry | undefined)[] = [];
     for (let from = 0; from < changes.length; from += readsMax) {
       const batch = changes.slice(from, from + readsMax);
       const entries = await Promise.all(batch.map((change) => this.#readPrevious(change)));
-      for (const [at, change] of batch.entries()) {
-        let entry = entries[at];
+      for (const [index, change] of batch.entries()) {
+        let entry = entries[index];
         if (entry !== undefined) {
           const contentBytes =
             format.bytesOf(new EventSizes().add(change, entry)) -
             format.bytesOf(bareSizesOf([change]));
-          const fits = contentBytes <= valueRoom;
-          if (fits) valueRoom -= contentBytes;
+          const fits = contentBytes <= roomForValues;
+          if (fits) roomForValues -= contentBytes;
           // Copy the value: it is a view into a reply buffer, and would keep the large values of
           // other reads in that buffer alive.
           entry = fits ? { ...entry, value: new Uint8Array(entry.value) } : withoutValue(entry);
@@ -104,14 +104,14 @@ export class SharedMessage {
         }
         previous.push(entry);
       }
-      if (format.bytesOf(this.previousSizes) > room) return undefined;
+      if (format.bytesOf(this.previousSizes) > roomForPrevious) return undefined;
     }
     return previous;
   }
 
   /**
    * Undefined if the key did not exist before, if that revision has been compacted, or if all
-   * readers are closed.
+   * waiting watches are closed.
    */
   async #readPrevious(change: Change): Promise<KvEntry | undefined> {
     if (!hasPrevious(change)) return undefined;
@@ -119,13 +119,13 @@ export class SharedMessage {
     const atRevision = (record.modRevision - 1) as Revision;
     const request = { namespace, key, atRevision, ...followUp(record.modRevision) };
     for (;;) {
-      const reader = this.#readers.find(({ isClosed }) => !isClosed);
-      if (reader === undefined) return undefined;
-      const found = await reader.client.get(request, TIMEOUT_MS);
+      const watch = this.#waitingWatches.find(({ isClosed }) => !isClosed);
+      if (watch === undefined) return undefined;
+      const found = await watch.client.get(request, TIMEOUT_MS);
       if (found.kind === 'found') return found.entry;
       if (found.kind === 'not-found' || found.code === 'REVISION_COMPACTED') return undefined;
-      // A reader that has lost its permission is closed, and the next one takes over.
-      if (!errorRow(found.code).retryable && !reader.isClosed) throw new FailureException(found);
+      // A watch that has lost its permission is closed, and the next one takes over.
+      if (!errorRow(found.code).retryable && !watch.isClosed) throw new FailureException(found);
       await sleep(RETRY_MS);
     }
   }

@@ -71,14 +71,14 @@ export class Watches {
     graphql: new Map(),
     etcd: new Map(),
   };
-  readonly #ticker: NodeJS.Timeout;
+  readonly #reverifyTimer: NodeJS.Timeout;
 
   constructor(parts: WatchesParts) {
     const { authenticator, metrics, answers } = parts;
     this.#parts = parts;
     this.memory = new WatchMemory(answers);
     authenticator.onRevoked(() => this.#endRevoked());
-    this.#ticker = setInterval(
+    this.#reverifyTimer = setInterval(
       () => void this.reverifyCredentials().catch(crash),
       VERIFY_MS,
     ).unref();
@@ -102,13 +102,13 @@ export class Watches {
     timeoutMs: number = Limits.timeoutMsDefault,
   ): Watching {
     const { credentials } = sender;
-    const audited = this.#parts.audit?.operation(protocol, 'Watch').begin(sender);
+    const auditedCall = this.#parts.audit?.operation(protocol, 'Watch').begin(sender);
     try {
       const caller = this.#parts.authenticator.admit(credentials);
-      audited?.setAuthentication(caller);
+      auditedCall?.setAuthentication(caller);
       if (isFailure(caller)) throw new FailureException(caller);
       const { client } = this.#parts.stores.of(caller);
-      audited?.setInput(request, client);
+      auditedCall?.setInput(request, client);
       // GraphQL clients treat every subscription error as final, so their watches wait out an
       // outage instead of failing.
       const waitsForStore = protocol === 'graphql';
@@ -120,9 +120,9 @@ export class Watches {
       if (this.#watchesByProtocol[protocol].size >= WATCHERS_MAX)
         throw new FailureException(tooManyWatchers());
       const opener = { caller, credentials, client, timeoutMs, requestId: sender.requestId };
-      return this.#start(protocol, opener, target, audited?.wrapWatchOutput(output) ?? output);
+      return this.#start(protocol, opener, target, auditedCall?.wrapWatchOutput(output) ?? output);
     } catch (error) {
-      if (error instanceof FailureException) audited?.end(error.failure);
+      if (error instanceof FailureException) auditedCall?.end(error.failure);
       throw error;
     }
   }
@@ -134,16 +134,16 @@ export class Watches {
     output: WatchOutput,
     subjectOf: () => Subject,
   ): Watching {
-    const audited = this.#parts.audit?.operation('etcd', 'Watch', { subjectOf }).begin(call);
-    audited?.setInput(target, client);
+    const auditedCall = this.#parts.audit?.operation('etcd', 'Watch', { subjectOf }).begin(call);
+    auditedCall?.setInput(target, client);
     const { credentials, requestId } = call;
     const opener = { caller: client.caller, credentials, client, timeoutMs, requestId };
-    return this.#start('etcd', opener, target, audited?.wrapWatchOutput(output) ?? output);
+    return this.#start('etcd', opener, target, auditedCall?.wrapWatchOutput(output) ?? output);
   }
 
   /** Ends all watches. Clients resume at another gateway, or at this one when it is back. */
   stop(): void {
-    clearInterval(this.#ticker);
+    clearInterval(this.#reverifyTimer);
     const why: Failure = failure('UNAVAILABLE', 'the gateway is stopping');
     for (const watches of Object.values(this.#watchesByProtocol))
       for (const watching of watches.keys()) watching.stop(why);

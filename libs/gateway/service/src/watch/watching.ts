@@ -52,27 +52,30 @@ const NOT_STARTED: Watch = {
 };
 
 export class Watching implements WatchSink {
-  readonly #parts: WatchingParts;
+  readonly #dependencies: WatchingParts;
   readonly #output: WatchOutput;
   readonly #target: WatchTarget;
   readonly #queue: ChangeQueue;
   #underlying = NOT_STARTED;
   #storeId: string | undefined;
-  /** Set once the watch is open. */
+  /**
+   * Sends the progress messages. Undefined until the output is opened, so it also shows whether the
+   * watch is open.
+   */
   #progressTimer: NodeJS.Timeout | undefined;
 
   constructor(parts: WatchingParts, target: WatchTarget, output: WatchOutput) {
-    this.#parts = parts;
+    this.#dependencies = parts;
     this.#output = output;
     this.#target = target;
     this.#queue = new ChangeQueue(parts.client, target, output, parts.memory, {
       onRoomAvailable: () => this.#underlying.resume(),
       onTooLarge: (watched, bytesMax) => this.#onTooLarge(watched, bytesMax),
-      threw: (error) => this.#onError(error),
+      threw: (error) => this.#endWithError(error),
     });
     if (target.liveQuery === undefined && parts.renewal === undefined)
       this.#underlying = this.#watchAfter(target.after);
-    else this.#prepareAndStart().catch((error: unknown) => this.#onError(error));
+    else this.#prepareAndStart().catch((error: unknown) => this.#endWithError(error));
   }
 
   /** Everything up to this revision has reached the output. */
@@ -91,10 +94,10 @@ export class Watching implements WatchSink {
    */
   close(): void {
     clearInterval(this.#progressTimer);
-    this.#parts.renewal?.stop();
+    this.#dependencies.renewal?.stop();
     this.#queue.close();
     this.#underlying.close();
-    this.#parts.onClosed();
+    this.#dependencies.onClosed();
   }
 
   /** Ends the watch at its current position, and sends the reason to the client. */
@@ -103,14 +106,14 @@ export class Watching implements WatchSink {
   }
 
   open(revision: Revision): void {
-    // A replacement of the underlying watch calls `open` again, but the output is opened only once.
-    // The progress timer shows that it is open already.
+    // A replacement of the underlying watch calls this method again, but the output is opened only
+    // once.
     if (this.#progressTimer !== undefined) return;
     this.#storeId = this.#target.store?.id;
     // The client wants to resume after revision `after` of the store with the id `afterStore`.
     const { after, afterStore = this.#storeId, progressMs } = this.#target;
     const hasResumed = revision > 0 && revision === after;
-    if (hasResumed && afterStore !== this.#storeId) return this.#discardPosition();
+    if (hasResumed && afterStore !== this.#storeId) return this.#onRevisionOfOtherStore();
     this.#queue.lastSent = revision;
     this.#progressTimer = setInterval(
       () => this.runGuarded(() => this.#sendProgress()),
@@ -126,7 +129,7 @@ export class Watching implements WatchSink {
     try {
       return this.#queue.add(revision);
     } catch (error) {
-      this.#onError(error);
+      this.#endWithError(error);
       return false;
     }
   }
@@ -144,7 +147,7 @@ export class Watching implements WatchSink {
     } catch (error) {
       // Called only to log the error. The output has failed, so nothing more can be sent to the
       // client.
-      this.#parts.failureOf(error);
+      this.#dependencies.failureOf(error);
       this.#output.connection.disconnect();
     }
   }
@@ -160,14 +163,14 @@ export class Watching implements WatchSink {
    * retry.
    */
   async #prepare(): Promise<boolean> {
-    const { client, timeoutMs, resolveLiveQuery, renewal } = this.#parts;
+    const { client, timeoutMs, resolveLiveQuery, renewal } = this.#dependencies;
     const { liveQuery, waitsForStore = false } = this.#target;
     try {
       if (liveQuery !== undefined) {
         assert(resolveLiveQuery !== undefined, 'no feature resolves live queries');
         this.#queue.range = await resolveLiveQuery(liveQuery, client, timeoutMs);
       }
-      await renewal?.start(timeoutMs, (error) => this.#onError(error));
+      await renewal?.start(timeoutMs, (error) => this.#endWithError(error));
       return true;
     } catch (error) {
       const why = error instanceof FailureException ? error.failure : undefined;
@@ -180,25 +183,26 @@ export class Watching implements WatchSink {
   }
 
   #watchAfter(after: Revision | undefined): Watch {
-    const { client, memory, timeoutMs, expiryLimit } = this.#parts;
+    const { client, memory, timeoutMs, expiryLimit } = this.#dependencies;
     const { range } = this.#queue;
-    // A watch with `current` begins with a snapshot of the existing keys.
-    const { current = false } = this.#target;
+    const { current: startsWithSnapshot = false } = this.#target;
     // With `waitsForStore`, the start waits through an outage instead of failing. A watch that is
     // already open, and so has a progress timer, always waits.
     const waitsForStore = this.#target.waitsForStore === true || this.#progressTimer !== undefined;
     const request = { range, after, timeoutMs, waitsForStore };
     if (this.#target.leaseOnly === true) return client.watch(request, this.#leaseOnlySink());
-    const snapshots = {
+    const snapshotOptions = {
       client,
       reads: memory.snapshotReads,
-      threw: (error: unknown) => this.#onError(error),
+      threw: (error: unknown) => this.#endWithError(error),
     };
-    const open = (sink: WatchSink): Watch =>
-      current ? new CurrentWatch(snapshots, request, sink) : client.watch(request, sink);
+    const startWatch = (sink: WatchSink): Watch =>
+      startsWithSnapshot
+        ? new CurrentWatch(snapshotOptions, request, sink)
+        : client.watch(request, sink);
     // With two regions, a key that expires here may still exist in the primary. `RegionWatch` holds
     // back expiry events until this region knows whether it may report them.
-    return expiryLimit ? new RegionWatch(open, this, expiryLimit) : open(this);
+    return expiryLimit ? new RegionWatch(startWatch, this, expiryLimit) : startWatch(this);
   }
 
   /**
@@ -224,18 +228,18 @@ export class Watching implements WatchSink {
     try {
       work();
     } catch (error) {
-      this.#onError(error);
+      this.#endWithError(error);
     }
   }
 
-  #onError(error: unknown): void {
-    this.end(this.#parts.failureOf(error), this.#queue.lastSent);
+  #endWithError(error: unknown): void {
+    this.end(this.#dependencies.failureOf(error), this.#queue.lastSent);
   }
 
   /**
    * Handles changes that are too large for one message. There are three cases:
    *   - For a page of a snapshot, the watch ends with VALUE_TOO_LARGE.
-   *   - Otherwise, a watch with `current` starts over with a new snapshot.
+   *   - Otherwise, a watch that began with a snapshot (`current`) starts over with a new one.
    *   - Any other watch ends with REVISION_COMPACTED, so that the client lists the keys again.
    */
   #onTooLarge({ revision, snapshot }: WatchedRevision, limit: number): void {
@@ -257,13 +261,13 @@ export class Watching implements WatchSink {
   }
 
   /**
-   * Handles a resume revision that belongs to another store. A watch with `current` starts over
-   * with a snapshot, and any other watch ends.
+   * Handles a resume revision that belongs to another store. A watch that asks for a snapshot
+   * (`current`) starts over with one, and any other watch ends.
    */
-  #discardPosition(): void {
-    const { current, afterStore } = this.#target;
+  #onRevisionOfOtherStore(): void {
+    const { current: startsWithSnapshot, afterStore } = this.#target;
     this.#underlying.close();
-    if (current === true) {
+    if (startsWithSnapshot === true) {
       this.#underlying = this.#watchAfter(undefined);
       return;
     }

@@ -24,7 +24,7 @@ import type { Handlers, OperationContext } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 
 const TRIES_MAX = 10;
-const CONFLICT = 409;
+const HTTP_CONFLICT = 409;
 const RETRY_AFTER_MS = 1_000;
 
 interface StoredRules {
@@ -46,12 +46,12 @@ export const accessHandlers = {
     return { roles: stored.document.roles.map(writtenRole), access_revision: stored.revision };
   },
   RoleSet: async ({ role: name, permissions }, context) => {
-    const written = { name, permissions };
-    const done = await updateRules(context, ({ roles, ...rest }) => ({
+    const requestedRole = { name, permissions };
+    const result = await editRulesAndGetRevision(context, ({ roles, ...rest }) => ({
       ...rest,
-      roles: [...roles.filter((role) => role.name !== name), storedRole(written)],
+      roles: [...roles.filter((role) => role.name !== name), storedRole(requestedRole)],
     }));
-    return isFailure(done) ? done : { ...done, warnings: warningsOfRole(written) };
+    return isFailure(result) ? result : { ...result, warnings: warningsOfRole(requestedRole) };
   },
   RoleDelete: async ({ role: name }, context) =>
     editRules(context, (document) => {
@@ -74,7 +74,7 @@ export const accessHandlers = {
   },
   UserSet: async (request, context) => {
     const password_hash = await hashOf(request.password);
-    return updateRules(context, ({ users, ...rest }) => {
+    return editRulesAndGetRevision(context, ({ users, ...rest }) => {
       const { username } = request;
       const before = users.find((user) => user.username === username);
       const user = userOf(request, password_hash ?? before?.password_hash);
@@ -82,14 +82,15 @@ export const accessHandlers = {
     });
   },
   UserDelete: async ({ username }, context) => {
-    const done = await editRules(context, (document) => {
+    const result = await editRules(context, (document) => {
       const { users } = document;
       const others = users.filter((user) => user.username !== username);
       return others.length === users.length ? document : { ...document, users: others };
     });
-    if (isFailure(done) || !done.existed || !mapsGroups(context.logins ?? ALL_LOGINS)) return done;
+    if (isFailure(result) || !result.existed || !mapsGroups(context.logins ?? ALL_LOGINS))
+      return result;
     const warning = `A person named ${JSON.stringify(username)} can now log in through group_roles. To block that person, create the user again without roles.`;
-    return { ...done, warnings: [warning] };
+    return { ...result, warnings: [warning] };
   },
   LimitList: async (_request, context) => {
     const stored = await readAccess(context, context.timeoutMs);
@@ -97,7 +98,7 @@ export const accessHandlers = {
     return { limits: stored.document.limits ?? [], access_revision: stored.revision };
   },
   LimitSet: async ({ namespace, ...given }, context) =>
-    updateRules(context, ({ limits = [], ...rest }) => {
+    editRulesAndGetRevision(context, ({ limits = [], ...rest }) => {
       // A rate of 0 means no limit. If both rates are 0, the namespace's entry is removed.
       const { requests_per_second: requests, bytes_per_second: bytes } = given;
       const limit = {
@@ -111,9 +112,9 @@ export const accessHandlers = {
 } satisfies Partial<Handlers>;
 
 /** Like `editRules`, but returns only the revision of the rules. */
-async function updateRules(context: OperationContext, edit: Edit) {
-  const done = await editRules(context, edit);
-  return isFailure(done) ? done : { access_revision: done.access_revision };
+async function editRulesAndGetRevision(context: OperationContext, edit: Edit) {
+  const result = await editRules(context, edit);
+  return isFailure(result) ? result : { access_revision: result.access_revision };
 }
 
 /** Needs the permission cluster:access. */
@@ -133,24 +134,25 @@ export async function readAccess(
 }
 
 /**
- * Applies `edit` to the stored rules, and retries after a concurrent change. `existed` is false if
- * the edit changed nothing, as when the role or user to delete does not exist.
+ * Applies `edit` to the stored rules, and retries after a concurrent change. `existed` is for the
+ * replies of deletions: it is false if the edit changed nothing, which means that there was no such
+ * role or user.
  */
 async function editRules(
   context: OperationContext,
   edit: Edit,
 ): Promise<{ readonly access_revision: number; readonly existed: boolean } | Failure> {
-  const time = new TimeLeft(context.timeoutMs);
+  const timeLeft = new TimeLeft(context.timeoutMs);
   for (let tries = 0; tries < TRIES_MAX; tries++) {
-    const stored = await readAccess(context, Math.max(time.ms, 1));
+    const stored = await readAccess(context, Math.max(timeLeft.ms, 1));
     if (isFailure(stored)) return stored;
-    const next = edit(stored.document);
-    if (isFailure(next)) return next;
-    if (next === stored.document) return { access_revision: stored.revision, existed: false };
-    const fault = documentFault(next);
+    const edited = edit(stored.document);
+    if (isFailure(edited)) return edited;
+    if (edited === stored.document) return { access_revision: stored.revision, existed: false };
+    const fault = documentFault(edited);
     if (fault !== undefined) return failure('INVALID_ARGUMENT', fault);
-    const document = encodeDocument(next);
-    const refusal = checkSize(document) ?? checkLockout(context, stored.document, next);
+    const document = encodeDocument(edited);
+    const refusal = checkSize(document) ?? checkLockout(context, stored.document, edited);
     if (refusal !== undefined) return refusal;
     const command = {
       kind: 'set-access',
@@ -160,9 +162,9 @@ async function editRules(
       replaces: stored.revision,
       document,
     } as const;
-    const done = await context.client.write(command, Math.max(time.ms, 1));
-    if (isFailure(done)) return done;
-    const { outcome } = done;
+    const result = await context.client.write(command, Math.max(timeLeft.ms, 1));
+    if (isFailure(result)) return result;
+    const { outcome } = result;
     if (outcome.kind === 'access-set') return { access_revision: outcome.access, existed: true };
     if (outcome.kind === 'rejected' && outcome.code === RejectCode.notPrimary) {
       return rejection(outcome);
@@ -187,12 +189,12 @@ function checkSize({ length }: Uint8Array): Failure | undefined {
 function checkLockout(
   { caller, logins = ALL_LOGINS }: OperationContext,
   before: AccessDocument,
-  next: AccessDocument,
+  edited: AccessDocument,
 ): Failure | undefined {
-  const lockout = caller.isOwner === true ? undefined : lockoutOf(next, logins);
+  const lockout = caller.isOwner === true ? undefined : lockoutOf(edited, logins);
   if (lockout === undefined) return undefined;
   // A store without users or configured role assignments has no administrator to lock out.
-  const staysOpen = before.users.length === 0 && next.users.length === 0 && !assignsRoles(logins);
+  const staysOpen = before.users.length === 0 && edited.users.length === 0 && !assignsRoles(logins);
   if (staysOpen) return undefined;
   if (lockout.kind === 'no-login') {
     return refused(
@@ -205,7 +207,7 @@ function checkLockout(
 }
 
 function refused(why: string): Failure {
-  return failure('CONDITION_FAILED', `Nothing was changed: ${why}.`, { http: CONFLICT });
+  return failure('CONDITION_FAILED', `Nothing was changed: ${why}.`, { http: HTTP_CONFLICT });
 }
 
 async function hashOf(password: string): Promise<string | undefined> {

@@ -44,17 +44,17 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
   );
   const results = await Promise.all(
     entries.map(async (entry, n) => {
-      const done = await kv.put(puts[n] as PutRequest, timeoutMs);
-      if (isFailure(done)) return summary.recordFailure(entry.key, done);
-      summary.recordSuccess(done.revision);
+      const outcome = await kv.put(puts[n] as PutRequest, timeoutMs);
+      if (isFailure(outcome)) return summary.recordFailure(entry.key, outcome);
+      summary.recordSuccess(outcome.revision);
       return {
         key: entry.key,
-        version: done.version,
-        create_revision: done.createRevision,
-        created_at: done.createdAt,
-        updated_at: done.updatedAt,
-        expires_at: done.expiresAt,
-        mod_revision: done.revision,
+        version: outcome.version,
+        create_revision: outcome.createRevision,
+        created_at: outcome.createdAt,
+        updated_at: outcome.updatedAt,
+        expires_at: outcome.expiresAt,
+        mod_revision: outcome.revision,
         status: 'ok',
       };
     }),
@@ -119,10 +119,10 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
         idempotencyKey: partKey(idempotencyKey, n),
         partOf: summary,
       };
-      const done = await kv.delete(command, timeoutMs);
-      if (isFailure(done)) return summary.recordFailure(key, done);
-      summary.recordSuccess(done.revision);
-      return { key, status: 'ok', existed: done.existed };
+      const outcome = await kv.delete(command, timeoutMs);
+      if (isFailure(outcome)) return summary.recordFailure(key, outcome);
+      summary.recordSuccess(outcome.revision);
+      return { key, status: 'ok', existed: outcome.existed };
     }),
   );
   return summary.reply(results);
@@ -137,22 +137,22 @@ export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   const reads = new EntryReads(context, new TimeLeft(context.timeoutMs), TOO_LARGE);
   const summary = new BatchSummary();
   let options = readOptionsOf(request);
-  let hasReadStore = false;
-  const read = async (key: string) => {
+  let knowsStoreRevision = false;
+  const readKey = async (key: string) => {
     const { consistency, minRevision } = options;
     const get = { namespace, key: bytesOf(key), consistency, minRevision, atRevision: undefined };
     const found = await reads.get(get);
     if (found === TOO_LARGE) throw new FailureException(TOO_LARGE);
-    hasReadStore ||= !isFailure(found) || found.code === 'KEY_NOT_FOUND';
+    knowsStoreRevision ||= !isFailure(found) || found.code === 'KEY_NOT_FOUND';
     if (isFailure(found)) return summary.recordFailure(key, found);
     summary.recordSuccess(found.revision);
     return { ...entryOf(namespace, key, found.entry), status: 'ok' };
   };
-  const results: Awaited<ReturnType<typeof read>>[] = [];
+  const results: Awaited<ReturnType<typeof readKey>>[] = [];
   for (let at = 0; at < keys.length; at += READS_AT_ONCE) {
-    results.push(...(await Promise.all(keys.slice(at, at + READS_AT_ONCE).map(read))));
+    results.push(...(await Promise.all(keys.slice(at, at + READS_AT_ONCE).map(readKey))));
     // If every read has failed, no current revision is known, so the requested consistency stays.
-    if (!hasReadStore) continue;
+    if (!knowsStoreRevision) continue;
     const { revision: minRevision } = summary;
     // Later reads need no ReadIndex round: this revision includes every write that completed before
     // the request arrived.
@@ -189,10 +189,10 @@ class BatchSummary {
   }
 
   /** Records the result of an item that failed. */
-  recordFailure(key: string, failed: Failure) {
-    const { code, detail, extra } = failed;
+  recordFailure(key: string, itemFailure: Failure) {
+    const { code, detail, extra } = itemFailure;
     this.#noteRevision(extra?.['revision']);
-    if (errorRow(code).retryable) this.#firstOutage ??= failed;
+    if (errorRow(code).retryable) this.#firstOutage ??= itemFailure;
     // The name of the unique index that the write violates, if any.
     const index = extra?.['index'];
     return { key, status: 'error', code, detail, ...(typeof index === 'string' && { index }) };

@@ -25,31 +25,31 @@ import { QueryRun, rangePages } from '../query-run.ts';
 import { cursorAfterPoint, splitPoints } from './split-points.ts';
 
 /** The maximum number of entries in one storage answer. A storage may return fewer. */
-const PART_MAX = 1_000;
+const PART_ENTRIES_MAX = 1_000;
 const PART_BYTES_MAX = 1024 * 1024;
 /**
  * The maximum number of keys that one storage query counts. It can be high because no entries are
  * returned.
  */
-const COUNTED_MAX = 1_000_000;
+const COUNTED_KEYS_MAX = 1_000_000;
 
 export const list: Handler<'List'> = async (request, { client, memory, timeoutMs }) => {
   const query = rangeOf(request);
-  const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  const listing = listingOf(request);
+  const queryRun = new QueryRun(client, readOptionsOf(request), timeoutMs);
+  const listingIdentity = listingIdentityOf(request);
   // With `every: n`, only every n-th key is listed. These keys are the split points at which
   // parallel readers can divide the range.
-  if (request.every > 0) return splitPoints(run, query, request, listing, memory);
-  if (request.count_only) return countOf(run, query);
+  if (request.every > 0) return splitPoints(queryRun, query, request, listingIdentity, memory);
+  if (request.count_only) return countOf(queryRun, query);
   const { cursor } = request;
   const room = new PageRoom(request.limit);
-  if (cursor === '') return pageOf(run, query, room, listing, memory);
-  const { at, resumeAt } = decodeCursor(cursor, listing, readPosition);
+  if (cursor === '') return pageOf(queryRun, query, room, listingIdentity, memory);
+  const { at, resumeAt } = decodeCursor(cursor, listingIdentity, readPosition);
   try {
-    return await pageOf(run, { ...query, at, resumeAt }, room, listing, memory);
+    return await pageOf(queryRun, { ...query, at, resumeAt }, room, listingIdentity, memory);
   } catch (error) {
     // A request that names a revision cannot continue at another one, so its error gets no cursor.
-    throw query.at === undefined ? withResumeCursor(error, listing, resumeAt) : error;
+    throw query.at === undefined ? withResumeCursor(error, listingIdentity, resumeAt) : error;
   }
 };
 
@@ -57,23 +57,23 @@ export const list: Handler<'List'> = async (request, { client, memory, timeoutMs
  * If the revision of a listing was compacted between two pages, adds a cursor to the error, so that
  * the client can continue at the current revision.
  */
-function withResumeCursor(error: unknown, listing: Listing, resumeAt: Uint8Array): unknown {
+function withResumeCursor(error: unknown, listingIdentity: Listing, resumeAt: Uint8Array): unknown {
   if (!(error instanceof FailureException)) return error;
   const { code, detail, extra } = error.failure;
   if (code !== 'REVISION_COMPACTED') return error;
-  const next_cursor = encodeCursor(listing, writePosition(undefined, resumeAt));
+  const next_cursor = encodeCursor(listingIdentity, writePosition(undefined, resumeAt));
   const detailWithRemedy = `${detail}; next_cursor continues at the current revision`;
   return new FailureException(
     failure(code, detailWithRemedy, { extra: { ...extra, next_cursor } }),
   );
 }
 
-async function countOf(run: QueryRun, query: RangeQuery): Promise<ListPage> {
+async function countOf(queryRun: QueryRun, query: RangeQuery): Promise<ListPage> {
   let count = 0;
   let revision = 0;
-  for await (const page of rangePages(run, { ...query, limit: COUNTED_MAX })) {
-    count += page.count;
-    ({ revision } = page.at);
+  for await (const countedPart of rangePages(queryRun, { ...query, limit: COUNTED_KEYS_MAX })) {
+    count += countedPart.count;
+    ({ revision } = countedPart.at);
   }
   return new ListPage(query.namespace, [], { revision, count });
 }
@@ -83,17 +83,17 @@ async function countOf(run: QueryRun, query: RangeQuery): Promise<ListPage> {
  * the page can still take.
  */
 async function pageOf(
-  run: QueryRun,
+  queryRun: QueryRun,
   query: RangeQuery,
   room: PageRoom,
-  listing: Listing,
+  listingIdentity: Listing,
   memory: AnswerMemory,
 ): Promise<ListPage> {
   const parts: RangeResult[] = [];
   let { at, resumeAt } = query;
   do {
     const { limit, bytesMax } = room;
-    const part: RangeResult = await run.askReservingMemory(
+    const part: RangeResult = await queryRun.askReservingMemory(
       { ...query, at, resumeAt, limit, bytesMax },
       memory,
       rangeFootprint,
@@ -105,9 +105,9 @@ async function pageOf(
       room.countEntry(items.key, items.record);
     // Skipping many deleted keys can take long. Near the deadline, return a short page instead of
     // timing out.
-  } while (!room.isFull && !run.isNearDeadline);
+  } while (!room.isFull && !queryRun.isNearDeadline);
   return new ListPage(query.namespace, parts, {
-    next_cursor: resumeAt && encodeCursor(listing, writePosition(at, resumeAt)),
+    next_cursor: resumeAt && encodeCursor(listingIdentity, writePosition(at, resumeAt)),
     revision: at.revision,
     prefixes: query.delimiter && decodeKeys(parts.flatMap(({ prefixes }) => prefixes)),
   });
@@ -116,16 +116,17 @@ async function pageOf(
 /** The cursor of a page that begins after `key`, an entry of `reply`. */
 export function cursorAfterKey(request: ListRequest, reply: ReplyOf<'List'>, key: string): string {
   const { reverse, every } = request;
-  const listing = listingOf(request);
+  const listingIdentity = listingIdentityOf(request);
   // Going forward, `resumeAt` is inclusive, so a zero byte is appended to get the next possible
   // key. In reverse order `resumeAt` is exclusive, so the key itself is used.
   const resumeAt = bytesOf(reverse ? key : `${key}\0`);
-  if (every > 0) return cursorAfterPoint(listing, every, reply, resumeAt);
+  if (every > 0) return cursorAfterPoint(listingIdentity, every, reply, resumeAt);
   const { next_cursor: next, revision } = reply;
-  // The last page has no cursor to take the read point from, so only its revision is known.
-  const point = next ? decodeCursor(next, listing, readPosition).at : undefined;
-  const at = point ?? { revision: revision as Revision, logTime: undefined };
-  return encodeCursor(listing, writePosition(at, resumeAt));
+  // The read point is the revision and log time at which the listing reads. The last page has no
+  // cursor to take them from, so only its revision is known.
+  const readPoint = next ? decodeCursor(next, listingIdentity, readPosition).at : undefined;
+  const at = readPoint ?? { revision: revision as Revision, logTime: undefined };
+  return encodeCursor(listingIdentity, writePosition(at, resumeAt));
 }
 
 /**
@@ -134,8 +135,8 @@ export function cursorAfterKey(request: ListRequest, reply: ReplyOf<'List'>, key
  */
 export function unpinListCursor(request: ListRequest): string {
   const { cursor, every } = request;
-  const listing = listingOf(request);
-  return unpinCursor(cursor, every > 0 ? [...listing, every] : listing);
+  const listingIdentity = listingIdentityOf(request);
+  return unpinCursor(cursor, every > 0 ? [...listingIdentity, every] : listingIdentity);
 }
 
 /** The requested range, without the position of the page. Throws `FailureException`. */
@@ -154,7 +155,7 @@ export function rangeOf(request: ListRequest): RangeQuery {
     delimiter: request.delimiter === '' ? undefined : boundOf(request, 'delimiter'),
     reverse,
     give: projectionOf(request),
-    limit: PART_MAX,
+    limit: PART_ENTRIES_MAX,
     bytesMax: PART_BYTES_MAX,
     at: at && { revision: at, logTime: undefined },
     resumeAt: undefined,
@@ -179,7 +180,7 @@ export function boundOf<Name extends string>(
 }
 
 /** Returns the parameters that identify a listing. A cursor is valid only for the same parameters. */
-function listingOf(request: ListRequest): Listing {
+function listingIdentityOf(request: ListRequest): Listing {
   const { prefix, start, end, delimiter, reverse, revision } = request;
   return ['list', namespaceOf(request), prefix, start, end, delimiter, reverse, revision];
 }

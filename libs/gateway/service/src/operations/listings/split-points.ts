@@ -50,26 +50,33 @@ export async function splitPoints(
   // most a thousand keys and no values, which always fit.
   const { limit: pointsMax } = new PageRoom(limit);
   // Each of these results holds exactly one key.
-  const points: RangeResult[] = [];
-  let { at, skip, resumeAt } =
-    cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, readPosition);
+  const pointResults: RangeResult[] = [];
+  let {
+    at: readPoint,
+    skip: keysToSkip,
+    resumeAt,
+  } = cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, readPosition);
   do {
-    // Either read the keys to skip and discard them, or read the next split point and keep it.
-    const next = { ...query, at, resumeAt, limit: skip || 1 };
-    const part: RangeResult = await (skip === 0
+    // While keys remain to be skipped, the query reads up to that many, and they are discarded.
+    // When none remain, the query reads a single key: the next split point.
+    const next = { ...query, at: readPoint, resumeAt, limit: keysToSkip || 1 };
+    const result: RangeResult = await (keysToSkip === 0
       ? run.askReservingMemory(next, memory, rangeFootprint)
       : run.ask(next));
-    ({ at, resumeAt } = part);
-    if (skip === 0 && part.count > 0) {
-      if (part.entries.every(({ key }) => isUtf8(key))) points.push(part);
-      // The split point itself is subtracted below, which leaves `every - 1` keys to skip.
-      skip = every;
+    ({ at: readPoint, resumeAt } = result);
+    if (keysToSkip === 0 && result.count > 0) {
+      if (result.entries.every(({ key }) => isUtf8(key))) pointResults.push(result);
+      // The next split point is `every` keys further on. The subtraction below counts the key just
+      // read.
+      keysToSkip = every;
     }
-    skip -= part.count;
-  } while (resumeAt !== undefined && points.length < pointsMax && !run.isNearDeadline);
-  return new ListPage(query.namespace, points, {
-    next_cursor: resumeAt && encodeCursor(listing, writePosition({ at, skip, resumeAt })),
-    revision: at.revision,
+    keysToSkip -= result.count;
+  } while (resumeAt !== undefined && pointResults.length < pointsMax && !run.isNearDeadline);
+  return new ListPage(query.namespace, pointResults, {
+    next_cursor:
+      resumeAt &&
+      encodeCursor(listing, writePosition({ at: readPoint, skip: keysToSkip, resumeAt })),
+    revision: readPoint.revision,
   });
 }
 
@@ -85,25 +92,25 @@ export function cursorAfterPoint(
 ): string {
   const listing = [...baseListing, every];
   // The last page has no cursor to take the read point from, so only its revision is known.
-  const at = next
+  const readPoint = next
     ? decodeCursor(next, listing, readPosition).at
     : { revision: revision as Revision, logTime: undefined };
-  return encodeCursor(listing, writePosition({ at, skip: every - 1, resumeAt }));
+  return encodeCursor(listing, writePosition({ at: readPoint, skip: every - 1, resumeAt }));
 }
 
-function writePosition({ at, skip, resumeAt }: Position): Uint8Array {
+function writePosition({ at: readPoint, skip: keysToSkip, resumeAt }: Position): Uint8Array {
   // The fixed-size fields take 8 + 8 + 4 + 2 = 22 bytes.
   const writer = ByteWriter.pooled(resumeAt.length + 22);
-  writer.u64(at?.revision ?? 0).u64(at?.logTime ?? 0);
-  return writer.u32(skip).bytes16(resumeAt).finish();
+  writer.u64(readPoint?.revision ?? 0).u64(readPoint?.logTime ?? 0);
+  return writer.u32(keysToSkip).bytes16(resumeAt).finish();
 }
 
 function readPosition(bytes: Uint8Array): Position {
   const reader = new ByteReader(bytes);
   const revision = reader.u64() as Revision;
   const logTime = (reader.u64() || undefined) as LogTimeMs | undefined;
-  const at = revision === 0 ? undefined : { revision, logTime };
-  const position = { at, skip: reader.u32(), resumeAt: reader.bytes16() };
+  const readPoint = revision === 0 ? undefined : { revision, logTime };
+  const position = { at: readPoint, skip: reader.u32(), resumeAt: reader.bytes16() };
   reader.end();
   return position;
 }

@@ -21,7 +21,7 @@ import { executedOperations, readLargeValues, revisionToRead } from './transacti
 
 export const transaction: Handler<'Transaction'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
-  const time = new TimeLeft(timeoutMs);
+  const timeLeft = new TimeLeft(timeoutMs);
   checkForm(request);
   const isBranching = request.operations.length === 0;
   const conditions = conditionsOf(request.operations);
@@ -43,18 +43,18 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
     return outcome.code === 'CONDITION_FAILED' ? { ...outcome, http: HTTP_CONFLICT } : outcome;
   }
   const { succeeded, revision } = outcome;
-  if (!succeeded && !isBranching) return conflict(outcome, conditions);
+  if (!succeeded && !isBranching) return conflictFailure(outcome, conditions);
   const executed = executedOperations(succeeded ? onSuccess : request.failure, outcome);
   // `revisionToRead` is non-zero for a get whose value is not in the outcome, and must be read
   // separately.
   if (executed.some(revisionToRead))
-    await readLargeValues(executed, revision, command.namespace, context, time);
+    await readLargeValues(executed, revision, command.namespace, context, timeLeft);
   return new TransactionAnswer(command.namespace, outcome, executed);
 };
 
 const HTTP_CONFLICT = 409;
 
-/** A condition of the operation at index `place`. */
+/** A condition of one operation. `place` is the index of that operation in the request. */
 interface Condition {
   readonly place: number;
   readonly key: string;
@@ -65,14 +65,14 @@ interface Condition {
 
 function conditionsOf(operations: readonly TransactionOperation[]): readonly Condition[] {
   const all: Condition[] = [];
-  operations.forEach(({ key, conditions }, place) => {
+  operations.forEach(({ key, conditions }, index) => {
     for (const condition of conditions) {
-      for (const [name, target] of CONDITIONS) {
+      for (const [name, target] of CONDITION_TARGETS) {
         const given = condition[name];
         if (given === undefined) continue;
         const operand = typeof given === 'boolean' ? Number(given) : given;
         const compare = { key: bytesOf(key), relation: 'equal', target, operand } as Compare;
-        all.push({ place, key, name, compare });
+        all.push({ place: index, key, name, compare });
       }
     }
   });
@@ -80,7 +80,7 @@ function conditionsOf(operations: readonly TransactionOperation[]): readonly Con
 }
 
 /** Maps each field of a condition to the attribute that it compares. */
-const CONDITIONS = [
+const CONDITION_TARGETS = [
   ['if_version_match', 'version'],
   ['if_revision_match', 'mod-revision'],
   ['if_exists', 'exists'],
@@ -88,27 +88,26 @@ const CONDITIONS = [
 ] as const;
 
 /** Builds the failure that lists the violated conditions, with the current state of their keys. */
-function conflict(
-  { failed, revision }: TransactionOutcome,
+function conflictFailure(
+  { failed: failedCompares, revision }: TransactionOutcome,
   conditions: readonly Condition[],
 ): Failure {
-  const violations = failed.flatMap(({ place, version, modRevision }) => {
-    // Here `place` is the index of the failed comparison, while `condition.place` is the index of
-    // its operation.
-    const condition = conditions[place];
+  const violations = failedCompares.flatMap(({ place: index, version, modRevision }) => {
+    // Each condition became one comparison, so both have the same index.
+    const condition = conditions[index];
     if (condition === undefined) return [];
     const { name, key } = condition;
     const actual = actualOf(name, version, modRevision);
     const current = { version, mod_revision: modRevision };
     return [{ operation: condition.place, key, condition: name, actual, ...current }];
   });
-  const places = violations.map(({ operation }) => operation).join(', ');
+  const operationIndexes = violations.map(({ operation }) => operation).join(', ');
   const onlyViolation = violations.length === 1 ? violations[0] : undefined;
-  const state =
+  const stateSuffix =
     onlyViolation === undefined
       ? ''
       : `: ${keyState(onlyViolation.version, onlyViolation.mod_revision)}`;
-  const detail = `Nothing was changed: a condition of operation ${places} does not hold${state}.`;
+  const detail = `Nothing was changed: a condition of operation ${operationIndexes} does not hold${stateSuffix}.`;
   return failure('CONDITION_FAILED', detail, {
     extra: { failed: violations, revision },
     http: HTTP_CONFLICT,
@@ -138,25 +137,25 @@ const RELATIONS = {
   GREATER: 'greater',
 } as const;
 
-function compareOf({ key, target, op, value, number }: CompareMessage, place: number): Compare {
+function compareOf({ key, target, op, value, number }: CompareMessage, index: number): Compare {
   const relation = RELATIONS[op];
   if (target === 'COMPARE_TARGET_UNSPECIFIED') {
-    return refuseField(`compare[${place}].target is missing`);
+    return refuseField(`compare[${index}].target is missing`);
   }
   if (target === 'VALUE') {
     if (value === undefined) {
-      return refuseField(`compare[${place}] compares a value: it needs a string or bytes`);
+      return refuseField(`compare[${index}] compares a value: it needs a string or bytes`);
     }
     return { key: bytesOf(key), relation, target: 'value', operand: value };
   }
   if (number === undefined || (target === 'EXISTS' && number > 1)) {
     const needed = target === 'EXISTS' ? 'true or false, or 1 or 0' : 'a number';
-    return refuseField(`compare[${place}] compares ${target}: it needs ${needed}`);
+    return refuseField(`compare[${index}] compares ${target}: it needs ${needed}`);
   }
   return { key: bytesOf(key), relation, target: TARGETS[target], operand: number };
 }
 
-function operationOf(operation: TransactionOperation, place: number): Operation {
+function operationOf(operation: TransactionOperation, index: number): Operation {
   const key = bytesOf(operation.key);
   switch (operation.type) {
     case 'PUT':
@@ -168,6 +167,6 @@ function operationOf(operation: TransactionOperation, place: number): Operation 
     case 'ADD':
       return { kind: 'add', key, by: operation.by, ttlMs: ttlOf(operation) };
     case 'OPERATION_TYPE_UNSPECIFIED':
-      return refuseField(`type of operation ${place} is missing`);
+      return refuseField(`type of operation ${index} is missing`);
   }
 }
