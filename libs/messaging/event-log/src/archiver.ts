@@ -86,7 +86,7 @@ export interface ArchiverOptions {
 }
 
 /** Returned by a step that found nothing to do. The next step waits for new entries. */
-const IDLE = -1;
+const WAIT_FOR_ENTRIES = -1;
 
 /** The bytes that the server stores for a message besides its frame: subject, headers, its own record. */
 const MESSAGE_OVERHEAD_BYTES = 512;
@@ -123,11 +123,10 @@ export class Archiver {
    * `stream.next` is the first log index that the stream lacks.
    */
   #tenure: Tenure | undefined;
-  /** Consecutive failures, which determine the backoff. */
-  #failures = 0;
-  #running: Promise<void> | undefined;
+  #consecutiveFailures = 0;
+  #loop: Promise<void> | undefined;
   #stopped = false;
-  #wake: (() => void) | undefined;
+  #endPause: (() => void) | undefined;
 
   constructor(options: ArchiverOptions) {
     this.#options = options;
@@ -145,9 +144,9 @@ export class Archiver {
   }
 
   start(): void {
-    assert(this.#running === undefined, 'an archiver must not be started twice');
+    assert(this.#loop === undefined, 'an archiver must not be started twice');
     this.#phase = ArchiverPhase.idle;
-    this.#running = this.#run().catch((error: unknown) => {
+    this.#loop = this.#run().catch((error: unknown) => {
       if (!this.#stopped) this.#options.onFatal(error);
     });
   }
@@ -156,18 +155,18 @@ export class Archiver {
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#phase = ArchiverPhase.stopped;
-    this.#wake?.();
+    this.#endPause?.();
     let timer: Timer | undefined;
     const timeout = new Promise<void>((resolve) => {
       timer = this.#options.timers.after(STOP_MS_MAX, resolve);
     });
-    await Promise.race([this.#running, timeout]);
+    await Promise.race([this.#loop, timeout]);
     timer?.cancel();
   }
 
   /** Interrupts the current pause, so that a change of the master key is noticed without new entries. */
   wake(): void {
-    this.#wake?.();
+    this.#endPause?.();
   }
 
   status(): ArchiverStatus {
@@ -187,13 +186,13 @@ export class Archiver {
     while (!this.#stopped) {
       const seenCommitIndex = this.#options.source.state?.commitIndex;
       const pauseMs = await this.#step();
-      if (pauseMs === IDLE) await this.#idle(seenCommitIndex);
+      if (pauseMs === WAIT_FOR_ENTRIES) await this.#waitForEntries(seenCommitIndex);
       else if (pauseMs > NO_PAUSE) await this.#pause(pauseMs);
     }
   }
 
   /**
-   * Runs one step. Returns the pause in milliseconds before the next step, or `IDLE`. The methods
+   * Runs one step. Returns the pause in milliseconds before the next step, or `WAIT_FOR_ENTRIES`. The methods
    * that carry out a step return the same.
    */
   async #step(): Promise<number> {
@@ -201,11 +200,11 @@ export class Archiver {
     if (state === undefined) {
       this.#tenure = undefined;
       this.#phase = ArchiverPhase.idle;
-      return IDLE;
+      return WAIT_FOR_ENTRIES;
     }
     const { keyring, encrypts } = this.#options;
     if (keyring !== undefined && encrypts?.() === undefined) return this.#config.idlePauseMs;
-    const tenure = this.#tenureOf(state);
+    const tenure = this.#ensureTenure(state);
     if (state.epoch < tenure.asked) {
       // The requested epoch has not begun yet. Request it again, because the leader may have
       // refused the earlier proposal.
@@ -222,7 +221,7 @@ export class Archiver {
       : this.#openStream(tenure, knownStream, state);
   }
 
-  #tenureOf(state: ArchiveState): Tenure {
+  #ensureTenure(state: ArchiveState): Tenure {
     if (this.#tenure?.term !== state.term) {
       this.#tenure = newTenure(state.term);
       this.#phase = ArchiverPhase.opening;
@@ -279,11 +278,11 @@ export class Archiver {
     const mayCreate =
       tenure.asked === state.epoch && (knownStream === undefined || knownStream.sequence === 0);
     this.counters.inspections += 1;
-    const acknowledged = mayCreate ? undefined : knownStream;
+    const acknowledgedEnd = mayCreate ? undefined : knownStream;
     // The verdict is `whole` if the stream is intact, `new` if it has never had a message, `lost`
     // if it is missing or damaged, and `undecided` if it cannot be checked against our log at the
     // moment.
-    const verdict = await inspect(this.#streams, this.#options, state, acknowledged);
+    const verdict = await inspect(this.#streams, this.#options, state, acknowledgedEnd);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     switch (verdict.kind) {
       case 'unavailable':
@@ -311,19 +310,19 @@ export class Archiver {
 
   /** Deletes former streams first, because the new one may need their space. */
   async #deleteFormerStreams(tenure: Tenure, epoch: number): Promise<number> {
-    const tidied = await this.#formerStreams.deleteBefore(epoch);
+    const deletion = await this.#formerStreams.deleteBefore(epoch);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
-    if (tidied !== 'done') return this.#backOff(tidied);
+    if (deletion !== 'done') return this.#backOff(deletion);
     tenure.tidied = epoch;
     return NO_PAUSE;
   }
 
   async #createStream(tenure: Tenure, state: ArchiveState): Promise<number> {
-    const created = await this.#streams.create(state.epoch);
+    const creation = await this.#streams.create(state.epoch);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
-    if (created.kind === 'unavailable') return this.#backOff(created);
+    if (creation.kind === 'unavailable') return this.#backOff(creation);
     // A stream of this name exists, with another configuration.
-    if (created.kind === 'occupied') return this.#handleLoss(tenure, state, Loss.occupied);
+    if (creation.kind === 'occupied') return this.#handleLoss(tenure, state, Loss.occupied);
     const stream = this.#streams.nameOf(state.epoch);
     this.#emit({ kind: 'stream-created', epoch: state.epoch, stream });
     return NO_PAUSE;
@@ -365,8 +364,8 @@ export class Archiver {
     const { source, frames, keyring, encrypts } = this.#options;
     // A stream that is encrypted stays encrypted, whatever `encrypts` returns.
     const isEncrypted = stream.masterKey !== undefined || encrypts?.() === true;
-    const key = isEncrypted ? keyring?.current() : undefined;
-    const masterKey = key?.wrapped.masterKey;
+    const dataKey = isEncrypted ? keyring?.current() : undefined;
+    const masterKey = dataKey?.wrapped.masterKey;
     // The master key has changed, or encryption was turned on, so a new stream is needed (invariant
     // 6).
     if (stream.sequence > 0 && stream.masterKey !== masterKey) {
@@ -374,24 +373,25 @@ export class Archiver {
     }
     const { messageBytesMax, streamBytesMax, lingerMs } = this.#config;
     const beganAtMs = this.#nowMs();
-    const read =
+    const readEntries =
       stream.next > state.commitIndex ? [] : await source.read(stream.next, messageBytesMax);
-    assert(areConsecutive(read, stream.next), 'the log was read with a gap');
-    const entries = entriesForNextMessage(read, messageBytesMax);
+    assert(areConsecutive(readEntries, stream.next), 'the log was read with a gap');
+    const entries = entriesForNextMessage(readEntries, messageBytesMax);
     const last = entries.at(-1);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (last === undefined) {
       this.#markAvailable(ArchiverPhase.archiving);
-      return IDLE;
+      return WAIT_FOR_ENTRIES;
     }
     // The stream is full (invariant 5).
     if (stream.sequence > 0 && stream.bytes + messageBytesMax > streamBytesMax) {
       return this.#beginNextEpochAt(tenure, stream.epoch, stream.next);
     }
-    const frame = sealMessage(frames, tenure.term, entries, key);
+    const frame = sealMessage(frames, tenure.term, entries, dataKey);
     const { epoch, sequence } = stream;
-    const appended = await this.#streams.append(epoch, frame, stream);
-    if (appended.kind !== 'appended') return this.#handleFailedAppend(tenure, stream, appended);
+    const appendResult = await this.#streams.append(epoch, frame, stream);
+    if (appendResult.kind !== 'appended')
+      return this.#handleFailedAppend(tenure, stream, appendResult);
     this.#markAvailable(ArchiverPhase.archiving);
     this.counters.messages += 1;
     this.counters.entries += entries.length;
@@ -412,22 +412,21 @@ export class Archiver {
   #handleFailedAppend(
     tenure: Tenure,
     stream: OpenStream,
-    appended: Exclude<AppendResult, { kind: 'appended' }>,
+    appendResult: Exclude<AppendResult, { kind: 'appended' }>,
   ): number {
     // Make an inspection due at once (invariant 2).
     tenure.stream = { ...stream, inspectAtMs: 0 };
-    if (appended.kind === 'unavailable') return this.#backOff(appended);
+    if (appendResult.kind === 'unavailable') return this.#backOff(appendResult);
     this.counters.misplaced += 1;
-    // Retry at once after a first failure. `#nextPauseMs` is called even then, because it counts
-    // the failure.
-    const hasFailedBefore = this.#failures > 0;
-    const pauseMs = this.#nextPauseMs();
+    // Retry at once after a first failure.
+    const hasFailedBefore = this.#consecutiveFailures > 0;
+    const pauseMs = this.#countFailureAndGetPauseMs();
     return hasFailedBefore ? pauseMs : NO_PAUSE;
   }
 
   #throttleMs(bytes: number, beganAtMs: number): number {
-    const dueMs = (bytes / this.#config.bytesPerSecondMax) * 1000;
-    return Math.max(NO_PAUSE, dueMs - (this.#nowMs() - beganAtMs));
+    const minDurationMs = (bytes / this.#config.bytesPerSecondMax) * 1000;
+    return Math.max(NO_PAUSE, minDurationMs - (this.#nowMs() - beganAtMs));
   }
 
   // --- timing and errors --------------------------------------------------------------------------
@@ -441,7 +440,7 @@ export class Archiver {
     if (this.#stopped) return;
     if (this.#phase === ArchiverPhase.unavailable) this.#emit({ kind: 'available' });
     this.#phase = phase;
-    this.#failures = 0;
+    this.#consecutiveFailures = 0;
   }
 
   #backOff({ error, detail }: Unavailable): number {
@@ -454,17 +453,20 @@ export class Archiver {
       this.#emit({ kind: 'unavailable', error, detail });
     }
     this.#phase = ArchiverPhase.unavailable;
-    return this.#nextPauseMs();
+    return this.#countFailureAndGetPauseMs();
   }
 
   /**
-   * Counts a failure, and returns a random pause (full jitter). The pause's bound doubles with
-   * every failure in a row, up to `retryMsMax`.
+   * The pause is random (full jitter). Its bound doubles with every failure in a row, up to
+   * `retryMsMax`.
    */
-  #nextPauseMs(): number {
+  #countFailureAndGetPauseMs(): number {
     const { retryMsMin, retryMsMax } = this.#config;
-    const boundMs = backoffMs({ pauseMsMin: retryMsMin, pauseMsMax: retryMsMax }, this.#failures);
-    if (boundMs < retryMsMax) this.#failures += 1;
+    const boundMs = backoffMs(
+      { pauseMsMin: retryMsMin, pauseMsMax: retryMsMax },
+      this.#consecutiveFailures,
+    );
+    if (boundMs < retryMsMax) this.#consecutiveFailures += 1;
     return 1 + this.#options.random.below(Math.ceil(boundMs));
   }
 
@@ -480,7 +482,7 @@ export class Archiver {
    * Waits until the commit index passes `seenCommitIndex` or an inspection is due, then pauses briefly to
    * batch further entries.
    */
-  async #idle(seenCommitIndex: LogIndex | undefined): Promise<void> {
+  async #waitForEntries(seenCommitIndex: LogIndex | undefined): Promise<void> {
     const { source } = this.#options;
     const { idlePauseMs, inspectPeriodMs } = this.#config;
     if (source.state?.commitIndex === seenCommitIndex) {
@@ -493,11 +495,11 @@ export class Archiver {
     if (this.#stopped) return;
     let timer: Timer | undefined;
     await new Promise<void>((resolve) => {
-      this.#wake = resolve;
+      this.#endPause = resolve;
       registerWakeup?.(resolve);
       timer = this.#options.timers.after(delayMs, resolve);
     });
-    this.#wake = undefined;
+    this.#endPause = undefined;
     timer?.cancel();
   }
 }

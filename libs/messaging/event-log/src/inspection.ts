@@ -6,8 +6,8 @@
  * need no check, because appends are conditional: the NATS server accepts a message only directly
  * after the one that it is meant to continue.
  *
- * Everything else counts as a loss. An unavailable server or key is not a loss, because it says
- * nothing about the stream.
+ * Everything else counts as a loss. An unavailable server or encryption key is not a loss, because
+ * it says nothing about the stream.
  */
 import type { FrameCodec, LogEntry } from '@kvstore/contract';
 import type { Keyring } from '@kvstore/encryption';
@@ -78,26 +78,27 @@ export async function inspect(
   const message = await streams.message(state.epoch, lastSequence);
   if (message.kind === 'unavailable') return message;
   if (message.kind === 'missing') return lost(Loss.holes);
-  const opened = await readMessage(frames, keyring, message.data);
-  if (opened.kind === 'unavailable') return opened;
-  const { entries, masterKey } = opened;
-  const last = entries?.at(-1);
-  if (last === undefined) return lost(Loss.foreignMessage);
+  const decoded = await readMessage(frames, keyring, message.data);
+  if (decoded.kind === 'unavailable') return decoded;
+  const { entries, masterKey } = decoded;
+  const lastEntry = entries?.at(-1);
+  if (lastEntry === undefined) return lost(Loss.foreignMessage);
   // A valid signature does not prove that the message belongs here: an older message may have been
   // copied to the end.
-  if (knownEnd !== undefined && last.index + 1 < knownEnd.next) return lost(Loss.foreignMessage);
+  if (knownEnd !== undefined && lastEntry.index + 1 < knownEnd.next)
+    return lost(Loss.foreignMessage);
   // Each message carries the creation time of the stream that the archiver meant to append to.
   if (message.streamCreated !== created) return lost(Loss.recreated);
   // Read our log's state again: during the requests above, more entries may have been committed,
   // and archived by another leader. Against the old commit index, the stream would wrongly seem to
   // be ahead.
   const currentState = source.state ?? state;
-  if (last.index > currentState.commitIndex) return lost(Loss.ahead);
-  if (last.index + 1 < currentState.firstIndex) return lost(Loss.overtaken);
-  const own = await isInLog(source, currentState, last);
-  if (own === undefined) return { kind: 'undecided' };
-  if (!own) return lost(Loss.otherChain);
-  const next = logIndex(last.index + 1);
+  if (lastEntry.index > currentState.commitIndex) return lost(Loss.ahead);
+  if (lastEntry.index + 1 < currentState.firstIndex) return lost(Loss.overtaken);
+  const inOurLog = await isInLog(source, currentState, lastEntry);
+  if (inOurLog === undefined) return { kind: 'undecided' };
+  if (!inOurLog) return lost(Loss.otherChain);
+  const next = logIndex(lastEntry.index + 1);
   return { kind: 'whole', end: { created, sequence: lastSequence, next, bytes, masterKey } };
 }
 
@@ -127,12 +128,15 @@ async function isInLog(
 ): Promise<boolean | undefined> {
   const isCompacted = entry.index < state.firstIndex;
   // The 1 is a limit in bytes, but `read` returns the first entry whatever its size.
-  const [own] = await source.read(isCompacted ? state.firstIndex : entry.index, 1);
-  if (own === undefined) return undefined;
-  if (!isCompacted) return own.index === entry.index && own.chain === entry.chain;
-  // The entry itself is compacted away, and `own` is its successor. Check that `own` continues the
-  // entry's chain.
-  return own.chain === nextChain(entry.chain, own.index, own.term, own.kind, own.body);
+  const [inOurLog] = await source.read(isCompacted ? state.firstIndex : entry.index, 1);
+  if (inOurLog === undefined) return undefined;
+  if (!isCompacted) return inOurLog.index === entry.index && inOurLog.chain === entry.chain;
+  // The entry itself is compacted away, so its successor was read. Check that the successor
+  // continues the entry's chain.
+  return (
+    inOurLog.chain ===
+    nextChain(entry.chain, inOurLog.index, inOurLog.term, inOurLog.kind, inOurLog.body)
+  );
 }
 
 function lost(loss: Loss): Verdict {

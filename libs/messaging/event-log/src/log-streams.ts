@@ -46,7 +46,7 @@ export interface StreamEnd {
   readonly created: string;
   /** Sequence of the last message. 0: none. */
   readonly sequence: number;
-  /** The first entry that the stream does not have. */
+  /** The log index of the first entry that the stream does not have. */
   readonly next: LogIndex;
   /** Upper bound for the size of the whole stream. */
   readonly bytes: number;
@@ -152,7 +152,7 @@ export class LogStreams {
     );
   }
 
-  /** The epochs that have a stream of this group, in order. At most a thousand. */
+  /** Lists the epochs for which this group has a stream, in ascending order. Returns at most a thousand. */
   async epochs(): Promise<
     { readonly kind: 'epochs'; readonly epochs: readonly number[] } | Unavailable
   > {
@@ -161,8 +161,8 @@ export class LogStreams {
       const epochs = names.map((name) => Number(name.slice(name.lastIndexOf('_') + 1)));
       // A stream's name ends in `_<epoch>`. Ignore streams that match the subjects but are not
       // named like ours.
-      const own = epochs.filter((epoch, place) => this.nameOf(epoch) === names[place]);
-      return { kind: 'epochs', epochs: own.toSorted((a, b) => a - b) };
+      const ownEpochs = epochs.filter((epoch, i) => this.nameOf(epoch) === names[i]);
+      return { kind: 'epochs', epochs: ownEpochs.toSorted((a, b) => a - b) };
     });
   }
 
@@ -219,7 +219,7 @@ export class LogStreams {
       },
       (error) => {
         const code = apiCodeOf(error);
-        // A publish has no responders if no stream takes its subject.
+        // A publish has no responders if no stream is configured to store its subject.
         const misplaced =
           hadNoResponders(error) ||
           code === ApiCode.streamWrongLastSequence ||
@@ -256,7 +256,7 @@ export class LogStreams {
       return { kind: 'unavailable', error: StreamErrorKind.disconnected, detail: 'not connected' };
     }
     try {
-      this.#clients ??= this.#connect();
+      this.#clients ??= this.#createClients();
       return await call(await this.#clients);
     } catch (error) {
       const detail = error instanceof Error ? error.message : String(error);
@@ -266,7 +266,7 @@ export class LogStreams {
     }
   }
 
-  async #connect(): Promise<Clients> {
+  async #createClients(): Promise<Clients> {
     const { connection, callTimeoutMs } = this.#options;
     const options = { timeout: callTimeoutMs, checkAPI: false };
     const manager = await jetstreamManager(connection, options);

@@ -45,6 +45,10 @@ const CALL_TIMEOUT_MS = 1_000;
 /** After this time a read sends no further request. */
 const READ_MS_MAX = 2_000;
 
+/**
+ * A decoded stream message. `sequence` is its number in the stream. `first` and `last` are the log
+ * indexes of its first and last entry.
+ */
 interface Message {
   readonly epoch: number;
   readonly sequence: number;
@@ -85,19 +89,19 @@ export class StreamArchive implements EntryArchive {
     this.#streams = new LogStreams({ connection, cluster, group, callTimeoutMs });
   }
 
-  async read(epoch: number, from: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
+  async read(epoch: number, fromIndex: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
     this.counters.reads += 1;
     // Epochs are numbered from 1, so 0 means that there is no stream yet.
     if (epoch === 0) return [];
     const deadlineMs = performance.now() + READ_MS_MAX;
     const found: LogEntry[] = [];
     let bytes = 0;
-    let message = await this.#locate(epoch, from, deadlineMs);
+    let message = await this.#locate(epoch, fromIndex, deadlineMs);
     while (message !== undefined) {
       this.#lastReadMessage = message;
       // `from + found.length` is the index of the next entry needed. Skip the message's entries
       // before it.
-      for (const entry of message.entries.slice(from + found.length - message.first)) {
+      for (const entry of message.entries.slice(fromIndex + found.length - message.first)) {
         bytes += entry.body.length;
         if (found.length > 0 && bytes > maxBytes) return found;
         found.push(entry);
@@ -108,25 +112,29 @@ export class StreamArchive implements EntryArchive {
   }
 
   /**
-   * Finds the message that holds `from`: in the stream of `epoch`, or in the previous epoch's
-   * stream if `from` lies before the start of that stream.
+   * Finds the message that holds `fromIndex`: in the stream of `epoch`, or in the previous epoch's
+   * stream if `fromIndex` lies before the first entry of `epoch`.
    */
-  async #locate(epoch: number, from: LogIndex, deadlineMs: number): Promise<Message | undefined> {
-    if (!this.#isBeforeStreamStart(epoch, from)) {
-      const message = await this.#locateIn(epoch, from, deadlineMs);
-      // The search may have just set `#streamStart`, and so revealed that `from` lies before this
+  async #locate(
+    epoch: number,
+    fromIndex: LogIndex,
+    deadlineMs: number,
+  ): Promise<Message | undefined> {
+    if (!this.#isBeforeStreamStart(epoch, fromIndex)) {
+      const message = await this.#locateInEpoch(epoch, fromIndex, deadlineMs);
+      // The search may have just set `#streamStart`, and so revealed that `fromIndex` lies before this
       // stream. Only in that case is the previous epoch tried.
-      if (message !== undefined || !this.#isBeforeStreamStart(epoch, from)) return message;
+      if (message !== undefined || !this.#isBeforeStreamStart(epoch, fromIndex)) return message;
     }
     const continues = await this.#continuesPreviousEpoch(
       this.#streamStart as StreamStart,
       deadlineMs,
     );
-    return continues ? this.#locateIn(epoch - 1, from, deadlineMs) : undefined;
+    return continues ? this.#locateInEpoch(epoch - 1, fromIndex, deadlineMs) : undefined;
   }
 
-  #isBeforeStreamStart(epoch: number, from: LogIndex): boolean {
-    return this.#streamStart?.epoch === epoch && from < this.#streamStart.entry.index;
+  #isBeforeStreamStart(epoch: number, fromIndex: LogIndex): boolean {
+    return this.#streamStart?.epoch === epoch && fromIndex < this.#streamStart.entry.index;
   }
 
   /**
@@ -136,26 +144,30 @@ export class StreamArchive implements EntryArchive {
   async #continuesPreviousEpoch(streamStart: StreamStart, deadlineMs: number): Promise<boolean> {
     if (streamStart.continues === true) return true;
     const { index, term, kind, body, chain } = streamStart.entry;
-    const before = logIndex(index - 1);
-    const message = await this.#search(streamStart.epoch - 1, before, deadlineMs, undefined);
-    const entry = message?.entries[before - message.first];
+    const previousIndex = logIndex(index - 1);
+    const message = await this.#search(streamStart.epoch - 1, previousIndex, deadlineMs, undefined);
+    const entry = message?.entries[previousIndex - message.first];
     if (entry === undefined) return false;
     streamStart.continues = nextChain(entry.chain, index, term, kind, body) === chain;
     return streamStart.continues;
   }
 
   /**
-   * Finds the message that holds `from` in one stream. Avoids the search if `from` is in the last
+   * Finds the message that holds `fromIndex` in one stream. Avoids the search if `fromIndex` is in the last
    * message read, or begins the message after it.
    */
-  async #locateIn(epoch: number, from: LogIndex, deadlineMs: number): Promise<Message | undefined> {
+  async #locateInEpoch(
+    epoch: number,
+    fromIndex: LogIndex,
+    deadlineMs: number,
+  ): Promise<Message | undefined> {
     const lastRead = this.#lastReadMessage?.epoch === epoch ? this.#lastReadMessage : undefined;
-    if (lastRead === undefined || from < lastRead.first || from > lastRead.last + 1) {
-      return this.#search(epoch, from, deadlineMs, undefined);
+    if (lastRead === undefined || fromIndex < lastRead.first || fromIndex > lastRead.last + 1) {
+      return this.#search(epoch, fromIndex, deadlineMs, undefined);
     }
-    if (from <= lastRead.last) return lastRead;
+    if (fromIndex <= lastRead.last) return lastRead;
     const following = await this.#fetchNext(lastRead, deadlineMs);
-    return following ?? this.#search(epoch, from, deadlineMs, lastRead.sequence);
+    return following ?? this.#search(epoch, fromIndex, deadlineMs, lastRead.sequence);
   }
 
   /** The next message, if it exists and continues this one. */
@@ -165,20 +177,20 @@ export class StreamArchive implements EntryArchive {
   }
 
   /**
-   * Binary-searches for the message that holds `from`. `knownEnd`, if set, is the sequence of a
-   * message that is known to end before `from`. If that message is still the stream's last, there
-   * is nothing to find, and the search is skipped.
+   * Binary-searches for the message that holds `fromIndex`. `lastReadSequence` is passed only if the last
+   * message read ends before `fromIndex`. If that message is still the stream's last, there is nothing
+   * to find, and the search is skipped.
    */
   async #search(
     epoch: number,
-    from: LogIndex,
+    fromIndex: LogIndex,
     deadlineMs: number,
-    knownEnd: number | undefined,
+    lastReadSequence: number | undefined,
   ): Promise<Message | undefined> {
     if (performance.now() > deadlineMs) return undefined;
     const metadata = await this.#streams.readMetadata(epoch);
     if (metadata.kind === 'unavailable') this.#countError(metadata);
-    if (metadata.kind !== 'stream' || metadata.lastSequence === knownEnd) return undefined;
+    if (metadata.kind !== 'stream' || metadata.lastSequence === lastReadSequence) return undefined;
     this.counters.searches += 1;
     let low = Math.max(1, metadata.firstSequence);
     let high = metadata.lastSequence;
@@ -186,8 +198,8 @@ export class StreamArchive implements EntryArchive {
       const middle = low + Math.floor((high - low) / 2);
       const message = await this.#fetch(epoch, middle, deadlineMs);
       if (message === undefined) return undefined;
-      if (from < message.first) high = middle - 1;
-      else if (from > message.last) low = middle + 1;
+      if (fromIndex < message.first) high = middle - 1;
+      else if (fromIndex > message.last) low = middle + 1;
       else return message;
     }
     return undefined;

@@ -18,8 +18,8 @@
  *      from an unauthenticated peer.
  *   3. Two sides that can encrypt never agree on plain text: the proofs cover the offers.
  *   4. A wrong proof is answered with `NO_PROOF`, so both sides learn that their secrets differ.
- *   5. Both sides derive the same link tag, or neither has one. A tag requires TLS. The TLS session
- *      is bound to the proofs, by the channel binding or by the pre-shared key.
+ *   5. Both sides derive the same link tag, or neither has one. A link tag requires TLS. The TLS
+ *      session is bound to the proofs, by the channel binding or by the pre-shared key.
  */
 import {
   createHmac,
@@ -56,7 +56,8 @@ export interface LinkIdentity {
   readonly secret: FrameSecret;
   /**
    * The secret value that stands in for the MAC of frames within this process (see
-   * `FrameIdentity`). Required if such frames are sent over the links.
+   * `FrameIdentity`). Required if such frames are sent over the links. Only a process with a local
+   * tag offers a link tag.
    */
   readonly localTag?: Uint8Array | undefined;
   /** If set, both sides need a certificate. */
@@ -83,7 +84,10 @@ const BINDING_LABEL = 'EXPORTER-kvstore-link';
 /** The nonce prefix with which a side offers encryption. */
 const ENCRYPTION_OFFER = Buffer.from('KVLINKTL', 'latin1');
 /** The nonce prefix of a side that also accepts a link tag. The rest of a nonce is random. */
-const OFFER_WITH_TAG = Buffer.concat([ENCRYPTION_OFFER, Buffer.from('FRAMETAG', 'latin1')]);
+const ENCRYPTION_AND_LINK_TAG_OFFER = Buffer.concat([
+  ENCRYPTION_OFFER,
+  Buffer.from('FRAMETAG', 'latin1'),
+]);
 /**
  * Sent in place of the listener's proof when the dialer's proof is wrong. The dialer needs no
  * special case, because this value matches no secret.
@@ -104,15 +108,17 @@ export function initiateHandshake(
     const listenerNonce = await channel.receive();
     if (listenerNonce.length !== NONCE_BYTES) throw new LinkError('malformed');
     const proofs = new Proofs(secret, [greeting, listenerNonce, bindingOf(socket)]);
-    const own = proofs.createProof('dials');
-    channel.send(own.proof);
+    const ownProof = proofs.createProof('dials');
+    channel.send(ownProof.proof);
     const key = proofs.findMatchingKey('was dialled', await channel.receive());
     if (key === undefined) throw new LinkError('secret');
-    const link = needsEncryption(socket, identity, listenerNonce)
-      ? await encryptDialled(socket, proofs.sessionKey(own.key), channel.closed)
+    const linkSocket = needsTlsUpgrade(socket, identity, listenerNonce)
+      ? await encryptDialled(socket, proofs.sessionKey(ownProof.key), channel.closed)
       : socket;
-    const tag = agreesOnTag(link, [nonce, listenerNonce]) ? proofs.linkTag(key) : undefined;
-    return { socket: link, frames: linkFrames(identity, tag) };
+    const linkTag = agreesOnLinkTag(linkSocket, [nonce, listenerNonce])
+      ? proofs.linkTag(key)
+      : undefined;
+    return { socket: linkSocket, frames: linkFrames(identity, linkTag) };
   });
 }
 
@@ -120,7 +126,7 @@ export function initiateHandshake(
 export function acceptHandshake(
   socket: Socket,
   identity: LinkIdentity,
-  isServed: (lane: string) => boolean,
+  servesLane: (lane: string) => boolean,
 ): Promise<Greeting & AuthenticatedLink> {
   const { cluster, group, name, secret } = identity;
   return runHandshake(socket, async (channel) => {
@@ -128,7 +134,7 @@ export function acceptHandshake(
     const greeting = decodeGreeting(bytes);
     if (greeting.cluster !== cluster || greeting.group !== group) throw new LinkError('cluster');
     const isAddressee = greeting.to === name;
-    if (isAddressee && !isServed(greeting.lane)) throw new LinkError('name');
+    if (isAddressee && !servesLane(greeting.lane)) throw new LinkError('name');
     const listenerNonce = newNonce(identity);
     channel.send(listenerNonce);
     const proofs = new Proofs(secret, [bytes, listenerNonce, bindingOf(socket)]);
@@ -141,22 +147,22 @@ export function acceptHandshake(
     // call is refused only after authentication, so that this node knows whether it came from a
     // real member.
     if (!isAddressee) throw new RefusedCallError('name', greeting);
-    // `needsEncryption` throws if it refuses a plain link, in which case this side's proof is not
+    // `needsTlsUpgrade` throws if it refuses a plain link, in which case this side's proof is not
     // sent.
-    const encrypts = needsEncryption(socket, identity, greeting.nonce);
+    const upgradesToTls = needsTlsUpgrade(socket, identity, greeting.nonce);
     channel.send(proofs.createProof('was dialled').proof);
-    const link = encrypts
+    const linkSocket = upgradesToTls
       ? await encryptAccepted(socket, proofs.sessionKey(key), channel.closed)
       : socket;
-    const tag = agreesOnTag(link, [greeting.nonce, listenerNonce])
+    const linkTag = agreesOnLinkTag(linkSocket, [greeting.nonce, listenerNonce])
       ? proofs.linkTag(key)
       : undefined;
-    return { ...greeting, socket: link, frames: linkFrames(identity, tag) };
+    return { ...greeting, socket: linkSocket, frames: linkFrames(identity, linkTag) };
   });
 }
 
 function newNonce({ localTag }: LinkIdentity): Uint8Array {
-  const offer = localTag === undefined ? ENCRYPTION_OFFER : OFFER_WITH_TAG;
+  const offer = localTag === undefined ? ENCRYPTION_OFFER : ENCRYPTION_AND_LINK_TAG_OFFER;
   return Buffer.concat([offer, randomBytes(NONCE_BYTES - offer.length)]);
 }
 
@@ -164,8 +170,11 @@ function offers(nonce: Uint8Array, offer: Buffer): boolean {
   return offer.equals(nonce.subarray(0, offer.length));
 }
 
-function agreesOnTag(socket: Socket, nonces: readonly Uint8Array[]): boolean {
-  return socket instanceof TLSSocket && nonces.every((nonce) => offers(nonce, OFFER_WITH_TAG));
+function agreesOnLinkTag(socket: Socket, nonces: readonly Uint8Array[]): boolean {
+  return (
+    socket instanceof TLSSocket &&
+    nonces.every((nonce) => offers(nonce, ENCRYPTION_AND_LINK_TAG_OFFER))
+  );
 }
 
 /**
@@ -173,7 +182,7 @@ function agreesOnTag(socket: Socket, nonces: readonly Uint8Array[]): boolean {
  * the peer cannot encrypt and plain text is still allowed. `nonce` is the peer's authenticated
  * nonce.
  */
-function needsEncryption(socket: Socket, identity: LinkIdentity, nonce: Uint8Array): boolean {
+function needsTlsUpgrade(socket: Socket, identity: LinkIdentity, nonce: Uint8Array): boolean {
   if (socket instanceof TLSSocket) return false;
   if (offers(nonce, ENCRYPTION_OFFER)) return true;
   if (identity.refusesPlain()) throw new LinkError('plain');

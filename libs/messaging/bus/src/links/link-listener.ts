@@ -3,7 +3,8 @@
  *
  * Invariants
  *   1. No message is accepted before the peer has authenticated (`handshake.ts`).
- *   2. At most `CONNECTIONS_MAX` are open. On most lanes a peer has one link: a new one replaces the old.
+ *   2. At most `CONNECTIONS_MAX` connections are open. On most lanes a peer has one link: a new one
+ *      replaces the old.
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
@@ -71,9 +72,10 @@ export class LinkListener {
   private constructor({ identity, onRefused = () => undefined }: LinkListenerOptions) {
     this.identity = identity;
     this.#onRefused = onRefused;
-    this.#server = identity.tls === undefined ? createServer() : this.#secureServer(identity.tls);
+    this.#server =
+      identity.tls === undefined ? createServer() : this.#createTlsServer(identity.tls);
     this.#server.maxConnections = CONNECTIONS_MAX;
-    this.#server.on('connection', (socket: Socket) => this.#accept(socket));
+    this.#server.on('connection', (socket: Socket) => this.#onConnection(socket));
   }
 
   /** Rejects with the system error if it cannot listen. Port 0 picks a free one. */
@@ -99,8 +101,8 @@ export class LinkListener {
   }
 
   /** Starts accepting the messages of a lane. */
-  serve(lane: string, take: MessageHandler, isSingle = true, receiptMs = RECEIPT_MS): void {
-    this.#lanes.set(lane, { onMessage: take, isSingle, receiptMs });
+  serve(lane: string, handler: MessageHandler, isSingle = true, receiptMs = RECEIPT_MS): void {
+    this.#lanes.set(lane, { onMessage: handler, isSingle, receiptMs });
   }
 
   async close(): Promise<void> {
@@ -111,7 +113,7 @@ export class LinkListener {
     await closed;
   }
 
-  #secureServer(readTls: () => NatsTls): Server {
+  #createTlsServer(readTls: () => NatsTls): Server {
     this.#currentTls = readTls();
     const server = createSecureServer({
       ...linkTlsOptions(this.#currentTls),
@@ -121,9 +123,9 @@ export class LinkListener {
     // Load renewed certificates for each connection. This handler is prepended so that it runs
     // before the TLS handshake starts.
     server.prependListener('connection', () => {
-      const next = readTls();
-      if (next !== this.#currentTls) server.setSecureContext(linkTlsOptions(next));
-      this.#currentTls = next;
+      const latestTls = readTls();
+      if (latestTls !== this.#currentTls) server.setSecureContext(linkTlsOptions(latestTls));
+      this.#currentTls = latestTls;
     });
     server.on('secureConnection', (socket: TLSSocket) => {
       // Check both, because `authorized` can be true without a certificate (nodejs/node#35317).
@@ -137,7 +139,7 @@ export class LinkListener {
     return server;
   }
 
-  #accept(socket: Socket): void {
+  #onConnection(socket: Socket): void {
     this.#sockets.add(socket);
     socket.on('close', () => {
       this.#sockets.delete(socket);
@@ -151,16 +153,16 @@ export class LinkListener {
     if (this.identity.tls === undefined) this.#authenticate(socket).catch(crash);
   }
 
-  async #authenticate(accepted: Socket): Promise<void> {
-    // With TLS, `accepted` wraps the socket that `#accept` has seen, and needs its own listener.
-    // Without a listener, a socket error would end the process.
-    accepted.on('error', () => undefined);
-    accepted.setNoDelay(true);
-    const { remoteAddress: address = '' } = accepted;
+  async #authenticate(incomingSocket: Socket): Promise<void> {
+    // With TLS, `incomingSocket` wraps the socket that `#onConnection` has seen, and needs its own error
+    // handler. Without one, a socket error would end the process.
+    incomingSocket.on('error', () => undefined);
+    incomingSocket.setNoDelay(true);
+    const { remoteAddress: address = '' } = incomingSocket;
     try {
       const isServed = (lane: string): boolean => this.#lanes.has(lane);
       const { lane, from, socket, frames } = await acceptHandshake(
-        accepted,
+        incomingSocket,
         this.identity,
         isServed,
       );
@@ -178,18 +180,18 @@ export class LinkListener {
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
       this.#refuse(
-        accepted,
+        incomingSocket,
         error.code,
         error instanceof RefusedCallError ? error.call : undefined,
       );
     }
   }
 
-  #replaceLink(name: string, socket: Socket): void {
-    this.#singleLinks.get(name)?.destroy();
-    this.#singleLinks.set(name, socket);
+  #replaceLink(linkKey: string, socket: Socket): void {
+    this.#singleLinks.get(linkKey)?.destroy();
+    this.#singleLinks.set(linkKey, socket);
     socket.once('close', () => {
-      if (this.#singleLinks.get(name) === socket) this.#singleLinks.delete(name);
+      if (this.#singleLinks.get(linkKey) === socket) this.#singleLinks.delete(linkKey);
     });
   }
 

@@ -129,20 +129,20 @@ export function decodeReceipt(piece: Uint8Array): number {
  * above `bytesMax`.
  */
 export class PieceReader {
-  readonly #bytesMax: number;
+  readonly #pieceBytesMax: number;
   /** The bytes of the next piece received so far. */
-  #parts: Uint8Array[] = [];
-  #partsBytes = 0;
+  #bufferedChunks: Uint8Array[] = [];
+  #bufferedBytes = 0;
   /** Bytes needed before the next piece can be parsed. */
   #neededBytes = LENGTH_BYTES;
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+    this.#pieceBytesMax = bytesMax;
   }
 
   /** Whether no partial piece is buffered. */
   get isEmpty(): boolean {
-    return this.#partsBytes === 0;
+    return this.#bufferedBytes === 0;
   }
 
   /**
@@ -150,25 +150,28 @@ export class PieceReader {
    * `DecodeError`.
    */
   feed(chunk: Uint8Array): readonly Uint8Array[] {
-    this.#parts.push(chunk);
-    this.#partsBytes += chunk.length;
-    if (this.#partsBytes < this.#neededBytes) return [];
-    const bytes = this.#parts.length === 1 ? chunk : Buffer.concat(this.#parts, this.#partsBytes);
+    this.#bufferedChunks.push(chunk);
+    this.#bufferedBytes += chunk.length;
+    if (this.#bufferedBytes < this.#neededBytes) return [];
+    const bytes =
+      this.#bufferedChunks.length === 1
+        ? chunk
+        : Buffer.concat(this.#bufferedChunks, this.#bufferedBytes);
     const reader = new ByteReader(bytes);
     const pieces: Uint8Array[] = [];
-    let at = 0;
+    let pieceStart = 0;
     this.#neededBytes = LENGTH_BYTES;
-    while (bytes.length - at >= LENGTH_BYTES) {
+    while (bytes.length - pieceStart >= LENGTH_BYTES) {
       const length = reader.u32();
-      if (length > this.#bytesMax) throw new DecodeError('a piece that is too long');
+      if (length > this.#pieceBytesMax) throw new DecodeError('a piece that is too long');
       this.#neededBytes = LENGTH_BYTES + length;
-      if (bytes.length - at < this.#neededBytes) break;
+      if (bytes.length - pieceStart < this.#neededBytes) break;
       pieces.push(reader.raw(length));
-      at += this.#neededBytes;
+      pieceStart += this.#neededBytes;
       this.#neededBytes = LENGTH_BYTES;
     }
-    this.#parts = at === bytes.length ? [] : [bytes.subarray(at)];
-    this.#partsBytes = bytes.length - at;
+    this.#bufferedChunks = pieceStart === bytes.length ? [] : [bytes.subarray(pieceStart)];
+    this.#bufferedBytes = bytes.length - pieceStart;
     return pieces;
   }
 }

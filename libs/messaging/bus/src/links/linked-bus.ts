@@ -56,7 +56,7 @@ export interface LinkedBusOptions {
 export interface LinkCounters {
   /** Sent over links. */
   readonly direct: number;
-  /** Sent over the fallback bus. */
+  /** Messages sent over the fallback bus. */
   readonly behind: number;
   /** Received over links. */
   readonly received: number;
@@ -90,16 +90,16 @@ export class LinkedBus implements Bus {
    * A `PeerLink` manages the link to one peer across reconnects. Its field `open` is the current
    * link, or undefined if there is none.
    */
-  readonly #peers = new Map<string, PeerLink>();
+  readonly #peerLinks = new Map<string, PeerLink>();
   readonly #peerOptions: PeerLinkOptions;
   readonly #handlers = new Map<string, Set<{ readonly handler: Handler }>>();
   readonly #counters = { direct: 0, behind: 0, received: 0, opened: 0 };
   #isClosed = false;
 
   constructor(options: LinkedBusOptions) {
-    const { behind, listener, lane, locate, hasBeats = false, onEvent } = options;
+    const { behind: fallback, listener, lane, locate, hasBeats = false, onEvent } = options;
     this.#options = options;
-    this.#fallback = behind;
+    this.#fallback = fallback;
     this.#peerOptions = {
       identity: listener.identity,
       lane,
@@ -124,16 +124,16 @@ export class LinkedBus implements Bus {
 
   /** Number of open outgoing links. */
   get links(): number {
-    return [...this.#peers.values()].filter(({ open }) => open !== undefined).length;
+    return [...this.#peerLinks.values()].filter(({ open }) => open !== undefined).length;
   }
 
-  publish(subject: string, sent: Payload): boolean {
-    const payload = payloadBytes(sent);
+  publish(subject: string, outgoing: Payload): boolean {
+    const payload = payloadBytes(outgoing);
     assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     if (this.#isClosed) return false;
     const peer = this.#options.peerOf(subject);
     if (peer === undefined) return this.#fallback.publish(subject, payload);
-    return this.#send(this.#peerNamed(peer), { subject, payload });
+    return this.#send(this.#peerLinkFor(peer), { subject, payload });
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
@@ -141,8 +141,8 @@ export class LinkedBus implements Bus {
   }
 
   subscribe(subject: string, handler: Handler): BusSubscription {
-    const behind = this.#fallback.subscribe(subject, handler);
-    if (!this.#options.acceptsSubject(subject)) return behind;
+    const fallback = this.#fallback.subscribe(subject, handler);
+    if (!this.#options.acceptsSubject(subject)) return fallback;
     const handlers = this.#handlers.get(subject) ?? new Set();
     // The wrapper keeps two subscriptions with the same handler apart in the set.
     const subscribed = { handler };
@@ -150,14 +150,14 @@ export class LinkedBus implements Bus {
     this.#handlers.set(subject, handlers);
     return {
       unsubscribe: () => {
-        behind.unsubscribe();
+        fallback.unsubscribe();
         handlers.delete(subscribed);
       },
     };
   }
 
   reconnect(): void {
-    for (const peer of this.#peers.values()) peer.reset();
+    for (const peer of this.#peerLinks.values()) peer.reset();
     this.#fallback.reconnect();
   }
 
@@ -169,15 +169,15 @@ export class LinkedBus implements Bus {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#handlers.clear();
-    for (const peer of this.#peers.values()) peer.close();
+    for (const peer of this.#peerLinks.values()) peer.close();
     await this.#fallback.close();
   }
 
-  #peerNamed(peer: string): PeerLink {
-    const known = this.#peers.get(peer);
+  #peerLinkFor(peer: string): PeerLink {
+    const known = this.#peerLinks.get(peer);
     if (known !== undefined) return known;
     const link = new PeerLink(peer, this.#peerOptions);
-    this.#peers.set(peer, link);
+    this.#peerLinks.set(peer, link);
     return link;
   }
 
@@ -188,14 +188,14 @@ export class LinkedBus implements Bus {
     const link = peer.open;
     // If the link is full, the send fails. The fallback bus is not tried, because the message would
     // overtake those still queued on the link.
-    if (link?.isTrusted === true && !isIdle) return this.#countIfSent(link.send(message));
+    if (link?.isTrusted === true && !isIdle) return this.#countIfSentDirectly(link.send(message));
     if (link === undefined && !isIdle) peer.dial(nowMs);
     if (this.#sendViaFallback(message)) return true;
     // The fallback bus has refused the message, so try even an idle or suspect link.
-    return link !== undefined && this.#countIfSent(link.send(message));
+    return link !== undefined && this.#countIfSentDirectly(link.send(message));
   }
 
-  #countIfSent(isSent: boolean): boolean {
+  #countIfSentDirectly(isSent: boolean): boolean {
     if (isSent) this.#counters.direct += 1;
     return isSent;
   }

@@ -5,7 +5,7 @@
  * Invariants
  *   1. At most `WINDOW_BYTES` are unacknowledged. Beyond that `send` returns false.
  *   2. After waiting `ackTimeoutMs` for a receipt, the link is suspect (`isTrusted` is false) until
- *      one arrives. After waiting `DEAD_MS`, the link is closed. In both cases, up to `KEPT_BYTES`
+ *      one arrives. After waiting `DEAD_AFTER_MS`, the link is closed. In both cases, up to `KEPT_BYTES_MAX`
  *      of the unacknowledged messages go to `onPossiblyLost`.
  *   3. A link without unacknowledged messages has no timer: it never wakes an idle process.
  */
@@ -44,8 +44,8 @@ interface UnackedMessage {
  * follower.
  */
 const WINDOW_BYTES = 16 * 1024 * 1024;
-const KEPT_BYTES = 64 * 1024;
-const DEAD_MS = 2_000;
+const KEPT_BYTES_MAX = 64 * 1024;
+const DEAD_AFTER_MS = 2_000;
 /** Time to flush pending messages before closing. */
 const DRAIN_MS = 500;
 
@@ -53,11 +53,11 @@ export class SendingLink {
   readonly #socket: Socket;
   readonly #frames: LinkFrames;
   readonly #options: SendingOptions;
-  readonly #receipts = new PieceReader(RECEIPT_BYTES);
+  readonly #receiptReader = new PieceReader(RECEIPT_BYTES);
   #sentBytes = 0;
   #ackedBytes = 0;
   /** The oldest unacknowledged messages. */
-  #kept: UnackedMessage[] = [];
+  #keptForLossReport: UnackedMessage[] = [];
   #keptBytes = 0;
   /** When the oldest unacknowledged message was sent, or the last receipt arrived. */
   #waitingSinceMs = 0;
@@ -88,8 +88,8 @@ export class SendingLink {
     if (unackedBytes + bytes > WINDOW_BYTES || !this.#socket.writable) return false;
     if (unackedBytes === 0) this.#waitingSinceMs = performance.now();
     this.#sentBytes += bytes;
-    if (this.#options.onPossiblyLost !== undefined && this.#keptBytes + bytes <= KEPT_BYTES) {
-      this.#kept.push({ message, end: this.#sentBytes });
+    if (this.#options.onPossiblyLost !== undefined && this.#keptBytes + bytes <= KEPT_BYTES_MAX) {
+      this.#keptForLossReport.push({ message, end: this.#sentBytes });
       this.#keptBytes += bytes;
     }
     if (this.#unwritten.length === 0) process.nextTick(() => this.#flush());
@@ -125,7 +125,7 @@ export class SendingLink {
 
   #onData(chunk: Uint8Array): void {
     try {
-      for (const piece of this.#receipts.feed(chunk)) this.#onReceipt(decodeReceipt(piece));
+      for (const piece of this.#receiptReader.feed(chunk)) this.#onReceipt(decodeReceipt(piece));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.destroy('malformed');
@@ -144,43 +144,46 @@ export class SendingLink {
       throw new DecodeError('the receipt acknowledges more than was sent');
     this.#waitingSinceMs = performance.now();
     this.#isSuspect = false;
-    this.#kept = this.#kept.filter(({ end }) => end > this.#ackedBytes);
-    this.#keptBytes = this.#kept.reduce((sum, { message }) => sum + messageBytes(message), 0);
+    this.#keptForLossReport = this.#keptForLossReport.filter(({ end }) => end > this.#ackedBytes);
+    this.#keptBytes = this.#keptForLossReport.reduce(
+      (sum, { message }) => sum + messageBytes(message),
+      0,
+    );
   }
 
   /** Runs the check after pending I/O: if this process was stalled, receipts may still be unread. */
   #scheduleCheck(ms: number): void {
-    this.#timer = setTimeout(() => setImmediate(() => this.#check()), ms).unref();
+    this.#timer = setTimeout(() => setImmediate(() => this.#checkReceiptTimeout()), ms).unref();
   }
 
-  #check(): void {
+  #checkReceiptTimeout(): void {
     this.#timer = undefined;
     if (this.#socket.destroyed || this.#sentBytes === this.#ackedBytes) return;
     const { ackTimeoutMs } = this.#options;
     const waitedMs = performance.now() - this.#waitingSinceMs;
-    if (waitedMs >= DEAD_MS) {
+    if (waitedMs >= DEAD_AFTER_MS) {
       this.destroy('silent');
       return;
     }
     if (waitedMs >= ackTimeoutMs && !this.#isSuspect) {
       this.#isSuspect = true;
-      this.#reportUnacked();
+      this.#reportPossiblyLost();
     }
-    // A suspect link is checked every `ackTimeoutMs`, not only at `DEAD_MS`: a receipt may clear the
+    // A suspect link is checked every `ackTimeoutMs`, not only at `DEAD_AFTER_MS`: a receipt may clear the
     // suspicion meanwhile, and the next stall must be noticed in time too.
-    const limitMs = this.#isSuspect ? DEAD_MS : ackTimeoutMs;
+    const limitMs = this.#isSuspect ? DEAD_AFTER_MS : ackTimeoutMs;
     this.#scheduleCheck(Math.min(limitMs - waitedMs, ackTimeoutMs));
   }
 
   #onClose(): void {
     clearTimeout(this.#timer);
-    if (!this.#isFinished) this.#reportUnacked();
+    if (!this.#isFinished) this.#reportPossiblyLost();
     this.#options.onClosed(this.#closeReason);
   }
 
-  #reportUnacked(): void {
-    const messages = this.#kept.map(({ message }) => message);
-    this.#kept = [];
+  #reportPossiblyLost(): void {
+    const messages = this.#keptForLossReport.map(({ message }) => message);
+    this.#keptForLossReport = [];
     this.#keptBytes = 0;
     if (messages.length > 0) this.#options.onPossiblyLost?.(messages);
   }

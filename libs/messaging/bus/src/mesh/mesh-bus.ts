@@ -55,7 +55,7 @@ const EMPTY = new Uint8Array(0);
  */
 const ACK_TIMEOUT_MS = 1_000;
 /** Receipts are batched for this long, because each one wakes the sender. */
-const RECEIPT_MS = 250;
+const RECEIPT_DELAY_MS = 250;
 const REDIAL_MS = 250;
 /**
  * Maximum redial interval for a member that is down. A member that has lost its disk learns from
@@ -91,7 +91,7 @@ export class MeshBus implements Bus {
       lane,
       (message, from, address) => this.#onMessage(message, from, address),
       false,
-      RECEIPT_MS,
+      RECEIPT_DELAY_MS,
     );
     peers.onChange(() => this.#syncLinks());
     this.#syncLinks();
@@ -113,26 +113,26 @@ export class MeshBus implements Bus {
     return this.#links.get(peer)?.open !== undefined;
   }
 
-  publish(subject: string, sent: Payload): boolean {
-    const payload = payloadBytes(sent);
+  publish(subject: string, outgoing: Payload): boolean {
+    const payload = payloadBytes(outgoing);
     assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     if (this.#isClosed) return false;
-    // A mesh name encodes the message kind, the request id (0, as this is not a request) and the
-    // subject.
+    // `meshName` builds the subject of the link message from the message kind, the request id (0,
+    // as this is not a request) and the bus subject.
     const name = meshName(MeshKind.publish, 0, subject);
-    let isLost = false;
-    let isSent = false;
+    let hasFailedSend = false;
+    let hasSent = false;
     for (const [peer, subjects] of this.#interests) {
       if (!subjects.has(subject)) continue;
-      if (this.#send(peer, name, payload)) isSent = true;
-      else isLost = true;
+      if (this.#send(peer, name, payload)) hasSent = true;
+      else hasFailedSend = true;
     }
     // Fail only if there are subscribers and none of them could be reached.
-    return isSent || !isLost;
+    return hasSent || !hasFailedSend;
   }
 
-  request(subject: string, sent: Payload, timeoutMs: number): Promise<Uint8Array> {
-    const payload = payloadBytes(sent);
+  request(subject: string, outgoing: Payload, timeoutMs: number): Promise<Uint8Array> {
+    const payload = payloadBytes(outgoing);
     return this.#requests.open(subject, timeoutMs, (id) => {
       assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
       if (this.#isClosed) return false;
@@ -150,13 +150,13 @@ export class MeshBus implements Bus {
   subscribe(subject: string, handler: Handler): BusSubscription {
     if (this.#isClosed) return { unsubscribe: () => undefined };
     const handlers = this.#handlers.get(subject) ?? new Set();
-    const subscribed = { handler };
-    handlers.add(subscribed);
+    const subscription = { handler };
+    handlers.add(subscription);
     this.#handlers.set(subject, handlers);
     this.#announceInterest();
     return {
       unsubscribe: () => {
-        if (!handlers.delete(subscribed) || handlers.size > 0) return;
+        if (!handlers.delete(subscription) || handlers.size > 0) return;
         if (this.#handlers.get(subject) === handlers) this.#handlers.delete(subject);
         this.#announceInterest();
       },
@@ -210,7 +210,7 @@ export class MeshBus implements Bus {
     for (const name of endpoints.keys()) {
       if (!this.#links.has(name)) this.#links.set(name, this.#linkTo(name));
     }
-    this.#dial();
+    this.#dialUnreachable();
     this.#announceInterest();
     this.#options.onStatus?.();
   }
@@ -232,7 +232,7 @@ export class MeshBus implements Bus {
           // The link is down. Forget which process holds the peer's name, because the peer may come
           // back with a new process id after a restart.
           this.#processIds.delete(peer);
-          this.#dial();
+          this.#dialUnreachable();
         }
         onEvent?.(event);
         onStatus?.();
@@ -240,15 +240,15 @@ export class MeshBus implements Bus {
     });
   }
 
-  /** Dials every unreachable peer until none is left. Each link has its own backoff. */
-  #dial(): void {
+  /** Dials every unreachable peer, and repeats until all are reachable. Each link has its own backoff. */
+  #dialUnreachable(): void {
     if (this.#isClosed || this.#redialTimer !== undefined) return;
-    const missing = [...this.#links.values()].filter(({ open }) => open === undefined);
-    for (const link of missing) link.dial(performance.now());
-    if (missing.length === 0) return;
+    const downLinks = [...this.#links.values()].filter(({ open }) => open === undefined);
+    for (const link of downLinks) link.dial(performance.now());
+    if (downLinks.length === 0) return;
     this.#redialTimer = setTimeout(() => {
       this.#redialTimer = undefined;
-      this.#dial();
+      this.#dialUnreachable();
     }, REDIAL_MS).unref();
   }
 
@@ -259,21 +259,21 @@ export class MeshBus implements Bus {
     queueMicrotask(() => {
       this.#isAnnouncementQueued = false;
       const interest = this.#announcement;
-      let isMissed = false;
+      let needsRetry = false;
       for (const peer of this.#links.keys()) {
-        const isSent = this.#send(peer, meshName(MeshKind.interest), interest);
-        if (!isSent && this.canReach(peer)) isMissed = true;
+        const hasSent = this.#send(peer, meshName(MeshKind.interest), interest);
+        if (!hasSent && this.canReach(peer)) needsRetry = true;
       }
       // A link was full: retry.
-      if (isMissed) setTimeout(() => this.#announceInterest(), REDIAL_MS).unref();
+      if (needsRetry) setTimeout(() => this.#announceInterest(), REDIAL_MS).unref();
     });
   }
 
   get #announcement(): Uint8Array {
     const { endpoint, peers } = this.#options;
-    const { process, endpoints } = peers;
+    const { process: processId, endpoints } = peers;
     return encodeInterest({
-      process,
+      process: processId,
       endpoint,
       peers: endpoints,
       subjects: [...this.#handlers.keys()],
@@ -291,7 +291,7 @@ export class MeshBus implements Bus {
     try {
       const { kind, id, subject } = readMeshName(name);
       if (kind === MeshKind.publish) this.#deliver(subject, payload, undefined);
-      else if (kind === MeshKind.request) this.#answer(from, id, subject, payload);
+      else if (kind === MeshKind.request) this.#onRequest(from, id, subject, payload);
       else if (kind === MeshKind.answer) this.#requests.resolve(id, payload);
       else if (kind === MeshKind.none) {
         this.#requests.reject(id, 'NO_RESPONDERS', 'no subscribers');
@@ -304,30 +304,35 @@ export class MeshBus implements Bus {
   }
 
   #onAnnouncement(from: string, address: string, payload: Uint8Array): AcceptResult {
-    const { process, endpoint, peers: announced, subjects } = decodeInterest(payload);
+    const {
+      process: processId,
+      endpoint,
+      peers: reportedPeers,
+      subjects,
+    } = decodeInterest(payload);
     const { peers } = this.#options;
-    const nameHolder = this.#processIds.get(from);
-    if (nameHolder !== undefined && nameHolder !== process && this.canReach(from)) {
+    const holderProcessId = this.#processIds.get(from);
+    if (holderProcessId !== undefined && holderProcessId !== processId && this.canReach(from)) {
       // Probe the process that holds the name. If it is dead, the probe is not acknowledged and its
       // link closes, so the new process succeeds when it retries.
       this.#send(from, meshName(MeshKind.interest), this.#announcement);
       return 'name-taken';
     }
-    this.#processIds.set(from, process);
+    this.#processIds.set(from, processId);
     this.#interests.set(from, new Set(subjects));
     // Record the sender's own address, then the addresses that it reports for other peers.
     peers.recordVisit(from, { ...endpoint, host: endpoint.host || address });
-    for (const [name, where] of announced) peers.recordReported(name, where);
+    for (const [name, where] of reportedPeers) peers.recordReported(name, where);
     // The peer is up: skip the backoff.
     if (!this.canReach(from)) this.#links.get(from)?.dialNow(performance.now());
     return true;
   }
 
-  #answer(from: string, id: number, subject: string, payload: Uint8Array): void {
+  #onRequest(from: string, id: number, subject: string, payload: Uint8Array): void {
     let isUnanswered = true;
-    const respond = (sent: Payload): void => {
-      const answer = payloadBytes(sent);
-      checkAnswer(answer);
+    const respond = (outgoing: Payload): void => {
+      const answer = payloadBytes(outgoing);
+      assertAnswerFits(answer);
       if (isUnanswered && !this.#isClosed) this.#send(from, meshName(MeshKind.answer, id), answer);
       isUnanswered = false;
     };
@@ -351,7 +356,7 @@ export class MeshBus implements Bus {
       subject,
       payload,
       isRequest: respond !== undefined,
-      respond: respond ?? checkAnswer,
+      respond: respond ?? assertAnswerFits,
     };
     // Iterate over a copy, so that a handler that subscribes meanwhile gets only later messages.
     for (const each of Array.from(handlers)) if (handlers.has(each)) each.handler(message);
@@ -359,6 +364,6 @@ export class MeshBus implements Bus {
   }
 }
 
-function checkAnswer(answer: Payload): void {
+function assertAnswerFits(answer: Payload): void {
   assert(payloadBytes(answer).length <= Limits.frameBytesMax, 'a payload must fit in one frame');
 }

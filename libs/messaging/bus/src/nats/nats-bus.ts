@@ -55,7 +55,7 @@ export type BusEvent =
       readonly kind: 'reconnecting';
       readonly attempts: number;
       readonly forMs: number;
-      /** Set if TLS is known to be the cause. */
+      /** The TLS problem that prevents the connection, if TLS is known to be the cause. */
       readonly fault?: TlsFault | undefined;
     }
   | { readonly kind: 'connected'; readonly server: string; readonly afterMs: number }
@@ -96,10 +96,10 @@ export interface BusCounters {
 
 type Handler = (message: BusMessage) => void;
 
-interface Subscribed {
+interface SubscriptionEntry {
   readonly subject: string;
   readonly onMessage: (message: Msg) => void;
-  /** The NATS library's subscription. Undefined until `#listen` creates it. */
+  /** The NATS library's subscription. Undefined until `#subscribeAtServer` creates it. */
   live: Subscription | undefined;
 }
 
@@ -131,7 +131,7 @@ export class NatsBus implements Bus {
   readonly #liveness: Liveness;
   readonly #hasBeats: boolean;
   /** Subscriptions that the server refused. They are retried on the next connection. */
-  readonly #refusedSubscriptions = new Set<Subscribed>();
+  readonly #refusedSubscriptions = new Set<SubscriptionEntry>();
   #server: NatsServerInfo;
   /**
    * Invariant: undefined from the moment when a connection is given up until the next one is up.
@@ -155,8 +155,8 @@ export class NatsBus implements Bus {
     this.#publisher = new NatsPublisher(connection);
     this.#liveness = new Liveness(connection, () => this.reconnect());
     this.#hasBeats = options.hasBeats ?? false;
-    this.#adopt(socket());
-    this.#listen({
+    this.#useSocket(socket());
+    this.#subscribeAtServer({
       subject: this.#requests.subject,
       onMessage: (message) => this.#requests.handleReply(message),
       live: undefined,
@@ -193,22 +193,24 @@ export class NatsBus implements Bus {
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
-    return this.#requests.open(subject, timeoutMs, (reply) => this.#send(subject, reply, payload));
+    return this.#requests.open(subject, timeoutMs, (replySubject) =>
+      this.#send(subject, replySubject, payload),
+    );
   }
 
   subscribe(subject: string, handler: Handler): BusSubscription {
     // For a subject without wildcards, the subject of each message need not be decoded.
     const literalSubject = /[*>]/.test(subject) ? undefined : subject;
-    const subscribed: Subscribed = {
+    const entry: SubscriptionEntry = {
       subject,
       onMessage: (message) => this.#deliver(literalSubject ?? message.subject, message, handler),
       live: undefined,
     };
-    if (this.#closing === undefined) this.#listen(subscribed);
+    if (this.#closing === undefined) this.#subscribeAtServer(entry);
     return {
       unsubscribe: () => {
-        this.#refusedSubscriptions.delete(subscribed);
-        subscribed.live?.unsubscribe();
+        this.#refusedSubscriptions.delete(entry);
+        entry.live?.unsubscribe();
         this.#publisher.onSubscriptionsChanged();
       },
     };
@@ -246,8 +248,8 @@ export class NatsBus implements Bus {
    * Returns false if the message is dropped. `reply` is the subject for the answer, or '' if no
    * answer is expected.
    */
-  #send(subject: string, reply: string, sent: Payload): boolean {
-    const payload = payloadBytes(sent);
+  #send(subject: string, replySubject: string, outgoing: Payload): boolean {
+    const payload = payloadBytes(outgoing);
     assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     const socket = this.#socket;
     if (socket?.writable !== true || this.#isFull(socket, payload.length)) {
@@ -255,7 +257,7 @@ export class NatsBus implements Bus {
       return false;
     }
     this.#counters.published += 1;
-    this.#publisher.publish(socket, subject, reply, payload);
+    this.#publisher.publish(socket, subject, replySubject, payload);
     if (!this.#hasBeats) {
       this.probe();
       this.companion?.probe();
@@ -278,12 +280,12 @@ export class NatsBus implements Bus {
     return true;
   }
 
-  #listen(subscribed: Subscribed): void {
-    subscribed.live = this.connection.subscribe(subscribed.subject, {
+  #subscribeAtServer(entry: SubscriptionEntry): void {
+    entry.live = this.connection.subscribe(entry.subject, {
       callback: (error, message) => {
         // The only error here is a refused subscription. The library has already closed it.
-        if (error === null) subscribed.onMessage(message);
-        else this.#refusedSubscriptions.add(subscribed);
+        if (error === null) entry.onMessage(message);
+        else this.#refusedSubscriptions.add(entry);
       },
     });
     this.#publisher.onSubscriptionsChanged();
@@ -292,10 +294,10 @@ export class NatsBus implements Bus {
   #deliver(subject: string, message: Msg, handler: Handler): void {
     if (this.#closing !== undefined) return;
     this.#counters.delivered += 1;
-    const reply = message.reply ?? '';
-    const isRequest = reply !== '';
+    const replySubject = message.reply ?? '';
+    const isRequest = replySubject !== '';
     const respond = isRequest
-      ? (answer: Payload): void => void this.#send(reply, '', answer)
+      ? (answer: Payload): void => void this.#send(replySubject, '', answer)
       : ignore;
     try {
       handler({ subject, payload: message.data, isRequest, respond });
@@ -322,7 +324,7 @@ export class NatsBus implements Bus {
   }
 
   /** Uses the socket of a new connection from now on. */
-  #adopt(socket: Socket): void {
+  #useSocket(socket: Socket): void {
     this.#socket = socket;
     this.#liveness.watch(socket);
   }
@@ -366,11 +368,11 @@ export class NatsBus implements Bus {
       socket.destroy();
       return;
     }
-    this.#adopt(socket);
+    this.#useSocket(socket);
     this.#counters.reconnects += 1;
     const refused = [...this.#refusedSubscriptions];
     this.#refusedSubscriptions.clear();
-    for (const subscribed of refused) this.#listen(subscribed);
+    for (const entry of refused) this.#subscribeAtServer(entry);
     const afterMs = performance.now() - this.#outage.sinceMs;
     this.#onEvent({ kind: 'connected', server: this.#server.address, afterMs });
   }

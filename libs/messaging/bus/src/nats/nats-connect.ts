@@ -57,7 +57,7 @@ export interface NatsConnectOptions {
   readonly inboxPrefix: string;
   /** Whether subscriptions get what this connection itself publishes. Default true. */
   readonly hearsItself?: boolean;
-  /** How long `connect` tries while no server answers. Default 10 s. */
+  /** How long `connectNats` tries while no server answers. Default 10 s. */
   readonly connectTimeoutMs?: number;
 }
 
@@ -90,10 +90,10 @@ const VERSION_MIN = '2.9.10';
 const PAYLOAD_BYTES_MIN = Limits.frameBytesMax + 16 * 1024;
 
 /** The options that make the NATS library use our `SocketTransport` instead of its built-in transport. */
-const OWN_TRANSPORT: Omit<ConnectionOptions, 'servers'> = {
+const OWN_TRANSPORT_OPTIONS: Omit<ConnectionOptions, 'servers'> = {
   reconnectToServer: (pool) => {
     // The library calls this hook before every dial. Install our transport each time, because the
-    // transport factory is global, and any call of the library's own `connect` replaces it.
+    // transport factory is global, and any call of the library's own connect function replaces it.
     setTransportFactory({ factory: () => new SocketTransport() });
     return leastRecentlyUsed(pool);
   },
@@ -119,11 +119,12 @@ export async function connectNats(options: NatsConnectOptions): Promise<Connecte
 }
 
 /**
- * A connection outside of the cluster's bus. It tries each server once, and does not reconnect. Closing it
- * does not wait for a server that hangs. Rejects with an error of the library.
+ * Opens a connection that is not part of the cluster's bus. Tries each server once, and does not
+ * reconnect. Closing the connection does not wait for a server that hangs. Rejects with an error of
+ * the library.
  */
 export function connectOnce(options: TransportOptions): Promise<NatsConnection> {
-  return NatsConnectionImpl.connect({ ...options, ...OWN_TRANSPORT, reconnect: false });
+  return NatsConnectionImpl.connect({ ...options, ...OWN_TRANSPORT_OPTIONS, reconnect: false });
 }
 
 export function serverInfoOf(connection: NatsConnection): NatsServerInfo {
@@ -172,7 +173,7 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
   let cause: unknown;
   let refusal: BusConnectError | undefined;
   for (;;) {
-    const attempt = connect(options);
+    const attempt = dialOnce(options);
     // At least 1 ms, because on a busy machine the pause before may have ended after the deadline.
     const leftMs = Math.max(1, deadline - performance.now());
     try {
@@ -185,9 +186,9 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
         (await refusalOf(error, options)) ?? (error instanceof DialTimeout ? refusal : undefined);
       if (refusal !== undefined && wasPreviousDialRefused) break;
     }
-    const wait = reconnectWait();
-    if (performance.now() + wait >= deadline) break;
-    await new Promise((resolve) => setTimeout(resolve, wait));
+    const waitMs = randomReconnectWaitMs();
+    if (performance.now() + waitMs >= deadline) break;
+    await new Promise((resolve) => setTimeout(resolve, waitMs));
   }
   if (refusal !== undefined) throw refusal;
   const why = cause instanceof Error ? ` (${cause.message})` : '';
@@ -228,11 +229,14 @@ function withTimeout(attempt: Promise<Connected>, timeoutMs: number): Promise<Co
   });
 }
 
-async function connect(options: NatsConnectOptions): Promise<Connected> {
-  let newest: Socket;
-  const onSocket = (socket: Socket): void => void (newest = socket);
-  const all: TransportOptions = { ...connectionOptions(options), onSocket };
-  return { connection: await NatsConnectionImpl.connect(all), socket: () => newest };
+async function dialOnce(options: NatsConnectOptions): Promise<Connected> {
+  let latestSocket: Socket;
+  const onSocket = (socket: Socket): void => void (latestSocket = socket);
+  const transportOptions: TransportOptions = { ...connectionOptions(options), onSocket };
+  return {
+    connection: await NatsConnectionImpl.connect(transportOptions),
+    socket: () => latestSocket,
+  };
 }
 
 export function connectionOptions(options: NatsConnectOptions): TransportOptions {
@@ -247,10 +251,10 @@ export function connectionOptions(options: NatsConnectOptions): TransportOptions
     ...(tls === undefined ? {} : { tls: {}, readTls: () => filesOf(tls()) }),
     timeout: tls === undefined ? DIAL_TIMEOUT_MS : TLS_DIAL_TIMEOUT_MS,
     maxReconnectAttempts: -1,
-    reconnectDelayHandler: reconnectWait,
+    reconnectDelayHandler: randomReconnectWaitMs,
     ignoreAuthErrorAbort: true,
     pingInterval: NEVER_MS,
-    ...OWN_TRANSPORT,
+    ...OWN_TRANSPORT_OPTIONS,
   };
 }
 
@@ -259,10 +263,10 @@ export function connectionOptions(options: NatsConnectOptions): TransportOptions
  * connection was just lost, and that server may be hanging.
  */
 function leastRecentlyUsed(servers: readonly Server[]): Server {
-  return servers.reduce((first, each) => (each.lastConnect < first.lastConnect ? each : first));
+  return servers.reduce((oldest, each) => (each.lastConnect < oldest.lastConnect ? each : oldest));
 }
 
-function reconnectWait(): number {
+function randomReconnectWaitMs(): number {
   return RECONNECT_WAIT_MS_MIN + Math.random() * (RECONNECT_WAIT_MS_MAX - RECONNECT_WAIT_MS_MIN);
 }
 

@@ -59,7 +59,7 @@ export function startTls(
   const hosts = servers.map((server) => addressOf(server).host);
   return connectTls(to, files, {
     minVersion: 'TLSv1.3',
-    checkServerIdentity: (_, certificate) => identityFault(hosts, certificate),
+    checkServerIdentity: (_, certificate) => hostNameError(hosts, certificate),
   });
 }
 
@@ -69,7 +69,7 @@ export function startTls(
  */
 export async function tlsFault(
   server: string,
-  read: ReadTls | undefined,
+  readTls: ReadTls | undefined,
   timeoutMs: number,
 ): Promise<TlsFault | undefined> {
   const signal = AbortSignal.timeout(timeoutMs);
@@ -77,23 +77,23 @@ export async function tlsFault(
   const socket = dial({ host, port, ...dialOptions() });
   // Ignore errors that occur after the diagnosis.
   socket.on('error', () => undefined);
-  const at = `the nats-server at ${hostPort(host, port)}`;
+  const serverLabel = `the nats-server at ${hostPort(host, port)}`;
   try {
     const { info } = await greeting(socket, signal);
     const { tls_required: isRequired, tls_available: isOffered } = info;
-    if (read === undefined) {
+    if (readTls === undefined) {
       if (isRequired !== true) return undefined;
-      const message = `${at} requires TLS, but this process has no CA certificate to verify it`;
+      const message = `${serverLabel} requires TLS, but this process has no CA certificate to verify it`;
       return { code: 'TLS_REQUIRED', message };
     }
     if (isRequired !== true && isOffered !== true) {
-      return { code: 'NO_TLS', message: `${at} does not speak TLS` };
+      return { code: 'NO_TLS', message: `${serverLabel} does not speak TLS` };
     }
-    const tls = read();
-    const fault = await handshakeFault(socket, { at, server, tls, signal });
+    const tls = readTls();
+    const fault = await handshakeFault(socket, { at: serverLabel, server, tls, signal });
     // If one of our own certificates is outside its validity period, report that as the cause of
     // the failed handshake.
-    return fault && (ownExpiryFault(at, tls) ?? fault);
+    return fault && (ownExpiryFault(serverLabel, tls) ?? fault);
   } catch {
     return undefined;
   } finally {
@@ -102,14 +102,14 @@ export async function tlsFault(
 }
 
 /** Returns a fault if this process's own certificate or CA has expired or is not valid yet. */
-function ownExpiryFault(at: string, tls: NatsTls): TlsFault | undefined {
+function ownExpiryFault(serverLabel: string, tls: NatsTls): TlsFault | undefined {
   const nowMs = Date.now();
   for (const validity of validitiesOf(filesOf(tls), nowMs)) {
     const why = whyInvalid(validity, nowMs);
     if (why === undefined) continue;
     return {
       code: 'EXPIRED',
-      message: `no TLS with ${at}: the ${validity.kind} of nats_tls ${why}`,
+      message: `no TLS with ${serverLabel}: the ${validity.kind} of nats_tls ${why}`,
     };
   }
   return undefined;
@@ -134,37 +134,40 @@ interface Handshake {
  */
 async function handshakeFault(
   socket: Socket,
-  { at, server, tls, signal }: Handshake,
+  { at: serverLabel, server, tls, signal }: Handshake,
 ): Promise<TlsFault | undefined> {
-  const encrypted = startTls({ socket, host: addressOf(server).host }, [server], filesOf(tls));
+  const tlsSocket = startTls({ socket, host: addressOf(server).host }, [server], filesOf(tls));
   try {
-    await once(encrypted, 'secureConnect', { signal });
+    await once(tlsSocket, 'secureConnect', { signal });
   } catch (error) {
     const code = tlsErrorCode(error);
     if (code === undefined) return undefined;
     return code === 'ERR_TLS_CERT_ALTNAME_INVALID'
-      ? { code: 'OTHER_SERVER', message: `${at} has a certificate for other names` }
+      ? { code: 'OTHER_SERVER', message: `${serverLabel} has a certificate for other names` }
       : {
           code: isExpiry(code) ? 'EXPIRED' : 'SERVER_NOT_TRUSTED',
-          message: `the certificate of ${at} is refused (${code})`,
+          message: `the certificate of ${serverLabel} is refused (${code})`,
         };
   }
   try {
     // In TLS 1.3, the server checks the client certificate only after the client's side of the
     // handshake has finished. So send a PING: the server responds unless it has refused the
     // certificate.
-    encrypted.write('PING\r\n');
-    await once(encrypted, 'data', { signal });
+    tlsSocket.write('PING\r\n');
+    await once(tlsSocket, 'data', { signal });
     return undefined;
   } catch (error) {
     if (signal.aborted) return undefined;
     if (tls.own === undefined) {
-      return { code: 'CERTIFICATE_REQUIRED', message: `${at} requires a client certificate` };
+      return {
+        code: 'CERTIFICATE_REQUIRED',
+        message: `${serverLabel} requires a client certificate`,
+      };
     }
-    const message = `${at} refuses the certificate of this process (${tlsErrorCode(error) ?? 'connection closed'})`;
+    const message = `${serverLabel} refuses the certificate of this process (${tlsErrorCode(error) ?? 'connection closed'})`;
     return { code: 'CERTIFICATE_REFUSED', message };
   } finally {
-    encrypted.destroy();
+    tlsSocket.destroy();
   }
 }
 
@@ -178,7 +181,7 @@ export function tlsErrorCode(error: unknown): string | undefined {
 }
 
 /** The certificate may name any of `hosts`, because all servers form one bus. */
-function identityFault(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
+function hostNameError(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
   const faults = hosts.map((host) => checkServerIdentity(host, certificate));
   return faults.includes(undefined) ? undefined : faults[0];
 }
