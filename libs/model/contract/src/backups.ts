@@ -1,7 +1,8 @@
 /**
  * The requests that a gateway sends to the backup service over the control plane, and the service's
- * answers. The target is the folder or bucket that holds the backups. A request starts a long job
- * without waiting for it. Every answer reports the running job and the result of the last one.
+ * answers. The target (the configured backup destination) is the folder or bucket that holds the
+ * backups. A request starts a long job without waiting for it. Every answer reports the running job
+ * and the result of the last one.
  */
 export type BackupRequest =
   | { readonly kind: 'list' }
@@ -40,7 +41,7 @@ export interface RestoreRequest {
   readonly backup?: string | undefined;
   /** The namespace to restore. Defaults to all namespaces. */
   readonly namespace?: string | undefined;
-  /** Requires `namespace`. */
+  /** Restores only the keys with this prefix. Requires `namespace`. */
   readonly prefix?: string | undefined;
   /** Id or name of the cluster that was backed up. */
   readonly from?: string | undefined;
@@ -163,13 +164,13 @@ export interface BackupTrouble {
   readonly remedy: string;
 }
 
-/** A problem that a node has with one of its backup destinations. */
+/** A problem that a node has with one of its targets. */
 export interface DestinationTrouble extends BackupTrouble {
   /** The node cannot make backups, so another one should. */
   readonly blocksBackups: boolean;
 }
 
-/** Whether a destination can be restored from. Times are Unix times. */
+/** Whether a target can be restored from. Times are Unix times. */
 export interface BackupHealth {
   readonly state: 'restorable' | 'failing' | 'unverified';
   /** The newest point that is proven restorable, and the id of the backup that it begins with. */
@@ -221,7 +222,7 @@ export interface BackupReport {
   readonly trouble: BackupTrouble | undefined;
   /** The running restore, or else the last one. */
   readonly restore?: RestoreState | undefined;
-  /** The request asked for a restore, which was refused. Nothing was changed. */
+  /** The reason why the requested restore was refused, if it was. Nothing was changed then. */
   readonly refused?: BackupTrouble | undefined;
   /** Absent if backups are not copied to a second target. */
   readonly copy?: BackupCopy | undefined;

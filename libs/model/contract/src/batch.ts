@@ -19,13 +19,14 @@ const ENTRY_FORMAT = 2;
 const ENTRY_FORMAT_WITHOUT_EPOCH = 1;
 const ENTRY_FORMAT_CONFIGURATION = 3;
 const BATCH_HEADER_BYTES = 1 + 8 + 8 + 8 + 2;
-const COUNT_OFFSET = BATCH_HEADER_BYTES - 2;
+const COMMAND_COUNT_OFFSET = BATCH_HEADER_BYTES - 2;
 
 export interface BatchHeader {
   readonly session: number;
   readonly batchNo: number;
   /** The gateway has the outcomes of all batches below this number, and will not send them again. */
   readonly doneBelow: number;
+  /** The number of commands in the batch. */
   readonly commands: number;
 }
 
@@ -41,10 +42,10 @@ export function beginBatch(writer: ByteWriter, header: BatchHeader): void {
 
 /** Appends the command that `encode` writes. The 4-byte length in front of it is filled in afterwards. */
 export function appendCommand(writer: ByteWriter, encode: (writer: ByteWriter) => void): void {
-  const at = writer.length;
+  const lengthOffset = writer.length;
   writer.u32(0);
   encode(writer);
-  writer.patchU32(at, writer.length - at - 4);
+  writer.patchU32(lengthOffset, writer.length - lengthOffset - 4);
 }
 
 /**
@@ -87,7 +88,9 @@ function header(reader: ByteReader): BatchHeader {
 
 /** Number of commands of an encoded batch, without decoding anything else. */
 function commandCountOf(batch: Uint8Array): number {
-  return ((batch[COUNT_OFFSET] as number) << 8) | (batch[COUNT_OFFSET + 1] as number);
+  return (
+    ((batch[COMMAND_COUNT_OFFSET] as number) << 8) | (batch[COMMAND_COUNT_OFFSET + 1] as number)
+  );
 }
 
 const ENTRY_HEADER_BYTES = 1 + 8 + 4 + 2;
@@ -167,13 +170,13 @@ function readEntryHeader(reader: ByteReader): EntryHeader {
 export function cutEntry(batches: readonly Uint8Array[]): number {
   let bytes = ENTRY_HEADER_BYTES;
   let commands = 0;
-  let taken = 0;
+  let batchCount = 0;
   for (const batch of batches) {
     bytes += 4 + batch.length;
     commands += commandCountOf(batch);
     const exceedsLimit = bytes > Limits.entryBytesMax || commands > Limits.entryCommandsMax;
-    if (taken > 0 && exceedsLimit) break;
-    taken += 1;
+    if (batchCount > 0 && exceedsLimit) break;
+    batchCount += 1;
   }
-  return taken;
+  return batchCount;
 }

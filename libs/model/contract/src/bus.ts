@@ -43,7 +43,7 @@ export interface Bus {
    * been carried out.
    */
   request: (subject: string, payload: Payload, timeoutMs: number) => Promise<Payload>;
-  /** Messages of one subject arrive in the order in which one sender published them. */
+  /** Messages from one sender on one subject arrive in the order in which they were published. */
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription;
   /**
    * Closes the connection and opens a new one, for a caller that knows it to be dead although it looks alive. Subscriptions are

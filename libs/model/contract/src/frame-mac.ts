@@ -18,7 +18,9 @@ const BLOCK_BYTES = 64;
 const PRIMES: number[] = [];
 for (let n = 2; PRIMES.length < 64; n++) if (PRIMES.every((prime) => n % prime > 0)) PRIMES.push(n);
 const fractionBits = (root: number): number => (root % 1) * 2 ** 32;
-const INITIAL = Int32Array.from(PRIMES.slice(0, 8), (prime) => fractionBits(Math.sqrt(prime)));
+const INITIAL_STATE = Int32Array.from(PRIMES.slice(0, 8), (prime) =>
+  fractionBits(Math.sqrt(prime)),
+);
 const ROUND_CONSTANTS = Int32Array.from(PRIMES, (prime) => fractionBits(Math.cbrt(prime)));
 
 /**
@@ -32,17 +34,17 @@ const result = new Uint8Array(MAC_BYTES);
 
 export class FrameMac {
   readonly #key: KeyObject;
-  /** The hash state after the key's inner pad block. `#outer` is the same for the outer pad. */
-  readonly #inner: Int32Array;
-  readonly #outer: Int32Array;
+  /** The hash state after the key's inner pad block. `#outerPadState` is the same for the outer pad. */
+  readonly #innerPadState: Int32Array;
+  readonly #outerPadState: Int32Array;
 
   constructor(secret: Uint8Array) {
     assert(secret.length >= 16, 'the cluster secret must have at least 16 bytes');
     this.#key = createSecretKey(secret);
     const block = new Uint8Array(BLOCK_BYTES);
     block.set(secret.length > BLOCK_BYTES ? createHash('sha256').update(secret).digest() : secret);
-    this.#inner = stateAfter(block.map((byte) => byte ^ 0x36));
-    this.#outer = stateAfter(block.map((byte) => byte ^ 0x5c));
+    this.#innerPadState = stateAfter(block.map((byte) => byte ^ 0x36));
+    this.#outerPadState = stateAfter(block.map((byte) => byte ^ 0x5c));
   }
 
   /** Overwrites the last `MAC_BYTES` of the frame with the MAC of the rest. */
@@ -64,27 +66,27 @@ export class FrameMac {
       const hmac = createHmac('sha256', this.#key).update(bytes.subarray(0, length));
       return hmac.digest().subarray(0, MAC_BYTES);
     }
-    for (let i = 0; i < 8; i++) state[i] = this.#inner[i] as number;
+    for (let i = 0; i < 8; i++) state[i] = this.#innerPadState[i] as number;
     let at = 0;
     for (; at + BLOCK_BYTES <= length; at += BLOCK_BYTES) {
       loadBlock(bytes, at, BLOCK_BYTES);
       compress();
     }
     loadBlock(bytes, at, length - at);
-    finish(length - at, BLOCK_BYTES + length);
+    hashLastBlock(length - at, BLOCK_BYTES + length);
     for (let i = 0; i < 8; i++) {
       words[i] = state[i] as number;
       words[i + 8] = 0;
-      state[i] = this.#outer[i] as number;
+      state[i] = this.#outerPadState[i] as number;
     }
     // The outer hash, over the 32-byte inner digest that is now in `words`.
-    finish(32, BLOCK_BYTES + 32);
+    hashLastBlock(32, BLOCK_BYTES + 32);
     for (let i = 0; i < MAC_BYTES; i++) result[i] = (state[i >> 2] as number) >>> shiftOf(i);
     return result;
   }
 }
 
-/** Compares the last `MAC_BYTES` of the frame in constant time. */
+/** Whether the frame ends with `mac`. The comparison takes constant time. */
 export function endsWithTag(frame: Uint8Array, mac: Uint8Array): boolean {
   const at = frame.length - MAC_BYTES;
   let difference = 0;
@@ -93,7 +95,7 @@ export function endsWithTag(frame: Uint8Array, mac: Uint8Array): boolean {
 }
 
 function stateAfter(block: Uint8Array): Int32Array {
-  state.set(INITIAL);
+  state.set(INITIAL_STATE);
   loadBlock(block, 0, BLOCK_BYTES);
   compress();
   return state.slice();
@@ -123,9 +125,9 @@ function loadBlock(bytes: Uint8Array, at: number, count: number): void {
 /**
  * Pads and hashes the last block, which has `count` bytes. The padding is the byte 0x80, zeros, and
  * the input's length in bits as 8 bytes. If that length does not fit, it goes into an extra block.
- * `totalBytes` includes the key's pad block.
+ * `totalBytes` includes the first block, which HMAC derives from the key.
  */
-function finish(count: number, totalBytes: number): void {
+function hashLastBlock(count: number, totalBytes: number): void {
   words[count >> 2] = (words[count >> 2] as number) | (0x80 << shiftOf(count));
   if (count >= BLOCK_BYTES - 8) {
     compress();

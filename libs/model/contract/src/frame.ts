@@ -232,7 +232,7 @@ export class FrameCodec {
   readonly #mac: FrameMac;
   readonly #secondMac: FrameMac | undefined;
   /** Cluster, group and sender, encoded. */
-  readonly #names: Uint8Array;
+  readonly #encodedOwnNames: Uint8Array;
   readonly #identity: FrameIdentity;
   readonly #refusalCounts = new Map<FrameRefusal, number>();
   readonly #secondSecretCounts = new Map<string, number>();
@@ -247,7 +247,7 @@ export class FrameCodec {
     this.#identity = identity;
     this.#mac = new FrameMac(signingSecret);
     this.#secondMac = secondSecret && new FrameMac(secondSecret);
-    this.#names = new ByteWriter()
+    this.#encodedOwnNames = new ByteWriter()
       .bytes8(encodeUtf8(identity.cluster))
       .bytes8(encodeUtf8(identity.group))
       .bytes8(encodeUtf8(`${identity.sender.role}/${identity.sender.name}`))
@@ -272,12 +272,14 @@ export class FrameCodec {
     const { sender, localTag } = this.#identity;
     assert(sendersOf[kind].includes(sender.role), 'this role may not send this kind');
     const tag = ALWAYS_SIGNED.has(kind) ? undefined : localTag;
-    const frame = ByteWriter.pooled(FIXED_BYTES + this.#names.length + body.length + MAC_BYTES)
+    const frame = ByteWriter.pooled(
+      FIXED_BYTES + this.#encodedOwnNames.length + body.length + MAC_BYTES,
+    )
       .u8(VERSION)
       .u8(kind)
       .u64(sender.incarnation)
       .u64(atTerm)
-      .raw(this.#names)
+      .raw(this.#encodedOwnNames)
       .bytes32(body)
       .raw(tag ?? MAC_PLACEHOLDER)
       .finish();
@@ -287,7 +289,7 @@ export class FrameCodec {
 
   /** The frame, or undefined when it is refused. `kinds` lists the accepted frame kinds. */
   open(payload: Payload, ...kinds: readonly FrameKind[]): Frame | undefined {
-    const result = this.#open(payloadBytes(payload), kinds);
+    const result = this.#parseAndVerify(payloadBytes(payload), kinds);
     if (typeof result !== 'string') return result;
     this.#recordRefusal(result);
     return undefined;
@@ -326,8 +328,9 @@ export class FrameCodec {
     // frame is checked as bytes by `receive`, which also counts refusals.
     if (payload instanceof ValueFrame && payload.format === format) {
       const { cluster, group } = payload.codec.#identity;
-      const isOurs = cluster === this.#identity.cluster && group === this.#identity.group;
-      if (isOurs) return payload as Frame<Body>;
+      const isSameClusterAndGroup =
+        cluster === this.#identity.cluster && group === this.#identity.group;
+      if (isSameClusterAndGroup) return payload as Frame<Body>;
     }
     const received = this.receive(payload, format.kind, format.decode);
     if (received === undefined) return undefined;
@@ -335,7 +338,7 @@ export class FrameCodec {
     return { kind: frame.kind, sender: frame.sender, term: frame.term, body };
   }
 
-  /** Counts a frame that its receiver refuses for what is in its body. */
+  /** Counts a frame that its receiver has refused because of the body's content. */
   recordRefusal(reason: FrameRefusal): void {
     this.#recordRefusal(reason);
   }
@@ -345,7 +348,7 @@ export class FrameCodec {
     this.onRefused?.();
   }
 
-  #open(bytes: Uint8Array, kinds: readonly FrameKind[]): Frame | FrameRefusal {
+  #parseAndVerify(bytes: Uint8Array, kinds: readonly FrameKind[]): Frame | FrameRefusal {
     const reader = new ByteReader(bytes);
     try {
       if (reader.u8() !== VERSION) return FrameRefusal.version;
@@ -356,9 +359,9 @@ export class FrameCodec {
       const { localTag } = this.#identity;
       // Look for a recent sender whose encoded names come next in the frame. `skipIfNext` consumes
       // the bytes only if they match.
-      const known = this.#recentSenders.find(({ bytes: names }) => reader.skipIfNext(names));
-      const from = known ?? this.#readNames(reader);
-      if (from === undefined) return FrameRefusal.cluster;
+      const recentSender = this.#recentSenders.find(({ bytes: names }) => reader.skipIfNext(names));
+      const claimedSender = recentSender ?? this.#readNames(reader);
+      if (claimedSender === undefined) return FrameRefusal.cluster;
       const body = reader.bytes32();
       if (reader.remaining !== MAC_BYTES) return FrameRefusal.malformed;
       const isLocal = localTag !== undefined && endsWithTag(bytes, localTag);
@@ -367,10 +370,10 @@ export class FrameCodec {
       if (!isLocalOrFirstSecret && this.#secondMac?.hasValidMac(bytes) !== true) {
         return isArchived ? FrameRefusal.archiveMac : FrameRefusal.mac;
       }
-      const { role, name } = from;
+      const { role, name } = claimedSender;
       if (role === undefined || !sendersOf[kind].includes(role)) return FrameRefusal.role;
-      if (known === undefined)
-        this.#recentSenders = [from, ...this.#recentSenders].slice(0, RECENT_SENDERS_MAX);
+      if (recentSender === undefined)
+        this.#recentSenders = [claimedSender, ...this.#recentSenders].slice(0, RECENT_SENDERS_MAX);
       if (!isLocalOrFirstSecret && !isArchived) {
         const sender = `${role}/${name}`;
         this.#secondSecretCounts.set(sender, (this.#secondSecretCounts.get(sender) ?? 0) + 1);
@@ -387,12 +390,12 @@ export class FrameCodec {
     const { cluster, group } = this.#identity;
     const start = reader.offset;
     if (reader.name8() !== cluster || reader.name8() !== group) return undefined;
-    const from = reader.name8();
-    const role = EVERY_ROLE.find((each) => from.startsWith(`${each}/`));
+    const claimedSender = reader.name8();
+    const role = EVERY_ROLE.find((each) => claimedSender.startsWith(`${each}/`));
     return {
       bytes: reader.bytesSince(start).slice(),
       role,
-      name: from.slice(from.indexOf('/') + 1),
+      name: claimedSender.slice(claimedSender.indexOf('/') + 1),
     };
   }
 }

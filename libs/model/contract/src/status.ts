@@ -60,7 +60,10 @@ export interface WrongClock {
 }
 
 export interface StatusRequest {
-  /** The clock of the process that asks. The leader's answer then has `time`. */
+  /**
+   * The clock of the process that asks. The leader's answer then reports log time, in
+   * `ConsensusStatus.time`.
+   */
   readonly clock?: ProcessClock;
   /** If set, the answer includes `encryption`. */
   readonly encryption?: EncryptionRequest;
@@ -68,7 +71,7 @@ export interface StatusRequest {
   readonly protection?: Protection;
   /** The state's feature level, as far as the requesting gateway knows. */
   readonly featureLevel?: number;
-  /** The requesting gateway's claim, once it has a session. */
+  /** The requesting gateway's session and supported feature level. Set once the gateway has a session. */
   readonly gateway?: GatewayClaim | undefined;
   /**
    * The indexes of log entries whose timings the sender needs for a request trace. The answer has
@@ -102,7 +105,7 @@ export interface ConsensusStatus {
   readonly diskFault?: DiskFault | undefined;
   /** The highest feature level that the process supports. */
   readonly knows?: number;
-  /** The claims that gateways have reported recently. */
+  /** The sessions and supported feature levels that gateways have reported recently. */
   readonly gateways?: readonly GatewayClaim[];
   readonly protections?: readonly ReportedProtection[];
   /** Undefined until the cluster is founded. */
@@ -190,8 +193,9 @@ export interface StorageStatus {
   /** The feature level of the storage's state. */
   readonly featureLevel?: number;
   /**
-   * The gateways' live sessions. Reported only while `featureLevel` is below `knows`, because
-   * raising the level requires that every session's gateway supports the new one.
+   * The gateways' live sessions. Reported only while the state's feature level is below the highest
+   * that this process supports, because raising the level requires that every session's gateway
+   * supports the new one.
    */
   readonly sessions?: readonly LiveSession[];
   readonly appliedIndex: number;

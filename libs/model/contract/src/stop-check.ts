@@ -108,7 +108,7 @@ function decideVerdict(
   const voters = members.filter(({ role }) => role === 'voter').map((each) => each.node);
   const otherVoters = voters.filter((each) => each !== node);
   const faultLines = (name: string | undefined): readonly string[] => {
-    const fault = unfitReason(reportOf(name, status), targetIndex) ?? fullDiskOf(name, status);
+    const fault = unfitReason(reportOf(name, status), targetIndex) ?? fullDiskFaultOf(name, status);
     return fault === undefined ? [] : [`${name}: ${fault}.`];
   };
   const faultsOfOthers = otherVoters.flatMap(faultLines);
@@ -122,13 +122,13 @@ function decideVerdict(
     // or two voters.
     reasons.push(`With fewer than 3 voters, the store is unavailable while ${node} is down.`);
   } else if (voters.includes(node) && fitCount < majority) {
-    const count = `${fitCount} of ${voters.length} voters would work, and writes need ${majority}`;
-    reasons.push(`Without ${node}, ${count}.`);
+    const shortfallText = `${fitCount} of ${voters.length} voters would work, and writes need ${majority}`;
+    reasons.push(`Without ${node}, ${shortfallText}.`);
   }
-  const lostKey = status.ownWarnings?.find(({ topic }) => topic === 'master-key');
-  if (lostKey !== undefined)
-    reasons.push(`${node} would not be able to start again, because ${lostKey.text}`);
-  const warnings = warningsOf(node, otherVoters.length > 0 && list.leader === node, status);
+  const masterKeyWarning = status.ownWarnings?.find(({ topic }) => topic === 'master-key');
+  if (masterKeyWarning !== undefined)
+    reasons.push(`${node} would not be able to start again, because ${masterKeyWarning.text}`);
+  const warnings = stopWarningsOf(node, otherVoters.length > 0 && list.leader === node, status);
   return reasons.length === 0
     ? { can_stop: true, reasons, warnings: [...faultLines(node), ...faultsOfOthers, ...warnings] }
     : { can_stop: false, reasons: [...reasons, ...faultsOfOthers], warnings };
@@ -136,22 +136,22 @@ function decideVerdict(
 
 function unfitReason(report: Report, targetIndex: number): string | undefined {
   const reached = reachedIndexOf(report);
-  const lag = report.match_index
+  const lagText = report.match_index
     ? `lags, at entry ${reached} of ${targetIndex}`
     : 'no leader has confirmed its log yet';
-  return faultLineOf(report) ?? (reached < targetIndex ? lag : undefined);
+  return faultLineOf(report) ?? (reached < targetIndex ? lagText : undefined);
 }
 
 /**
  * Returns a fault if the node's disk is full. The health report does not cover this case, because a
  * member with a full disk reports itself healthy until its log needs a new file.
  */
-function fullDiskOf(node: string | undefined, { capacity = [] }: Status): string | undefined {
+function fullDiskFaultOf(node: string | undefined, { capacity = [] }: Status): string | undefined {
   const disk = capacity.find((each) => each.node === node && each.resource === 'storage');
   return (disk?.used_percent ?? 0) >= 100 ? 'has no free disk space' : undefined;
 }
 
-function warningsOf(node: string, leadsOthers: boolean, status: Status): readonly string[] {
+function stopWarningsOf(node: string, leadsOthers: boolean, status: Status): readonly string[] {
   const fileWarnings = status.ownWarnings?.filter(
     ({ topic }) => topic === 'secrets' || topic === 'tls',
   );
@@ -170,8 +170,8 @@ function warningsOf(node: string, leadsOthers: boolean, status: Status): readonl
   }
   const { node: backupNode, standby = [] } = status.backups ?? {};
   if (backupNode === node) {
-    const until = standby.length === 0 ? '' : `, or ${standby.join(' or ')} takes over`;
-    warnings.push(`${node} makes the backups. They pause until it is back${until}.`);
+    const takeoverText = standby.length === 0 ? '' : `, or ${standby.join(' or ')} takes over`;
+    warnings.push(`${node} makes the backups. They pause until it is back${takeoverText}.`);
   }
   return warnings;
 }

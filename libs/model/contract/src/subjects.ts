@@ -125,13 +125,13 @@ export class Subjects {
   /** Prefix of the subjects at which one process receives answers. */
   inbox(role: SenderRole, name: string): string {
     assert(isSubjectToken(name), 'name must match [a-z0-9][a-z0-9-]{0,62}');
-    return inbox(this.#cluster, role, name);
+    return inboxPrefix(this.#cluster, role, name);
   }
 
   #subject(role: Exclude<SenderRole, 'backup'>, name: string, operation: string): string {
     const byName = this.#cache[role];
-    const known = byName.get(name)?.get(operation);
-    if (known !== undefined) return known;
+    const cached = byName.get(name)?.get(operation);
+    if (cached !== undefined) return cached;
     assert(
       role !== 'gateway' || isSubjectToken(name),
       'gateway name must match [a-z0-9][a-z0-9-]{0,62}',
@@ -143,7 +143,7 @@ export class Subjects {
   }
 }
 
-function inbox(cluster: string, role: string, name: string): string {
+function inboxPrefix(cluster: string, role: string, name: string): string {
   return `kv.${cluster}.inbox.${role}.${name}`;
 }
 
@@ -156,8 +156,8 @@ export interface BusIdentity {
   readonly cluster: string;
   readonly group: string;
   /**
-   * The role `node` is one process that runs the consensus and storage services called `name`, and
-   * a gateway.
+   * The role `node` is one process that runs three services. Its consensus and storage are named by
+   * `name`, and its gateway by `gateway`.
    */
   readonly role: SenderRole | 'node';
   readonly name: string;
@@ -178,13 +178,13 @@ interface BusPermissions {
 export function busPermissions(identity: BusIdentity): BusPermissions {
   const { role, name, gateway = name } = identity;
   if (role !== 'node') return permissionsOf({ ...identity, role });
-  const parts = [
+  const servicePermissions = [
     permissionsOf({ ...identity, role: SenderRole.consensus }),
     permissionsOf({ ...identity, role: SenderRole.storage }),
     permissionsOf({ ...identity, role: SenderRole.gateway, name: gateway }),
   ];
   const unionOf = (direction: keyof BusPermissions): readonly string[] => [
-    ...new Set(parts.flatMap((each) => each[direction])),
+    ...new Set(servicePermissions.flatMap((each) => each[direction])),
   ];
   return { publish: unionOf('publish'), subscribe: unionOf('subscribe') };
 }
@@ -198,10 +198,10 @@ function permissionsOf({
   const prefix = `kv.${cluster}.${group}`;
   const inboxesOf = (...roles: readonly SenderRole[]): string[] =>
     roles.map((to) => `kv.${cluster}.inbox.${to}.>`);
-  const own = `${prefix}.${role}.${name}`;
-  const ownSubjects = [`${own}.*`, `${inbox(cluster, role, name)}.>`];
+  const ownPrefix = `${prefix}.${role}.${name}`;
+  const ownSubjects = [`${ownPrefix}.*`, `${inboxPrefix(cluster, role, name)}.>`];
   // A process sends `hello` to its own name, to detect another process that uses the name.
-  const hello = `${own}.hello`;
+  const hello = `${ownPrefix}.hello`;
   switch (role) {
     case SenderRole.consensus:
       return {

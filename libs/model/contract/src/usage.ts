@@ -3,7 +3,7 @@
  * past minute, and capacity. Older versions neither request nor report them.
  */
 
-/** How long the leader took for an entry. */
+/** How long the leader took to commit a log entry. */
 export interface CommitTimes {
   readonly index: number;
   /** Time from the arrival of the entry's first batch until it was proposed. */
@@ -14,7 +14,7 @@ export interface CommitTimes {
   readonly syncMs?: number;
 }
 
-/** How long a storage took for an entry. */
+/** How long a storage took to apply a log entry. */
 export interface ApplyTimes {
   readonly index: number;
   readonly applyMs: number;
@@ -29,7 +29,7 @@ export interface ProcessUsage {
   readonly memoryBytes: number;
 }
 
-/** Consensus figures for the last minute. A time is absent if nothing was measured. */
+/** Consensus figures for the last minute. A latency is absent if nothing was measured. */
 export interface ConsensusUsage {
   readonly process: ProcessUsage;
   readonly electionsWon: number;
@@ -110,16 +110,16 @@ const KEPT_ENTRIES = 2_048;
 /** Maximum number of entries in one request for timings. */
 export const TIMES_ASKED_MAX = 512;
 
-/** The times of the newest entries. */
+/** A ring buffer with the timings of the newest log entries. */
 export class RecentTimes<Times extends { readonly index: number }> {
-  readonly #kept = new Array<Times | undefined>(KEPT_ENTRIES);
+  readonly #ring = new Array<Times | undefined>(KEPT_ENTRIES);
 
   put(times: Times): void {
-    this.#kept[times.index % KEPT_ENTRIES] = times;
+    this.#ring[times.index % KEPT_ENTRIES] = times;
   }
 
   get(index: number): Times | undefined {
-    const times = this.#kept[index % KEPT_ENTRIES];
+    const times = this.#ring[index % KEPT_ENTRIES];
     return times?.index === index ? times : undefined;
   }
 

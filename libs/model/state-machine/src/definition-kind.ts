@@ -37,8 +37,8 @@ export interface DefinitionKind {
   /** The text fields of administrative requests that the audit log records. List none that can hold a secret or a value. */
   readonly audit: { readonly textFields: readonly string[] };
   /**
-   * Encodes the state that the state machine maintains for a definition. Readers get it as
-   * `FoundDefinition.state`.
+   * Encodes a definition's status: the data that the state machine maintains for it. Readers get
+   * these bytes as `FoundDefinition.state`.
    */
   readonly status: ((keyspace: Keyspace, id: DefinitionId) => Uint8Array) | undefined;
 }

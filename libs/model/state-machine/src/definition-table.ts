@@ -62,20 +62,20 @@ export interface FoundDefinition extends Definition {
 
 export class DefinitionTable {
   readonly #store: OrderedStore;
-  readonly #state: SystemState;
-  readonly #counts = new Map<string, number>();
+  readonly #systemState: SystemState;
+  readonly #countsByKind = new Map<string, number>();
   #lastVersion = 0;
 
   /** Throws `DecodeError`. */
   constructor(store: OrderedStore, state: SystemState) {
     this.#store = store;
-    this.#state = state;
+    this.#systemState = state;
     const totals = store.get(DEFINITION_TOTALS_KEY);
     if (totals === undefined) return;
     const reader = new ByteReader(totals);
     this.#lastVersion = reader.u64();
     for (let left = reader.u8(); left > 0; left--) {
-      this.#counts.set(decodeUtf8(reader.bytes8()), reader.u32());
+      this.#countsByKind.set(decodeUtf8(reader.bytes8()), reader.u32());
     }
     reader.end();
   }
@@ -88,7 +88,7 @@ export class DefinitionTable {
 
   /** Yields the definitions in id order. The store must not be written during the iteration. */
   *ofKind(kind: string): Iterable<Definition> {
-    if (!this.#counts.has(kind)) return;
+    if (!this.#countsByKind.has(kind)) return;
     for (const { value } of this.#store.scan(definitionBounds([kind]))) {
       yield decodeDefinition(value);
     }
@@ -96,24 +96,28 @@ export class DefinitionTable {
 
   /** Whether another definition of this kind may be created. */
   hasRoom(kind: string): boolean {
-    const count = this.#counts.get(kind);
-    return count === undefined ? this.#counts.size < KINDS_MAX : count < DEFINITIONS_PER_KIND_MAX;
+    const count = this.#countsByKind.get(kind);
+    return count === undefined
+      ? this.#countsByKind.size < KINDS_MAX
+      : count < DEFINITIONS_PER_KIND_MAX;
   }
 
   /** Creates the definition, or replaces `existing` and keeps its claim. Returns the new version. */
   set(id: DefinitionId, body: Uint8Array, existing: Definition | undefined): number {
-    const definition = { id, body, changedAt: this.#state.logTime, claim: existing?.claim };
+    const definition = { id, body, changedAt: this.#systemState.logTime, claim: existing?.claim };
     return this.#write(definition, existing === undefined ? 1 : 0);
   }
 
   /** Whether another holder has an unexpired claim. */
   isHeldByOther({ claim }: Definition, holder: string): boolean {
-    return claim !== undefined && claim.holder !== holder && claim.expiresAt > this.#state.logTime;
+    return (
+      claim !== undefined && claim.holder !== holder && claim.expiresAt > this.#systemState.logTime
+    );
   }
 
   /** Returns the new version. */
   claim(existing: Definition, holder: string, ttlMs: number): number {
-    const claim = { holder, expiresAt: after(this.#state.logTime, ttlMs) };
+    const claim = { holder, expiresAt: after(this.#systemState.logTime, ttlMs) };
     return this.#write({ ...existing, claim }, 0);
   }
 
@@ -132,7 +136,7 @@ export class DefinitionTable {
    */
   #write(definition: Omit<Definition, 'version'>, countChange: number): number {
     // A restore raises `idBase`, so that versions from before the restore are not reused.
-    const version = Math.max(this.#lastVersion, this.#state.idBase) + 1;
+    const version = Math.max(this.#lastVersion, this.#systemState.idBase) + 1;
     this.#lastVersion = version;
     const writer = new ByteWriter(definition.body.length + 128);
     writeDefinition(writer, { ...definition, version });
@@ -142,11 +146,11 @@ export class DefinitionTable {
   }
 
   #saveTotals(kind: string, countChange: number): void {
-    const count = (this.#counts.get(kind) ?? 0) + countChange;
-    if (count === 0) this.#counts.delete(kind);
-    else this.#counts.set(kind, count);
-    const writer = new ByteWriter().u64(this.#lastVersion).u8(this.#counts.size);
-    for (const [name, each] of this.#counts) writer.bytes8(encodeUtf8(name)).u32(each);
+    const count = (this.#countsByKind.get(kind) ?? 0) + countChange;
+    if (count === 0) this.#countsByKind.delete(kind);
+    else this.#countsByKind.set(kind, count);
+    const writer = new ByteWriter().u64(this.#lastVersion).u8(this.#countsByKind.size);
+    for (const [name, each] of this.#countsByKind) writer.bytes8(encodeUtf8(name)).u32(each);
     this.#store.put(DEFINITION_TOTALS_KEY, writer.finish());
   }
 }

@@ -35,14 +35,14 @@ export class JsonScanner {
    */
   readonly starts: number[];
   readonly ends: number[];
-  readonly #paths: readonly (readonly Segment[])[];
+  readonly #pointerSegments: readonly (readonly Segment[])[];
   #bytes = NOTHING;
   #problem = '';
   /** Whether the last scanned string contains an escape. */
   #hasEscape = false;
 
   constructor(pointers: readonly string[]) {
-    this.#paths = pointers.map((pointer) => pointer.split('/').slice(1).map(segmentOf));
+    this.#pointerSegments = pointers.map((pointer) => pointer.split('/').slice(1).map(segmentOf));
     this.starts = pointers.map(() => -1);
     this.ends = pointers.map(() => -1);
   }
@@ -57,9 +57,13 @@ export class JsonScanner {
     const hasBom = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
     // The last argument is a mask with one bit for each pointer. All bits are set, because every
     // pointer starts at the root value.
-    let end = this.#scanValue(this.#skipSpace(hasBom ? 3 : 0), 0, (1 << this.#paths.length) - 1);
+    let end = this.#scanValue(
+      this.#skipSpace(hasBom ? 3 : 0),
+      0,
+      (1 << this.#pointerSegments.length) - 1,
+    );
     if (end !== FAILED && this.#skipSpace(end) < bytes.length)
-      end = this.#invalid(this.#skipSpace(end));
+      end = this.#failAsNotJson(this.#skipSpace(end));
     this.#bytes = NOTHING;
     return end === FAILED ? this.#problem : undefined;
   }
@@ -68,12 +72,12 @@ export class JsonScanner {
   elements(array: Uint8Array, limit: number): Uint8Array[] {
     this.#bytes = array;
     const elements: Uint8Array[] = [];
-    let at = this.#skipSpace(1);
-    while (at < array.length - 1 && elements.length < limit) {
+    let offset = this.#skipSpace(1);
+    while (offset < array.length - 1 && elements.length < limit) {
       // Scan at depth 1, looking for no pointer. Then step over the comma or the closing bracket.
-      const end = this.#scanValue(at, 1, 0);
-      elements.push(array.subarray(at, end));
-      at = this.#skipSpace(this.#skipSpace(end) + 1);
+      const end = this.#scanValue(offset, 1, 0);
+      elements.push(array.subarray(offset, end));
+      offset = this.#skipSpace(this.#skipSpace(end) + 1);
     }
     this.#bytes = NOTHING;
     return elements;
@@ -81,120 +85,121 @@ export class JsonScanner {
 
   /**
    * Scans one value. Like `#scanContainer`, `#scanString` and `#scanScalar`, it returns the offset after the
-   * value, or `FAILED`. Bit n of `onPath` is set if the first `depth` segments of pointer n lead to
+   * value, or `FAILED`. Bit n of `pointerMask` is set if the first `depth` segments of pointer n lead to
    * this value.
    */
-  #scanValue(at: number, depth: number, onPath: number): number {
-    const first = this.#bytes[at];
+  #scanValue(offset: number, depth: number, pointerMask: number): number {
+    const first = this.#bytes[offset];
     let end: number;
-    if (first === QUOTE) end = this.#scanString(at);
-    else if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) end = this.#scanScalar(at);
+    if (first === QUOTE) end = this.#scanString(offset);
+    else if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) end = this.#scanScalar(offset);
     else if (depth === DEPTH_MAX) end = this.#fail(`is nested deeper than ${DEPTH_MAX} levels`);
-    else end = this.#scanContainer(at, depth, onPath);
+    else end = this.#scanContainer(offset, depth, pointerMask);
     // Record the offsets for each pointer that ends at this value.
-    for (let n = 0; onPath >> n !== 0; n++) {
-      if ((onPath & (1 << n)) === 0 || this.#paths[n]?.length !== depth) continue;
-      this.starts[n] = at;
+    for (let n = 0; pointerMask >> n !== 0; n++) {
+      if ((pointerMask & (1 << n)) === 0 || this.#pointerSegments[n]?.length !== depth) continue;
+      this.starts[n] = offset;
       this.ends[n] = end;
     }
     return end;
   }
 
-  #scanContainer(open: number, depth: number, onPath: number): number {
+  #scanContainer(openingOffset: number, depth: number, pointerMask: number): number {
     const bytes = this.#bytes;
-    const isObject = bytes[open] === OPEN_OBJECT;
-    const close = isObject ? CLOSE_OBJECT : CLOSE_ARRAY;
-    let at = this.#skipSpace(open + 1);
-    if (bytes[at] === close) return at + 1;
-    // `seen` has a bit for each pointer that an earlier member has matched. A second match means
+    const isObject = bytes[openingOffset] === OPEN_OBJECT;
+    const closingByte = isObject ? CLOSE_OBJECT : CLOSE_ARRAY;
+    let offset = this.#skipSpace(openingOffset + 1);
+    if (bytes[offset] === closingByte) return offset + 1;
+    // `seenPointers` has a bit for each pointer that an earlier member has matched. A second match means
     // that the member is repeated.
-    for (let position = 0, seen = 0; ; position++) {
+    for (let arrayIndex = 0, seenPointers = 0; ; arrayIndex++) {
       let matchedPointers: number;
       if (isObject) {
-        const end = bytes[at] === QUOTE ? this.#scanString(at) : this.#invalid(at);
+        const end =
+          bytes[offset] === QUOTE ? this.#scanString(offset) : this.#failAsNotJson(offset);
         if (end === FAILED) return FAILED;
-        matchedPointers = this.#matchName(at + 1, end - 1, depth, onPath);
-        if ((matchedPointers & seen) !== 0)
-          return this.#fail(`has an indexed member twice (at byte ${at})`);
-        seen |= matchedPointers;
-        at = this.#skipSpace(end);
-        if (bytes[at] !== COLON) return this.#invalid(at);
-        at = this.#skipSpace(at + 1);
+        matchedPointers = this.#matchName(offset + 1, end - 1, depth, pointerMask);
+        if ((matchedPointers & seenPointers) !== 0)
+          return this.#fail(`has an indexed member twice (at byte ${offset})`);
+        seenPointers |= matchedPointers;
+        offset = this.#skipSpace(end);
+        if (bytes[offset] !== COLON) return this.#failAsNotJson(offset);
+        offset = this.#skipSpace(offset + 1);
       } else {
-        matchedPointers = this.#matchIndex(position, depth, onPath);
+        matchedPointers = this.#matchIndex(arrayIndex, depth, pointerMask);
       }
-      at = this.#scanValue(at, depth + 1, matchedPointers);
-      if (at === FAILED) return FAILED;
-      at = this.#skipSpace(at);
-      if (bytes[at] === close) return at + 1;
-      if (bytes[at] !== COMMA) return this.#invalid(at);
-      at = this.#skipSpace(at + 1);
+      offset = this.#scanValue(offset, depth + 1, matchedPointers);
+      if (offset === FAILED) return FAILED;
+      offset = this.#skipSpace(offset);
+      if (bytes[offset] === closingByte) return offset + 1;
+      if (bytes[offset] !== COMMA) return this.#failAsNotJson(offset);
+      offset = this.#skipSpace(offset + 1);
     }
   }
 
-  /** Returns the bits of `onPath` whose pointers continue with the name between `from` and `to`. */
-  #matchName(from: number, to: number, depth: number, onPath: number): number {
-    if (onPath === 0) return 0;
+  /** Returns the bits of `pointerMask` whose pointers continue with the name between `from` and `to`. */
+  #matchName(from: number, to: number, depth: number, pointerMask: number): number {
+    if (pointerMask === 0) return 0;
     const text = this.#hasEscape ? unescaped(this.#bytes, from, to) : this.#bytes;
     const start = this.#hasEscape ? 0 : from;
     const length = this.#hasEscape ? text.length : to - from;
     let matchedPointers = 0;
-    for (let n = 0; onPath >> n !== 0; n++) {
-      const name = this.#paths[n]?.[depth]?.name;
+    for (let n = 0; pointerMask >> n !== 0; n++) {
+      const name = this.#pointerSegments[n]?.[depth]?.name;
       if (name?.length === length && matchesAt(text, start, name)) matchedPointers |= 1 << n;
     }
-    return matchedPointers & onPath;
+    return matchedPointers & pointerMask;
   }
 
-  #matchIndex(position: number, depth: number, onPath: number): number {
+  #matchIndex(arrayIndex: number, depth: number, pointerMask: number): number {
     let matchedPointers = 0;
-    for (let n = 0; onPath >> n !== 0; n++) {
-      if (this.#paths[n]?.[depth]?.position === position) matchedPointers |= 1 << n;
+    for (let n = 0; pointerMask >> n !== 0; n++) {
+      if (this.#pointerSegments[n]?.[depth]?.position === arrayIndex) matchedPointers |= 1 << n;
     }
-    return matchedPointers & onPath;
+    return matchedPointers & pointerMask;
   }
 
-  #scanString(open: number): number {
+  #scanString(openingOffset: number): number {
     const bytes = this.#bytes;
     this.#hasEscape = false;
-    let at = open + 1;
-    while (at < bytes.length) {
-      const byte = bytes[at] as number;
-      if (byte === QUOTE) return at + 1;
+    let offset = openingOffset + 1;
+    while (offset < bytes.length) {
+      const byte = bytes[offset] as number;
+      if (byte === QUOTE) return offset + 1;
       // The length of this character or escape in bytes. 0 marks it as invalid, as a control
       // character is.
       let length = byte < 0x20 ? 0 : 1;
-      if (byte >= 0x80) length = sequenceLength(bytes, at);
+      if (byte >= 0x80) length = sequenceLength(bytes, offset);
       else if (byte === BACKSLASH) {
-        length = escapeLength(bytes, at);
+        length = escapeLength(bytes, offset);
         this.#hasEscape = true;
       }
       if (length === 0) break;
-      at += length;
+      offset += length;
     }
-    return this.#invalid(at);
+    return this.#failAsNotJson(offset);
   }
 
-  #scanScalar(at: number): number {
-    const end = numberEnd(this.#bytes, at);
+  #scanScalar(offset: number): number {
+    const end = numberEnd(this.#bytes, offset);
     if (end !== FAILED) return end;
     for (const literal of LITERALS)
-      if (matchesAt(this.#bytes, at, literal)) return at + literal.length;
-    return this.#invalid(at);
+      if (matchesAt(this.#bytes, offset, literal)) return offset + literal.length;
+    return this.#failAsNotJson(offset);
   }
 
   #skipSpace(from: number): number {
     const bytes = this.#bytes;
-    let at = from;
-    for (; at < bytes.length; at++) {
-      const byte = bytes[at];
+    let offset = from;
+    for (; offset < bytes.length; offset++) {
+      const byte = bytes[offset];
       if (byte !== 0x20 && byte !== 0x0a && byte !== 0x0d && byte !== 0x09) break;
     }
-    return at;
+    return offset;
   }
 
-  #invalid(at: number): number {
-    return this.#fail(`is not JSON (at byte ${at})`);
+  #failAsNotJson(offset: number): number {
+    return this.#fail(`is not JSON (at byte ${offset})`);
   }
 
   #fail(problem: string): number {
@@ -205,12 +210,15 @@ export class JsonScanner {
 
 /** The offset after the JSON number at `from`, or -1 if there is no valid number. */
 export function numberEnd(bytes: Uint8Array, from: number): number {
-  let at = bytes[from] === MINUS ? from + 1 : from;
-  at = bytes[at] === ZERO ? at + 1 : digitsEnd(bytes, at);
-  if (at !== FAILED && bytes[at] === DOT) at = digitsEnd(bytes, at + 1);
+  let offset = bytes[from] === MINUS ? from + 1 : from;
+  offset = bytes[offset] === ZERO ? offset + 1 : digitsEnd(bytes, offset);
+  if (offset !== FAILED && bytes[offset] === DOT) offset = digitsEnd(bytes, offset + 1);
   // 0x65 and 0x45 are `e` and `E`, which begin an exponent.
-  if (at === FAILED || (bytes[at] !== 0x65 && bytes[at] !== 0x45)) return at;
-  return digitsEnd(bytes, bytes[at + 1] === PLUS || bytes[at + 1] === MINUS ? at + 2 : at + 1);
+  if (offset === FAILED || (bytes[offset] !== 0x65 && bytes[offset] !== 0x45)) return offset;
+  return digitsEnd(
+    bytes,
+    bytes[offset + 1] === PLUS || bytes[offset + 1] === MINUS ? offset + 2 : offset + 1,
+  );
 }
 
 /**
@@ -220,19 +228,22 @@ export function numberEnd(bytes: Uint8Array, from: number): number {
  */
 export function unescaped(bytes: Uint8Array, from: number, to: number): Uint8Array {
   const text: number[] = [];
-  for (let at = from; at < to;) {
-    if (bytes[at] !== BACKSLASH) {
-      text.push(bytes[at++] as number);
-    } else if (bytes[at + 1] !== LETTER_U) {
-      text.push(ESCAPE_VALUES[ESCAPE_LETTERS.indexOf(bytes[at + 1] as number)] as number);
-      at += 2;
+  for (let offset = from; offset < to;) {
+    if (bytes[offset] !== BACKSLASH) {
+      text.push(bytes[offset++] as number);
+    } else if (bytes[offset + 1] !== LETTER_U) {
+      text.push(ESCAPE_VALUES[ESCAPE_LETTERS.indexOf(bytes[offset + 1] as number)] as number);
+      offset += 2;
     } else {
-      const unit = hexAt(bytes, at + 2);
-      const low = bytes[at + 6] === BACKSLASH && bytes[at + 7] === LETTER_U && hexAt(bytes, at + 8);
+      const unit = hexAt(bytes, offset + 2);
+      const low =
+        bytes[offset + 6] === BACKSLASH &&
+        bytes[offset + 7] === LETTER_U &&
+        hexAt(bytes, offset + 8);
       // 0x36 and 0x37 are the top six bits of a high and a low surrogate.
       const isPair = unit >> 10 === 0x36 && low !== false && low >> 10 === 0x37;
       pushUtf8(text, isPair ? 0x1_0000 + ((unit & 0x3ff) << 10) + (low & 0x3ff) : unit);
-      at += isPair ? 12 : 6;
+      offset += isPair ? 12 : 6;
     }
   }
   return Uint8Array.from(text);
@@ -255,23 +266,23 @@ function segmentOf(text: string): Segment {
 }
 
 function digitsEnd(bytes: Uint8Array, from: number): number {
-  let at = from;
-  while (at < bytes.length && isWithin(bytes[at], ZERO, ZERO + 9)) at += 1;
-  return at === from ? FAILED : at;
+  let offset = from;
+  while (offset < bytes.length && isWithin(bytes[offset], ZERO, ZERO + 9)) offset += 1;
+  return offset === from ? FAILED : offset;
 }
 
 /** Returns 0 if the escape is invalid. */
-function escapeLength(bytes: Uint8Array, at: number): number {
-  const kind = bytes[at + 1] ?? 0;
-  if (kind === LETTER_U) return hexAt(bytes, at + 2) < 0 ? 0 : 6;
+function escapeLength(bytes: Uint8Array, offset: number): number {
+  const kind = bytes[offset + 1] ?? 0;
+  if (kind === LETTER_U) return hexAt(bytes, offset + 2) < 0 ? 0 : 6;
   return ESCAPE_LETTERS.includes(kind) ? 2 : 0;
 }
 
 /** Returns the value of four hexadecimal digits, or -1 if they are invalid. */
 function hexAt(bytes: Uint8Array, from: number): number {
   let unit = 0;
-  for (let at = from; at < from + 4; at++) {
-    const byte = bytes[at] ?? 0;
+  for (let offset = from; offset < from + 4; offset++) {
+    const byte = bytes[offset] ?? 0;
     // `| 0x20` makes a letter lowercase, and subtracting 0x57 maps `a` to `f` to the values 10 to
     // 15.
     if (isWithin(byte, ZERO, ZERO + 9)) unit = 16 * unit + byte - ZERO;
@@ -282,26 +293,26 @@ function hexAt(bytes: Uint8Array, from: number): number {
 }
 
 /**
- * Returns the length of the multi-byte UTF-8 sequence at `at`, or 0 if it is malformed (Unicode,
+ * Returns the length of the multi-byte UTF-8 sequence at `offset`, or 0 if it is malformed (Unicode,
  * table 3-7).
  */
-function sequenceLength(bytes: Uint8Array, at: number): number {
-  const first = bytes[at] as number;
+function sequenceLength(bytes: Uint8Array, offset: number): number {
+  const first = bytes[offset] as number;
   if (!isWithin(first, 0xc2, 0xf4)) return 0;
   // `low` and `high` bound the second byte. They exclude overlong encodings, surrogates, and code
   // points above U+10FFFF.
   const low = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
   const high = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
   const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  for (let n = 2; n < length; n++) if (!isWithin(bytes[at + n], 0x80, 0xbf)) return 0;
-  return isWithin(bytes[at + 1], low, high) ? length : 0;
+  for (let n = 2; n < length; n++) if (!isWithin(bytes[offset + n], 0x80, 0xbf)) return 0;
+  return isWithin(bytes[offset + 1], low, high) ? length : 0;
 }
 
 function isWithin(byte: number | undefined, low: number, high: number): boolean {
   return byte !== undefined && byte >= low && byte <= high;
 }
 
-function matchesAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
-  for (let i = 0; i < part.length; i++) if (bytes[at + i] !== part[i]) return false;
+function matchesAt(bytes: Uint8Array, offset: number, part: Uint8Array): boolean {
+  for (let i = 0; i < part.length; i++) if (bytes[offset + i] !== part[i]) return false;
   return true;
 }

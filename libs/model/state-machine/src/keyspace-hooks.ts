@@ -29,13 +29,13 @@ export interface KeyspaceHooks extends RetentionHooks {
 
   /**
    * Returns the data that a feature derives from a key, which becomes `LoadedKey.derived`. At most
-   * one feature has this hook. `live` is the key's stored record, or undefined if the key has no
+   * one feature has this hook. `liveRecord` is the key's stored record, or undefined if the key has no
    * value.
    */
   readonly lookUpDerived: (
     namespace: string,
     key: Uint8Array,
-    live: Uint8Array | undefined,
+    liveRecord: Uint8Array | undefined,
   ) => object | undefined;
   /**
    * Called when a key with derived data gets a new value or is removed. `content` is undefined for
@@ -70,20 +70,20 @@ export interface KeyspaceHooks extends RetentionHooks {
   readonly usageChanged: (
     namespace: string,
     versionKey: Uint8Array,
-    keys: number,
-    bytes: number,
+    keysDelta: number,
+    bytesDelta: number,
   ) => void;
   /**
    * Called when the bytes that unfinished uploads add to a namespace's usage (`chargeOf`) have
    * changed by this amount.
    */
-  readonly uploadCharged: (namespace: string, bytes: number) => void;
+  readonly uploadCharged: (namespace: string, bytesDelta: number) => void;
 
   /** Whether keys and definitions are copied from another store, which has checked them. */
   readonly isStandby: () => boolean;
   /**
-   * Called when a standby becomes the primary, and checks its own writes from now on. Not called
-   * while the feature level is below `REGION_CHECKS_LEVEL`.
+   * Called when a standby becomes the primary. From then on, the store checks its own writes. Not
+   * called while the feature level is below `REGION_CHECKS_LEVEL`.
    */
   readonly promoted: () => void;
   /**

@@ -91,7 +91,7 @@ const HELD_RECORD_BYTES_MAX = 1_024;
  * The reserved key that `allocateRevision` writes. A revision that changes no user key would
  * otherwise have no record, and so no timestamp.
  */
-const STEP_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
+const PLACEHOLDER_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
 
 export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly access: AccessRules;
@@ -108,14 +108,13 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly work: WorkMeter;
   readonly #store: OrderedStore;
   readonly #state: SystemState;
-  readonly #expiry: ExpiryIndex;
+  readonly #expiryIndex: ExpiryIndex;
   readonly leases: LeaseTable;
   readonly #slab = new Slab();
-  /** Scratch buffers for the four parts of a write. */
-  readonly #versionKey = new Scratch();
-  readonly #record = new Scratch();
-  readonly #changeKey = new Scratch();
-  readonly #identity = new Scratch();
+  readonly #versionKeyScratch = new Scratch();
+  readonly #recordScratch = new Scratch();
+  readonly #changeKeyScratch = new Scratch();
+  readonly #identityScratch = new Scratch();
   /** Within `atOnce`, the number of changes made so far in the shared revision. Undefined outside of it. */
   #changesInRevision: number | undefined;
 
@@ -128,7 +127,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   ) {
     this.#store = store;
     this.#state = state;
-    this.#expiry = expiry;
+    this.#expiryIndex = expiry;
     this.leases = leases;
     this.access = new AccessRules(store, state);
     this.counts = new CountCache(store);
@@ -153,11 +152,12 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const keyState = this.peek(namespace, key);
     const { live } = keyState;
     if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return keyState;
-    const { spent } = this.work;
+    const { spent: spentBefore } = this.work;
     this.#remove(keyState, live, 'expire');
     // `recordExpiryWork` may throw, to defer a command that has spent too much work on expired
     // keys. That must not happen within `atOnce`, where the command may be partly written.
-    if (this.#changesInRevision === undefined) this.work.recordExpiryWork(this.work.spent - spent);
+    if (this.#changesInRevision === undefined)
+      this.work.recordExpiryWork(this.work.spent - spentBefore);
     // The key is now absent, so there is no record to pass.
     return this.loadFromRecord(namespace, key, undefined);
   }
@@ -227,12 +227,12 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /**
    * Allocates a revision for a change that touches no user key, such as a step of building an
-   * index. Writes `STEP_KEY`, which readers never see.
+   * index. Writes `PLACEHOLDER_KEY`, which readers never see.
    */
   allocateRevision(): Revision {
-    const revision = this.#nextRevision();
+    const revision = this.#revisionForNextChange();
     const record = encodeBareRecord(revision, this.#state.logTime, new Uint8Array(0));
-    this.#write(this.#versionKeyOf(STEP_KEY, revision), revision, record);
+    this.#writeVersion(this.#versionKeyOf(PLACEHOLDER_KEY, revision), revision, record);
     return revision;
   }
 
@@ -241,14 +241,14 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * is written.
    */
   recordOf(keyState: LoadedKey): ValueRecord | undefined {
-    const bytes = this.#storedOf(keyState);
+    const bytes = this.#readLiveRecord(keyState);
     const record = bytes && decodeRecord(bytes);
     assert(record?.kind !== 'tombstone', 'a live key must have a value');
     return record;
   }
 
   /** The stored bytes of the key's live version: a view, valid until the next write. */
-  #storedOf({ namespace, key, live }: LoadedKey): Uint8Array | undefined {
+  #readLiveRecord({ namespace, key, live }: LoadedKey): Uint8Array | undefined {
     if (live === undefined) return undefined;
     const bytes = this.#newestRecord(namespace, key);
     assert(bytes !== undefined, 'a live key must have a value');
@@ -277,14 +277,15 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const { live } = keyState;
     const { chunks, checksum, restored } = content;
     const now = this.#state.logTime;
-    const revision = this.#nextRevision();
+    const revision = this.#revisionForNextChange();
     const ttlMs =
       restored?.expiresAt === undefined ? content.ttlMs : Math.max(restored.expiresAt - now, 0);
     const expiresAt = ttlMs === 'keep' ? live?.expiresAt : this.#expiryAfter(now, ttlMs);
     const lease = content.ttlMs === 'keep' ? live?.lease : content.lease;
     const firstVersion = restored?.version ?? 1;
-    // A new key starts at version 1, or at its original version if it is restored. A restore over
-    // an existing key continues above both the current and the original version.
+    // `version` is the key's version number. A new key starts at 1, or at its original version if
+    // it is restored. A restore over an existing key continues above both the current and the
+    // original version.
     const version = live === undefined ? firstVersion : Math.max(live.version, firstVersion) + 1;
     const createRevision = live === undefined ? revision : live.createRevision;
     const createdAt = (restored ?? live)?.createdAt ?? now;
@@ -307,17 +308,22 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
         chunks,
         restoredAt: restored && now,
       },
-      this.#record,
+      this.#recordScratch,
     );
     const versionKey = this.#versionKeyOf(keyState, revision);
-    const identity = this.#write(versionKey, revision, record);
+    const identity = this.#writeVersion(versionKey, revision, record);
     if (live?.chunks !== undefined) this.uploads.markReplaced(live.chunks, revision);
     const valueLength = chunks === undefined ? content.value.length : chunks.bytes;
     if (live === undefined)
       this.#updateUsage(keyState, versionKey, 1, keyState.key.length + valueLength);
     else this.#updateUsage(keyState, versionKey, 0, valueLength - live.valueLength);
     this.#moveExpiry(identity, live?.expiresAt, expiresAt);
-    this.leases.moveKey(identity, live?.lease, lease, this.#leasedWork(lease, keyState, content));
+    this.leases.moveKey(
+      identity,
+      live?.lease,
+      lease,
+      this.#leaseRemovalWork(lease, keyState, content),
+    );
     if (keyState.derived !== undefined) this.features.updateDerived(keyState, revision, content);
     this.features.keyWritten(keyState.namespace, keyState.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt, expiresAt };
@@ -375,9 +381,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     // key.
     const prefix = namespacePrefix(namespace).subarray(1);
     const bounds = { from: changeKey((since + 1) as Revision, 0), to: CHANGES_END };
-    let left = CHANGES_READ_MAX;
+    let changesLeft = CHANGES_READ_MAX;
     for (const { value: identity } of this.#store.scan(bounds)) {
-      if (left-- === 0 || sharesPrefix(identity, prefix, prefix.length)) return true;
+      if (changesLeft-- === 0 || sharesPrefix(identity, prefix, prefix.length)) return true;
     }
     return false;
   }
@@ -392,11 +398,11 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     newLease?: number,
   ): PutOutcome | undefined {
     const { live } = keyState;
-    const record = this.#storedOf(keyState);
+    const record = this.#readLiveRecord(keyState);
     if (live === undefined || record === undefined) return undefined;
     const now = this.#state.logTime;
     const { createRevision, createdAt } = live;
-    const revision = this.#nextRevision();
+    const revision = this.#revisionForNextChange();
     const expiresAt = ttlMs === 'keep' ? live.expiresAt : this.#expiryAfter(now, ttlMs);
     const lease = ttlMs === 'keep' ? live.lease : newLease;
     const leaseAlias = this.leases.aliasOf(lease);
@@ -409,7 +415,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       lease,
       leaseAlias,
     };
-    const identity = this.#write(
+    const identity = this.#writeVersion(
       this.#versionKeyOf(keyState, revision),
       revision,
       withExpiry(record, successor),
@@ -420,13 +426,13 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       identity,
       live.lease,
       lease,
-      this.#leasedWork(ttlMs === 'keep' ? undefined : lease, keyState),
+      this.#leaseRemovalWork(ttlMs === 'keep' ? undefined : lease, keyState),
     );
     this.features.keyWritten(keyState.namespace, keyState.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
 
-  /** Removes the key that is due at `dueAt` by the expiry index. */
+  /** Removes a key that the expiry index lists as due at `dueAt`. */
   expire(identity: Uint8Array, dueAt: LogTimeMs): void {
     const { namespace, key } = decodeIdentity(identity);
     const keyState = this.peek(namespace, key);
@@ -455,7 +461,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       return { kind: 'compacted', oldest: watermark };
     }
     if (!isNamespace(namespace) || !isKey(key)) return NOT_FOUND;
-    const probe = newestVersionKey(namespace, key, this.#versionKey);
+    const probe = newestVersionKey(namespace, key, this.#versionKeyScratch);
     if (atRevision !== undefined) setRevision(probe, atRevision);
     const record = this.#store.newest(probe, versionPrefixLength(probe));
     if (record === undefined || !isValueRecord(record)) return NOT_FOUND;
@@ -468,7 +474,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /** The newest record of a key, which may be a tombstone. A view. */
   #newestRecord(namespace: string, key: Uint8Array): Uint8Array | undefined {
-    const probe = newestVersionKey(namespace, key, this.#versionKey);
+    const probe = newestVersionKey(namespace, key, this.#versionKeyScratch);
     return this.#store.newest(probe, versionPrefixLength(probe));
   }
 
@@ -476,7 +482,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * The work that the key adds to the removal of its lease. Undefined if the key has no lease or
    * the work limit is not enforced.
    */
-  #leasedWork(
+  #leaseRemovalWork(
     lease: number | undefined,
     keyState: LoadedKey,
     content?: NewValue,
@@ -487,9 +493,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   #remove(keyState: LoadedKey, live: Version, cause: TombstoneCause): void {
-    const revision = this.#nextRevision();
+    const revision = this.#revisionForNextChange();
     const versionKey = this.#versionKeyOf(keyState, revision);
-    const identity = this.#write(
+    const identity = this.#writeVersion(
       versionKey,
       revision,
       encodeTombstone(revision, cause, this.#state.logTime),
@@ -518,27 +524,24 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * looked up or written.
    */
   #versionKeyOf({ namespace, key }: UserKey, revision: Revision): Uint8Array {
-    const versionKey = newestVersionKey(namespace, key, this.#versionKey);
+    const versionKey = newestVersionKey(namespace, key, this.#versionKeyScratch);
     setRevision(versionKey, revision);
     return versionKey;
   }
 
   /** Stores a version and its change. Returns the key's identity, valid until the next write. */
-  #write(versionKey: Uint8Array, revision: Revision, record: Uint8Array): Uint8Array {
-    const identity = identityOf(versionKey, this.#identity);
+  #writeVersion(versionKey: Uint8Array, revision: Revision, record: Uint8Array): Uint8Array {
+    const identity = identityOf(versionKey, this.#identityScratch);
     const indexInRevision = this.#changesInRevision === undefined ? 0 : this.#changesInRevision++;
     this.#store.put(versionKey, record);
-    this.#store.put(changeKey(revision, indexInRevision, this.#changeKey), identity);
+    this.#store.put(changeKey(revision, indexInRevision, this.#changeKeyScratch), identity);
     // Two key-value pairs were written, and each contains the identity.
     this.work.spend(2 * (PAIR_WORK + identity.length) + record.length);
     return identity;
   }
 
-  /**
-   * Returns the revision for the next change. Within `atOnce`, only the first change takes a new
-   * revision, and the later changes share it.
-   */
-  #nextRevision(): Revision {
+  /** Within `atOnce`, only the first change takes a new revision, and the later changes share it. */
+  #revisionForNextChange(): Revision {
     return this.#changesInRevision === undefined || this.#changesInRevision === 0
       ? this.#state.nextRevision()
       : this.#state.revision;
@@ -550,8 +553,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   #moveExpiry(identity: Uint8Array, from: LogTimeMs | undefined, to: LogTimeMs | undefined): void {
     if (from === to) return;
-    if (from !== undefined) this.#expiry.remove(from, ExpiryKind.key, identity);
-    if (to !== undefined) this.#expiry.insert(to, ExpiryKind.key, identity);
+    if (from !== undefined) this.#expiryIndex.remove(from, ExpiryKind.key, identity);
+    if (to !== undefined) this.#expiryIndex.insert(to, ExpiryKind.key, identity);
   }
 }
 

@@ -80,8 +80,8 @@ export interface Lease {
   /** The principal that granted the lease. Undefined if it was imported, or granted below feature level 8. */
   readonly owner: string | undefined;
   /**
-   * Set if the lease is wide, which means that it has etcd's limits. Equal to `id` unless the
-   * client chose an id.
+   * The 64-bit id of a wide lease, which has etcd's limits. Equal to `id` unless the client chose
+   * an id. Absent if the lease is not wide.
    */
   readonly wideId?: bigint;
   /**
@@ -110,7 +110,7 @@ export class LeaseTable {
   readonly #state: SystemState;
   readonly #expiry: ExpiryIndex;
   /** The last id that was assigned or skipped. */
-  #last = 0;
+  #lastId = 0;
   #count = 0;
   /** If false, no lease has an alias, so alias lookups are skipped. */
   #mayHaveAliases = false;
@@ -122,7 +122,7 @@ export class LeaseTable {
     const stored = store.get(LEASE_COUNT_KEY);
     if (stored === undefined) return;
     this.#count = readU64(stored, 0);
-    this.#last = readU64(stored, 8);
+    this.#lastId = readU64(stored, 8);
     const [first] = store.scan(LEASE_ALIASES);
     this.#mayHaveAliases = first !== undefined;
   }
@@ -134,21 +134,24 @@ export class LeaseTable {
 
   /** The last id that was assigned or skipped. */
   get lastId(): number {
-    return this.#last;
+    return this.#lastId;
   }
 
   /** Counts the keys of all leases, by reading every lease. */
   countKeys(): number {
-    const bounds = { from: leaseKey(0), to: leaseKey(this.#last + 1) };
-    let keys = 0;
+    const bounds = { from: leaseKey(0), to: leaseKey(this.#lastId + 1) };
+    let keyCount = 0;
     // The lease's id is not needed here or in `hasAnyIn`, so `decodeLease` gets 0 as a placeholder.
-    for (const { value } of this.#store.scan(bounds)) keys += decodeLease(0, value).keys;
-    return keys;
+    for (const { value } of this.#store.scan(bounds)) keyCount += decodeLease(0, value).keys;
+    return keyCount;
   }
 
   /** Whether the namespace has any lease. May scan all leases. */
   hasAnyIn(namespace: string): boolean {
-    for (const { value } of this.#store.scan({ from: leaseKey(0), to: leaseKey(this.#last + 1) })) {
+    for (const { value } of this.#store.scan({
+      from: leaseKey(0),
+      to: leaseKey(this.#lastId + 1),
+    })) {
       if (decodeLease(0, value).namespace === namespace) return true;
     }
     return false;
@@ -156,16 +159,16 @@ export class LeaseTable {
 
   /** The leases of all namespaces in order, from this id on. The store must not be written meanwhile. */
   *leasesFrom(id: number): Iterable<Lease> {
-    if (id > this.#last) return;
-    const bounds = { from: leaseKey(id), to: leaseKey(this.#last + 1) };
+    if (id > this.#lastId) return;
+    const bounds = { from: leaseKey(id), to: leaseKey(this.#lastId + 1) };
     // In a lease's store key, the id follows a prefix of two bytes.
     for (const { key, value } of this.#store.scan(bounds))
       yield decodeLease(readU64(key, 2), value);
   }
 
   /**
-   * Creates a lease, which is wide if `wide` is given. That argument is the id that the client
-   * chose, which must be unused, or 0n to use the assigned id.
+   * Creates a lease, which is wide if `chosenWideId` is given. That id must be unused. 0n means
+   * that the assigned id serves as the wide id.
    */
   grant(
     namespace: string,
@@ -175,10 +178,10 @@ export class LeaseTable {
   ): Lease {
     // `nextId` may return the same id twice within one log entry, so enforce that ids increase
     // (invariant 3).
-    let id = Math.max(this.#last + 1, this.#state.nextId());
+    let id = Math.max(this.#lastId + 1, this.#state.nextId());
     // Skip the ids that clients have chosen as aliases in this namespace (invariant 5).
     while (this.#mayHaveAliases && this.#idOfAlias(namespace, BigInt(id)) !== undefined) id += 1;
-    this.#last = id;
+    this.#lastId = id;
     const expiresAt = after(this.#state.logTime, ttlMs);
     const owner = this.#state.featureLevel < OWNER_LEVEL ? undefined : principal;
     const plain = { id, namespace, ttlMs, expiresAt, indexedAt: expiresAt, keys: 0, owner };
@@ -195,9 +198,9 @@ export class LeaseTable {
     return lease;
   }
 
-  /** Later leases get ids above this one. */
+  /** Ensures that later leases get ids above `id`. */
   skipIdsTo(id: number): void {
-    this.#last = Math.max(this.#last, id);
+    this.#lastId = Math.max(this.#lastId, id);
     // Persists the last id, which is stored with the count.
     this.#adjustLeaseCount(0);
   }
@@ -216,9 +219,9 @@ export class LeaseTable {
       const lease = this.find(id);
       return lease?.namespace === namespace ? lease : undefined;
     }
-    const aliased = this.#mayHaveAliases ? this.#idOfAlias(namespace, id) : undefined;
-    if (aliased !== undefined) return this.find(aliased);
-    const lease = id > 0 && id <= this.#last ? this.findIn(namespace, Number(id)) : undefined;
+    const assignedId = this.#mayHaveAliases ? this.#idOfAlias(namespace, id) : undefined;
+    if (assignedId !== undefined) return this.find(assignedId);
+    const lease = id > 0 && id <= this.#lastId ? this.findIn(namespace, Number(id)) : undefined;
     return lease && aliasOf(lease) === undefined ? lease : undefined;
   }
 
@@ -236,7 +239,10 @@ export class LeaseTable {
     return stored && readU64(stored, 0);
   }
 
-  /** When the lease expires if it is not extended. */
+  /**
+   * When the lease expires without a further `keepAlive`. Includes the extension that the last
+   * election has granted.
+   */
   expiryOf({ ttlMs, expiresAt, wideId, importedAt }: Lease): LogTimeMs {
     if (importedAt !== undefined && this.#state.openedAt <= importedAt) return expiresAt;
     const extension = wideId === undefined ? Math.min(ttlMs, OPENING_EXTENSION_MS_MAX) : ttlMs;
@@ -244,11 +250,11 @@ export class LeaseTable {
     return expiryAfterOpening > expiresAt ? expiryAfterOpening : expiresAt;
   }
 
-  /** Extends the lease by its whole time to live from now on. */
+  /** Renews the lease, so that it expires one whole time to live from now. */
   keepAlive(lease: Lease): Lease {
-    const kept = { ...lease, expiresAt: after(this.#state.logTime, lease.ttlMs) };
-    this.#write(kept);
-    return kept;
+    const renewed = { ...lease, expiresAt: after(this.#state.logTime, lease.ttlMs) };
+    this.#write(renewed);
+    return renewed;
   }
 
   /** Gives the lease another time to live, and an expiry that may be earlier than before. */
@@ -278,9 +284,9 @@ export class LeaseTable {
       return;
     }
     if (from !== undefined) {
-      const member = leaseMemberKey(from, identity);
-      this.#adjustTotals(from, -1, -this.#workOf(member));
-      this.#store.delete(member);
+      const memberKey = leaseMemberKey(from, identity);
+      this.#adjustTotals(from, -1, -this.#workOf(memberKey));
+      this.#store.delete(memberKey);
     }
     if (to !== undefined) {
       this.#store.put(leaseMemberKey(to, identity), work === undefined ? NOTHING : u64Bytes(work));
@@ -306,20 +312,23 @@ export class LeaseTable {
   }
 
   /**
-   * Returns the work recorded for one key of a lease. `member` is the store key under which the
+   * Returns the work recorded for one key of a lease. `memberKey` is the store key under which the
    * lease lists that key. Such store keys have no Bloom filter, so they are read by a scan instead
    * of a point lookup.
    */
-  #workOf(member: Uint8Array): number {
-    const [pair] = this.#store.scan({ from: member, to: prefixEnd(member, member.length) });
+  #workOf(memberKey: Uint8Array): number {
+    const [pair] = this.#store.scan({
+      from: memberKey,
+      to: prefixEnd(memberKey, memberKey.length),
+    });
     assert(pair !== undefined, 'a lease does not list one of its keys');
     return pair.value.length === 0 ? 0 : readU64(pair.value, 0);
   }
 
-  #setWork(id: number, member: Uint8Array, work: number): void {
-    const growth = work - this.#workOf(member);
+  #setWork(id: number, memberKey: Uint8Array, work: number): void {
+    const growth = work - this.#workOf(memberKey);
     if (growth === 0) return;
-    this.#store.put(member, u64Bytes(work));
+    this.#store.put(memberKey, u64Bytes(work));
     this.#adjustTotals(id, 0, growth);
   }
 
@@ -335,16 +344,16 @@ export class LeaseTable {
 
   /** Removes the lease and returns the identities of its keys. The caller must remove the keys. */
   remove(lease: Lease): readonly Uint8Array[] {
-    const { id, indexedAt, keys } = lease;
-    const members = [...this.membersOf(lease)];
-    assert(members.length === keys, "a lease's key count must match the keys that it lists");
-    for (const identity of members) this.#store.delete(leaseMemberKey(id, identity));
+    const { id, indexedAt, keys: keyCount } = lease;
+    const identities = [...this.membersOf(lease)];
+    assert(identities.length === keyCount, "a lease's key count must match the keys that it lists");
+    for (const identity of identities) this.#store.delete(leaseMemberKey(id, identity));
     this.#store.delete(leaseKey(id));
     const alias = aliasOf(lease);
     if (alias !== undefined) this.#store.delete(leaseAliasKey(lease.namespace, alias));
     this.#expiry.remove(indexedAt, ExpiryKind.lease, u64Bytes(id));
     this.#adjustLeaseCount(-1);
-    return members;
+    return identities;
   }
 
   /**
@@ -365,26 +374,26 @@ export class LeaseTable {
     return 'extended';
   }
 
-  #adjustTotals(id: number, by: number, workDelta: number): void {
+  #adjustTotals(id: number, countDelta: number, workDelta: number): void {
     const lease = this.find(id);
     assert(lease !== undefined, 'the lease of a key must exist');
-    const keys = lease.keys + by;
+    const keyCount = lease.keys + countDelta;
     assert(
-      keys >= 0 && keys <= keysMaxOf(lease),
+      keyCount >= 0 && keyCount <= keysMaxOf(lease),
       "a lease's key count must be between 0 and its maximum",
     );
-    this.#write({ ...lease, keys, work: (lease.work ?? 0) + workDelta });
+    this.#write({ ...lease, keys: keyCount, work: (lease.work ?? 0) + workDelta });
   }
 
   #write(lease: Lease): void {
     this.#store.put(leaseKey(lease.id), encodeLease(lease));
   }
 
-  #adjustLeaseCount(by: number): void {
-    this.#count += by;
+  #adjustLeaseCount(countDelta: number): void {
+    this.#count += countDelta;
     const bytes = new Uint8Array(16);
     writeU64(bytes, 0, this.#count);
-    writeU64(bytes, 8, this.#last);
+    writeU64(bytes, 8, this.#lastId);
     this.#store.put(LEASE_COUNT_KEY, bytes);
   }
 }
@@ -430,17 +439,22 @@ export function decodeLease(id: number, bytes: Uint8Array): Lease {
  *
  * Without an owner the encoding is the same as at feature level 7.
  */
-export function writeKeysAndOwner(writer: ByteWriter, { keys, owner, wideId }: Lease): void {
-  writer.u32(keys + (owner === undefined ? 0 : HAS_OWNER) + (wideId === undefined ? 0 : IS_WIDE));
+export function writeKeysAndOwner(
+  writer: ByteWriter,
+  { keys: keyCount, owner, wideId }: Lease,
+): void {
+  writer.u32(
+    keyCount + (owner === undefined ? 0 : HAS_OWNER) + (wideId === undefined ? 0 : IS_WIDE),
+  );
   if (owner !== undefined) writer.bytes16(encodeUtf8(owner));
   if (wideId !== undefined) writeWideId(writer, wideId);
 }
 
 export function readKeysAndOwner(reader: ByteReader): Pick<Lease, 'keys' | 'owner' | 'wideId'> {
-  const field = reader.u32();
+  const countAndFlags = reader.u32();
   // The count is in the bits below both flags.
-  const keys = field % IS_WIDE;
-  const owner = field < HAS_OWNER ? undefined : decodeUtf8(reader.bytes16());
-  if ((field & IS_WIDE) === 0) return { keys, owner };
-  return { keys, owner, wideId: nonZeroId(readWideId(reader)) };
+  const keyCount = countAndFlags % IS_WIDE;
+  const owner = countAndFlags < HAS_OWNER ? undefined : decodeUtf8(reader.bytes16());
+  if ((countAndFlags & IS_WIDE) === 0) return { keys: keyCount, owner };
+  return { keys: keyCount, owner, wideId: nonZeroId(readWideId(reader)) };
 }

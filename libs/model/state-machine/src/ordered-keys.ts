@@ -195,34 +195,38 @@ export const VERSIONS_START: Uint8Array = Uint8Array.of(Space.versions);
 export const VERSIONS_END: Uint8Array = Uint8Array.of(Space.versions + 1);
 
 /**
- * Extracts the user key from a version key, as a copy (`identityOf` explains why). `keyAt` is the
+ * Extracts the user key from a version key, as a copy (`identityOf` explains why). `userKeyOffset` is the
  * length of the namespace's prefix.
  */
-export function userKeyOf(versionKey: Uint8Array, keyAt: number): Uint8Array {
+export function userKeyOf(versionKey: Uint8Array, userKeyOffset: number): Uint8Array {
   const end = versionKey.length - REVISION_BYTES;
   const textEnd = end - TERMINATOR_BYTES;
-  for (let at = keyAt; at < textEnd; at++) {
-    if (versionKey[at] === ESCAPE) return readText(versionKey, keyAt, end);
+  for (let at = userKeyOffset; at < textEnd; at++) {
+    if (versionKey[at] === ESCAPE) return readText(versionKey, userKeyOffset, end);
   }
-  return versionKey.slice(keyAt, textEnd);
+  return versionKey.slice(userKeyOffset, textEnd);
 }
 
-export function userKeyLength(versionKey: Uint8Array, length: number, keyAt: number): number {
+export function userKeyLength(
+  versionKey: Uint8Array,
+  length: number,
+  userKeyOffset: number,
+): number {
   const end = length - REVISION_BYTES - TERMINATOR_BYTES;
   let escapes = 0;
-  for (let at = keyAt; at < end; at++) if (versionKey[at] === ESCAPE) escapes += 1;
-  return end - keyAt - escapes;
+  for (let at = userKeyOffset; at < end; at++) if (versionKey[at] === ESCAPE) escapes += 1;
+  return end - userKeyOffset - escapes;
 }
 
 /** Like `userKeyOf`, but writes the key to the beginning of `into`. Returns its length. */
 export function copyUserKey(
   versionKey: Uint8Array,
   length: number,
-  keyAt: number,
+  userKeyOffset: number,
   into: Uint8Array,
 ): number {
   let copied = 0;
-  for (let at = keyAt; at < length - REVISION_BYTES - TERMINATOR_BYTES; at++) {
+  for (let at = userKeyOffset; at < length - REVISION_BYTES - TERMINATOR_BYTES; at++) {
     const byte = versionKey[at] as number;
     into[copied++] = byte;
     if (byte === ESCAPE) at += 1;
@@ -273,7 +277,10 @@ export function changeKey(at: Revision, n: number, scratch?: Scratch): Uint8Arra
 /** The first key after all changes. */
 export const CHANGES_END: Uint8Array = Uint8Array.of(Space.changes + 1);
 
-/** Inverse of `changeKey`. `taken` is its `n`: the number of earlier changes in the same revision. */
+/**
+ * Inverse of `changeKey`, whose `n` is returned as `taken`: the number of earlier changes in the
+ * same revision.
+ */
 export function changeOf(key: Uint8Array): { readonly revision: Revision; readonly taken: number } {
   return { revision: readU64(key, 1) as Revision, taken: readU32(key, 9) };
 }
@@ -364,7 +371,10 @@ export const LEASE_ALIASES = {
   to: Uint8Array.of(Space.system, System.leaseAlias + 1),
 } as const;
 
-/** All keys of a lease are between (lease, '') and (lease + 1, ''). */
+/**
+ * The key that records that a user key is attached to a lease. All such keys of a lease are between
+ * (lease, '') and (lease + 1, '').
+ */
 export function leaseMemberKey(lease: number, identity: Uint8Array): Uint8Array {
   const bytes = systemKey(System.leaseMember, lease, identity.length);
   bytes.set(identity, 10);
@@ -400,9 +410,9 @@ export function endedChunksKey(at: Revision, upload: number): Uint8Array {
 /** The first key after all records of released ("ended") chunks. */
 export const ENDED_CHUNKS_END: Uint8Array = Uint8Array.of(Space.system, System.endedChunks + 1);
 
-/** Builds a system key: the byte 00, `kind` as a u8, `number` as a u64, and room for `more` bytes. */
-export function systemKey(kind: number, number: number, more = 0): Uint8Array {
-  const bytes = new Uint8Array(10 + more);
+/** Builds a system key: the byte 00, `kind` as a u8, `number` as a u64, and room for `extraBytes` bytes. */
+export function systemKey(kind: number, number, extraBytes = 0): Uint8Array {
+  const bytes = new Uint8Array(10 + extraBytes);
   bytes[1] = kind;
   writeU64(bytes, 2, number);
   return bytes;

@@ -3,8 +3,9 @@
  * replicas, and decoded by gateways.
  *
  * Notation: `·` means "followed by". `u16+x` is a u16 length followed by the bytes of x. `u16 items
- * × y` is a u16 count followed by that many y. A field without a type is a u64, except `integer`
- * (see `writeInteger`). The rows indented under `transaction` are the kinds of its results.
+ * × y` is a u16 count followed by that many y. Without `×`, a field such as `u32 keys` is only a
+ * count. A field without a type is a u64, except `integer` (see `writeInteger`). The rows indented
+ * under `transaction` are the kinds of its results.
  *
  *   batch:   u8 kind · (only if the kind is `applied`) u32 outcomes × outcome
  *   outcome: u8 kind · the fields of that kind:
@@ -84,7 +85,7 @@ const OutcomeKind = {
   nested: 18,
   workLimit: 19,
 } as const;
-const NOTHING = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 const ResultKind = { put: 1, deleted: 2, got: 3, added: 4, gotRecord: 5 } as const;
 
 export const SESSION_EXPIRED: Uint8Array = Uint8Array.of(BatchKind.sessionExpired);
@@ -123,7 +124,7 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
       return;
     case 'range-deleted':
       writer.u8(OutcomeKind.rangeDeleted).u64(outcome.revision).u32(outcome.deleted);
-      writer.u64(outcome.before).bytes16(outcome.next ?? NOTHING);
+      writer.u64(outcome.before).bytes16(outcome.next ?? NO_BYTES);
       return;
     case 'transaction':
       writeTransaction(writer.u8(OutcomeKind.transaction), outcome);
@@ -182,7 +183,7 @@ function writeNested(writer: ByteWriter, outcome: NestedOutcome): void {
   writer.u64(before.revision).u64(before.logTime).u64(outcome.revision).u16(branches.length);
   for (const succeeded of branches) writer.u8(succeeded ? 1 : 0);
   writer.u16(deleted.length);
-  for (const keys of deleted) writer.u32(keys);
+  for (const keyCount of deleted) writer.u32(keyCount);
 }
 
 /** `wide` is set if the command named the lease by a wide id, the 64-bit lease id of etcd's API. */
@@ -375,26 +376,32 @@ function readRangeDeleted(reader: ByteReader): Outcome {
   const outcomeRevision = revision(reader.u64());
   const deleted = reader.u32();
   const before = revision(reader.u64());
-  const next = reader.bytes16();
+  const nextKey = reader.bytes16();
   return {
     kind: 'range-deleted',
     revision: outcomeRevision,
     deleted,
     before,
-    next: next.length === 0 ? undefined : next,
+    next: nextKey.length === 0 ? undefined : nextKey,
   };
 }
 
 function readTransaction(reader: ByteReader): Outcome {
   const outcomeRevision = revision(reader.u64());
   const succeeded = reader.flag();
-  const failed = reader.list(reader.u16(), () => ({
+  const failedCompares = reader.list(reader.u16(), () => ({
     place: reader.u16(),
     modRevision: revision(reader.u64()),
     version: reader.u64(),
   }));
   const results = reader.list(reader.u16(), readResult);
-  return { kind: 'transaction', revision: outcomeRevision, succeeded, failed, results };
+  return {
+    kind: 'transaction',
+    revision: outcomeRevision,
+    succeeded,
+    failed: failedCompares,
+    results,
+  };
 }
 
 function readResult(reader: ByteReader): OperationResult {

@@ -91,12 +91,12 @@ export const RejectCode = {
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
 /**
- * The refusals that are not stored under an idempotency key. A retry of the request must be able to
- * succeed once the cause is gone. Also, a namespace that is over its quota must not use up more
- * space through stored refusals.
+ * The rejections that can arise while a write is applied, but are not stored under its idempotency
+ * key. A retry of the request must be able to succeed once the cause is gone. Also, a namespace
+ * that is over its quota must not use up more space through stored rejections.
  *
- * `accessChanged`, `schemasChanged` and `notPrimary` need not be listed. They refuse a write before
- * it is applied, and such refusals are never stored.
+ * `accessChanged`, `schemasChanged` and `notPrimary` arise before a write is applied. Rejections at
+ * that stage are never stored either.
  */
 export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
   RejectCode.quotaExceeded,
@@ -199,8 +199,8 @@ export interface LeasedOutcome {
   readonly ttlMs: number;
   readonly expiresAt: LogTimeMs;
   /**
-   * Set if the command named the lease by a wide id, the 64-bit lease id of etcd's API. `revision`
-   * is the store's current revision.
+   * The lease's wide id (the 64-bit lease id of etcd's API), and the store's current revision. Set
+   * only if the command named the lease by that id.
    */
   readonly wide?: { readonly id: bigint; readonly revision: Revision };
 }
@@ -244,10 +244,7 @@ export interface WorkLimitOutcome extends WorkLimit {
   readonly kind: 'work-limit';
 }
 
-/**
- * The compaction mark of a namespace (its oldest readable revision, unrelated to the leader's
- * marks) has moved.
- */
+/** The compaction mark of a namespace, which is its oldest readable revision, has moved. */
 export interface MarkedOutcome {
   readonly kind: 'marked';
   /** The current revision of the store. */
@@ -309,12 +306,12 @@ export function rejected(
 }
 
 /**
- * Rejects a command that was authorized under other rules than the current ones, whose revision is
- * `access`.
+ * Rejects a command that was authorized under outdated access rules, and reports the revision of
+ * the current rules.
  */
-export function accessChanged(revision: Revision, access: number): Rejected {
-  const detail = `the access rules have changed: they have revision ${access}`;
-  const actual = { modRevision: 0 as Revision, version: access };
+export function accessChanged(revision: Revision, accessRevision: number): Rejected {
+  const detail = `the access rules have changed: they have revision ${accessRevision}`;
+  const actual = { modRevision: 0 as Revision, version: accessRevision };
   return rejected(RejectCode.accessChanged, revision, detail, actual);
 }
 

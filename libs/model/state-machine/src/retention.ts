@@ -52,7 +52,7 @@ const KEEP_ALL: RetentionRule = { ageMs: 0, revisions: 0 };
  * default rule.
  */
 const NEW_STORE_MS_MAX = 3_600_000;
-const HISTORY_LEVEL = 3;
+const RETENTION_RULES_LEVEL = 3;
 /**
  * How far the revision jumps ahead when writes may have been lost. The jump exceeds the number of
  * lost writes, so no revision that a client remembers is reused.
@@ -90,18 +90,18 @@ export interface RetentionHooks {
  * The hooks are fetched lazily, because the features that provide them are opened after `Retention`
  * is created.
  */
-type Hooks = () => RetentionHooks;
+type GetHooks = () => RetentionHooks;
 
 export class Retention {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
-  readonly #hooks: Hooks;
+  readonly #getHooks: GetHooks;
   #rule = DEFAULT_RETENTION;
   #oldestAt = 0 as LogTimeMs;
 
   /** Throws `DecodeError`. */
-  constructor(store: OrderedStore, state: SystemState, hooks: Hooks) {
-    this.#hooks = hooks;
+  constructor(store: OrderedStore, state: SystemState, getHooks: GetHooks) {
+    this.#getHooks = getHooks;
     this.#store = store;
     this.#state = state;
     const stored = store.get(RETENTION_KEY);
@@ -114,7 +114,7 @@ export class Retention {
 
   get retained(): Retained {
     const { revision, watermark: oldest, featureLevel } = this.#state;
-    const rule = featureLevel < HISTORY_LEVEL ? KEEP_ALL : this.#rule;
+    const rule = featureLevel < RETENTION_RULES_LEVEL ? KEEP_ALL : this.#rule;
     return { ...rule, revision, oldest, oldestAt: this.#oldestAt };
   }
 
@@ -122,7 +122,7 @@ export class Retention {
   onTimeAdvanced(before: LogTimeMs): void {
     const { logTime, featureLevel } = this.#state;
     if (periodOf(logTime) === periodOf(before)) return;
-    if (featureLevel >= HISTORY_LEVEL) this.#applyRule();
+    if (featureLevel >= RETENTION_RULES_LEVEL) this.#applyRule();
   }
 
   /**
@@ -132,24 +132,32 @@ export class Retention {
    */
   timeWatermarkReaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
     const { ageMs } = this.#rule;
-    const { logTime, revision: current } = this.#state;
+    const { logTime, revision: currentRevision } = this.#state;
     // With the extra revision (invariant 6), the watermark reaches `revision` only when the next
     // revision has passed the age limit.
     const revisionToAgeOut = (revision + this.#extraRevisions) as Revision;
-    if (ageMs === 0 || revisionToAgeOut > current) return undefined;
-    const at = revisionToAgeOut === revision ? writtenAt : this.timeOf(revisionToAgeOut);
-    const period = Math.max(Math.ceil((at + ageMs) / CHECK_PERIOD_MS), periodOf(logTime) + 1);
+    if (ageMs === 0 || revisionToAgeOut > currentRevision) return undefined;
+    const agingStartsAt = revisionToAgeOut === revision ? writtenAt : this.timeOf(revisionToAgeOut);
+    const period = Math.max(
+      Math.ceil((agingStartsAt + ageMs) / CHECK_PERIOD_MS),
+      periodOf(logTime) + 1,
+    );
     // The start of that period. `after` serves only to cap it at `LOG_TIME_MAX`.
     return after(0 as LogTimeMs, period * CHECK_PERIOD_MS);
   }
 
   /**
-   * Called when the feature level was raised from `before`. At `HISTORY_LEVEL` the default rule
+   * Called when the feature level was raised from `before`. At `RETENTION_RULES_LEVEL` the default rule
    * begins to apply. A store that already has old history gets `KEEP_ALL` instead (invariant 4).
    */
   onLevelRaised(before: number): void {
     const { revision, watermark, logTime, featureLevel } = this.#state;
-    if (before >= HISTORY_LEVEL || featureLevel < HISTORY_LEVEL || revision === watermark) return;
+    if (
+      before >= RETENTION_RULES_LEVEL ||
+      featureLevel < RETENTION_RULES_LEVEL ||
+      revision === watermark
+    )
+      return;
     const firstWriteTime = this.timeOf((watermark + 1) as Revision);
     if (logTime - firstWriteTime > NEW_STORE_MS_MAX) this.setRule(KEEP_ALL);
   }
@@ -168,7 +176,7 @@ export class Retention {
   compact(wanted: Revision): void {
     const { watermark, logTime } = this.#state;
     if (wanted <= watermark) return;
-    const oldest = Math.min(wanted, ...this.#hooks().heldRevisions()) as Revision;
+    const oldest = Math.min(wanted, ...this.#getHooks().heldRevisions()) as Revision;
     if (oldest <= watermark) return;
     const cutoffTime = logTime - HISTORY_AGE_MS_MIN;
     const newWatermark = this.timeOf(oldest) <= cutoffTime ? oldest : this.#revisionAt(cutoffTime);
@@ -183,13 +191,13 @@ export class Retention {
    * that are skipped, so none of them can be read.
    */
   beginAt(revision: Revision): void {
-    const { revision: current, logTime } = this.#state;
-    assert(revision > current, 'the new revision must be above the current one');
+    const { revision: currentRevision, logTime } = this.#state;
+    assert(revision > currentRevision, 'the new revision must be above the current one');
     this.#state.revision = revision;
     this.#state.watermark = revision;
     this.#oldestAt = logTime;
     this.#save();
-    this.#hooks().historyDropped();
+    this.#getHooks().historyDropped();
   }
 
   /** The number of revisions kept beyond the age limit (invariant 6). */

@@ -60,8 +60,8 @@ export interface Session {
   /** The highest batch number that was applied, or 0 if there is none. */
   highest: number;
   /**
-   * The last batch that was deferred or used up its entry's work budget. 0 once the gateway has
-   * that batch's outcome.
+   * The number of the last batch that was deferred or used up its entry's work budget. 0 once the
+   * gateway has that batch's outcome.
    */
   pausedAt: number;
   /** Whether the session differs from the stored header. */
@@ -76,30 +76,33 @@ interface BatchNumbers {
 export class SessionTable {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
-  readonly #expiry: ExpiryIndex;
-  readonly #cacheEntriesMax: number;
-  /** Least recently used first. May exceed its limit within an entry. */
+  readonly #expiryIndex: ExpiryIndex;
+  readonly #cachedSessionsMax: number;
+  /**
+   * The cached sessions, least recently used first. The cache may exceed its limit while a log
+   * entry is applied.
+   */
   readonly #cache = new Map<number, Session>();
-  readonly #changed: Session[] = [];
+  readonly #changedSessions: Session[] = [];
 
   constructor(
     store: OrderedStore,
     state: SystemState,
     expiry: ExpiryIndex,
-    cacheEntriesMax: number,
+    cachedSessionsMax: number,
   ) {
     this.#store = store;
     this.#state = state;
-    this.#expiry = expiry;
-    this.#cacheEntriesMax = cacheEntriesMax;
+    this.#expiryIndex = expiry;
+    this.#cachedSessionsMax = cachedSessionsMax;
   }
 
   register(id: number, ttlMs: number): void {
     const expiresAt = after(this.#state.logTime, ttlMs);
     const session = { id, ttlMs, expiresAt, doneBelow: 1, highest: 0, pausedAt: 0, changed: false };
     this.#cache.set(id, session);
-    this.#change(session);
-    this.#expiry.insert(expiresAt, ExpiryKind.session, u64Bytes(id));
+    this.#markChanged(session);
+    this.#expiryIndex.insert(expiresAt, ExpiryKind.session, u64Bytes(id));
   }
 
   /** Undefined if the session is unknown or expired, even if it is not removed yet. */
@@ -150,7 +153,7 @@ export class SessionTable {
   }
 
   /**
-   * Records an applied batch and stores its encoded outcomes. `pauses` is true if the batch was
+   * Records an applied batch and stores its encoded outcomes. `defersLaterWrites` is true if the batch was
    * deferred or used up its entry's work budget, so that the session's later writes must be
    * deferred (invariant 4).
    */
@@ -158,16 +161,16 @@ export class SessionTable {
     session: Session,
     batch: BatchNumbers,
     outcomes: Uint8Array,
-    pauses: boolean,
+    defersLaterWrites: boolean,
   ): void {
     this.#store.put(sessionBatchKey(session.id, batch.batchNo), outcomes);
     this.#forgetBelow(session, doneBelowAfter(session, batch));
     session.highest = Math.max(session.highest, batch.batchNo);
-    if (pauses) session.pausedAt = Math.max(session.pausedAt, batch.batchNo);
+    if (defersLaterWrites) session.pausedAt = Math.max(session.pausedAt, batch.batchNo);
     else if (session.pausedAt < session.doneBelow) session.pausedAt = 0;
     const extended = after(this.#state.logTime, session.ttlMs);
     if (extended > session.expiresAt) session.expiresAt = extended;
-    this.#change(session);
+    this.#markChanged(session);
     assert(session.highest < session.doneBelow + OUTSTANDING_MAX, 'session window exceeded');
   }
 
@@ -177,20 +180,20 @@ export class SessionTable {
   flush(): void {
     this.#writeChanged();
     for (const id of this.#cache.keys()) {
-      if (this.#cache.size <= this.#cacheEntriesMax) break;
+      if (this.#cache.size <= this.#cachedSessionsMax) break;
       this.#cache.delete(id);
     }
   }
 
   /**
-   * Called when a session is due in the expiry index. If the session was extended meanwhile, its
-   * index entry moves to the new expiry. Otherwise the session is removed, with up to `workMax` (at
-   * least 1) of its outcomes. If outcomes remain, the index entry stays, so that a later call
-   * removes them. Returns the number of removed outcomes, but at least 1.
+   * Called when a session is due in the expiry index. If the session was extended meanwhile, it is
+   * indexed under its new expiry. Otherwise the session is removed, with up to `workMax` (at least
+   * 1) of its outcomes. If outcomes remain, the id stays in the index, so that a later call removes
+   * them. Returns the number of removed outcomes, but at least 1.
    */
   expire(encodedId: Uint8Array, dueAt: LogTimeMs, workMax: number): number {
     assert(
-      this.#changed.length === 0,
+      this.#changedSessions.length === 0,
       'sessions must expire before any batch of the entry is applied',
     );
     const id = readU64(encodedId, 0);
@@ -198,18 +201,19 @@ export class SessionTable {
     // The session is missing if an earlier call removed it, but left some of its outcomes.
     const end = session === undefined ? dueAt : this.#expiryOf(session);
     if (end > this.#state.logTime) {
-      this.#expiry.remove(dueAt, ExpiryKind.session, encodedId);
-      this.#expiry.insert(end, ExpiryKind.session, encodedId);
+      this.#expiryIndex.remove(dueAt, ExpiryKind.session, encodedId);
+      this.#expiryIndex.insert(end, ExpiryKind.session, encodedId);
       return 1;
     }
     if (session !== undefined) {
       this.#store.delete(sessionKey(id));
       this.#cache.delete(id);
     }
-    const batchKeys = this.#batchKeys(id, workMax);
-    for (const key of batchKeys) this.#store.delete(key);
-    if (batchKeys.length < workMax) this.#expiry.remove(dueAt, ExpiryKind.session, encodedId);
-    return Math.max(1, batchKeys.length);
+    const outcomeKeys = this.#outcomeKeys(id, workMax);
+    for (const key of outcomeKeys) this.#store.delete(key);
+    if (outcomeKeys.length < workMax)
+      this.#expiryIndex.remove(dueAt, ExpiryKind.session, encodedId);
+    return Math.max(1, outcomeKeys.length);
   }
 
   /** Returns the answer that a retry of the batch would get, if it is known. */
@@ -242,10 +246,10 @@ export class SessionTable {
     return expiryAfterOpening > session.expiresAt ? expiryAfterOpening : session.expiresAt;
   }
 
-  #change(session: Session): void {
+  #markChanged(session: Session): void {
     if (session.changed) return;
     session.changed = true;
-    this.#changed.push(session);
+    this.#changedSessions.push(session);
   }
 
   /**
@@ -261,8 +265,8 @@ export class SessionTable {
   }
 
   #writeChanged(): void {
-    for (const session of this.#changed) this.#writeHeader(session);
-    this.#changed.length = 0;
+    for (const session of this.#changedSessions) this.#writeHeader(session);
+    this.#changedSessions.length = 0;
   }
 
   #writeHeader(session: Session): void {
@@ -270,7 +274,7 @@ export class SessionTable {
     session.changed = false;
   }
 
-  #batchKeys(id: number, limit: number): readonly Uint8Array[] {
+  #outcomeKeys(id: number, limit: number): readonly Uint8Array[] {
     const keys: Uint8Array[] = [];
     const bounds = { from: sessionBatchKey(id, 0), to: sessionBatchKey(id + 1, 0) };
     for (const { key } of this.#store.scan(bounds)) {

@@ -76,7 +76,7 @@ import type { WorkLimit } from './work/work-limit.ts';
 import type { WorkObserver } from './work/work-meter.ts';
 
 const SESSION_CACHE_ENTRIES_MAX = 1024;
-const BELOW_LEVEL = 'the cluster has processes that do not know this operation yet';
+const LEVEL_TOO_LOW_DETAIL = 'the cluster has processes that do not know this operation yet';
 
 export interface AppliedEntry {
   readonly index: LogIndex;
@@ -122,17 +122,17 @@ export class StateMachine {
    * Whether the writes of the current batch must be deferred, because an earlier batch of its
    * session ran out of work budget (see `#mustDefer`).
    */
-  #isPaused = false;
-  #hasDeferred = false;
-  readonly #outcomes = new ByteWriter(4096);
+  #isSessionPaused = false;
+  #batchHasDeferred = false;
+  readonly #outcomeWriter = new ByteWriter(4096);
 
   /** Continues from the state in the store. An empty store is the state before entry 1. */
   constructor(
-    stored: OrderedStore,
+    baseStore: OrderedStore,
     features: readonly ApplyFeature[],
     options: StateMachineOptions = {},
   ) {
-    const store = withRestoredRecords(stored);
+    const store = withRestoredRecords(baseStore);
     this.#lastRevision = options.lastRevision ?? Infinity;
     const cacheEntriesMax = options.sessionCacheEntriesMax ?? SESSION_CACHE_ENTRIES_MAX;
     this.#store = store;
@@ -233,9 +233,9 @@ export class StateMachine {
    */
   get nextDue(): LogTimeMs | undefined {
     if (this.#keyspace.features.hasWork()) return this.#state.logTime;
-    const { earliest: other = Infinity } = this.#expiry;
-    const { earliest: lease = Infinity } = this.#leaseExpiry;
-    const earliest = Math.min(other, lease, this.#chunksDue ?? Infinity);
+    const { earliest: otherDue = Infinity } = this.#expiry;
+    const { earliest: leaseDue = Infinity } = this.#leaseExpiry;
+    const earliest = Math.min(otherDue, leaseDue, this.#chunkRemovalDue ?? Infinity);
     return earliest === Infinity ? undefined : (earliest as LogTimeMs);
   }
 
@@ -243,7 +243,7 @@ export class StateMachine {
    * The log time at which the next chunks of a replaced value can be removed, because history no
    * longer needs them.
    */
-  get #chunksDue(): LogTimeMs | undefined {
+  get #chunkRemovalDue(): LogTimeMs | undefined {
     const { uploads, retention } = this.#keyspace;
     const { first, isDue } = uploads.ended;
     if (isDue) return this.#state.logTime;
@@ -377,23 +377,22 @@ export class StateMachine {
     if (!isCount(batch.batchNo) || !isCount(batch.doneBelow)) return STALE;
     const session = this.#sessions.findLive(batch.session);
     if (session === undefined) return SESSION_EXPIRED;
-    // `refusal` is the answer to a batch that must not be applied. For a duplicate, that answer is
-    // its stored outcomes.
+    // A batch that must not be applied is answered at once. A duplicate gets its stored outcomes.
     const refusal = this.#sessions.refusal(session, batch);
     if (refusal !== undefined) return refusal;
-    this.#isPaused = this.#sessions.isPaused(session, batch);
-    this.#hasDeferred = false;
+    this.#isSessionPaused = this.#sessions.isPaused(session, batch);
+    this.#batchHasDeferred = false;
     const outcomes = this.#applyCommands(batch, position);
     // Pausing the session defers its later batches until the gateway has this batch's outcome. So
     // later writes cannot overtake deferred ones.
-    const pauses = this.#hasDeferred || this.#keyspace.work.isStepBudgetSpent;
-    this.#sessions.recordApplied(session, batch, outcomes, pauses);
+    const shouldPauseSession = this.#batchHasDeferred || this.#keyspace.work.isStepBudgetSpent;
+    this.#sessions.recordApplied(session, batch, outcomes, shouldPauseSession);
     return outcomes;
   }
 
   #applyCommands(batch: Batch, firstPosition: number): Uint8Array {
     const { commands } = batch;
-    const writer = this.#outcomes;
+    const writer = this.#outcomeWriter;
     beginApplied(writer, commands.length);
     let position = firstPosition;
     for (const command of commands) {
@@ -409,11 +408,11 @@ export class StateMachine {
   }
 
   /**
-   * Applies one command, and appends its outcome to `#outcomes`. `position` is the command's index
+   * Applies one command, and appends its outcome to `#outcomeWriter`. `position` is the command's index
    * among all commands of the entry.
    */
   #applyCommand(command: Command, position: number): void {
-    const writer = this.#outcomes;
+    const writer = this.#outcomeWriter;
     switch (command.kind) {
       case 'register-session':
         encodeOutcome(writer, this.#registerSession(command, position));
@@ -430,7 +429,7 @@ export class StateMachine {
         return;
       default:
         if (this.#mustDefer(command)) this.#defer();
-        else this.#applyOnce(command);
+        else this.#applyWriteOnce(command);
     }
   }
 
@@ -442,23 +441,26 @@ export class StateMachine {
    * expire because of other clients' load.
    */
   #mustDefer({ kind }: WriteCommand): boolean {
-    return (this.#isPaused || this.#keyspace.work.isStepBudgetSpent) && kind !== 'lease-keep-alive';
+    return (
+      (this.#isSessionPaused || this.#keyspace.work.isStepBudgetSpent) &&
+      kind !== 'lease-keep-alive'
+    );
   }
 
   #defer(): void {
-    this.#hasDeferred = true;
-    encodeOutcome(this.#outcomes, deferred(this.#state.revision));
+    this.#batchHasDeferred = true;
+    encodeOutcome(this.#outcomeWriter, deferred(this.#state.revision));
   }
 
   /**
    * Validates and applies a write. A retry with the same idempotency key gets the remembered
    * outcome instead.
    */
-  #applyOnce(command: WriteCommand): void {
-    const writer = this.#outcomes;
+  #applyWriteOnce(command: WriteCommand): void {
+    const writer = this.#outcomeWriter;
     const type = writeTypeOf(command.kind);
     if (this.#needsHigherLevel(command)) {
-      encodeOutcome(writer, this.#rejected(RejectCode.featureLevel, BELOW_LEVEL));
+      encodeOutcome(writer, this.#rejected(RejectCode.featureLevel, LEVEL_TOO_LOW_DETAIL));
       return;
     }
     const invalid = invalidReason(command, this.#kinds);
@@ -537,10 +539,11 @@ export class StateMachine {
    */
   #raiseLevel({ level, sessions }: RaiseLevelCommand): Outcome {
     if (level > FEATURE_LEVEL) return this.#invalid('an unknown feature level');
-    const known = sessions === 'any' ? undefined : new Set(sessions);
-    const unknownSession = known && this.#sessions.liveIds(Infinity).find((id) => !known.has(id));
-    if (unknownSession !== undefined) {
-      const detail = `session ${unknownSession} may belong to a gateway that does not know level ${level}`;
+    const upgradedSessions = sessions === 'any' ? undefined : new Set(sessions);
+    const unlistedSession =
+      upgradedSessions && this.#sessions.liveIds(Infinity).find((id) => !upgradedSessions.has(id));
+    if (unlistedSession !== undefined) {
+      const detail = `session ${unlistedSession} may belong to a gateway that does not know level ${level}`;
       return this.#rejected(RejectCode.featureLevel, detail);
     }
     const { featureLevel: before } = this.#state;

@@ -3,7 +3,8 @@
  * data. A slice begins at a key and ends after a number of pairs or bytes, so equal replicas end at
  * the same key.
  *
- * The spaces of the store are summed in turn:
+ * The first byte of a stored key names its space. The key-value pairs of the spaces are checksummed
+ * ("summed") in turn:
  *
  *   system    All pairs. They have no revision, so replicas must be at the same log index.
  *   versions  What reads at the revisions from `oldest` to `revision` can find.
@@ -65,11 +66,11 @@ export class StateSum {
   readonly #store: OrderedStore;
   readonly #point: SumPoint;
   readonly #limits: SumLimits;
-  readonly #space: number;
+  readonly #spacePrefix: number;
   /** The next key to examine. Earlier pairs are already summed or are excluded. */
-  #next: Uint8Array;
+  #nextKey: Uint8Array;
   #isDone = false;
-  #pairs = 0;
+  #pairCount = 0;
   #bytes = 0;
   #hash = 0;
 
@@ -77,12 +78,12 @@ export class StateSum {
     this.#store = store;
     this.#point = at;
     this.#limits = limits;
-    this.#space = from[0] ?? Space.system;
-    this.#next = this.#startKey(from);
+    this.#spacePrefix = from[0] ?? Space.system;
+    this.#nextKey = this.#startKey(from);
   }
 
   get pairs(): number {
-    return this.#pairs;
+    return this.#pairCount;
   }
 
   get hash(): number {
@@ -91,7 +92,7 @@ export class StateSum {
 
   /** Where the next slice begins. Undefined after the last slice. */
   get next(): Uint8Array | undefined {
-    return compareBytes(this.#next, STATE_END) < 0 ? this.#next : undefined;
+    return compareBytes(this.#nextKey, STATE_END) < 0 ? this.#nextKey : undefined;
   }
 
   /**
@@ -100,7 +101,7 @@ export class StateSum {
    */
   run(isTimeUp: () => boolean): boolean {
     let examined = 0;
-    // Each iteration starts a scan at `#next`. `#visit` may move `#next` ahead of the scan, which
+    // Each iteration starts a scan at `#nextKey`. `#visit` may move `#nextKey` ahead of the scan, which
     // then skips pairs. The scan ends when the slice is complete, the space has no more pairs, or
     // too many were skipped. Only the last case leads to another iteration.
     while (!this.#isDone) {
@@ -110,7 +111,7 @@ export class StateSum {
       for (const { key, value } of isEmpty(bounds) ? [] : this.#store.scan(bounds)) {
         examined += 1;
         if (examined % PAIRS_PER_CLOCK_CHECK === 0 && isTimeUp()) return false;
-        if (compareBytes(key, this.#next) >= 0) this.#visit(key, value);
+        if (compareBytes(key, this.#nextKey) >= 0) this.#visit(key, value);
         else skipped += 1;
         if (!this.#isDone && skipped < SKIPPED_PAIRS_MAX) continue;
         isScanExhausted = false;
@@ -123,7 +124,7 @@ export class StateSum {
 
   #startKey(from: Uint8Array): Uint8Array {
     const { oldest } = this.#point;
-    if (this.#space === Space.changes) {
+    if (this.#spacePrefix === Space.changes) {
       const first = changeKey((oldest + 1) as Revision, 0);
       return compareBytes(from, first) < 0 ? first : from;
     }
@@ -132,17 +133,18 @@ export class StateSum {
     // `oldest` 10 and versions at 12, 8 and 5, only 12 and 8 are summed. If the revision in `from`
     // is below `oldest`, the previous slice has already handled that last version, so skip the rest
     // of the key.
-    const isWithinVersions = this.#space === Space.versions && from.length > VERSIONS_START.length;
+    const isWithinVersions =
+      this.#spacePrefix === Space.versions && from.length > VERSIONS_START.length;
     return isWithinVersions && revisionOf(from) < oldest
       ? withRevision(from, AFTER_ALL_VERSIONS)
       : from;
   }
 
   #bounds(): KeyBounds {
-    const from = this.#next;
+    const from = this.#nextKey;
     const { revision, oldest } = this.#point;
-    if (this.#space === Space.system) return { from, to: VERSIONS_START };
-    if (this.#space === Space.changes) {
+    if (this.#spacePrefix === Space.system) return { from, to: VERSIONS_START };
+    if (this.#spacePrefix === Space.changes) {
       return { from, to: changeKey((revision + 1) as Revision, 0) };
     }
     // Lets the scan skip a key's remaining versions after one at or below `oldest`. Returns the
@@ -154,38 +156,38 @@ export class StateSum {
   }
 
   /**
-   * Adds the pair if it belongs in the sum, and moves `#next` to the next key that may belong. Of a
+   * Adds the pair if it belongs in the sum, and moves `#nextKey` to the next key that may belong. Of a
    * key's versions, those above `revision` are skipped, and so are those after the first one at or
    * below `oldest`.
    */
   #visit(key: Uint8Array, value: Uint8Array): void {
-    if (this.#space !== Space.versions) {
-      this.#add(key, value);
-      this.#next = successorOf(key);
+    if (this.#spacePrefix !== Space.versions) {
+      this.#addToSum(key, value);
+      this.#nextKey = successorOf(key);
       return;
     }
     const { revision, oldest } = this.#point;
     const at = revisionOf(key);
     if (at > revision) {
-      this.#next = withRevision(key, revision);
+      this.#nextKey = withRevision(key, revision);
       return;
     }
     // Skip a tombstone at or below `oldest`, because other replicas may have compacted it away.
-    if (at > oldest || isValueRecord(value)) this.#add(key, value);
-    this.#next = withRevision(key, at > oldest ? ((at - 1) as Revision) : AFTER_ALL_VERSIONS);
+    if (at > oldest || isValueRecord(value)) this.#addToSum(key, value);
+    this.#nextKey = withRevision(key, at > oldest ? ((at - 1) as Revision) : AFTER_ALL_VERSIONS);
   }
 
-  #add(key: Uint8Array, value: Uint8Array): void {
+  #addToSum(key: Uint8Array, value: Uint8Array): void {
     this.#hash = xxh32(value, xxh32(key, this.#hash));
-    this.#pairs += 1;
+    this.#pairCount += 1;
     this.#bytes += key.length + value.length;
     const { pairs, bytes } = this.#limits;
-    this.#isDone = this.#pairs >= pairs || this.#bytes >= bytes;
+    this.#isDone = this.#pairCount >= pairs || this.#bytes >= bytes;
   }
 
   /** Ends the slice when its space has no more pairs. The next slice begins in the next space. */
   #finishSpace(): void {
-    this.#next = Uint8Array.of(this.#space + 1);
+    this.#nextKey = Uint8Array.of(this.#spacePrefix + 1);
     this.#isDone = true;
   }
 }

@@ -40,7 +40,7 @@ import type { Slab } from './slab.ts';
 import { nonZeroId, wideIdAt, writeWideId } from './wide-ids.ts';
 
 const RecordKind = { value: 1, deleted: 2, expired: 3, more: 4 } as const;
-const MoreFlag = {
+const AttributeFlag = {
   contentEncoding: 1,
   lease: 2,
   checksum: 4,
@@ -48,7 +48,7 @@ const MoreFlag = {
   leaseAlias: 16,
   restoredAt: 32,
 } as const;
-const ALL_MORE_FLAGS = 63;
+const ALL_ATTRIBUTE_FLAGS = 63;
 
 const NOTHING = new Uint8Array(0);
 const NO_VIEW = new DataView(NOTHING.buffer);
@@ -113,7 +113,10 @@ export interface TombstoneRecord {
 
 export type StoredRecord = ValueRecord | TombstoneRecord;
 
-/** The fields of a live version that apply and reads need, without decoding all of it. */
+/**
+ * The fields of a live version that are needed to apply commands and serve reads. They can be read
+ * without decoding the whole record.
+ */
 export interface Version {
   readonly modRevision: Revision;
   readonly createRevision: Revision;
@@ -169,7 +172,8 @@ export function readWrittenAt(record: Uint8Array): LogTimeMs {
 
 function isRestored(record: Uint8Array): boolean {
   return (
-    record[0] === RecordKind.more && ((record[FIXED_FIELDS_END] ?? 0) & MoreFlag.restoredAt) !== 0
+    record[0] === RecordKind.more &&
+    ((record[FIXED_FIELDS_END] ?? 0) & AttributeFlag.restoredAt) !== 0
   );
 }
 
@@ -198,13 +202,16 @@ export function asCreatedAt(
   return bytes;
 }
 
-/** The record must be a value. */
+/** The record must not be a tombstone. */
 export function readExpiresAt(record: Uint8Array, at = 0): LogTimeMs | undefined {
   const expiresAt = readU64(record, at + 41);
   return expiresAt === 0 ? undefined : (expiresAt as LogTimeMs);
 }
 
-/** Returns the length of the whole value, even if it is stored in chunks. The record must be a value. */
+/**
+ * Returns the length of the whole value, even if it is stored in chunks. The record must not be a
+ * tombstone.
+ */
 export function readValueLength(record: Uint8Array, at = 0): number {
   return readU32(record, at + 49);
 }
@@ -219,11 +226,11 @@ function readLeaseAndChunks(record: Uint8Array): Pick<Version, 'lease' | 'chunks
   const flags = record[FIXED_FIELDS_END] ?? 0;
   const has = (flag: number): boolean => (flags & flag) !== 0;
   let at = FIXED_FIELDS_END + 1;
-  if (has(MoreFlag.contentEncoding)) at += 1 + (record[at] ?? 0);
-  const lease = has(MoreFlag.lease) ? readU64(record, at) : undefined;
-  if (!has(MoreFlag.chunks)) return { lease, chunks: undefined };
-  if (has(MoreFlag.lease)) at += 8;
-  if (has(MoreFlag.checksum)) at += 4;
+  if (has(AttributeFlag.contentEncoding)) at += 1 + (record[at] ?? 0);
+  const lease = has(AttributeFlag.lease) ? readU64(record, at) : undefined;
+  if (!has(AttributeFlag.chunks)) return { lease, chunks: undefined };
+  if (has(AttributeFlag.lease)) at += 8;
+  if (has(AttributeFlag.checksum)) at += 4;
   const chunks = { upload: readU64(record, at), count: readU32(record, at + 8) };
   return { lease, chunks: { ...chunks, bytes: readU32(record, 49) } };
 }
@@ -234,15 +241,15 @@ function readLeaseAndChunks(record: Uint8Array): Pick<Version, 'lease' | 'chunks
  */
 export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint8Array {
   const { value, contentType, tags } = record;
-  const more = hasExtendedFields(record) ? encodeMore(record) : NOTHING;
-  const valueOffset = FIXED_FIELDS_END + more.length;
+  const attributeBytes = hasOptionalAttributes(record) ? encodeOptionalAttributes(record) : NOTHING;
+  const valueOffset = FIXED_FIELDS_END + attributeBytes.length;
   const type = encodeName(contentType);
   // The content type's length and the tag count take one byte each. The two lengths of a tag take
   // three bytes.
   let length = valueOffset + value.length + 1 + type.length + 1;
   for (const tag of tags) length += 3 + utf8Length(tag.name) + utf8Length(tag.value);
   const bytes = scratch?.take(length) ?? new Uint8Array(length);
-  bytes[0] = more.length === 0 ? RecordKind.value : RecordKind.more;
+  bytes[0] = attributeBytes.length === 0 ? RecordKind.value : RecordKind.more;
   writeU64(bytes, 1, record.modRevision);
   writeU64(bytes, 9, record.createRevision);
   writeU64(bytes, 17, record.version);
@@ -250,7 +257,7 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
   writeU64(bytes, 33, record.updatedAt);
   writeU64(bytes, 41, record.expiresAt ?? 0);
   writeU32(bytes, 49, record.chunks === undefined ? value.length : record.chunks.bytes);
-  if (more.length > 0) bytes.set(more, FIXED_FIELDS_END);
+  if (attributeBytes.length > 0) bytes.set(attributeBytes, FIXED_FIELDS_END);
   bytes.set(value, valueOffset);
   let at = valueOffset + value.length;
   bytes[at++] = type.length;
@@ -265,7 +272,7 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
  * Whether the record needs the kind `more`. `leaseAlias` is not checked, because it never occurs
  * without `lease`.
  */
-function hasExtendedFields({
+function hasOptionalAttributes({
   contentEncoding,
   lease,
   checksum,
@@ -279,15 +286,15 @@ function hasExtendedFields({
  * Encodes the fields that only the kind `more` has: the flags, the optional attributes, and the
  * length of the stored value.
  */
-function encodeMore(record: RecordFields): Uint8Array {
+function encodeOptionalAttributes(record: RecordFields): Uint8Array {
   const { contentEncoding, lease, leaseAlias, checksum, chunks, restoredAt, value } = record;
   const flags =
-    (contentEncoding === undefined ? 0 : MoreFlag.contentEncoding) |
-    (lease === undefined ? 0 : MoreFlag.lease) |
-    (checksum === undefined ? 0 : MoreFlag.checksum) |
-    (chunks === undefined ? 0 : MoreFlag.chunks) |
-    (leaseAlias === undefined ? 0 : MoreFlag.leaseAlias) |
-    (restoredAt === undefined ? 0 : MoreFlag.restoredAt);
+    (contentEncoding === undefined ? 0 : AttributeFlag.contentEncoding) |
+    (lease === undefined ? 0 : AttributeFlag.lease) |
+    (checksum === undefined ? 0 : AttributeFlag.checksum) |
+    (chunks === undefined ? 0 : AttributeFlag.chunks) |
+    (leaseAlias === undefined ? 0 : AttributeFlag.leaseAlias) |
+    (restoredAt === undefined ? 0 : AttributeFlag.restoredAt);
   const writer = new ByteWriter(32).u8(flags);
   if (contentEncoding !== undefined) writer.bytes8(encodeUtf8(contentEncoding));
   if (lease !== undefined) writer.u64(lease);
@@ -312,8 +319,14 @@ export function withExpiry(
   // Changing the lease or dropping `restoredAt` affects the optional attributes, so the record must
   // be encoded again. Otherwise it is enough to overwrite the fixed fields in a copy.
   if (lease !== previousLease || isRestored(record)) {
-    const before = decodeRecord(record) as ValueRecord;
-    return encodeValueRecord({ ...before, ...successor, lease, leaseAlias, restoredAt: undefined });
+    const previous = decodeRecord(record) as ValueRecord;
+    return encodeValueRecord({
+      ...previous,
+      ...successor,
+      lease,
+      leaseAlias,
+      restoredAt: undefined,
+    });
   }
   const { modRevision, version, updatedAt, expiresAt } = successor;
   const bytes = record.slice();
@@ -416,16 +429,16 @@ export class RecordView {
    * The offset in `#bytes` of the length byte of the content type that was decoded last. It is -1
    * if no content type has been decoded from this buffer yet.
    */
-  #lastTypeAt = -1;
-  #valueAt = 0;
+  #lastTypeOffset = -1;
+  #valueStart = 0;
   #valueEnd = 0;
   /** The offset of the next unread byte. */
-  #at = 0;
+  #offset = 0;
   #end = 0;
 
   /** A view of the value, not a copy. */
   get value(): Uint8Array {
-    return this.#bytes.subarray(this.#valueAt, this.#valueEnd);
+    return this.#bytes.subarray(this.#valueStart, this.#valueEnd);
   }
 
   /** Decodes `bytes[from, to)`. The bytes must never change. Throws `DecodeError`, also for a tombstone. */
@@ -434,29 +447,29 @@ export class RecordView {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
       this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-      this.#lastTypeAt = -1;
+      this.#lastTypeOffset = -1;
     }
-    this.#at = from;
+    this.#offset = from;
     this.#end = to;
     if (!isValueRecord(bytes, from)) throw new DecodeError('a removal among live keys');
-    this.#take(FIXED_FIELDS_END);
-    this.modRevision = this.#u64(from + 1) as Revision;
-    this.createRevision = this.#u64(from + 9) as Revision;
-    this.version = this.#u64(from + 17);
-    this.createdAt = this.#u64(from + 25) as LogTimeMs;
-    this.updatedAt = this.#u64(from + 33) as LogTimeMs;
-    this.expiresAt = (this.#u64(from + 41) || undefined) as LogTimeMs | undefined;
+    this.#advance(FIXED_FIELDS_END);
+    this.modRevision = this.#peekU64(from + 1) as Revision;
+    this.createRevision = this.#peekU64(from + 9) as Revision;
+    this.version = this.#peekU64(from + 17);
+    this.createdAt = this.#peekU64(from + 25) as LogTimeMs;
+    this.updatedAt = this.#peekU64(from + 33) as LogTimeMs;
+    this.expiresAt = (this.#peekU64(from + 41) || undefined) as LogTimeMs | undefined;
     this.contentEncoding = this.lease = this.leaseAlias = this.checksum = this.chunks = undefined;
     this.restoredAt = undefined;
     const wholeLength = this.#view.getUint32(from + 49);
-    this.#valueAt = this.#take(
-      bytes[from] === RecordKind.more ? this.#readMore(wholeLength) : wholeLength,
+    this.#valueStart = this.#advance(
+      bytes[from] === RecordKind.more ? this.#readOptionalAttributes(wholeLength) : wholeLength,
     );
-    this.#valueEnd = this.#at;
+    this.#valueEnd = this.#offset;
     this.#readContentType();
-    const tags = this.#u8();
+    const tags = this.#readU8();
     this.tags = tags === 0 ? NO_TAGS : this.#readTags(tags);
-    expectEnd(this.#at, to);
+    expectEnd(this.#offset, to);
     return this;
   }
 
@@ -491,27 +504,29 @@ export class RecordView {
    * Reads the optional attributes of a record of kind `more`. `wholeLength` is the length of the whole
    * value. Returns the number of value bytes in the record itself, which is 0 for a chunked value.
    */
-  #readMore(wholeLength: number): number {
+  #readOptionalAttributes(wholeLength: number): number {
     const bytes = this.#bytes;
-    const flags = this.#u8();
-    if (flags === 0 || flags > ALL_MORE_FLAGS) throw new DecodeError('unknown flags of a record');
-    if (flags & MoreFlag.contentEncoding) this.contentEncoding = this.#readName();
-    if (flags & MoreFlag.lease) this.lease = readU64(bytes, this.#take(8));
-    if (flags & MoreFlag.checksum) this.checksum = readU32(bytes, this.#take(4));
-    if (flags & MoreFlag.chunks) {
-      const at = this.#take(12);
+    const flags = this.#readU8();
+    if (flags === 0 || flags > ALL_ATTRIBUTE_FLAGS)
+      throw new DecodeError('unknown flags of a record');
+    if (flags & AttributeFlag.contentEncoding) this.contentEncoding = this.#readName();
+    if (flags & AttributeFlag.lease) this.lease = readU64(bytes, this.#advance(8));
+    if (flags & AttributeFlag.checksum) this.checksum = readU32(bytes, this.#advance(4));
+    if (flags & AttributeFlag.chunks) {
+      const at = this.#advance(12);
       this.chunks = {
         upload: readU64(bytes, at),
         count: readU32(bytes, at + 8),
         bytes: wholeLength,
       };
     }
-    if (flags & MoreFlag.leaseAlias) {
+    if (flags & AttributeFlag.leaseAlias) {
       if (this.lease === undefined) throw new DecodeError('an alias without a lease');
-      this.leaseAlias = nonZeroId(wideIdAt(bytes, this.#take(8)));
+      this.leaseAlias = nonZeroId(wideIdAt(bytes, this.#advance(8)));
     }
-    if (flags & MoreFlag.restoredAt) this.restoredAt = this.#u64(this.#take(8)) as LogTimeMs;
-    const length = readU32(bytes, this.#take(4));
+    if (flags & AttributeFlag.restoredAt)
+      this.restoredAt = this.#peekU64(this.#advance(8)) as LogTimeMs;
+    const length = readU32(bytes, this.#advance(4));
     if (length === (this.chunks === undefined ? wholeLength : 0)) return length;
     throw new DecodeError('a value of another length than its record says');
   }
@@ -520,8 +535,8 @@ export class RecordView {
     const tags: Tag[] = [];
     while (tags.length < count) {
       const name = this.#readName();
-      const length = (this.#u8() << 8) | this.#u8();
-      tags.push({ name, value: decodeName(this.#bytes, this.#take(length), length) });
+      const length = (this.#readU8() << 8) | this.#readU8();
+      tags.push({ name, value: decodeName(this.#bytes, this.#advance(length), length) });
     }
     return tags;
   }
@@ -532,43 +547,43 @@ export class RecordView {
    */
   #readContentType(): void {
     const view = this.#view;
-    const before = this.#lastTypeAt;
-    const at = this.#at;
-    const length = this.#u8();
-    this.#take(length);
+    const previous = this.#lastTypeOffset;
+    const at = this.#offset;
+    const length = this.#readU8();
+    this.#advance(length);
     // Compare the length byte and the text four bytes at a time. Together they have `length + 1`
     // bytes, so the last word begins at `length - 3`, and may overlap the one before it. A text of
     // fewer than 3 bytes does not fill a word, and is always decoded.
-    let isSame = before >= 0 && length >= 3 && view.getUint8(before) === length;
+    let isSame = previous >= 0 && length >= 3 && view.getUint8(previous) === length;
     for (let n = 0; isSame && n <= length; n += 4) {
       const wordOffset = Math.min(n, length - 3);
-      isSame = view.getInt32(at + wordOffset, true) === view.getInt32(before + wordOffset, true);
+      isSame = view.getInt32(at + wordOffset, true) === view.getInt32(previous + wordOffset, true);
     }
     if (isSame) return;
     this.contentType = decodeName(this.#bytes, at + 1, length);
-    this.#lastTypeAt = at;
+    this.#lastTypeOffset = at;
   }
 
-  #u64(at: number): number {
+  #peekU64(at: number): number {
     const high = this.#view.getUint32(at);
     if (high > 0x1f_ffff) throw new DecodeError('integer above 2^53-1');
     return high * 0x1_0000_0000 + this.#view.getUint32(at + 4);
   }
 
   #readName(): string {
-    const length = this.#u8();
-    return decodeName(this.#bytes, this.#take(length), length);
+    const length = this.#readU8();
+    return decodeName(this.#bytes, this.#advance(length), length);
   }
 
-  #u8(): number {
-    return this.#bytes[this.#take(1)] as number;
+  #readU8(): number {
+    return this.#bytes[this.#advance(1)] as number;
   }
 
   /** Advances by `count` bytes, and returns the offset of the first of them. */
-  #take(count: number): number {
-    const at = this.#at;
+  #advance(count: number): number {
+    const at = this.#offset;
     if (count > this.#end - at) throw new DecodeError('truncated');
-    this.#at = at + count;
+    this.#offset = at + count;
     return at;
   }
 }

@@ -49,7 +49,7 @@ export const UPLOAD_CHUNKS_MAX = 64;
 const STAGED_BYTES_MAX = 128 * UPLOAD_CHUNKS_MAX * CHUNK_BYTES_MAX;
 const UPLOADS_MAX = 4_096;
 /** An unfinished upload expires this long after its last chunk. */
-const ABANDONED_MS = 3_600_000;
+const UPLOAD_TTL_MS = 3_600_000;
 
 export interface Upload {
   readonly id: number;
@@ -68,8 +68,11 @@ export interface Upload {
  * The bytes that an upload adds to the quota usage of its namespace. The replaced value is
  * subtracted, so a full namespace can still replace a large value.
  */
-export function chargeOf({ bytes, replaces = 0 }: Pick<Upload, 'bytes' | 'replaces'>): number {
-  return Math.max(0, bytes - replaces);
+export function chargeOf({
+  bytes,
+  replaces: replacedBytes = 0,
+}: Pick<Upload, 'bytes' | 'replaces'>): number {
+  return Math.max(0, bytes - replacedBytes);
 }
 
 /** Totals for all chunked values, including uploads in progress. */
@@ -133,13 +136,14 @@ export class UploadTable {
     return bytes;
   }
 
-  /** Starts an upload. `replaces` is the size of the key's current value. */
-  begin(namespace: string, replaces: number): Upload {
+  /** Starts an upload. The second argument is the size of the key's current value. */
+  begin(namespace: string, replacedBytes: number): Upload {
     // `nextId` may return the same id twice within one entry, so `#lastId` keeps the ids increasing
     // (invariant 3).
     const id = Math.max(this.#lastId + 1, this.#state.nextId());
     this.#lastId = id;
-    const replacesField = replaces > 0 && this.#hooks().isMetered(namespace) && { replaces };
+    const replacesField = replacedBytes > 0 &&
+      this.#hooks().isMetered(namespace) && { replaces: replacedBytes };
     const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#nextDueAt, ...replacesField };
     this.#write(upload);
     this.#addToTotals({ uploads: 1 });
@@ -148,7 +152,7 @@ export class UploadTable {
 
   /** The staged upload with this id, if it belongs to the namespace. */
   find(namespace: string, id: number): Upload | undefined {
-    const upload = this.#find(id);
+    const upload = this.#findById(id);
     return upload?.namespace === namespace ? upload : undefined;
   }
 
@@ -177,12 +181,12 @@ export class UploadTable {
   /** Drops an upload that will not be completed. */
   discard(upload: Upload): void {
     this.#unstage(upload);
-    if (upload.chunks > 0) this.ended.add(NEVER_READ, upload.id, upload.chunks);
+    if (upload.chunks > 0) this.ended.add(DISCARDED_REVISION, upload.id, upload.chunks);
   }
 
-  /** Removes an abandoned upload that is due in the expiry index. `indexId` is the upload's id as a u64. */
-  expire(indexId: Uint8Array, dueAt: LogTimeMs): void {
-    const upload = this.#find(readU64(indexId, 0));
+  /** Removes an abandoned upload that is due in the expiry index. The upload's id is encoded as a u64. */
+  expire(encodedUploadId: Uint8Array, dueAt: LogTimeMs): void {
+    const upload = this.#findById(readU64(encodedUploadId, 0));
     assert(upload?.dueAt === dueAt, 'the expiry index disagrees with the upload');
     this.discard(upload);
   }
@@ -234,13 +238,13 @@ export class UploadTable {
     return removed;
   }
 
-  #find(id: number): Upload | undefined {
+  #findById(id: number): Upload | undefined {
     const stored = this.#store.get(uploadKey(id));
     return stored && decodeUpload(id, stored);
   }
 
   get #nextDueAt(): LogTimeMs {
-    return after(this.#state.logTime, ABANDONED_MS);
+    return after(this.#state.logTime, UPLOAD_TTL_MS);
   }
 
   #write(upload: Upload): void {
@@ -278,12 +282,18 @@ export class UploadTable {
  * their value. Discarded chunks get revision 0 instead: no version ever referred to them, so they
  * can be removed at once.
  */
-const NEVER_READ = 0 as Revision;
+const DISCARDED_REVISION = 0 as Revision;
 
-export function encodeUpload({ namespace, chunks, bytes, dueAt, replaces }: Upload): Uint8Array {
+export function encodeUpload({
+  namespace,
+  chunks,
+  bytes,
+  dueAt,
+  replaces: replacedBytes,
+}: Upload): Uint8Array {
   const writer = new ByteWriter(84).bytes8(encodeUtf8(namespace)).u32(chunks);
   writer.u64(bytes).u64(dueAt);
-  return (replaces === undefined ? writer : writer.u64(replaces)).finish();
+  return (replacedBytes === undefined ? writer : writer.u64(replacedBytes)).finish();
 }
 
 /** Throws `DecodeError`. */

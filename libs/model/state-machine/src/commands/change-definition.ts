@@ -102,7 +102,7 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
       });
     // The outcome of a successful command. Version 0 means that the definition does not exist
     // afterwards.
-    const changed = (newVersion: number): Outcome => {
+    const succeeded = (newVersion: number): Outcome => {
       return { kind: 'definition-changed', version: newVersion, existed: existing !== undefined };
     };
     if (ifVersion !== undefined && ifVersion !== version) {
@@ -110,22 +110,23 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
     }
     switch (change.kind) {
       case 'set': {
-        const full = existing === undefined ? fullReason(keyspace, id) : undefined;
-        if (full !== undefined) return rejected(RejectCode.definitionsFull, revision, full);
+        const noRoomReason = existing === undefined ? fullReason(keyspace, id) : undefined;
+        if (noRoomReason !== undefined)
+          return rejected(RejectCode.definitionsFull, revision, noRoomReason);
         const nextVersion = definitions.set(id, change.body, existing);
         effects?.set(keyspace, id, change.body, nextVersion);
-        return changed(nextVersion);
+        return succeeded(nextVersion);
       }
       case 'delete':
-        if (existing === undefined) return changed(0);
+        if (existing === undefined) return succeeded(0);
         definitions.delete(existing);
         effects?.delete(keyspace, id);
-        return changed(0);
+        return succeeded(0);
       case 'claim':
         if (existing === undefined) return conditionFailed('there is no such definition');
         return definitions.isHeldByOther(existing, change.holder)
           ? conditionFailed(`the definition is claimed by ${existing.claim?.holder}`)
-          : changed(definitions.claim(existing, change.holder, change.ttlMs));
+          : succeeded(definitions.claim(existing, change.holder, change.ttlMs));
       default:
         return assertNever(change);
     }
@@ -164,8 +165,8 @@ export function invalidDefinitionChange(
   }
   if (utf8Length(id.name) > NAME_BYTES_MAX) return 'a definition has a name of at most 255 bytes';
   if (change.kind === 'claim') {
-    const isNamed = change.holder !== '' && utf8Length(change.holder) <= NAME_BYTES_MAX;
-    return isNamed ? invalidTtl(change.ttlMs) : 'a claim has a holder of 1 to 255 bytes';
+    const isHolderValid = change.holder !== '' && utf8Length(change.holder) <= NAME_BYTES_MAX;
+    return isHolderValid ? invalidTtl(change.ttlMs) : 'a claim has a holder of 1 to 255 bytes';
   }
   if (change.kind === 'delete') return undefined;
   if (change.body.length > DEFINITION_BYTES_MAX) {

@@ -91,9 +91,9 @@ export function encodeCommand(
   command: Encodable,
   header?: CommandHeader,
 ): void {
-  const lowest = levelOf(command);
+  const lowestLevel = levelOf(command);
   // Level 1 has no header, so a command with a header needs at least level 2.
-  const level = header === undefined ? lowest : Math.max(lowest, 2);
+  const level = header === undefined ? lowestLevel : Math.max(lowestLevel, 2);
   writer.u8(level);
   switch (command.kind) {
     case 'register-session':
@@ -108,11 +108,11 @@ export function encodeCommand(
       encodeHeader(writer.u8(RAISE_LEVEL), header);
       return encodeRaise(writer, command);
     default: {
-      const type = writeTypeOf(command.kind);
-      writer.u8(type.number);
+      const writeType = writeTypeOf(command.kind);
+      writer.u8(writeType.number);
       if (level > 1) encodeHeader(writer, header, command.schemas);
       writer.bytes8(encodeName(command.principal)).bytes8(encodeName(command.namespace));
-      type.encode(writer, command, level);
+      writeType.encode(writer, command, level);
     }
   }
 }
@@ -166,17 +166,17 @@ export function decodeCommand(bytes: Uint8Array): Command {
 }
 
 function decodeFields(reader: ByteReader, level: number): Command {
-  const kind = reader.u8();
+  const kindNumber = reader.u8();
   const header = level > 1 ? readHeader(reader, level) : undefined;
-  if (kind === REGISTER_SESSION) return decodeRegistration(reader, level);
-  if (kind === KEEP_ALIVE) return { kind: 'keep-alive' };
-  const isKnown = kind <= (HIGHEST_KIND_BY_LEVEL[level] ?? Infinity);
-  if (kind === RAISE_LEVEL && isKnown) return decodeRaise(reader, level);
-  const type = isKnown ? writeTypeByNumber(kind) : undefined;
-  if (type === undefined) throw new DecodeError(`unknown command kind ${kind}`);
+  if (kindNumber === REGISTER_SESSION) return decodeRegistration(reader, level);
+  if (kindNumber === KEEP_ALIVE) return { kind: 'keep-alive' };
+  const isKindKnownAtLevel = kindNumber <= (HIGHEST_KIND_BY_LEVEL[level] ?? Infinity);
+  if (kindNumber === RAISE_LEVEL && isKindKnownAtLevel) return decodeRaise(reader, level);
+  const writeType = isKindKnownAtLevel ? writeTypeByNumber(kindNumber) : undefined;
+  if (writeType === undefined) throw new DecodeError(`unknown command kind ${kindNumber}`);
   const principal = reader.name8();
   const namespace = reader.name8();
-  const command = type.decode(reader, { principal, namespace }, level);
+  const command = writeType.decode(reader, { principal, namespace }, level);
   // The header fields are added only if present, because most stores have no access rules and no
   // schemas.
   return header === undefined ? command : Object.assign(command, header);
@@ -185,9 +185,9 @@ function decodeFields(reader: ByteReader, level: number): Command {
 /** Returns the header fields that the state machine needs, if there are any. Skips the trace context. */
 function readHeader(reader: ByteReader, level: number): object | undefined {
   const flags = reader.u8();
-  const known =
+  const knownFlags =
     HeaderFlag.access | HeaderFlag.trace | (level < SCHEMAS_LEVEL ? 0 : HeaderFlag.schemas);
-  if (flags > known) throw new DecodeError('unknown flags of a command');
+  if (flags > knownFlags) throw new DecodeError('unknown flags of a command');
   const access = (flags & HeaderFlag.access) === 0 ? undefined : { allowedBy: reader.u64() };
   if ((flags & HeaderFlag.trace) !== 0) reader.raw(TRACE_BYTES);
   return (flags & HeaderFlag.schemas) === 0 ? access : { ...access, schemas: reader.u64() };

@@ -22,7 +22,7 @@ import {
 import type { WriteType } from './write-type.ts';
 
 /** The number that identifies this command type in the log. */
-const NUMBER = 6;
+const COMMAND_NUMBER = 6;
 export const RANGE_KEYS_MAX = 1_000;
 /**
  * The most keys that one command examines. Keys that were deleted earlier count too, because they
@@ -47,7 +47,7 @@ export interface DeleteRangeCommand extends Write {
 }
 
 export const deleteRange: WriteType<DeleteRangeCommand> = {
-  number: NUMBER,
+  number: COMMAND_NUMBER,
   requiredLevel: () => 2,
   bytesMax: ({ from, to = NO_KEY }) => keyWriteBytesMax(from, []) + to.length,
   encode(writer, { from, to, idempotencyKey, notAfter }) {
@@ -60,7 +60,7 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     const to = reader.bytes16();
     if (Math.max(from.length, to.length) > BOUND_BYTES_MAX) throw new DecodeError('range length');
     const idempotencyKey = readIdempotencyKey(reader);
-    const start = reader.offset;
+    const digestStart = reader.offset;
     const notAfter = reader.u64();
     // The digest identifies the request when its idempotency key is used again. `digestOf` expects
     // a single user key, so the two bounds, joined by a zero byte, stand in for one.
@@ -72,7 +72,7 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
       namespace,
       principal,
       idempotencyKey,
-      digest: digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key }),
+      digest: digestOf(reader, digestStart, COMMAND_NUMBER, { namespace, idempotencyKey, key }),
       from,
       to: to.length === 0 ? undefined : to,
       notAfter: notAfter === 0 ? undefined : revision(notAfter),
@@ -81,7 +81,7 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
   invalidReason: ({ from, to }) =>
     to !== undefined && compareBytes(from, to) >= 0 ? 'a range ends before it begins' : undefined,
   apply(keyspace, command) {
-    const before = keyspace.revision;
+    const revisionBefore = keyspace.revision;
     const { doomed, next } = planStep(keyspace, command);
     const { length: deleted } = doomed;
     keyspace.atOnce(() => {
@@ -90,7 +90,7 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
       for (let at = doomed.shift(); at !== undefined; at = doomed.shift()) keyspace.delete(at);
     });
     const { revision: at } = keyspace;
-    return { kind: 'range-deleted', revision: at, deleted, before, next };
+    return { kind: 'range-deleted', revision: at, deleted, before: revisionBefore, next };
   },
 };
 
@@ -100,7 +100,8 @@ interface Step {
 }
 
 /**
- * Chooses the keys to delete (`doomed`), and the key at which the next command continues.
+ * A step is the part of a range that one command deletes. Chooses its keys (`doomed`), and the key
+ * at which the next command continues.
  *
  * Clients rely on a range of up to 1,000 keys being deleted in one revision. So the first command,
  * which has no `notAfter`, may use the whole work limit to finish the range. If the range turns out
@@ -119,8 +120,8 @@ function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteR
     }
     if (!isLive || (notAfter !== undefined && modRevision > notAfter)) continue;
     const at = keyspace.loadFromRecord(namespace, key, record);
-    // Older feature levels have no work limit. The content `undefined` asks for the work of
-    // deleting the key.
+    // Older feature levels have no work limit. With `undefined` as the new content, `changeWork`
+    // returns the work of deleting the key.
     if (keyspace.work.isEnforced) work += changeWork(keyspace, at, undefined);
     // Remember where the small budget ran out, and go on in case the whole range fits `workMax`.
     // The first key is always taken, so that every command makes progress.

@@ -50,10 +50,10 @@ const TAGS_MAX = 16;
 const TAG_BYTES_MAX = 1 + 64 + 2 + 256;
 /** An upper bound on the size of the principal, namespace, idempotency key and length prefixes. */
 const COMMON_BYTES_MAX = 600;
-const NONE = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 
 export function writeIdempotencyKey(writer: ByteWriter, idempotencyKey: string | undefined): void {
-  writer.bytes8(idempotencyKey === undefined ? NONE : encodeUtf8(idempotencyKey));
+  writer.bytes8(idempotencyKey === undefined ? NO_BYTES : encodeUtf8(idempotencyKey));
 }
 
 export function readIdempotencyKey(reader: ByteReader): string | undefined {
@@ -194,10 +194,12 @@ export function contentLevel({ ttlMs, contentEncoding, lease, restored }: Conten
 
 export function writeExtras(writer: ByteWriter, content: Content): void {
   const { ttlMs, contentEncoding, lease, restored } = content;
-  const keeps = ttlMs === 'keep' ? ExtraFlag.keepsTtl : 0;
-  const leased = lease === undefined ? 0 : ExtraFlag.lease;
-  const encoded = contentEncoding === undefined ? 0 : ExtraFlag.contentEncoding;
-  writer.u8(keeps | leased | encoded | (restored === undefined ? 0 : ExtraFlag.restored));
+  const keepsTtl = ttlMs === 'keep' ? ExtraFlag.keepsTtl : 0;
+  const leaseFlag = lease === undefined ? 0 : ExtraFlag.lease;
+  const encodingFlag = contentEncoding === undefined ? 0 : ExtraFlag.contentEncoding;
+  writer.u8(
+    keepsTtl | leaseFlag | encodingFlag | (restored === undefined ? 0 : ExtraFlag.restored),
+  );
   if (contentEncoding !== undefined) writer.bytes8(encodeName(contentEncoding));
   if (lease !== undefined) writer.u64(lease);
   if (restored === undefined) return;
@@ -209,11 +211,11 @@ export function writeExtras(writer: ByteWriter, content: Content): void {
 export function readExtras(reader: ByteReader, content: Content, level: number): Content {
   const flags = reader.u8();
   if (flags === 0) return content;
-  if (flags > extraFlagsMax(level)) throw new DecodeError('unknown flags of a content');
-  const keeps = (flags & ExtraFlag.keepsTtl) !== 0;
-  if (keeps && content.ttlMs !== undefined)
+  if (flags > knownExtraFlags(level)) throw new DecodeError('unknown flags of a content');
+  const keepsTtl = (flags & ExtraFlag.keepsTtl) !== 0;
+  if (keepsTtl && content.ttlMs !== undefined)
     throw new DecodeError('a time to live that stays and one that does not');
-  const ttlMs = keeps ? 'keep' : content.ttlMs;
+  const ttlMs = keepsTtl ? 'keep' : content.ttlMs;
   const contentEncoding = (flags & ExtraFlag.contentEncoding) === 0 ? undefined : reader.name8();
   const lease = (flags & ExtraFlag.lease) === 0 ? undefined : reader.u64();
   const { value, contentType, tags } = content;
@@ -224,7 +226,7 @@ export function readExtras(reader: ByteReader, content: Content, level: number):
 }
 
 /** The mask of all `ExtraFlag` bits that exist at this feature level. */
-function extraFlagsMax(level: number): number {
+function knownExtraFlags(level: number): number {
   if (level >= RESTORED_METADATA_LEVEL) return 15;
   return level < 3 ? 3 : 7;
 }
@@ -250,7 +252,7 @@ export function readInteger(reader: ByteReader): number {
   return isNegative ? -amount : amount;
 }
 
-interface Digested {
+interface DigestInput {
   readonly namespace: string;
   readonly idempotencyKey: string | undefined;
   readonly key?: Uint8Array;
@@ -265,7 +267,7 @@ export function digestOf(
   reader: ByteReader,
   start: number,
   kind: number,
-  { namespace, idempotencyKey, key = NONE }: Digested,
+  { namespace, idempotencyKey, key = NO_BYTES }: DigestInput,
 ): number {
   if (idempotencyKey === undefined) return 0;
   const request = reader.bytesSince(start);

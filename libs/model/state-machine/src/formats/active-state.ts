@@ -43,7 +43,7 @@ const HAS_OFFERED = 128;
 
 /** A position in the stream that a region sends: first a copy of its existing keys, then its backlog. */
 export interface ActivePosition {
-  /** The entries up to this stamp have been sent. */
+  /** The backlog entries up to this stamp have been sent. */
   readonly stamp: number;
   /** The next key of the initial copy, or undefined once the copy is complete. */
   readonly key: Uint8Array | undefined;
@@ -61,10 +61,11 @@ export interface ActiveState {
   /** Whether the local write wins a conflict between equal stamps. True in only one of the two regions. */
   readonly winsTies: boolean;
   /**
-   * Whether the namespace had keys when it was added, at revision `since`. At most one of the two
-   * regions is allowed to start with keys.
+   * Whether the namespace had keys when it was added. At most one of the two regions is allowed to
+   * start with keys.
    */
   readonly isSeed: boolean;
+  /** The revision at which the namespace was added. */
   readonly since: Revision;
   /**
    * The store's `MirrorState.lineage` when the namespace was added. A different lineage later means

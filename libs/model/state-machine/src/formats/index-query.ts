@@ -54,8 +54,8 @@ export interface IndexQuery {
    */
   readonly limit: number;
   /**
-   * The page's size limit, the read point (`at`), and the position that the previous page returned
-   * (`resumeAt`), as in `RangeQuery`.
+   * As in `RangeQuery`: `bytesMax` limits the page's size, `at` is the read point, and `resumeAt`
+   * is the position that the previous page returned.
    */
   readonly bytesMax: number;
   readonly at: ReadPoint | undefined;
@@ -79,8 +79,8 @@ export interface IndexResult {
   /** Set only if the status is `found`. */
   readonly page: RangeResult | undefined;
   /**
-   * The current number of keys that the index leaves out because they have no term. Undefined if
-   * they are not counted, or if the query covers only a part of the index's keys.
+   * The current number of keys that the index leaves out because their values yield no term.
+   * Undefined if they are not counted, or if the query covers only a part of the index's keys.
    */
   readonly leftOut: number | undefined;
   /**

@@ -45,8 +45,8 @@ export type MirrorAction =
    */
   | { readonly kind: 'restore' }
   /**
-   * Makes a primary continue with revisions and lease ids above `base` (a revision, not the log's
-   * base). The store keeps its keys and its lineage, and drops its history.
+   * Makes a primary continue with revisions and lease ids above the revision `base`. The store
+   * keeps its keys and its lineage, and drops its history.
    */
   | { readonly kind: 'advance'; readonly base: Revision };
 
@@ -93,8 +93,8 @@ const PROMOTIONS = ['drained', 'forced', 'incomplete'] as const;
 const BASE_MAX = 2 ** 52;
 const PREFIX_BYTES_MAX = 1_024;
 /**
- * `keyWriteBytesMax` computes a command's maximum size from its key. This command has no key, so a
- * dummy key that is long enough for any action's fields stands in.
+ * `keyWriteBytesMax` computes a command's maximum size from its key. This command has no key, so it
+ * passes a dummy key, which is long enough to cover the fields of any action.
  */
 const DUMMY_KEY = new Uint8Array(PREFIX_BYTES_MAX + 600);
 

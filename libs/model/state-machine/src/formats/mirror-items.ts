@@ -1,7 +1,7 @@
 /**
- * The format of the items that a mirror applies to copy another store, its source. The source
- * encodes most items, and the mirror's gateway passes them on unread. So this is also the format
- * between two clusters.
+ * A mirror copies another store, its source, by applying a sequence of items. This file defines
+ * their format. The source encodes most items, and the mirror's gateway passes them on unread. So
+ * this is also the format between two clusters.
  *
  * Below, `·` separates consecutive fields, `u16+key` is a key preceded by its length as a u16, and
  * `[…]` is optional. `commands/wire-fields.ts` defines `content` and `extras`.
@@ -187,10 +187,16 @@ function readItem(reader: ByteReader): MirrorItem {
     case 'put':
     case 'put-chunks':
     case 'put-upload': {
-      const [namespace, key, content] = [reader.name8(), readKey(reader), readMirrored(reader)];
+      const [namespace, key, content] = [
+        reader.name8(),
+        readKey(reader),
+        readMirroredContent(reader),
+      ];
       if (kind === 'put') return { kind, namespace, key, content };
-      const large = { namespace, key, content, bytes: reader.u64(), checksum: reader.u32() };
-      return kind === 'put-chunks' ? { kind, ...large } : { kind, ...large, upload: reader.u64() };
+      const chunkedPut = { namespace, key, content, bytes: reader.u64(), checksum: reader.u32() };
+      return kind === 'put-chunks'
+        ? { kind, ...chunkedPut }
+        : { kind, ...chunkedPut, upload: reader.u64() };
     }
     case 'delete':
       return { kind, namespace: reader.name8(), key: readKey(reader), hasExpired: reader.flag() };
@@ -232,7 +238,7 @@ function readItem(reader: ByteReader): MirrorItem {
  * Mirrored content reuses the encoding of a put, with the expiry time in the field `ttlMs`. That
  * encoding can also express a lease or 'keep', which are invalid here.
  */
-function readMirrored(reader: ByteReader): MirroredContent {
+function readMirroredContent(reader: ByteReader): MirroredContent {
   const content = readExtras(reader, readContent(reader), MIRRORS_LEVEL);
   const { value, contentType, tags, contentEncoding, ttlMs: expiresAt, lease } = content;
   if (expiresAt === 'keep' || lease !== undefined) throw new DecodeError('a mirrored lease');

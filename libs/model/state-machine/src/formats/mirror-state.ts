@@ -59,15 +59,18 @@ export interface MirrorState {
   /** The last time at which the source had nothing newer, in Unix ms by the holder's clock. 0 means never. */
   readonly syncedAt: number;
   /**
-   * 0 until the source has been demoted and all its writes are copied. From then on, the `turn`
-   * that the source had at that demotion.
+   * The `turn` that the source had when it was demoted. 0 until the source has been demoted and all
+   * its writes are copied.
    */
   readonly drained: number;
-  /** The store was promoted before it had copied all writes of its source. */
+  /** Whether the store was promoted before it had copied all writes of its source. */
   readonly isForced: boolean;
   /** The reason why the mirror is not copying. Empty if none is known. */
   readonly problem: string;
-  /** Set while a full copy of the keys as of `cursor` is in progress. */
+  /**
+   * The progress of a full copy of the source's keys as of `cursor`. Undefined if no full copy is
+   * running.
+   */
   readonly copy: Copy | undefined;
   /** The number of stored groups of changes that have been received, but have not taken effect yet. */
   readonly stagedParts: number;

@@ -63,7 +63,7 @@ type DeleteStep = readonly Uint8Array[];
 export class NestedRun {
   readonly #keyspace: Keyspace;
   readonly #namespace: string;
-  readonly #spans: SpanReader;
+  readonly #spanReader: SpanReader;
   readonly #uploads: UploadedValues | undefined;
   /** Whether the comparisons held, for each branch that was evaluated. */
   readonly #branchResults: boolean[] = [];
@@ -83,7 +83,7 @@ export class NestedRun {
   constructor(keyspace: Keyspace, namespace: string, uploads: readonly Uploaded[]) {
     this.#keyspace = keyspace;
     this.#namespace = namespace;
-    this.#spans = new SpanReader(keyspace, namespace);
+    this.#spanReader = new SpanReader(keyspace, namespace);
     this.#uploads =
       uploads.length === 0 ? undefined : new UploadedValues(keyspace, namespace, uploads);
   }
@@ -115,7 +115,7 @@ export class NestedRun {
    * selected puts, deletes and reads (the leaves) in `#chosenOperations`.
    */
   #chooseOperations({ compares, success, failure }: Branch): void {
-    const succeeded = compares.every((compare) => this.#spans.holds(compare));
+    const succeeded = compares.every((compare) => this.#spanReader.holds(compare));
     this.#branchResults.push(succeeded);
     for (const operation of succeeded ? success : failure) {
       if (operation.kind === 'branch') this.#chooseOperations(operation);
@@ -124,7 +124,7 @@ export class NestedRun {
   }
 
   #refusalOfScanLimit(): Rejected | undefined {
-    if (!this.#spans.isLimitExceeded) return undefined;
+    if (!this.#spanReader.isLimitExceeded) return undefined;
     const detail = `the ranges of the transaction pass more than ${NestedLimits.looksMax} keys, with those that were deleted lately and every 4 KiB of a value`;
     return this.#rejected(RejectCode.tooManyKeys, detail);
   }
@@ -134,7 +134,7 @@ export class NestedRun {
     const keys = puts.map(({ key }) => key).sort(compareBytes);
     // `earlierWrites` gives, for each put, the index of an earlier put of the same key, or -1.
     const hasDuplicate =
-      earlierWrites(puts).some((place) => place !== -1) ||
+      earlierWrites(puts).some((earlierIndex) => earlierIndex !== -1) ||
       deletes.some((span) => containsAny(span, keys));
     if (!hasDuplicate) return undefined;
     return this.#rejected(
@@ -149,18 +149,21 @@ export class NestedRun {
    */
   #preparePuts(puts: readonly NestedPut[]): Rejected | undefined {
     const [keyspace, namespace] = [this.#keyspace, this.#namespace];
-    for (const { key, value, lease: id, keepsValue, keepsLease, uploaded } of puts) {
-      const at = keyspace.loadForWrite(namespace, key);
-      if ((keepsValue || keepsLease) && at.live === undefined) {
+    for (const { key, value, lease: requestedLeaseId, keepsValue, keepsLease, uploaded } of puts) {
+      const loadedKey = keyspace.loadForWrite(namespace, key);
+      if ((keepsValue || keepsLease) && loadedKey.live === undefined) {
         return this.#rejected(
           RejectCode.keyNotFound,
           'a key that keeps its value or lease must exist',
         );
       }
-      const lease = id === 0n ? undefined : keyspace.leases.findIn(namespace, id)?.id;
-      if (id !== 0n && lease === undefined) return leaseNotFound(keyspace);
+      const lease =
+        requestedLeaseId === 0n
+          ? undefined
+          : keyspace.leases.findIn(namespace, requestedLeaseId)?.id;
+      if (requestedLeaseId !== 0n && lease === undefined) return leaseNotFound(keyspace);
       const ttlMs = keepsLease ? 'keep' : undefined;
-      const inline: NewValue = {
+      const inlineContent: NewValue = {
         value,
         contentType: CONTENT_TYPE,
         tags: [],
@@ -168,19 +171,20 @@ export class NestedRun {
         contentEncoding: undefined,
         lease,
       };
-      // `uploaded` is set if the value was too large for the command, and was stored in chunks
+      // `uploaded` refers to a value that was too large for the command, and was stored in chunks
       // beforehand.
-      const content = (uploaded && this.#uploads?.valueOf(inline, uploaded)) ?? inline;
+      const content =
+        (uploaded && this.#uploads?.valueOf(inlineContent, uploaded)) ?? inlineContent;
       if (isRejected(content)) return content;
       this.#putSteps.push({
-        at,
+        at: loadedKey,
         lease,
         ttlMs,
         keepsValue,
         content: keepsValue ? undefined : content,
       });
       if (keepsValue) continue;
-      const { keys, bytes } = growthOf(at, content.chunks?.bytes ?? content.value.length);
+      const { keys, bytes } = growthOf(loadedKey, content.chunks?.bytes ?? content.value.length);
       this.#grow(keys, bytes);
     }
     return undefined;
@@ -202,8 +206,8 @@ export class NestedRun {
     for (const span of deletes) {
       const keys: Uint8Array[] = [];
       this.#deleteSteps.push(keys);
-      for (const at of this.#liveKeysOf(span)) {
-        const refusal = this.#planDelete(keys, at);
+      for (const loadedKey of this.#liveKeysOf(span)) {
+        const refusal = this.#planDelete(keys, loadedKey);
         if (refusal !== undefined) return refusal;
       }
     }
@@ -212,11 +216,11 @@ export class NestedRun {
 
   *#liveKeysOf(span: Span): Iterable<LoadedKey> {
     if (span.end === undefined) {
-      const at = this.#keyspace.loadForWrite(this.#namespace, span.key);
-      if (at.live !== undefined) yield at;
+      const loadedKey = this.#keyspace.loadForWrite(this.#namespace, span.key);
+      if (loadedKey.live !== undefined) yield loadedKey;
       return;
     }
-    for (const { key, record } of this.#spans.liveKeys(span)) {
+    for (const { key, record } of this.#spanReader.liveKeys(span)) {
       yield this.#keyspace.loadFromRecord(this.#namespace, key, record);
     }
   }
@@ -225,22 +229,22 @@ export class NestedRun {
    * Adds a key to `keys`, the step of one delete, unless an earlier delete has selected it. Returns
    * a refusal once the deletes exceed the limit on keys or on work.
    */
-  #planDelete(keys: Uint8Array[], at: LoadedKey): Rejected | undefined {
+  #planDelete(keys: Uint8Array[], loadedKey: LoadedKey): Rejected | undefined {
     const keyspace = this.#keyspace;
     if (this.#deletedKeys !== undefined) {
-      const text = String.fromCharCode(...at.key);
-      if (this.#deletedKeys.has(text)) return undefined;
-      this.#deletedKeys.add(text);
+      const keyText = String.fromCharCode(...loadedKey.key);
+      if (this.#deletedKeys.has(keyText)) return undefined;
+      this.#deletedKeys.add(keyText);
     }
-    keys.push(at.key);
+    keys.push(loadedKey.key);
     this.#deletedCount += 1;
-    this.#grow(-1, growthOf(at, undefined).bytes);
+    this.#grow(-1, growthOf(loadedKey, undefined).bytes);
     if (this.#deletedCount > NestedLimits.deletedKeysMax) {
       const detail = `a transaction deletes at most ${NestedLimits.deletedKeysMax} keys`;
       return this.#rejected(RejectCode.tooManyKeys, detail);
     }
     if (!keyspace.work.isEnforced) return undefined;
-    this.#deleteWork += changeWork(keyspace, at, undefined);
+    this.#deleteWork += changeWork(keyspace, loadedKey, undefined);
     return this.#deleteWork > keyspace.work.limit.bytes ? tooMuchWork(keyspace) : undefined;
   }
 
@@ -274,10 +278,10 @@ export class NestedRun {
     let deletes = 0;
     for (const { kind } of this.#chosenOperations) {
       if (kind === 'put') {
-        const { at, lease, ttlMs, content } = this.#putSteps[puts++] as PutStep;
+        const { at: loadedKey, lease, ttlMs, content } = this.#putSteps[puts++] as PutStep;
         // For a put that keeps the value, `setExpiry` writes a new version with the same value.
-        if (content === undefined) keyspace.setExpiry(at, ttlMs, lease);
-        else keyspace.put(at, content);
+        if (content === undefined) keyspace.setExpiry(loadedKey, ttlMs, lease);
+        else keyspace.put(loadedKey, content);
       } else if (kind === 'delete') {
         for (const key of this.#deleteSteps[deletes++] as DeleteStep) {
           keyspace.delete(keyspace.loadForWrite(this.#namespace, key));

@@ -78,14 +78,14 @@ export interface ChangesResult {
 }
 
 /** The bytes that a change adds to a result besides its key and record: their two length prefixes. */
-const CHANGE_BYTES = 6;
-const NONE = new Uint8Array(0);
+const CHANGE_OVERHEAD_BYTES = 6;
+const NO_BOUND = new Uint8Array(0);
 
 export function writeChangesQuery(writer: ByteWriter, query: ChangesQuery): void {
   writer
     .bytes8(encodeUtf8(query.namespace))
     .bytes16(query.from)
-    .bytes16(query.to ?? NONE)
+    .bytes16(query.to ?? NO_BOUND)
     .u8(query.at === undefined ? 0 : 1);
   if (query.at !== undefined) writePosition(writer, query.at);
   writer.u32(query.bytesMax);
@@ -123,14 +123,14 @@ export function readChangesResult(reader: ByteReader): ChangesResult {
 
 /** Why the changes from this position on cannot be read. Undefined if they can. */
 export function unreadableChanges(
-  { revision: now, watermark }: SystemState,
-  at: ChangePosition | undefined,
+  { revision: latestRevision, watermark }: SystemState,
+  startPosition: ChangePosition | undefined,
 ): Unreadable | undefined {
-  if (at === undefined) return undefined;
+  if (startPosition === undefined) return undefined;
   // `watermark` is the oldest readable revision, and only the changes after it are sure to be kept.
   // So the first wanted revision must be above `watermark`.
-  if (at.revision - 1 < watermark) return { kind: 'compacted', oldest: watermark };
-  return at.revision - 1 > now ? { kind: 'future' } : undefined;
+  if (startPosition.revision - 1 < watermark) return { kind: 'compacted', oldest: watermark };
+  return startPosition.revision - 1 > latestRevision ? { kind: 'future' } : undefined;
 }
 
 /**
@@ -153,9 +153,9 @@ export function runChanges(
   // Unless the page ends early, the next query continues after the current revision. A query
   // without a position also starts there, and so finds no changes.
   let next: ChangePosition = { revision: (currentRevision + 1) as Revision, taken: 0 };
-  const at = query.at ?? next;
-  const isInRange = filterOf(query);
-  const bounds = { from: changeKey(at.revision, at.taken), to: CHANGES_END };
+  const startPosition = query.at ?? next;
+  const isInRange = rangeFilterOf(query);
+  const bounds = { from: changeKey(startPosition.revision, startPosition.taken), to: CHANGES_END };
   for (const { key, value: identity } of store.scan(bounds)) {
     const position = changeOf(key);
     slice.spend(1);
@@ -173,7 +173,7 @@ export function runChanges(
       setRevision(versionKey, position.revision);
       const record = store.newest(versionKey, versionPrefixLength(versionKey));
       assert(record !== undefined, 'every change must have a stored version');
-      bytes += CHANGE_BYTES + identity.length + record.length;
+      bytes += CHANGE_OVERHEAD_BYTES + identity.length + record.length;
       if (bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX) && count > 0) {
         next = position;
         break;
@@ -193,7 +193,7 @@ export function runChanges(
  * Returns a test for whether a key is in the query's range. The test takes the key's identity (its
  * encoded namespace and key), which sorts like the key itself.
  */
-function filterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
+function rangeFilterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
   // An empty namespace selects all namespaces except the reserved ones, which hold indexes and
   // begin with `~` (`RESERVED_START[1]`). A change in a reserved namespace is not a user's write:
   // it only records the time of a revision that was used for work on an index.

@@ -45,7 +45,7 @@ interface Counted {
 export class CountCache {
   readonly #store: OrderedStore;
   #blocks = [uncountedBlock(new Uint8Array(0))];
-  #bytes = 0;
+  #cacheBytes = 0;
 
   constructor(store: OrderedStore) {
     this.#store = store;
@@ -53,34 +53,41 @@ export class CountCache {
 
   /** Called when a key is created or removed. */
   invalidate(versionKey: Uint8Array): void {
-    // While `#bytes` is 0, there is only the initial, uncounted block, and nothing to invalidate.
-    if (this.#bytes > 0) (this.#blocks[this.#blockIndexOf(versionKey)] as Block).since = Infinity;
+    // While `#cacheBytes` is 0, there is only the initial, uncounted block, and nothing to invalidate.
+    if (this.#cacheBytes > 0)
+      (this.#blocks[this.#blockIndexOf(versionKey)] as Block).since = Infinity;
   }
 
   /** Counts the live keys between two version keys. A key that has expired counts until it is removed. */
-  count(from: Uint8Array, to: Uint8Array, revision: Revision, slice: Slice): Counted {
+  count(from: Uint8Array, to: Uint8Array, revision: Revision, budget: Slice): Counted {
     if (compareBytes(from, to) >= 0) return { count: 0, ahead: undefined };
-    if (this.#bytes > BYTES_MAX)
-      [this.#blocks, this.#bytes] = [[uncountedBlock(new Uint8Array(0))], 0];
+    if (this.#cacheBytes > BYTES_MAX)
+      [this.#blocks, this.#cacheBytes] = [[uncountedBlock(new Uint8Array(0))], 0];
     const blocks = this.#blocks;
     let count = 0;
-    const first = this.#blockIndexOf(from);
-    for (let index = first, last = this.#blockIndexOf(to); index <= last; index++) {
+    const firstIndex = this.#blockIndexOf(from);
+    for (let index = firstIndex, lastIndex = this.#blockIndexOf(to); index <= lastIndex; index++) {
       const block = blocks[index] as Block;
       // `start` is the very object `block.from` unless the range begins inside the block. So `===`,
-      // here and in `#walk`, tests whether the count starts at the block's beginning.
-      const start = index === first && compareBytes(from, block.from) > 0 ? from : block.from;
+      // here and in `#scanBlock`, tests whether the count starts at the block's beginning.
+      const start = index === firstIndex && compareBytes(from, block.from) > 0 ? from : block.from;
       // Use the cached count if the whole block lies in the range, and the count is valid at
       // `revision`. Otherwise scan the block's keys.
-      if (index < last && start === block.from && block.since <= revision) count += block.count;
+      if (index < lastIndex && start === block.from && block.since <= revision)
+        count += block.count;
       else if (compareBytes(start, to) < 0) {
-        const { length } = blocks;
-        const end = index < last ? (blocks[index + 1] as Block).from : to;
-        const part = this.#walk(block, { from: start, to: end, reverse: false }, revision, slice);
-        // The walk may have split the block, which shifts the index of the last one.
-        last += blocks.length - length;
-        count += part.count;
-        if (part.ahead !== undefined) return { count, ahead: part.ahead };
+        const { length: blockCountBefore } = blocks;
+        const end = index < lastIndex ? (blocks[index + 1] as Block).from : to;
+        const scanned = this.#scanBlock(
+          block,
+          { from: start, to: end, reverse: false },
+          revision,
+          budget,
+        );
+        // The scan may have split the block, which shifts the index of the last block.
+        lastIndex += blocks.length - blockCountBefore;
+        count += scanned.count;
+        if (scanned.ahead !== undefined) return { count, ahead: scanned.ahead };
       }
     }
     return { count, ahead: undefined };
@@ -91,8 +98,8 @@ export class CountCache {
    * covers the whole block. After `BLOCK_KEYS` keys the scan stops, and the rest become a new
    * block, which the caller visits next.
    */
-  #walk(block: Block, bounds: WalkBounds, revision: Revision, slice: Slice): Counted {
-    const walk = new KeyWalk(this.#store, bounds, { revision, logTime: undefined }, slice);
+  #scanBlock(block: Block, bounds: WalkBounds, revision: Revision, budget: Slice): Counted {
+    const walk = new KeyWalk(this.#store, bounds, { revision, logTime: undefined }, budget);
     try {
       let [count, scannedKeys, newestRevision] = [0, 0, 0];
       // `nextStored` also visits keys that are not live. They count toward the block's size, but
@@ -118,8 +125,9 @@ export class CountCache {
         // not split if the walk found no keys, or empty blocks would pile up.
         if (nextVersionKey === undefined && scannedKeys > 0) this.#splitAt(bounds.to);
         // The walk has covered the whole block if the next block begins at or before `bounds.to`.
-        const next = this.#blocks[this.#blockIndexOf(block.from) + 1];
-        const reachedBlockEnd = next !== undefined && compareBytes(next.from, bounds.to) <= 0;
+        const nextBlock = this.#blocks[this.#blockIndexOf(block.from) + 1];
+        const reachedBlockEnd =
+          nextBlock !== undefined && compareBytes(nextBlock.from, bounds.to) <= 0;
         if (reachedBlockEnd) [block.count, block.since] = [count, revision];
       }
       return { count, ahead: undefined };
@@ -131,12 +139,12 @@ export class CountCache {
   /** Splits a block so that a new one begins at `versionKey`. */
   #splitAt(versionKey: Uint8Array): void {
     const index = this.#blockIndexOf(versionKey);
-    const before = this.#blocks[index] as Block;
-    if (compareBytes(before.from, versionKey) === 0) return;
+    const containingBlock = this.#blocks[index] as Block;
+    if (compareBytes(containingBlock.from, versionKey) === 0) return;
     const block = uncountedBlock(versionKey.slice());
-    before.since = Infinity;
+    containingBlock.since = Infinity;
     this.#blocks.splice(index + 1, 0, block);
-    this.#bytes += BLOCK_BYTES + versionKey.length;
+    this.#cacheBytes += BLOCK_BYTES + versionKey.length;
   }
 
   #blockIndexOf(versionKey: Uint8Array): number {

@@ -18,9 +18,9 @@ import type { Slice } from './slice.ts';
 const STEPS_MAX = 16;
 /** Reading this many bytes of a value takes about as long as a step. */
 const BYTES_PER_STEP = 1024;
-/** A revision that sorts after all versions of a key, because versions are ordered newest first. */
+/** The lowest revision. It sorts after all versions of a key, because versions are ordered newest first. */
 const BELOW_ALL = 0 as Revision;
-/** A revision that sorts before all versions of a key. */
+/** The highest revision. It sorts before all versions of a key. */
 export const ABOVE_ALL = Number.MAX_SAFE_INTEGER as Revision;
 const NOTHING = new Uint8Array(0);
 
@@ -50,7 +50,7 @@ export class KeyWalk {
   isLive = false;
 
   readonly #store: OrderedStore;
-  readonly #slice: Slice;
+  readonly #workBudget: Slice;
   readonly #revision: Revision;
   readonly #logTime: LogTimeMs | undefined;
   readonly #bounds: WalkBounds;
@@ -58,9 +58,9 @@ export class KeyWalk {
   /** The first pair of the next key. */
   #lookahead: PairView | undefined;
 
-  constructor(store: OrderedStore, bounds: WalkBounds, at: ReadPoint, slice: Slice) {
+  constructor(store: OrderedStore, bounds: WalkBounds, at: ReadPoint, workBudget: Slice) {
     this.#store = store;
-    this.#slice = slice;
+    this.#workBudget = workBudget;
     this.#revision = at.revision;
     this.#logTime = at.logTime;
     this.#bounds = bounds;
@@ -94,11 +94,11 @@ export class KeyWalk {
 
   /** Moves to the next key, live or not. Returns false in the same cases as `next`. */
   nextStored(): boolean {
-    if (this.#lookahead === undefined || this.#slice.isSpent) return false;
+    if (this.#lookahead === undefined || this.#workBudget.isSpent) return false;
     this.#setKey(this.#lookahead);
     this.#consumeVersions(this.#lookahead);
-    this.#slice.recordProgress();
-    this.isLive = this.#isLive();
+    this.#workBudget.recordProgress();
+    this.isLive = this.#hasLiveRecord();
     return true;
   }
 
@@ -112,7 +112,7 @@ export class KeyWalk {
     let count = 0;
     for (
       let pair = this.#lookahead;
-      pair !== undefined && !this.#slice.isSpent;
+      pair !== undefined && !this.#workBudget.isSpent;
       pair = this.#lookahead
     ) {
       // When ascending, `pair` is the newest version of its key. If that version was written after
@@ -120,7 +120,7 @@ export class KeyWalk {
       if (canUseFastPath && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
         if (isValueRecord(pair.bytes, pair.valueAt)) count += 1;
         this.#step(versionPrefixLength(pair.key, pair.keyLength));
-        this.#slice.recordProgress();
+        this.#workBudget.recordProgress();
       } else if (this.nextStored() && this.isLive) count += 1;
     }
     return count;
@@ -176,11 +176,11 @@ export class KeyWalk {
       }
       pair = this.#step(0);
       if (pair?.keyLength !== this.keyLength || !isSameKey(pair.key, this.key, this.keyLength)) {
-        if (needsLookup) this.#lookUp();
+        if (needsLookup) this.#lookUpRecord();
         return;
       }
     }
-    this.#lookUp();
+    this.#lookUpRecord();
     const probe = this.versionKey;
     // The key has too many versions to step over, so seek past the rest.
     setRevision(probe, reverse ? ABOVE_ALL : BELOW_ALL);
@@ -188,22 +188,22 @@ export class KeyWalk {
   }
 
   /** Fetches the current key's record with a separate point lookup. */
-  #lookUp(): void {
+  #lookUpRecord(): void {
     const probe = this.versionKey;
     setRevision(probe, this.#revision);
     const record = this.#store.newest(probe, versionPrefixLength(probe)) ?? NOTHING;
     this.#setRecord(record, 0, record.length);
-    this.#slice.spend(STEPS_MAX);
+    this.#workBudget.spend(STEPS_MAX);
   }
 
   #setRecord(bytes: Uint8Array, at: number, length: number): void {
     this.bytes = bytes;
     this.recordAt = at;
     this.recordLength = length;
-    if (length >= BYTES_PER_STEP) this.#slice.spend(Math.floor(length / BYTES_PER_STEP));
+    if (length >= BYTES_PER_STEP) this.#workBudget.spend(Math.floor(length / BYTES_PER_STEP));
   }
 
-  #isLive(): boolean {
+  #hasLiveRecord(): boolean {
     if (this.recordLength === 0 || !isValueRecord(this.bytes, this.recordAt)) return false;
     if (this.#logTime === undefined) return true;
     const expiresAt = readExpiresAt(this.bytes, this.recordAt);
@@ -212,7 +212,7 @@ export class KeyWalk {
 
   #seek(from: Uint8Array, to: Uint8Array): void {
     const { reverse } = this.#bounds;
-    this.#slice.spend(STEPS_MAX);
+    this.#workBudget.spend(STEPS_MAX);
     const isEmpty = compareBytes(from, to) >= 0;
     this.#cursor = isEmpty ? undefined : this.#store.cursor({ from, to, reverse });
     this.#step(0);
@@ -224,7 +224,7 @@ export class KeyWalk {
    */
   #step(skipPrefixLength: number): PairView | undefined {
     this.#lookahead = this.#cursor?.next(skipPrefixLength);
-    if (this.#lookahead !== undefined) this.#slice.spend(1);
+    if (this.#lookahead !== undefined) this.#workBudget.spend(1);
     return this.#lookahead;
   }
 }

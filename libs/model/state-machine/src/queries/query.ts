@@ -211,7 +211,7 @@ const WIDE_LEASE = 21;
 /** Result kinds for a revision that cannot be read, because it is compacted or does not exist yet. */
 const UnreadableKind = { compacted: 4, future: 5 } as const;
 /** The initial size of the encoding buffer, enough for most queries. */
-const QUERY_BYTES = 192;
+const INITIAL_BUFFER_BYTES = 192;
 
 /** The revision that the store must have reached before it can answer. Undefined if any revision will do. */
 export function revisionNeededBy(query: Query): Revision | undefined {
@@ -238,8 +238,10 @@ export function revisionNeededBy(query: Query): Revision | undefined {
 }
 
 export function encodeQuery(query: Query): Uint8Array {
-  const isWide = query.kind === 'lease' && typeof query.lease === 'bigint';
-  const writer = ByteWriter.pooled(QUERY_BYTES).u8(isWide ? WIDE_LEASE : QueryKind[query.kind]);
+  const hasWideLeaseId = query.kind === 'lease' && typeof query.lease === 'bigint';
+  const writer = ByteWriter.pooled(INITIAL_BUFFER_BYTES).u8(
+    hasWideLeaseId ? WIDE_LEASE : QueryKind[query.kind],
+  );
   switch (query.kind) {
     case 'range':
       writeRangeQuery(writer, query);
@@ -318,6 +320,7 @@ function readQuery(reader: ByteReader): Query {
     case QueryKind.usage:
       return readUsageQuery(reader);
     case QueryKind.lease:
+      // The second argument says whether the lease id is wide.
       return readLeaseQuery(reader, false);
     case WIDE_LEASE:
       return readLeaseQuery(reader, true);
@@ -382,13 +385,15 @@ export function runQuery(
     query.kind === 'index-terms' ||
     query.kind === 'usage'
   ) {
-    const at = readPointOf(state, query.at);
-    // `at` has a `kind` only if it is an `Unreadable`: the revision is compacted, or in the future.
-    if ('kind' in at) return writeUnreadable(writer, at);
+    const readPoint = readPointOf(state, query.at);
+    // The result has a `kind` only if it is an `Unreadable`: the revision is compacted, or in the
+    // future.
+    if ('kind' in readPoint) return writeUnreadable(writer, readPoint);
     writer.u8(QueryKind[query.kind]);
-    if (query.kind === 'range') return runRange(source, query, at, isTimeUp, writer);
-    if (query.kind === 'namespaces') return runNamespaces(source, query, at, isTimeUp, writer);
-    return features.query(query, { at, slice: new Slice(isTimeUp), writer });
+    if (query.kind === 'range') return runRange(source, query, readPoint, isTimeUp, writer);
+    if (query.kind === 'namespaces')
+      return runNamespaces(source, query, readPoint, isTimeUp, writer);
+    return features.query(query, { at: readPoint, slice: new Slice(isTimeUp), writer });
   }
   // An 'index-changes' query wraps a 'changes' query, so both get the same check.
   const innerQuery = query.kind === 'index-changes' ? query.changes : query;
@@ -414,8 +419,8 @@ export function runQuery(
     case 'index-changes':
     case 'mirror':
     case 'active': {
-      const at = { revision: state.revision, logTime: state.logTime };
-      return features.query(query, { at, slice: new Slice(isTimeUp), writer });
+      const readPoint = { revision: state.revision, logTime: state.logTime };
+      return features.query(query, { at: readPoint, slice: new Slice(isTimeUp), writer });
     }
     case 'access':
       return writeStoredRules(writer, source.access.stored);

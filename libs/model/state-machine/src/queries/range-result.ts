@@ -106,7 +106,7 @@ export class RangeItems {
   version = 0;
   /** Set if the query's `give` option is `'entries'` or `'attributes'`. */
   record: RecordView | undefined;
-  readonly #view = new RecordView();
+  readonly #recordView = new RecordView();
 
   constructor(items: Uint8Array) {
     this.bytes = items;
@@ -138,7 +138,7 @@ export class RangeItems {
     this.record = undefined;
     if (kind === ItemKind.entry) {
       this.end = this.to + 4 + readU32(bytes, this.to);
-      this.record = this.#view.read(bytes, this.to + 4, this.end);
+      this.record = this.#recordView.read(bytes, this.to + 4, this.end);
       this.modRevision = this.record.modRevision;
       this.version = this.record.version;
     } else if (kind === ItemKind.key) {

@@ -96,7 +96,7 @@ export type RangeProjection = 'entries' | 'keys' | 'count' | 'attributes';
 const PROJECTIONS: readonly RangeProjection[] = ['entries', 'keys', 'count', 'attributes'];
 /** The bytes that an item takes in addition to its key and record. */
 const ITEM_BYTES = 19;
-const COUNTS_REST = 0x80;
+const COUNTS_REST_BIT = 0x80;
 const NONE = new Uint8Array(0);
 
 export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
@@ -106,7 +106,7 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
     .bytes16(query.from)
     .bytes16(query.to ?? NONE)
     .u8(query.reverse ? 1 : 0)
-    .u8(PROJECTIONS.indexOf(query.give) | (query.countsRest === true ? COUNTS_REST : 0))
+    .u8(PROJECTIONS.indexOf(query.give) | (query.countsRest === true ? COUNTS_REST_BIT : 0))
     .bytes16(query.delimiter ?? NONE)
     .u32(query.limit)
     .u32(query.bytesMax);
@@ -122,26 +122,26 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
     namespace: decodeUtf8(reader.bytes8()),
     prefix: reader.bytes16(),
     from: reader.bytes16(),
-    to: optional(reader.bytes16()),
+    to: undefinedIfEmpty(reader.bytes16()),
     reverse: reader.flag(),
-    give: projectionOf((give = reader.u8()) & ~COUNTS_REST),
-    delimiter: optional(reader.bytes16()),
+    give: projectionOf((give = reader.u8()) & ~COUNTS_REST_BIT),
+    delimiter: undefinedIfEmpty(reader.bytes16()),
     limit: reader.u32(),
     bytesMax: reader.u32(),
     at: readReadPoint(reader),
-    resumeAt: optional(reader.bytes16()),
+    resumeAt: undefinedIfEmpty(reader.bytes16()),
   };
-  return (give & COUNTS_REST) === 0 ? query : { ...query, countsRest: true };
+  return (give & COUNTS_REST_BIT) === 0 ? query : { ...query, countsRest: true };
 }
 
-function projectionOf(place: number): RangeProjection {
-  const give = PROJECTIONS[place];
+function projectionOf(code: number): RangeProjection {
+  const give = PROJECTIONS[code];
   if (give === undefined)
     throw new DecodeError('a range gives entries, keys, attributes or a count');
   return give;
 }
 
-function optional(bytes: Uint8Array): Uint8Array | undefined {
+function undefinedIfEmpty(bytes: Uint8Array): Uint8Array | undefined {
   return bytes.length === 0 ? undefined : bytes;
 }
 
@@ -149,7 +149,7 @@ function optional(bytes: Uint8Array): Uint8Array | undefined {
  * Runs the query, and appends the encoded result to `writer`.
  *
  * Counting a whole namespace has a shortcut: `knownCounts` derives the count of one large namespace
- * from the store's total, without visiting its keys. `known` is undefined if the shortcut does not
+ * from the store's total, without visiting its keys. `namespaceCounts` is undefined if the shortcut does not
  * apply.
  */
 export function runRange(
@@ -159,10 +159,10 @@ export function runRange(
   isTimeUp: () => boolean,
   writer: ByteWriter,
 ): void {
-  const known = isCountOfAll(query) ? knownCounts(source, isTimeUp) : undefined;
-  if (known === undefined) {
-    // If no key has expired, drop the log time from the read point. Counting then skips the expiry
-    // checks, on later pages too.
+  const namespaceCounts = isCountOfAll(query) ? knownCounts(source, isTimeUp) : undefined;
+  if (namespaceCounts === undefined) {
+    // If the query counts keys and no key has expired, drop the log time from the read point.
+    // Counting then skips the expiry checks, on later pages too.
     const counts = query.give === 'count' || query.countsRest === true;
     const skipsExpiry = counts && query.at === undefined && !mayHaveExpired(source);
     const point = skipsExpiry ? { revision: at.revision, logTime: undefined } : at;
@@ -170,7 +170,7 @@ export function runRange(
     return;
   }
   writeReadPoint(writer, at);
-  const count = known.find(({ name }) => name === query.namespace)?.keys ?? 0;
+  const count = namespaceCounts.find(({ name }) => name === query.namespace)?.keys ?? 0;
   // The result has the count, zero items, and no next page.
   writer.u32(count).u32(0).bytes16(NONE);
 }
@@ -185,29 +185,29 @@ class RangePage {
   readonly #query: RangeQuery;
   readonly #writer: ByteWriter;
   readonly #itemWriter: ItemWriter;
-  readonly #at: ReadPoint;
+  readonly #readPoint: ReadPoint;
   /**
    * The store keeps each version of a user's key under a "version key". This field is the offset of
    * the user's key within a version key.
    */
   readonly #keyOffset: number;
   /** A buffer that starts with the current key. */
-  #key = new Uint8Array(64);
+  #keyBuffer = new Uint8Array(64);
   /** The `count` of the result. Unlike `#itemCount`, it includes keys that are counted but not returned. */
   #count = 0;
   #itemCount = 0;
-  #bytes = 0;
+  #pageBytes = 0;
 
   constructor(query: RangeQuery, writer: ByteWriter, at: ReadPoint) {
     this.#query = query;
     this.#writer = writer;
     this.#itemWriter = new ItemWriter(writer);
-    this.#at = at;
+    this.#readPoint = at;
     this.#keyOffset = namespacePrefix(query.namespace).length;
   }
 
   fill(source: RangeSource, slice: Slice): void {
-    writeReadPoint(this.#writer, this.#at);
+    writeReadPoint(this.#writer, this.#readPoint);
     const countsOffset = this.#writer.length;
     // Reserve room for the two counts, which are known only after the items are written.
     this.#writer.u32(0).u32(0);
@@ -219,39 +219,37 @@ class RangePage {
 
   /**
    * Fills the page, and returns where the next page begins, or undefined if this page is the last.
-   * `slice` is the work budget.
    *
-   * With `countsRest`, keys are counted through the cache `counts`. If the budget runs out during
-   * such a count, `ahead` is the version key of the first key that was not counted. Otherwise
-   * `ahead` is undefined.
+   * With `countsRest`, keys are counted through the cache `counts`. If the work budget runs out,
+   * the cache also returns the version key of the first key that it did not count.
    */
   #read({ store, counts }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
-    const { revision, logTime } = this.#at;
+    const { revision, logTime } = this.#readPoint;
     // A log time in the read point hides the keys that had expired by then. The count cache ignores
     // expiry, so it cannot serve such a read.
     if (query.countsRest !== true || logTime !== undefined) return this.#walk(store, slice);
     // An ascending count needs no items, so the cache answers the whole query.
     if (query.give === 'count' && !query.reverse) {
       const { from, to } = boundsOf(query);
-      const { count, ahead } = counts.count(from, to, revision, slice);
+      const { count, ahead: firstUncounted } = counts.count(from, to, revision, slice);
       this.#count = count;
-      return ahead && userKeyOf(ahead, this.#keyOffset);
+      return firstUncounted && userKeyOf(firstUncounted, this.#keyOffset);
     }
     // Fill the page first. If it reaches `limit` and more keys follow, add their number to the
     // count.
     const resumeAt = this.#walk(store, slice);
     if (resumeAt === undefined || this.#itemCount < Math.max(1, query.limit)) return resumeAt;
     const { from, to } = boundsOf({ ...query, resumeAt });
-    const { count, ahead } = counts.count(from, to, revision, slice);
-    if (ahead === undefined) this.#count += count;
+    const { count, ahead: firstUncounted } = counts.count(from, to, revision, slice);
+    if (firstUncounted === undefined) this.#count += count;
     return resumeAt;
   }
 
   #walk(store: OrderedStore, slice: Slice): Uint8Array | undefined {
     const { from, to } = boundsOf(this.#query);
     const bounds = { from, to, reverse: this.#query.reverse };
-    const walk = new KeyWalk(store, bounds, this.#at, slice);
+    const walk = new KeyWalk(store, bounds, this.#readPoint, slice);
     try {
       return this.#fillFrom(walk);
     } finally {
@@ -269,12 +267,18 @@ class RangePage {
       this.#count = walk.count();
     } else {
       while (walk.next()) {
-        if (walk.keyLength > this.#key.length) this.#key = new Uint8Array(walk.key.length);
-        const length = copyUserKey(walk.key, walk.keyLength, this.#keyOffset, this.#key);
-        const common = commonPrefixLength(this.#key, length, this.#query.prefix.length, delimiter);
-        if (!this.#add(walk, length, common))
-          return this.#resumePointFor(this.#key.slice(0, length));
-        if (common > 0) this.#skipCommonPrefix(walk, this.#key.slice(0, common));
+        if (walk.keyLength > this.#keyBuffer.length)
+          this.#keyBuffer = new Uint8Array(walk.key.length);
+        const length = copyUserKey(walk.key, walk.keyLength, this.#keyOffset, this.#keyBuffer);
+        const common = commonPrefixLength(
+          this.#keyBuffer,
+          length,
+          this.#query.prefix.length,
+          delimiter,
+        );
+        if (!this.#tryAdd(walk, length, common))
+          return this.#resumePointFor(this.#keyBuffer.slice(0, length));
+        if (common > 0) this.#skipCommonPrefix(walk, this.#keyBuffer.slice(0, common));
       }
     }
     const { nextVersionKey } = walk;
@@ -296,13 +300,13 @@ class RangePage {
    * Adds the current key to the page. If `common` is not 0, adds only the key's first `common`
    * bytes, as a common prefix. Returns false, and adds nothing, if the page has no room.
    */
-  #add({ bytes, recordAt, recordLength }: KeyWalk, keyLength: number, common: number): boolean {
+  #tryAdd({ bytes, recordAt, recordLength }: KeyWalk, keyLength: number, common: number): boolean {
     const { give, limit, bytesMax } = this.#query;
     if (give !== 'count') {
       if (this.#count >= Math.max(1, limit)) return false;
       // An item has one of four forms: a whole entry, a common prefix, an entry without content
       // (for `attributes`), or only a key.
-      const hasRecord = common === 0 && give === 'entries';
+      const isWholeEntry = common === 0 && give === 'entries';
       const recordWithoutContent =
         common === 0 && give === 'attributes'
           ? withoutContent(bytes.subarray(recordAt, recordAt + recordLength))
@@ -310,23 +314,23 @@ class RangePage {
       const size =
         ITEM_BYTES +
         (common || keyLength) +
-        (hasRecord ? recordLength : recordWithoutContent.length);
-      const isOver = this.#bytes + size > Math.min(bytesMax, RESULT_BYTES_MAX);
-      if (isOver && this.#count > 0) return false;
-      this.#bytes += size;
+        (isWholeEntry ? recordLength : recordWithoutContent.length);
+      const exceedsLimit = this.#pageBytes + size > Math.min(bytesMax, RESULT_BYTES_MAX);
+      if (exceedsLimit && this.#count > 0) return false;
+      this.#pageBytes += size;
       this.#itemCount += 1;
       const items = this.#itemWriter;
-      if (hasRecord) items.writeEntry(this.#key, keyLength, bytes, recordAt, recordLength);
-      else if (common > 0) items.prefix(this.#key, common);
+      if (isWholeEntry) items.writeEntry(this.#keyBuffer, keyLength, bytes, recordAt, recordLength);
+      else if (common > 0) items.prefix(this.#keyBuffer, common);
       else if (recordWithoutContent !== NONE)
         items.writeEntry(
-          this.#key,
+          this.#keyBuffer,
           keyLength,
           recordWithoutContent,
           0,
           recordWithoutContent.length,
         );
-      else items.writeKey(this.#key, keyLength, bytes, recordAt);
+      else items.writeKey(this.#keyBuffer, keyLength, bytes, recordAt);
     }
     this.#count += 1;
     return true;
@@ -340,7 +344,7 @@ class RangePage {
     if (!sharesPrefix(next, common, common.length)) return;
     const { namespace, reverse } = this.#query;
     if (reverse) walk.skipTo(newestVersionKey(namespace, common));
-    else walk.skipTo(endOf(namespace, prefixEnd(common, common.length)));
+    else walk.skipTo(exclusiveBoundOf(namespace, prefixEnd(common, common.length)));
   }
 }
 
@@ -353,11 +357,12 @@ export function commonPrefixLength(
 ): number {
   if (delimiter.length === 0) return 0;
   const last = keyLength - delimiter.length;
-  for (let at = from; at <= last; at++) if (isAt(key, at, delimiter)) return at + delimiter.length;
+  for (let at = from; at <= last; at++)
+    if (hasDelimiterAt(key, at, delimiter)) return at + delimiter.length;
   return 0;
 }
 
-function isAt(key: Uint8Array, at: number, delimiter: Uint8Array): boolean {
+function hasDelimiterAt(key: Uint8Array, at: number, delimiter: Uint8Array): boolean {
   for (let i = 0; i < delimiter.length; i++) if (key[at + i] !== delimiter[i]) return false;
   return true;
 }
@@ -368,19 +373,19 @@ export function boundsOf(
 ): { readonly from: Uint8Array; readonly to: Uint8Array } {
   const { namespace, prefix, reverse, resumeAt } = query;
   let from = later(prefix, query.from);
-  let to = earlier(prefixEnd(prefix, prefix.length), optional(query.to ?? NONE));
+  let to = earlier(prefixEnd(prefix, prefix.length), undefinedIfEmpty(query.to ?? NONE));
   if (resumeAt !== undefined) {
     if (reverse) to = earlier(to, resumeAt);
     else from = later(from, resumeAt);
   }
-  return { from: newestVersionKey(namespace, from), to: endOf(namespace, to) };
+  return { from: newestVersionKey(namespace, from), to: exclusiveBoundOf(namespace, to) };
 }
 
 /**
  * The version key that sorts before all versions of `key`. If `key` is undefined, returns the end
  * of the namespace.
  */
-function endOf(namespace: string, key: Uint8Array | undefined): Uint8Array {
+function exclusiveBoundOf(namespace: string, key: Uint8Array | undefined): Uint8Array {
   return key === undefined ? namespaceEnd(namespace) : newestVersionKey(namespace, key);
 }
 

@@ -46,19 +46,19 @@ export function markRestored(store: OrderedStore, restoreRevision: Revision): vo
 
 /** Wraps `store` if it was restored from files, and otherwise returns it unchanged. Throws `DecodeError`. */
 export function withRestoredRecords(store: OrderedStore): OrderedStore {
-  const reset = decoded(store.get(RESET_BY_RESTORE_KEY), (reader) => ({
+  const reset = decodeIfPresent(store.get(RESET_BY_RESTORE_KEY), (reader) => ({
     revision: revision(reader.u64()),
     at: logTimeMs(reader.u64()),
   }));
   // A store whose last restore was below feature level 26 has only `RESET_BY_RESTORE_KEY`.
   const restoreRevision =
-    decoded(store.get(RESTORED_KEY), (reader) => revision(reader.u64())) ?? reset?.revision;
+    decodeIfPresent(store.get(RESTORED_KEY), (reader) => revision(reader.u64())) ?? reset?.revision;
   return restoreRevision === undefined
     ? store
     : new RestoredRecords(store, { revision: restoreRevision, reset });
 }
 
-function decoded<Value>(
+function decodeIfPresent<Value>(
   stored: Uint8Array | undefined,
   read: (reader: ByteReader) => Value,
 ): Value | undefined {
@@ -127,8 +127,9 @@ class RestoredRecords implements OrderedStore {
    */
   adjustRecord(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { revision: restoreRevision, reset } = this.#restore;
-    const isOld = key[0] === Space.versions && readModRevision(stored) < restoreRevision;
-    if (!isOld || !isValueRecord(stored)) return stored;
+    const isFromBeforeRestore =
+      key[0] === Space.versions && readModRevision(stored) < restoreRevision;
+    if (!isFromBeforeRestore || !isValueRecord(stored)) return stored;
     const isReset = reset !== undefined && readModRevision(stored) < reset.revision;
     return asCreatedAt(stored, restoreRevision, isReset ? reset.at : undefined, this.#slab);
   }
@@ -153,30 +154,30 @@ class RestoredCursor implements PairCursor, PairView {
   valueLength = 0;
   /** Whether the value is in a separate value file. Only its first byte is available until `load`. */
   isSeparated = false;
-  readonly #cursor: PairCursor;
+  readonly #innerCursor: PairCursor;
   readonly #records: RestoredRecords;
-  #stored: PairView | undefined;
+  #unadjustedPair: PairView | undefined;
 
   constructor(cursor: PairCursor, records: RestoredRecords) {
-    this.#cursor = cursor;
+    this.#innerCursor = cursor;
     this.#records = records;
   }
 
   next(skipPrefixLength: number): PairView | undefined {
-    const pair = (this.#stored = this.#cursor.next(skipPrefixLength));
+    const pair = (this.#unadjustedPair = this.#innerCursor.next(skipPrefixLength));
     if (pair === undefined || !this.#records.predatesRestore(pair.key, pair.keyLength)) return pair;
     this.#setCurrent(pair);
     return this;
   }
 
   load(): void {
-    if (this.#stored?.isSeparated !== true) return;
-    this.#stored.load();
-    this.#setCurrent(this.#stored);
+    if (this.#unadjustedPair?.isSeparated !== true) return;
+    this.#unadjustedPair.load();
+    this.#setCurrent(this.#unadjustedPair);
   }
 
   close(): void {
-    this.#cursor.close();
+    this.#innerCursor.close();
   }
 
   #setCurrent({ key, keyLength, bytes, valueAt, valueLength, isSeparated }: PairView): void {

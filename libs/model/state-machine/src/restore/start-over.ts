@@ -44,10 +44,11 @@ export interface StartedOver {
 }
 
 /**
- * The most key-value pairs that one step visits. The number is small because one pair can mean much
- * work: most leases have up to 1,000 keys, and a definition has up to 64 KiB.
+ * The most store keys that one step visits. The number is small because one store key can mean much
+ * work: it may stand for a lease, most of which have up to 1,000 user keys, or for a definition of
+ * up to 64 KiB.
  */
-const PAGE_PAIRS = 128;
+const STORE_KEYS_PER_PAGE = 128;
 
 /**
  * Converts the store in steps of bounded work, and yields after each. A step takes one log index,
@@ -79,7 +80,7 @@ export function* startOver(
    * Makes one pass over the store keys within `bounds`. Ends a step after each page, and also
    * whenever its work reaches `STEP_WORK`.
    */
-  function* forEachKey(bounds: KeyBounds, visit: (key: Uint8Array) => void): Generator<void> {
+  function* forEachStoreKey(bounds: KeyBounds, visit: (key: Uint8Array) => void): Generator<void> {
     for (const page of pagesOf(store, bounds)) {
       for (const key of page) {
         visit(key);
@@ -94,14 +95,14 @@ export function* startOver(
 
   let [expiredKeys, leasedKeys] = [0, 0];
   // Remove every lease with its keys.
-  yield* forEachKey(systemKeyBounds(System.leaseExpiry), (key) => {
+  yield* forEachStoreKey(systemKeyBounds(System.leaseExpiry), (key) => {
     const lease = leases.find(readU64(decodeExpiryKey(key).id, 0));
     assert(lease !== undefined, 'the expiry index disagrees with the lease');
     leasedKeys += endLease(keyspace, lease, 'delete');
   });
   // Go through the expiry index: discard all uploads, and remove the keys that are due. Sessions
   // and idempotency keys lose their rows in the index here, and are deleted by the next pass.
-  yield* forEachKey(systemKeyBounds(System.expiry), (key) => {
+  yield* forEachStoreKey(systemKeyBounds(System.expiry), (key) => {
     const { kind, id, dueAt } = decodeExpiryKey(key);
     if (kind === ExpiryKind.upload) uploads.expire(id, dueAt as LogTimeMs);
     else if (kind !== ExpiryKind.key) expiry.remove(dueAt, kind, id);
@@ -110,16 +111,17 @@ export function* startOver(
       expiredKeys += 1;
     }
   });
-  yield* forEachKey(systemKeyBounds(System.session, System.idempotency), (key) =>
+  yield* forEachStoreKey(systemKeyBounds(System.session, System.idempotency), (key) =>
     store.delete(key),
   );
   // Release the claims on definitions of all kinds.
-  yield* forEachKey(definitionBounds([]), (key) => {
+  yield* forEachStoreKey(definitionBounds([]), (key) => {
     const definition = decodeDefinition(store.get(key) as Uint8Array);
     if (definition.claim !== undefined) definitions.release(definition);
   });
 
-  // The last step jumps to the new ids and revision, which drops all history.
+  // The last step jumps to the new ids and to `first`, the new cluster's first revision. That drops
+  // all history.
   state.featureLevel = FEATURE_LEVEL;
   keyspace.skipIdsTo(idBase);
   retention.beginAt(first);
@@ -143,7 +145,7 @@ function* pagesOf(store: OrderedStore, { from, to }: KeyBounds): Generator<reado
   for (let next = from; ;) {
     const page: Uint8Array[] = [];
     for (const { key } of store.scan({ from: next, to })) {
-      if (page.push(key.slice()) === PAGE_PAIRS) break;
+      if (page.push(key.slice()) === STORE_KEYS_PER_PAGE) break;
     }
     const last = page.at(-1);
     if (last === undefined) return;

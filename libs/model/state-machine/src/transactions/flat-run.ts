@@ -43,14 +43,14 @@ export function runFlatTransaction(
   const uploads = referencedUploads && new UploadedValues(keyspace, namespace, referencedUploads);
   // Look up all keys before the first write. A lookup removes a key that has expired, and that
   // removal takes its own revision, which must come before the transaction's revision.
-  const steps = operations.map((operation) => stepOf(keyspace, namespace, operation));
+  const steps = operations.map((operation) => loadStep(keyspace, namespace, operation));
   // The commit first fills in the missing values (`resolveValues`) and checks the `changes`. It
   // calls `write` only if nothing was refused.
   return commitTransaction(keyspace, namespace, steps, {
     uploads,
     resolveValues: () =>
       resolveSums(keyspace, steps) ?? (uploads && resolveUploads(uploads, steps)),
-    changes: () => steps.map(writeOf),
+    changes: () => steps.map(stepIfWrite),
     // With several operations, a refusal says which one caused it.
     namesOperations: steps.length > 1,
     write: () => {
@@ -66,11 +66,12 @@ function failedCompares(
   compares: readonly Compare[],
 ): readonly FailedCompare[] {
   const failed: FailedCompare[] = [];
-  for (const [place, compare] of compares.entries()) {
-    const at = keyspace.loadForWrite(namespace, compare.key);
-    if (comparisonHolds(compare, at.live, (length) => keyspace.valueUpTo(at, length))) continue;
-    const { modRevision = 0 as Revision, version = 0 } = at.live ?? {};
-    failed.push({ place, modRevision, version });
+  for (const [index, compare] of compares.entries()) {
+    const keyState = keyspace.loadForWrite(namespace, compare.key);
+    if (comparisonHolds(compare, keyState.live, (length) => keyspace.valueUpTo(keyState, length)))
+      continue;
+    const { modRevision = 0 as Revision, version = 0 } = keyState.live ?? {};
+    failed.push({ place: index, modRevision, version });
   }
   return failed;
 }
@@ -93,37 +94,37 @@ interface Step {
   sum: number;
 }
 
-function stepOf(keyspace: Keyspace, namespace: string, operation: Operation): Step {
-  const at = keyspace.loadForWrite(namespace, operation.key);
+function loadStep(keyspace: Keyspace, namespace: string, operation: Operation): Step {
+  const keyState = keyspace.loadForWrite(namespace, operation.key);
   let content: Content | undefined;
   if (operation.kind === 'put') {
     // With `isStamped`, the tags are replaced by one that records when the put was applied.
     content = operation.isStamped ? { ...operation, tags: stampTags(keyspace) } : operation;
   }
   const isRead = operation.kind === 'get';
-  const record = isRead ? keyspace.copyRecord(at, RECORD_BYTES_MAX) : undefined;
-  return { operation, at, lease: content?.lease, isRead, record, content, sum: 0 };
+  const record = isRead ? keyspace.copyRecord(keyState, RECORD_BYTES_MAX) : undefined;
+  return { operation, at: keyState, lease: content?.lease, isRead, record, content, sum: 0 };
 }
 
-function writeOf(step: Step): Step | undefined {
+function stepIfWrite(step: Step): Step | undefined {
   return step.isRead ? undefined : step;
 }
 
 /** Computes what the additions store. Returns the rejection if one of them is impossible. */
 function resolveSums(keyspace: Keyspace, steps: readonly Step[]): Rejected | undefined {
-  for (let place = 0; place < steps.length; place++) {
-    const step = steps[place] as Step;
-    const { operation, at } = step;
+  for (let index = 0; index < steps.length; index++) {
+    const step = steps[index] as Step;
+    const { operation, at: keyState } = step;
     if (operation.kind !== 'add') continue;
-    const before = keyspace.recordOf(at);
-    step.sum = (before === undefined ? 0 : integerOf(before)) + operation.by;
+    const oldRecord = keyspace.recordOf(keyState);
+    step.sum = (oldRecord === undefined ? 0 : integerOf(oldRecord)) + operation.by;
     if (!Number.isSafeInteger(step.sum)) {
-      const detail = `operation ${place}: the value, or the sum, is no integer between -(2^53-1) and 2^53-1`;
-      return rejected(RejectCode.notAnInteger, keyspace.revision, detail, at.live);
+      const detail = `operation ${index}: the value, or the sum, is no integer between -(2^53-1) and 2^53-1`;
+      return rejected(RejectCode.notAnInteger, keyspace.revision, detail, keyState.live);
     }
-    const { contentType, tags } = before ?? { contentType: 'text/plain', tags: [] };
+    const { contentType, tags } = oldRecord ?? { contentType: 'text/plain', tags: [] };
     // The addition's time to live applies only to a new key. An existing key keeps its expiry.
-    const ttlMs = before === undefined ? operation.ttlMs : 'keep';
+    const ttlMs = oldRecord === undefined ? operation.ttlMs : 'keep';
     step.content = { value: encodeUtf8(String(step.sum)), contentType, tags, ttlMs };
   }
   return undefined;
@@ -141,16 +142,16 @@ function resolveUploads(uploads: UploadedValues, steps: readonly Step[]): Reject
 }
 
 /**
- * Carries out the steps. `earlier` has, for each step, the index of an earlier step that writes the
+ * Carries out the steps. `earlierWriteIndexes` has, for each step, the index of an earlier step that writes the
  * same key, or -1. A get omits its record if the outcome would exceed `RECORDS_BYTES_MAX`.
  */
 function runSteps(
   keyspace: Keyspace,
   steps: readonly Step[],
-  earlier: readonly number[],
+  earlierWriteIndexes: readonly number[],
 ): readonly OperationResult[] {
   let bytesLeft = RECORDS_BYTES_MAX;
-  return steps.map((step, place): OperationResult => {
+  return steps.map((step, index): OperationResult => {
     const { operation, content } = step;
     if (content !== undefined) {
       const written = keyspace.put(step.at, content);
@@ -158,11 +159,11 @@ function runSteps(
     }
     if (operation.kind === 'delete') return keyspace.delete(step.at);
     // A get looks its key up again only if the transaction has written it.
-    const { at, record } =
-      earlier[place] === -1 ? step : stepOf(keyspace, step.at.namespace, operation);
+    const { at: keyState, record } =
+      earlierWriteIndexes[index] === -1 ? step : loadStep(keyspace, step.at.namespace, operation);
     const fits = record !== undefined && record.length <= bytesLeft;
     if (fits) bytesLeft -= record.length;
-    const modRevision = at.live?.modRevision ?? (0 as Revision);
+    const modRevision = keyState.live?.modRevision ?? (0 as Revision);
     return { kind: 'got', modRevision, record: fits ? record : undefined };
   });
 }
