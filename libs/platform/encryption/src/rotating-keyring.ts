@@ -60,21 +60,24 @@ export class RotatingKeyring implements Keyring {
   /** The cache of unwrapped data keys, by `wrappingText`: the master key's name and the wrapped bytes. */
   readonly #secrets = new Map<string, Promise<Uint8Array>>();
   /** The data keys of the monitored files, each with the result of its last check. */
-  readonly #storedKeys = new StoredKeys(() => this.#current.wrapped);
-  #current: DataKey;
+  readonly #storedKeys = new StoredKeys(() => this.#currentDataKey.wrapped);
+  #currentDataKey: DataKey;
   #failure: KeyUnavailableError | undefined;
   #timer: Timer | undefined;
 
   private constructor(options: KeyringOptions, first: DataKey) {
     this.#options = options;
-    this.#current = first;
+    this.#currentDataKey = first;
     this.#cacheDataKey(first);
-    this.#schedule(options.master.checkMs);
+    this.#scheduleCheck(options.master.checkMs);
   }
 
-  /** Rejects with `KeyUnavailableError`. */
+  /** Creates a keyring with a new data key. Rejects with `KeyUnavailableError`. */
   static async open(options: KeyringOptions): Promise<RotatingKeyring> {
-    return new RotatingKeyring(options, await verifyUnwrap(options.master, await newKey(options)));
+    return new RotatingKeyring(
+      options,
+      await verifyUnwrap(options.master, await newDataKey(options)),
+    );
   }
 
   /** Why the master key, or a stored data key, failed its last check. */
@@ -91,17 +94,18 @@ export class RotatingKeyring implements Keyring {
   }
 
   current(): DataKey {
-    return this.#current;
+    return this.#currentDataKey;
   }
 
+  /** Unwraps a data key, or takes it from the cache. */
   async open(key: WrappedKey): Promise<DataKey> {
-    const name = wrappingText(key);
+    const cacheKey = wrappingText(key);
     try {
       const secret =
-        this.#secrets.get(name) ?? this.#cacheSecret(name, this.#masterOf(key).unwrap(key));
+        this.#secrets.get(cacheKey) ?? this.#cacheSecret(cacheKey, this.#masterOf(key).unwrap(key));
       return { wrapped: key, secret: await secret };
     } catch (error) {
-      this.#secrets.delete(name);
+      this.#secrets.delete(cacheKey);
       throw error;
     }
   }
@@ -111,7 +115,9 @@ export class RotatingKeyring implements Keyring {
    * master key may have been recreated under that name.
    */
   isCurrentMaster(key: WrappedKey): boolean {
-    return key.masterKey === this.#current.wrapped.masterKey && !this.#storedKeys.hasFailed(key);
+    return (
+      key.masterKey === this.#currentDataKey.wrapped.masterKey && !this.#storedKeys.hasFailed(key)
+    );
   }
 
   async rewrap(key: WrappedKey, from: Keyring = this): Promise<WrappedKey> {
@@ -141,9 +147,9 @@ export class RotatingKeyring implements Keyring {
         await this.#rotate();
         // This first check only records which data keys are refused. `isCurrentMaster` is then
         // false for those keys, so that `data.reseal` replaces them too.
-        await this.#checkAll(data.keys());
+        await this.#checkAllUnderCurrentMaster(data.keys());
         await data.reseal();
-        if (await this.#checkAll(data.keys()))
+        if (await this.#checkAllUnderCurrentMaster(data.keys()))
           return this.#updateFailure(this.#storedKeys.failure());
       }
       throw new Error('some files still have a data key that the current master key does not open');
@@ -169,18 +175,18 @@ export class RotatingKeyring implements Keyring {
     if (master !== undefined) return master;
     throw new KeyUnavailableError(
       masterKey,
-      `the data is encrypted with the master key ${masterKey}, but this process has ${this.#current.wrapped.masterKey}`,
+      `the data is encrypted with the master key ${masterKey}, but this process has ${this.#currentDataKey.wrapped.masterKey}`,
       'Set the key of this cluster; after a change of keys, add the old one to encryption.previous until `kvstore encryption reseal` has finished. The data is unchanged.',
     );
   }
 
   /** Generates a new data key, under the newest version of the master key. */
   async #rotate(): Promise<void> {
-    await this.#makeCurrent(await newKey(this.#options));
+    await this.#makeCurrent(await newDataKey(this.#options));
   }
 
   async #makeCurrent(key: DataKey): Promise<void> {
-    this.#current = await verifyUnwrap(this.#options.master, key);
+    this.#currentDataKey = await verifyUnwrap(this.#options.master, key);
     this.#cacheDataKey(key);
   }
 
@@ -188,22 +194,22 @@ export class RotatingKeyring implements Keyring {
     this.#cacheSecret(wrappingText(wrapped), Promise.resolve(secret)).catch(crash);
   }
 
-  #cacheSecret(name: string, secret: Promise<Uint8Array>): Promise<Uint8Array> {
-    this.#secrets.set(name, secret);
+  #cacheSecret(cacheKey: string, secret: Promise<Uint8Array>): Promise<Uint8Array> {
+    this.#secrets.set(cacheKey, secret);
     return secret;
   }
 
   /** Drops the oldest secrets that no monitored file needs. */
   #trimCache(): void {
     const stored = this.#storedKeys.all();
-    const current = wrappingText(this.#current.wrapped);
+    const current = wrappingText(this.#currentDataKey.wrapped);
     const unused = [...this.#secrets.keys()].filter(
-      (name) => name !== current && !stored.has(name),
+      (cacheKey) => cacheKey !== current && !stored.has(cacheKey),
     );
-    for (const name of unused.slice(0, -CACHED_KEYS_MAX)) this.#secrets.delete(name);
+    for (const cacheKey of unused.slice(0, -CACHED_KEYS_MAX)) this.#secrets.delete(cacheKey);
   }
 
-  #schedule(delayMs: number): void {
+  #scheduleCheck(delayMs: number): void {
     const { rotationMs, timers, onFatal } = this.#options;
     this.#timer = timers.after(
       Math.min(rotationMs, delayMs),
@@ -217,38 +223,39 @@ export class RotatingKeyring implements Keyring {
     // The keyring was closed during the check.
     if (this.#timer === undefined) return;
     this.#updateFailure(outage ?? this.#storedKeys.failure());
-    this.#schedule(outage === undefined ? this.#options.master.checkMs : RETRY_MS);
+    this.#scheduleCheck(outage === undefined ? this.#options.master.checkMs : RETRY_MS);
   }
 
   /**
    * The periodic check: tests whether the current data key and some stored ones can still be
-   * unwrapped, and rotates the data key if needed. `next` is generated even when no rotation is
+   * unwrapped, and rotates the data key if needed. `freshKey` is generated even when no rotation is
    * due, because wrapping it tests the master key. An operator must learn of an outage before it
    * makes a restart fail.
    */
   async #checkAndRotate(): Promise<void> {
-    const next = await newKey(this.#options);
-    const { wrapped: current } = this.#current;
+    const freshKey = await newDataKey(this.#options);
+    const { wrapped: current } = this.#currentDataKey;
     const others = this.#storedKeys.inCheckOrder().filter((key) => key !== current);
-    this.#storedKeys.record(current, await this.#refusalOf(current));
+    this.#storedKeys.record(current, await this.#unwrapRefusalOf(current));
     const isCurrentLost = this.#storedKeys.hasFailed(current);
     for (const key of others.slice(0, CHECKED_KEYS_MAX)) {
-      this.#storedKeys.record(key, await this.#refusalOf(key));
+      this.#storedKeys.record(key, await this.#unwrapRefusalOf(key));
       if (this.#storedKeys.hasFailed(key)) break;
     }
     // Do not rotate away from a lost master key while stored data depends on it (invariant 6).
     if (isCurrentLost && this.#storedKeys.failure() !== undefined) return;
     // Use the absolute difference: a clock that was set back must not postpone the rotation.
-    const isDue = Math.abs(next.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
-    if (isCurrentLost || isDue || !this.isCurrentMaster(next.wrapped))
-      await this.#makeCurrent(next);
+    const isDue =
+      Math.abs(freshKey.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
+    if (isCurrentLost || isDue || !this.isCurrentMaster(freshKey.wrapped))
+      await this.#makeCurrent(freshKey);
   }
 
   /** Whether the current master key unwraps all of `keys`. Previous master keys are not asked: they may be gone. */
-  async #checkAll(keys: readonly WrappedKey[]): Promise<boolean> {
+  async #checkAllUnderCurrentMaster(keys: readonly WrappedKey[]): Promise<boolean> {
     for (const key of distinct(keys).values()) {
-      if (key.masterKey !== this.#current.wrapped.masterKey) continue;
-      this.#storedKeys.record(key, await this.#refusalOf(key));
+      if (key.masterKey !== this.#currentDataKey.wrapped.masterKey) continue;
+      this.#storedKeys.record(key, await this.#unwrapRefusalOf(key));
     }
     return keys.every((key) => this.isCurrentMaster(key));
   }
@@ -257,7 +264,7 @@ export class RotatingKeyring implements Keyring {
    * Returns the key service's error if it refuses to unwrap this key. Rejects if the service
    * unwraps no key at all, which is an outage.
    */
-  async #refusalOf(key: WrappedKey): Promise<KeyUnavailableError | undefined> {
+  async #unwrapRefusalOf(key: WrappedKey): Promise<KeyUnavailableError | undefined> {
     // Skip a data key whose master key this process does not have. Another member may have written
     // that data key to the shared archive. The status reports the missing master key by name.
     if (!this.prefixes.some((prefix) => key.masterKey.startsWith(prefix))) return undefined;
@@ -266,7 +273,7 @@ export class RotatingKeyring implements Keyring {
     // To tell a refusal from an outage, test the service with a fresh key. The test throws in an
     // outage. If it passes, try `key` once more, because the first attempt may have hit an outage
     // that has just ended.
-    await verifyUnwrap(this.#options.master, await newKey(this.#options));
+    await verifyUnwrap(this.#options.master, await newDataKey(this.#options));
     const refusal = await failureOf(master.unwrap(key));
     return refusal && keyOnlyInMemoryError(refusal);
   }
@@ -301,7 +308,7 @@ function keyOnlyInMemoryError(refusal: KeyUnavailableError): KeyUnavailableError
   );
 }
 
-async function newKey({ master, clock }: KeyringOptions): Promise<DataKey> {
+async function newDataKey({ master, clock }: KeyringOptions): Promise<DataKey> {
   const secret = Uint8Array.from(randomBytes(KEY_BYTES));
   const id = Uint8Array.from(randomBytes(KEY_ID_BYTES));
   const createdAt = Math.floor(clock.wallMs());

@@ -89,16 +89,19 @@ export class GatewayThread {
     this.index = index;
     this.count = ports.size;
     this.#memory = memory;
-    for (const [other, port] of ports) {
-      this.#peers.set(other, { port, outbox: [], asked: new Map() });
+    for (const [peerIndex, port] of ports) {
+      this.#peers.set(peerIndex, { port, outbox: [], asked: new Map() });
       port.on('message', (envelopes: readonly Envelope[]) => {
-        for (const envelope of envelopes) this.#receive(other, envelope);
+        for (const envelope of envelopes) this.#receive(peerIndex, envelope);
       });
-      port.once('close', () => this.#removePeer(other));
+      port.once('close', () => this.#removePeer(peerIndex));
     }
   }
 
-  /** Zeroed memory that all threads share. The main thread must ask for it before the others start. */
+  /**
+   * Zeroed memory that all threads share. The main thread must allocate it, by calling this method,
+   * before the others start.
+   */
   sharedMemory(name: string, bytes: number): SharedArrayBuffer {
     if (this.index === 0 && !this.#memory.has(name)) {
       this.#memory.set(name, new SharedArrayBuffer(bytes));
@@ -119,7 +122,7 @@ export class GatewayThread {
     }
     return {
       post: (to, body) => {
-        if (to === this.index) this.#handle(to, topic, body).catch(crash);
+        if (to === this.index) this.#runHandler(to, topic, body).catch(crash);
         else this.#send(to, { kind: 'call', id: undefined, topic, body });
       },
       ask: (to, body) => this.#ask(to, topic, body) as Promise<Reply>,
@@ -131,20 +134,20 @@ export class GatewayThread {
   start(): void {
     const early = this.#callsBeforeStart ?? [];
     this.#callsBeforeStart = undefined;
-    for (const [from, call] of early) this.#serve(from, call);
+    for (const [from, call] of early) this.#handleAndReply(from, call);
   }
 
   /** Closes the ports. Messages that were already sent still arrive. */
   close(): void {
-    for (const [other, peer] of this.#peers) {
+    for (const [peerIndex, peer] of this.#peers) {
       flush(peer);
       peer.port.close();
-      this.#removePeer(other);
+      this.#removePeer(peerIndex);
     }
   }
 
   #ask(to: number, topic: string, body: unknown): Promise<unknown> {
-    if (to === this.index) return this.#handle(to, topic, body);
+    if (to === this.index) return this.#runHandler(to, topic, body);
     const peer = this.#peers.get(to);
     if (peer === undefined) return Promise.reject(closedError(to));
     const id = ++this.#lastId;
@@ -155,8 +158,8 @@ export class GatewayThread {
   }
 
   async #askOthers(topic: string, body: unknown): Promise<unknown[]> {
-    const asked = [...this.#peers.keys()].map((to) => this.#ask(to, topic, body));
-    return (await Promise.allSettled(asked)).flatMap((result) => {
+    const pendingReplies = [...this.#peers.keys()].map((to) => this.#ask(to, topic, body));
+    return (await Promise.allSettled(pendingReplies)).flatMap((result) => {
       if (result.status === 'fulfilled') return [result.value];
       if (result.reason instanceof ThreadClosedError) return [];
       throw result.reason;
@@ -171,17 +174,17 @@ export class GatewayThread {
 
   #receive(from: number, envelope: Envelope): void {
     if (envelope.kind !== 'call') {
-      const asked = this.#peers.get(from)?.asked;
+      const pendingReplies = this.#peers.get(from)?.asked;
       // A reply's `kind` names the function that settles the pending promise: `resolve` or
       // `reject`.
-      asked?.get(envelope.id)?.[envelope.kind](envelope.body);
-      asked?.delete(envelope.id);
-    } else if (this.#callsBeforeStart === undefined) this.#serve(from, envelope);
+      pendingReplies?.get(envelope.id)?.[envelope.kind](envelope.body);
+      pendingReplies?.delete(envelope.id);
+    } else if (this.#callsBeforeStart === undefined) this.#handleAndReply(from, envelope);
     else this.#callsBeforeStart.push([from, envelope]);
   }
 
-  #serve(from: number, { id, topic, body }: Call): void {
-    const handled = this.#handle(from, topic, body);
+  #handleAndReply(from: number, { id, topic, body }: Call): void {
+    const handled = this.#runHandler(from, topic, body);
     if (id === undefined) return void handled.catch(crash);
     handled.then(
       (reply) => this.#send(from, { kind: 'resolve', id, body: reply }),
@@ -192,17 +195,17 @@ export class GatewayThread {
     );
   }
 
-  async #handle(from: number, topic: string, body: unknown): Promise<unknown> {
+  async #runHandler(from: number, topic: string, body: unknown): Promise<unknown> {
     const handler = this.#handlers.get(topic);
     assert(handler !== undefined, `thread ${this.index} has no handler for ${topic}`);
     return handler(body, from);
   }
 
-  #removePeer(other: number): void {
-    for (const { reject } of this.#peers.get(other)?.asked.values() ?? []) {
-      reject(closedError(other));
+  #removePeer(peerIndex: number): void {
+    for (const { reject } of this.#peers.get(peerIndex)?.asked.values() ?? []) {
+      reject(closedError(peerIndex));
     }
-    this.#peers.delete(other);
+    this.#peers.delete(peerIndex);
   }
 }
 

@@ -8,7 +8,7 @@ import { parseByteSize, parseDuration } from './units.ts';
 import { HOST_EXPECTED, hostValue } from './host-value.ts';
 
 export interface OptionType<T> {
-  /** The type's name in the reference, e.g. `port` or `size`. */
+  /** The type's name in the reference manual, e.g. `port` or `size`. */
   readonly label: string;
   readonly read: (given: unknown) => T | Invalid;
 }
@@ -51,14 +51,14 @@ export function listType(
   expected: string,
   parse: (items: readonly string[]) => readonly string[] | undefined,
 ): OptionType<readonly string[]> {
-  const whole = optionType(label, expected, (value) =>
+  const commaSeparatedType = optionType(label, expected, (value) =>
     parse(value.split(',').map((each) => each.trim())),
   );
-  const joined = (value: unknown): unknown =>
+  const joinIfList = (value: unknown): unknown =>
     Array.isArray(value) && value.every((each) => typeof each === 'string')
       ? value.join(',')
       : value;
-  return { label, read: (given) => whole.read(joined(given)) };
+  return { label, read: (given) => commaSeparatedType.read(joinIfList(given)) };
 }
 
 export function text(label: string): OptionType<string> {
@@ -116,8 +116,8 @@ export const share = optionType('number', 'a number from 0 to 1, such as 0.1', (
 export const port = integer('port', 0, 65_535);
 
 export function byteSize(min: number, max: number): OptionType<number> {
-  const range = `a size such as 64MB, from ${sizeText(min)} to ${sizeText(max)}`;
-  return optionType('size', range, (value) => {
+  const expectedText = `a size such as 64MB, from ${sizeText(min)} to ${sizeText(max)}`;
+  return optionType('size', expectedText, (value) => {
     const bytes = parseByteSize(value);
     return bytes !== undefined && bytes >= min && bytes <= max ? bytes : undefined;
   });
@@ -230,8 +230,11 @@ export const natsUrls = listType(
 function isNatsUrl(value: string): boolean {
   if (!URL.canParse(value)) return false;
   const url = new URL(value);
-  const plain = url.username === '' && url.password === '' && /^\/?$/.test(url.pathname);
-  return url.protocol === 'nats:' && url.hostname !== '' && plain && url.search === '';
+  const hasNoCredentialsOrPath =
+    url.username === '' && url.password === '' && /^\/?$/.test(url.pathname);
+  return (
+    url.protocol === 'nats:' && url.hostname !== '' && hasNoCredentialsOrPath && url.search === ''
+  );
 }
 
 /** Origins of pages as browsers send them, or `*`. */
@@ -264,9 +267,9 @@ export const networks = listType(
 
 function isNetwork(value: string): boolean {
   // A single address has no prefix length. The default of 1 merely passes the check below.
-  const [, address = '', bits = '1'] = /^([\da-f:.]+)(?:\/([1-9]\d*))?$/i.exec(value) ?? [];
+  const [, address = '', prefixLength = '1'] = /^([\da-f:.]+)(?:\/([1-9]\d*))?$/i.exec(value) ?? [];
   const family = isIP(address);
-  return family !== 0 && Number(bits) <= (family === 4 ? 32 : 128);
+  return family !== 0 && Number(prefixLength) <= (family === 4 ? 32 : 128);
 }
 
 const PROXY_HEADERS = ['x-forwarded-for', 'x-forwarded-client-cert'] as const;

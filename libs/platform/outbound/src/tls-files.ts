@@ -54,11 +54,11 @@ export interface ReloadLog {
  * `parse` runs immediately, so that invalid files abort startup, and again whenever the files
  * change. If they become invalid later, the last valid content stays in use. Files can be briefly
  * invalid even in a normal renewal, because the certificate and its key are replaced one after the
- * other. Each reason for a failed reload is logged once, under the name `owner`.
+ * other. Each reason for a failed reload is logged once, under the name `ownerName`.
  */
 export function reloading<Files extends TlsFiles>(
   parse: (read: ReadFile) => Files,
-  owner: string,
+  ownerName: string,
   log: ReloadLog,
 ): () => Files {
   const files = new PolledFiles<Files>({
@@ -66,8 +66,8 @@ export function reloading<Files extends TlsFiles>(
     onFault(cause) {
       // `onFault` is called without a cause when the fault has ended.
       if (cause === undefined)
-        return log.event('info', `the files of ${owner} can be used again`, {});
-      const message = `the files of ${owner} cannot be used: the previous ones stay in use`;
+        return log.event('info', `the files of ${ownerName} can be used again`, {});
+      const message = `the files of ${ownerName} cannot be used: the previous ones stay in use`;
       log.event('warn', message, {
         cause,
         remedy: 'correct the files; they are read every second',
@@ -75,9 +75,9 @@ export function reloading<Files extends TlsFiles>(
     },
   });
   if ((files.current.ca ?? files.current.cert) !== undefined) {
-    // Register the certificates for warnings about their expiry. `log` serves as the key to this
-    // thread's list.
-    CertificatesInUse.of(log).add(owner, {
+    // Register the certificates for warnings about their expiry. This thread's list of certificates
+    // is looked up by `log`.
+    CertificatesInUse.of(log).add(ownerName, {
       current: () => files.current,
       fault: () => files.fault,
     });

@@ -29,7 +29,7 @@ const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
  * Matches the numbers that parsing may change, which is all except short integers. May also match
  * inside strings.
  */
-const LONG_NUMBER = /(?:^|[:,[])\s*((?:-0|-?\d+[.eE]|-?\d{16})[\d.eE+-]*)/g;
+const POSSIBLY_LOSSY_NUMBER = /(?:^|[:,[])\s*((?:-0|-?\d+[.eE]|-?\d{16})[\d.eE+-]*)/g;
 /**
  * Matches integer member names, which JavaScript would move before the other members. May have
  * false positives.
@@ -38,7 +38,7 @@ const INTEGER_NAME = /(?:"\d+|\\u003\d+)"\s*:/;
 
 export function parseJsonText(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  return text.includes('\\') && ESCAPED_NAME.test(text) ? build(text, false) : value;
+  return text.includes('\\') && ESCAPED_NAME.test(text) ? buildValue(text, false) : value;
 }
 
 /**
@@ -51,17 +51,17 @@ export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
   // The member's name may also be spelled with Unicode escapes.
   const mayHaveMember =
     within === WHOLE_TEXT || text.includes(`"${within}"`) || text.includes('\\u00');
-  const mayChange = mayHaveMember && (hasLossyNumber(text) || INTEGER_NAME.test(text));
-  if (!mayChange) return parseJsonText(text);
+  const mayBeLossy = mayHaveMember && (hasLossyNumber(text) || INTEGER_NAME.test(text));
+  if (!mayBeLossy) return parseJsonText(text);
   JSON.parse(text);
-  // `build` needs valid JSON. The `JSON.parse` above runs only to check the syntax.
-  return build(text, within === WHOLE_TEXT, within);
+  // `buildValue` needs valid JSON. The `JSON.parse` above runs only to check the syntax.
+  return buildValue(text, within === WHOLE_TEXT, within);
 }
 
 function hasLossyNumber(text: string): boolean {
   // Search first, because `matchAll` copies its pattern and most texts have no match.
-  if (text.search(LONG_NUMBER) === -1) return false;
-  for (const [, number] of text.matchAll(LONG_NUMBER)) {
+  if (text.search(POSSIBLY_LOSSY_NUMBER) === -1) return false;
+  for (const [, number] of text.matchAll(POSSIBLY_LOSSY_NUMBER)) {
     if (String(Number(number)) !== number) return true;
   }
   return false;
@@ -80,7 +80,7 @@ interface OpenContainer {
  * `isExact`, and otherwise only inside members named `exactMember`. Avoids recursion, because the
  * text may be nested to any depth.
  */
-function build(text: string, isExact: boolean, exactMember?: string): unknown {
+function buildValue(text: string, isExact: boolean, exactMember?: string): unknown {
   const enclosing: OpenContainer[] = [];
   // The innermost open container. At first this is an artificial array, which receives the
   // top-level value.

@@ -22,7 +22,7 @@ const SAMPLED_DIGITS = '13579bdf';
 const TRACE_ID_START = 3;
 /** The offset of the last digit of the flags in a `traceparent`. */
 const LAST_FLAGS_DIGIT_AT = 54;
-const TRACESTATE_MAX = 512;
+const TRACESTATE_LENGTH_MAX = 512;
 
 export interface TraceFields {
   field(name: 'traceparent' | 'tracestate'): string | undefined;
@@ -40,7 +40,7 @@ export class Trace {
   /** The id of the span that covers the whole request. */
   readonly spanId = randomId(8);
   readonly #parentId: string | undefined;
-  readonly #state: string | undefined;
+  readonly #tracestateHeader: string | undefined;
   readonly #emit: (span: Span) => void;
   /**
    * The Unix time at which `performance.now()` was 0. Computed for each trace, because the
@@ -49,14 +49,15 @@ export class Trace {
   readonly #originMs = originMs();
   #isOver = false;
 
-  /**
-   * `parent` and `state` are the request's `traceparent` and `tracestate` headers. Without
-   * `parent`, a new trace begins.
-   */
-  constructor(parent: string | undefined, state: string | undefined, emit: (span: Span) => void) {
-    this.traceId = parent?.slice(3, 35) ?? randomId(16);
-    this.#parentId = parent?.slice(36, 52);
-    this.#state = state;
+  /** Without `traceparentHeader`, a new trace begins. */
+  constructor(
+    traceparentHeader: string | undefined,
+    tracestateHeader: string | undefined,
+    emit: (span: Span) => void,
+  ) {
+    this.traceId = traceparentHeader?.slice(3, 35) ?? randomId(16);
+    this.#parentId = traceparentHeader?.slice(36, 52);
+    this.#tracestateHeader = tracestateHeader;
     this.#emit = emit;
   }
 
@@ -84,21 +85,28 @@ export class Trace {
     this.#emitSpan(span, { kind: 'server', spanId: this.spanId, parentId: this.#parentId });
   }
 
-  #emitSpan(span: SpanInput, place: Pick<Span, 'kind' | 'spanId' | 'parentId'>): void {
+  #emitSpan(span: SpanInput, identity: Pick<Span, 'kind' | 'spanId' | 'parentId'>): void {
     const [startMs, endMs] = [this.#originMs + span.startMs, this.#originMs + span.endMs];
-    this.#emit({ ...span, ...place, traceId: this.traceId, state: this.#state, startMs, endMs });
+    this.#emit({
+      ...span,
+      ...identity,
+      traceId: this.traceId,
+      state: this.#tracestateHeader,
+      startMs,
+      endMs,
+    });
   }
 }
 
 export class Tracer {
-  /** Requests that were traced. */
+  /** The number of requests that were traced. */
   traced = 0;
   readonly #sampleRate: number;
   readonly #isParentBased: boolean;
   readonly #emit: (span: Span) => void;
   readonly #context = new AsyncLocalStorage<Trace | undefined>();
   readonly #perSecondMax: number;
-  #second = 0;
+  #currentSecond = 0;
   #countThisSecond = 0;
 
   /**
@@ -125,12 +133,17 @@ export class Tracer {
 
   /** Returns undefined if the request is not traced. */
   begin(request: TraceFields): Trace | undefined {
-    const given = request.field('traceparent');
-    const parent = given !== undefined && TRACEPARENT.test(given) ? given : undefined;
-    if (!this.#isSampled(parent) || !this.#isWithinRateLimit()) return undefined;
+    const rawHeader = request.field('traceparent');
+    const traceparentHeader =
+      rawHeader !== undefined && TRACEPARENT.test(rawHeader) ? rawHeader : undefined;
+    if (!this.#isSampled(traceparentHeader) || !this.#isWithinRateLimit()) return undefined;
     this.traced += 1;
-    const state = parent && request.field('tracestate');
-    return new Trace(parent, (state?.length ?? 0) > TRACESTATE_MAX ? undefined : state, this.#emit);
+    const tracestateHeader = traceparentHeader && request.field('tracestate');
+    return new Trace(
+      traceparentHeader,
+      (tracestateHeader?.length ?? 0) > TRACESTATE_LENGTH_MAX ? undefined : tracestateHeader,
+      this.#emit,
+    );
   }
 
   /**
@@ -142,15 +155,16 @@ export class Tracer {
     return trace === this.#context.getStore() ? work() : this.#context.run(trace, work);
   }
 
-  #isSampled(parent: string | undefined): boolean {
-    if (parent === undefined) return Math.random() < this.#sampleRate;
-    if (this.#isParentBased) return SAMPLED_DIGITS.includes(parent.charAt(LAST_FLAGS_DIGIT_AT));
-    return traceIdRatio(parent) < this.#sampleRate;
+  #isSampled(traceparentHeader: string | undefined): boolean {
+    if (traceparentHeader === undefined) return Math.random() < this.#sampleRate;
+    if (this.#isParentBased)
+      return SAMPLED_DIGITS.includes(traceparentHeader.charAt(LAST_FLAGS_DIGIT_AT));
+    return traceIdRatio(traceparentHeader) < this.#sampleRate;
   }
 
   #isWithinRateLimit(): boolean {
     const second = Math.floor(performance.now() / 1_000);
-    if (second !== this.#second) [this.#second, this.#countThisSecond] = [second, 0];
+    if (second !== this.#currentSecond) [this.#currentSecond, this.#countThisSecond] = [second, 0];
     return ++this.#countThisSecond <= this.#perSecondMax;
   }
 }

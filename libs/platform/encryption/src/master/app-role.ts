@@ -23,7 +23,10 @@ export interface AppRoleSettings {
   readonly approleMount?: string | undefined;
   /** The file of the `SecretIdNote`. */
   readonly notePath?: string | undefined;
-  /** Called each time the secret id is needed, so that an agent can replace the file. */
+  /**
+   * Reads the secret id from its file. Called each time the id is needed, so that an agent can
+   * replace that file.
+   */
   readonly readSecret: () => string | Promise<string>;
   readonly clock: Clock;
 }
@@ -55,7 +58,7 @@ export class AppRole {
    * The role name for secret id lookups. Undefined before the first login, and after Vault has
    * denied a lookup.
    */
-  #lookupRole: string | undefined;
+  #roleNameForLookups: string | undefined;
 
   constructor(roleId: string, settings: AppRoleSettings, send: Send) {
     const { address, namespace, approleMount = 'approle', notePath } = settings;
@@ -76,27 +79,31 @@ export class AppRole {
       return this.#sendLogin(secretId);
     });
     const role = fieldOf(answer, 'auth', 'metadata', 'role_name');
-    this.#lookupRole = typeof role === 'string' ? role : undefined;
+    this.#roleNameForLookups = typeof role === 'string' ? role : undefined;
     return answer;
   }
 
   /** Records when the secret id expires, if the policy of `token` allows the lookup. Never rejects. */
   async lookUpSecretId(token: string): Promise<void> {
-    if (this.#lookupRole === undefined) return;
+    if (this.#roleNameForLookups === undefined) return;
     const { readSecret, clock } = this.#settings;
-    const path = `${this.#mount}/role/${encodeURIComponent(this.#lookupRole)}/secret-id/lookup`;
+    const path = `${this.#mount}/role/${encodeURIComponent(this.#roleNameForLookups)}/secret-id/lookup`;
     try {
       const secretId = await readSecret();
       const answer = await this.#send(path, { secret_id: secretId }, token);
-      if (answer.status === 403) this.#lookupRole = undefined;
+      if (answer.status === 403) this.#roleNameForLookups = undefined;
       if (answer.status === 200) {
-        this.#note.update(secretId, { validUntilMs: validUntilMs(answer, clock.wallMs()) });
+        this.#note.update(secretId, { validUntilMs: localExpiryMs(answer, clock.wallMs()) });
       }
       // Status 204 means that Vault does not know the secret id. That alone does not make the id
       // unusable, because a role with `bind_secret_id=false` accepts unknown ids. So the id is
-      // marked as expired only if an earlier lookup found it, and recorded its expiry (`notedMs`).
-      const notedMs = this.#note.read(secretId).validUntilMs;
-      if (answer.status === 204 && notedMs !== undefined && notedMs > clock.wallMs()) {
+      // marked as expired only if an earlier lookup found it, and recorded its expiry.
+      const recordedExpiryMs = this.#note.read(secretId).validUntilMs;
+      if (
+        answer.status === 204 &&
+        recordedExpiryMs !== undefined &&
+        recordedExpiryMs > clock.wallMs()
+      ) {
         this.#note.update(secretId, { validUntilMs: clock.wallMs() });
       }
     } catch {
@@ -110,8 +117,9 @@ export class AppRole {
    */
   #throwIfUnusable(secretId: string): void {
     const { clock } = this.#settings;
-    const locked = this.#lockout;
-    if (locked?.secretId === secretId && clock.monotonicMs() < locked.untilMs) throw locked.error;
+    const lockout = this.#lockout;
+    if (lockout?.secretId === secretId && clock.monotonicMs() < lockout.untilMs)
+      throw lockout.error;
     const { validUntilMs: untilMs = Infinity, refusal } = this.#note.read(secretId);
     if (clock.wallMs() >= untilMs) {
       const since = new Date(untilMs).toISOString();
@@ -122,19 +130,19 @@ export class AppRole {
     }
     // A refusal that is dated in the future, as after the clock was set back, is ignored.
     if (refusal === undefined || clock.wallMs() < refusal.atMs) return;
-    const nextMs = refusal.atMs + backoffMs(REFUSED_RETRY, refusal.count - 1);
-    if (clock.wallMs() >= nextMs) return;
+    const retryAtMs = refusal.atMs + backoffMs(REFUSED_RETRY, refusal.count - 1);
+    if (clock.wallMs() >= retryAtMs) return;
     throw this.#loginSkippedError(
       refusal.reason,
-      `is not sent again before ${new Date(nextMs).toISOString()}`,
+      `is not sent again before ${new Date(retryAtMs).toISOString()}`,
     );
   }
 
   #loginSkippedError(cause: string, consequence: string): Error {
     const { path } = this.#note;
-    const override = path === undefined ? '' : ` (if it is valid after all, remove ${path})`;
+    const overrideHint = path === undefined ? '' : ` (if it is valid after all, remove ${path})`;
     return new Error(
-      `${cause}: ${REPLACE_ADVICE}; this one ${consequence}, because failed logins lock the role${override}`,
+      `${cause}: ${REPLACE_ADVICE}; this one ${consequence}, because failed logins lock the role${overrideHint}`,
     );
   }
 
@@ -170,7 +178,7 @@ export class AppRole {
  * Returns the secret id's expiry on the local clock, which may differ from Vault's. For an id that
  * never expires, Vault reports the year 1, which parses as a negative time.
  */
-function validUntilMs({ body, dateMs }: JsonAnswer, nowMs: number): number {
+function localExpiryMs({ body, dateMs }: JsonAnswer, nowMs: number): number {
   const expiresMs = Date.parse(String(fieldOf(body, 'data', 'expiration_time')));
   if (!(expiresMs > 0)) return Number.MAX_SAFE_INTEGER;
   // `dateMs` is Vault's current time, from its `Date` header. So `expiresMs - dateMs` is the id's

@@ -21,18 +21,18 @@ const RENEW_FRACTION = 1 / 3;
 export class VaultClient {
   readonly #settings: VaultSettings;
   /** Undefined if a token is configured instead of an AppRole. */
-  readonly #role: AppRole | undefined;
+  readonly #appRole: AppRole | undefined;
   #token: string | undefined;
   #renewAtMs = 0;
-  #login: Promise<string> | undefined;
+  #pendingLogin: Promise<string> | undefined;
   /** Why the last renewal has not given the token its full TTL. */
   #renewalFault: string | undefined;
-  #reportedToken: string | undefined;
+  #tokenReportedAsExpiring: string | undefined;
 
   constructor(settings: VaultSettings) {
     const { roleId } = settings;
     this.#settings = settings;
-    this.#role =
+    this.#appRole =
       roleId === undefined ? undefined : new AppRole(roleId, settings, this.#send.bind(this));
   }
 
@@ -42,16 +42,17 @@ export class VaultClient {
 
   /** Resolves with the `data` of the answer. Rejects with an `Error` whose message is for operators. */
   async post(path: string, body: object): Promise<unknown> {
-    const token = await this.#validToken();
+    const token = await this.#tokenForRequest();
     let answer = await this.#send(path, body, token);
-    if (answer.status === 403 && this.#role !== undefined) {
+    if (answer.status === 403 && this.#appRole !== undefined) {
       // Log in again, unless a concurrent request has already done so. If the login fails, the old
       // token is kept: it may be valid, and merely lack permission for this request.
-      const next = this.#token === token ? await this.#logInOnce(this.#role) : this.#token;
-      answer = await this.#send(path, body, next);
+      const newToken =
+        this.#token === token ? await this.#joinOrStartLogin(this.#appRole) : this.#token;
+      answer = await this.#send(path, body, newToken);
     }
     const data = fieldOf(successBodyOf(answer), 'data');
-    if (this.#role === undefined) await this.#reportExpiry(token);
+    if (this.#appRole === undefined) await this.#reportExpiry(token);
     return data;
   }
 
@@ -59,13 +60,13 @@ export class VaultClient {
    * Returns the token for the next request. Logs in if an AppRole has no token yet. Otherwise
    * renews the token first if it is new to this client, or if its renewal is due.
    */
-  async #validToken(): Promise<string> {
+  async #tokenForRequest(): Promise<string> {
     const { readSecret, clock } = this.#settings;
-    const role = this.#role;
-    if (role !== undefined && this.#token === undefined) return this.#logInOnce(role);
+    const appRole = this.#appRole;
+    if (appRole !== undefined && this.#token === undefined) return this.#joinOrStartLogin(appRole);
     // An AppRole uses the token of its last login. A configured token is read again each time,
     // because it may have been replaced.
-    const token = (role && this.#token) ?? (await readSecret());
+    const token = (appRole && this.#token) ?? (await readSecret());
     if (token !== this.#token || clock.monotonicMs() >= this.#renewAtMs) {
       // Vault refuses a renewal with 400 or 403. The token is then used anyway, because it can be
       // valid without being renewable. After any other error status, nothing is stored, so the next
@@ -76,7 +77,7 @@ export class VaultClient {
         this.#renewalFault = renewalFaultOf({ status, body });
       }
       // Record when the AppRole's secret id expires.
-      if (status === 200) await role?.lookUpSecretId(token);
+      if (status === 200) await appRole?.lookUpSecretId(token);
     }
     return token;
   }
@@ -84,12 +85,13 @@ export class VaultClient {
   /** Calls `onExpiring`, once per token, if the last renewal was refused or capped. */
   async #reportExpiry(token: string): Promise<void> {
     const fault = this.#renewalFault;
-    if (fault === undefined || token !== this.#token || token === this.#reportedToken) return;
-    this.#reportedToken = token;
-    const found = await this.#send('auth/token/lookup-self', undefined, token).catch(
+    if (fault === undefined || token !== this.#token || token === this.#tokenReportedAsExpiring)
+      return;
+    this.#tokenReportedAsExpiring = token;
+    const lookup = await this.#send('auth/token/lookup-self', undefined, token).catch(
       () => undefined,
     );
-    const expireTime = fieldOf(found?.body, 'data', 'expire_time');
+    const expireTime = fieldOf(lookup?.body, 'data', 'expire_time');
     // A root token has no TTL, and needs no renewal.
     if (expireTime === null) return;
     this.#settings.onExpiring(
@@ -98,16 +100,18 @@ export class VaultClient {
   }
 
   /** Concurrent requests share one login. */
-  #logInOnce(role: AppRole): Promise<string> {
-    return (this.#login ??= this.#logIn(role).finally(() => (this.#login = undefined)));
+  #joinOrStartLogin(appRole: AppRole): Promise<string> {
+    return (this.#pendingLogin ??= this.#logIn(appRole).finally(
+      () => (this.#pendingLogin = undefined),
+    ));
   }
 
-  async #logIn(role: AppRole): Promise<string> {
-    const body = await role.logIn();
+  async #logIn(appRole: AppRole): Promise<string> {
+    const body = await appRole.logIn();
     const token = fieldOf(body, 'auth', 'client_token');
     if (typeof token !== 'string') throw new Error('its login response has no token');
     this.#storeToken(token, body);
-    await role.lookUpSecretId(token);
+    await appRole.lookUpSecretId(token);
     return token;
   }
 
