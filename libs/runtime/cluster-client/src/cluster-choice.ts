@@ -54,7 +54,7 @@ export const CLUSTER_SILENT_MS = 5_000;
 export class ClusterChoice {
   readonly #options: ClusterChoiceOptions;
   readonly #clock: Clock;
-  #listensUntilMs = Number.NEGATIVE_INFINITY;
+  #ignoresSingleNodesUntilMs = Number.NEGATIVE_INFINITY;
   #followed: SeenCluster | undefined;
   /**
    * A larger cluster that the followed one may have split from. While it sends marks, nothing is
@@ -69,7 +69,7 @@ export class ClusterChoice {
   }
 
   start(): void {
-    this.#listensUntilMs = this.#clock.monotonicMs() + (this.#options.listenMs ?? 0);
+    this.#ignoresSingleNodesUntilMs = this.#clock.monotonicMs() + (this.#options.listenMs ?? 0);
   }
 
   /** The tag of the followed cluster. Undefined until a mark has been accepted. */
@@ -90,56 +90,57 @@ export class ClusterChoice {
   }
 
   /**
-   * Whether data of this cluster may be served. A gateway without local data admits any cluster
-   * before the first mark.
+   * Whether data of the cluster with this tag may be served. A gateway without local data accepts
+   * any cluster until it follows one.
    */
   acceptsCluster(tag: number): boolean {
     return tag === (this.#options.diskTag?.() ?? this.tag ?? tag);
   }
 
   receiveMark({ clusterTag: tag, members }: Pick<Mark, 'clusterTag' | 'members'>): Choice {
-    const seen = { tag, members, heardAtMs: this.#clock.monotonicMs() };
+    const sender = { tag, members, heardAtMs: this.#clock.monotonicMs() };
     const diskTag = this.#options.diskTag?.();
-    if (diskTag === undefined) return this.#chooseWithoutLocalData(seen);
+    if (diskTag === undefined) return this.#chooseWithoutLocalData(sender);
     this.#rival = undefined;
-    if (tag === diskTag) return this.#follow(seen);
+    if (tag === diskTag) return this.#follow(sender);
     this.#options.onOtherStore?.(
       `the store on ${members.join(', ')} is not the one whose data this node holds`,
     );
     return 'foreign';
   }
 
-  #chooseWithoutLocalData(seen: SeenCluster): Choice {
+  #chooseWithoutLocalData(sender: SeenCluster): Choice {
     const followed = this.#followed;
     if (followed === undefined) {
-      const isEarly = seen.members.length === 1 && seen.heardAtMs < this.#listensUntilMs;
-      return isEarly ? 'too-early' : this.#follow(seen);
+      const isEarly =
+        sender.members.length === 1 && sender.heardAtMs < this.#ignoresSingleNodesUntilMs;
+      return isEarly ? 'too-early' : this.#follow(sender);
     }
-    if (seen.tag === followed.tag) return this.#follow(seen);
-    const isRival = mayHaveSplit(followed, seen);
-    const followedSilentMs = seen.heardAtMs - followed.heardAtMs;
+    if (sender.tag === followed.tag) return this.#follow(sender);
+    const isRival = mayHaveSplitFrom(followed, sender);
+    const followedSilentMs = sender.heardAtMs - followed.heardAtMs;
     // Switch to the mark's cluster once the followed one is silent. If the mark's cluster is no
     // rival, it may have been started by mistake, so the silence must last for the longer
     // `CLUSTER_FORGOTTEN_MS`.
     if (followedSilentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS))
-      return this.#follow(seen);
-    if (isRival) this.#rival = seen;
+      return this.#follow(sender);
+    if (isRival) this.#rival = sender;
     // Report a conflict only if the followed cluster has sent a mark between two foreign marks,
     // which shows that both clusters are running. If only foreign marks arrive, a recovered cluster
     // may have replaced the old one, and that is not a fault.
-    const hadRecentForeignMark = seen.heardAtMs - this.#lastForeignMarkAtMs < CLUSTER_SILENT_MS;
+    const hadRecentForeignMark = sender.heardAtMs - this.#lastForeignMarkAtMs < CLUSTER_SILENT_MS;
     if (hadRecentForeignMark && followed.heardAtMs >= this.#lastForeignMarkAtMs) {
       this.#options.onOtherStore?.(
-        `one store runs on ${followed.members.join(', ')}, and another on ${seen.members.join(', ')}`,
+        `one store runs on ${followed.members.join(', ')}, and another on ${sender.members.join(', ')}`,
       );
     }
-    this.#lastForeignMarkAtMs = seen.heardAtMs;
+    this.#lastForeignMarkAtMs = sender.heardAtMs;
     return 'foreign';
   }
 
-  #follow(seen: SeenCluster): Choice {
-    const isChange = this.#followed !== undefined && this.#followed.tag !== seen.tag;
-    this.#followed = seen;
+  #follow(sender: SeenCluster): Choice {
+    const isChange = this.#followed !== undefined && this.#followed.tag !== sender.tag;
+    this.#followed = sender;
     if (!isChange) return 'followed';
     this.#rival = undefined;
     return 'changed';
@@ -150,7 +151,7 @@ export class ClusterChoice {
  * Whether `part` may have split off from `whole`: it is smaller, and either all its nodes are
  * members of `whole`, or it is a single node, which `whole` may have removed.
  */
-function mayHaveSplit(part: SeenCluster, whole: SeenCluster): boolean {
+function mayHaveSplitFrom(part: SeenCluster, whole: SeenCluster): boolean {
   if (part.members.length >= whole.members.length) return false;
   return part.members.length === 1 || part.members.every((node) => whole.members.includes(node));
 }

@@ -166,10 +166,10 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #reader: Reader;
   readonly #memberClient: MemberClient;
   readonly #initClient: InitClient;
-  readonly #backups: BackupClient;
-  readonly #features: Features;
-  readonly #workLimit: WorkLimitTracker | undefined;
-  readonly #changes: ChangeRequests;
+  readonly #backupClient: BackupClient;
+  readonly #featureLevels: Features;
+  readonly #workLimitTracker: WorkLimitTracker | undefined;
+  readonly #changeRequests: ChangeRequests;
   readonly #watchHub: WatchHub;
   readonly #access: AccessView;
 
@@ -199,7 +199,7 @@ export class ClusterClient implements KvClient, FeedSource {
         this.#writer.onNewCluster();
         options.onNewCluster?.();
       },
-      onStoragesChanged: () => this.#workLimit?.recheck(),
+      onStoragesChanged: () => this.#workLimitTracker?.recheck(),
       onNewTerm: () => {
         this.#writer.onNewTerm();
         this.#reader.onNewTerm();
@@ -218,15 +218,15 @@ export class ClusterClient implements KvClient, FeedSource {
       onFatal,
     });
     // `knows` is the highest feature level that this build supports.
-    this.#features = new Features({
+    this.#featureLevels = new Features({
       knows: FEATURE_LEVEL,
       isAlone: options.isAlone ?? false,
       ownClaim: () => this.#claim,
       requestStatuses: (timeoutMs) => this.#nodeStatuses(timeoutMs),
       raiseLevel: (level, sessions) => this.#proposeLevel(level, sessions),
       onLevelRaised: () => {
-        this.#workLimit?.recheck();
-        this.onLevel?.(this.#features.level);
+        this.#workLimitTracker?.recheck();
+        this.onLevel?.(this.#featureLevels.level);
       },
       clock,
       timers,
@@ -234,10 +234,15 @@ export class ClusterClient implements KvClient, FeedSource {
     });
     if (options.tracksWorkLimit === true) {
       const ask = (timeoutMs: number) => this.#nodeStatuses(timeoutMs);
-      this.#workLimit = new WorkLimitTracker({ client: this, fetchStatuses: ask, timers, onFatal });
+      this.#workLimitTracker = new WorkLimitTracker({
+        client: this,
+        fetchStatuses: ask,
+        timers,
+        onFatal,
+      });
     }
     this.#access = options.access ?? new TrustedAccess();
-    const shared = {
+    const sharedOptions = {
       access: this.#access,
       batchLimits: options.batchLimits ?? BATCH_LIMITS,
       bus: lanes.data,
@@ -249,7 +254,7 @@ export class ClusterClient implements KvClient, FeedSource {
       routing: this.#routing,
     };
     this.#writer = new Writer({
-      ...shared,
+      ...sharedOptions,
       gateway,
       random,
       queuedRequestsMax: QUEUED_REQUESTS_MAX,
@@ -257,11 +262,11 @@ export class ClusterClient implements KvClient, FeedSource {
       sentBytesMax: options.sentBytesMax ?? HELD_BYTES_MAX,
       sessionTtlMs: SESSION_TTL_MS,
       knows: FEATURE_LEVEL,
-      featureLevel: () => this.#features.level,
-      onLevel: (level) => this.#features.recordLevel(level),
+      featureLevel: () => this.#featureLevels.level,
+      onLevel: (level) => this.#featureLevels.recordLevel(level),
       onSession: () => {
         this.onSession?.(this.#writer.session as number);
-        this.#features.onSessionStarted();
+        this.#featureLevels.onSessionStarted();
         this.logClock.refresh();
       },
     });
@@ -272,13 +277,13 @@ export class ClusterClient implements KvClient, FeedSource {
       onFatal,
     });
     this.#reader = new Reader({
-      ...shared,
+      ...sharedOptions,
       lease: options.lease,
       busyReadsMin: options.busyReadsMin,
       waitingReadsMax: WAITING_READS_MAX,
       waitingQueriesMax: WAITING_QUERIES_MAX,
     });
-    this.#changes = new ChangeRequests(shared);
+    this.#changeRequests = new ChangeRequests(sharedOptions);
     this.#watchHub = new WatchHub({
       source: this,
       watcherCount: options.watcherCount,
@@ -287,7 +292,7 @@ export class ClusterClient implements KvClient, FeedSource {
       random,
       onFatal,
     });
-    this.#memberClient = new MemberClient({ ...shared, bus: lanes.control });
+    this.#memberClient = new MemberClient({ ...sharedOptions, bus: lanes.control });
     this.#initClient = new InitClient({
       process: `${gateway}/${options.incarnation}`,
       ask: (node, request, timeoutMs) =>
@@ -296,8 +301,8 @@ export class ClusterClient implements KvClient, FeedSource {
       timers,
     });
     const { backup = DEFAULT_BACKUP_NAME, isAlone = false, isBackupStandby = false } = options;
-    this.#backups = new BackupClient({
-      ...shared,
+    this.#backupClient = new BackupClient({
+      ...sharedOptions,
       bus: lanes.control,
       backup,
       isAlone,
@@ -349,12 +354,12 @@ export class ClusterClient implements KvClient, FeedSource {
 
   /** Feature level of the cluster's state, as far as this gateway knows. */
   get featureLevel(): number {
-    return this.#features.level;
+    return this.#featureLevels.level;
   }
 
   /** Records a feature level that another client of this process has observed. */
   learnLevel(level: number): void {
-    this.#features.recordLevel(level);
+    this.#featureLevels.recordLevel(level);
   }
 
   /**
@@ -362,12 +367,12 @@ export class ClusterClient implements KvClient, FeedSource {
    * that needs it.
    */
   raiseLevel(timeoutMs: number): Promise<Failure | undefined> {
-    return this.#features.waitForLevel(FEATURE_LEVEL, timeoutMs);
+    return this.#featureLevels.waitForLevel(FEATURE_LEVEL, timeoutMs);
   }
 
   /** The names of the processes that keep the cluster below this build's feature level. */
   get upgradePending(): readonly string[] {
-    return this.#features.blockingProcesses;
+    return this.#featureLevels.blockingProcesses;
   }
 
   get logTimeMs(): number {
@@ -384,8 +389,8 @@ export class ClusterClient implements KvClient, FeedSource {
   /** Answers all waiting requests and stops listening. */
   stop(): void {
     this.logClock.stop();
-    this.#features.stop();
-    this.#workLimit?.stop();
+    this.#featureLevels.stop();
+    this.#workLimitTracker?.stop();
     this.#watchHub.stop(failure('UNAVAILABLE', 'the gateway is stopping'));
     this.#writer.stop();
     this.#timings.stop();
@@ -410,11 +415,11 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult> {
-    const report = this.tracer?.traceWrite();
-    if (report === undefined) return this.#write(request, timeoutMs, allowedBy);
+    const reportTrace = this.tracer?.traceWrite();
+    if (reportTrace === undefined) return this.#write(request, timeoutMs, allowedBy);
     return this.#timings.trace(
       (route) => this.#write(request, timeoutMs, allowedBy, route),
-      report,
+      reportTrace,
     );
   }
 
@@ -427,19 +432,20 @@ export class ClusterClient implements KvClient, FeedSource {
    * the cluster's own services, and is retried here.
    */
   async #write(
-    given: WriteRequest,
+    originalRequest: WriteRequest,
     timeoutMs: number,
     allowedBy?: number,
     route?: WriteRoute,
   ): Promise<WriteResult> {
-    const isExempt = allowedBy === undefined && this.#namespacesWithSchemas.has(given.namespace);
-    const request = isExempt ? { ...given, schemas: EXEMPT } : given;
+    const isExempt =
+      allowedBy === undefined && this.#namespacesWithSchemas.has(originalRequest.namespace);
+    const request = isExempt ? { ...originalRequest, schemas: EXEMPT } : originalRequest;
     const { clock } = this.#options;
     const sentMs = clock.monotonicMs();
     const deadlineMs = sentMs + timeoutMs;
     for (let leftMs = timeoutMs; ;) {
       const revision = allowedBy ?? this.#access.revision;
-      const result = await this.#sendAtLevel(levelOf(request), leftMs, (ms) =>
+      const result = await this.#sendOnceLevelReached(levelOf(request), leftMs, (ms) =>
         this.#writer.write(request, ms, revision, route),
       );
       if (isFailure(result)) return result;
@@ -487,11 +493,11 @@ export class ClusterClient implements KvClient, FeedSource {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    // A single node passes level 0, which skips the check in `#sendAtLevel`. That check could raise
+    // A single node passes level 0, which skips the check in `#sendOnceLevelReached`. That check could raise
     // the feature level, and a query, which writes nothing, should not prevent a later downgrade.
     const level = this.#options.isAlone === true ? 0 : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
-    return this.#traced(options, this.#sendAtLevel(level, timeoutMs, ask));
+    return this.#traced(options, this.#sendOnceLevelReached(level, timeoutMs, ask));
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
@@ -499,12 +505,12 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   nextChanges(at: ChangePosition, waitMs: number): Promise<NextChanges> {
-    return this.#changes.next(at, waitMs);
+    return this.#changeRequests.next(at, waitMs);
   }
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[]> {
     const nodes = await this.#nodeStatuses(timeoutMs);
-    if (this.#options.isAlone !== true) this.#features.updateView(nodes);
+    if (this.#options.isAlone !== true) this.#featureLevels.updateView(nodes);
     const leader = nodes.find(({ node }) => node === this.#routing.leader);
     // The leader is unknown or silent. The followers of an idle cluster may not have noticed, so
     // wake them to elect another (ADR 18).
@@ -518,7 +524,7 @@ export class ClusterClient implements KvClient, FeedSource {
   ): Promise<readonly NodeStatus[] | Failure> {
     // Only 'reseal', which starts the work, needs a feature level. Level 0 skips the check.
     const level = request === 'reseal' ? ENCRYPTION_LEVEL : 0;
-    return this.#sendAtLevel(level, timeoutMs, () =>
+    return this.#sendOnceLevelReached(level, timeoutMs, () =>
       this.#nodeStatuses(timeoutMs, { encryption: request }),
     );
   }
@@ -531,11 +537,11 @@ export class ClusterClient implements KvClient, FeedSource {
     protection: Protection,
     timeoutMs: number,
   ): Promise<readonly ReportedProtection[]> {
-    const request = { protection, featureLevel: this.#features.level };
-    const asked = this.#routing.members.map((node) =>
+    const request = { protection, featureLevel: this.#featureLevels.level };
+    const replies = this.#routing.members.map((node) =>
       this.#requestStatus<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
     );
-    return (await Promise.all(asked)).flatMap((status) => status?.protections ?? []);
+    return (await Promise.all(replies)).flatMap((status) => status?.protections ?? []);
   }
 
   init(timeoutMs: number): Promise<InitResult> {
@@ -557,15 +563,18 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
-    return this.#backups.request(request, timeoutMs);
+    return this.#backupClient.request(request, timeoutMs);
   }
 
   #traced<Answer>({ consistency }: QueryOptions, read: Promise<Answer>): Promise<Answer> {
-    const end = this.tracer?.traceRead(consistency.kind);
-    return end === undefined ? read : read.finally(end);
+    const endTrace = this.tracer?.traceRead(consistency.kind);
+    return endTrace === undefined ? read : read.finally(endTrace);
   }
 
-  /** What this gateway tells the other processes about itself. */
+  /**
+   * This gateway's description of itself for other processes: its sessions, and the highest feature
+   * level that it supports.
+   */
   get #claim(): GatewayClaim | undefined {
     const { session, formerSessions } = this.#writer;
     const { gateway: name } = this.#options;
@@ -579,31 +588,33 @@ export class ClusterClient implements KvClient, FeedSource {
    * level if necessary. A request must not be sent earlier, because processes of an older version
    * would halt on it.
    */
-  #sendAtLevel<Answer>(
+  #sendOnceLevelReached<Answer>(
     level: number,
     timeoutMs: number,
     send: (leftMs: number) => Promise<Answer>,
   ): Promise<Answer | Failure> {
-    if (level <= this.#features.level) return send(timeoutMs);
+    if (level <= this.#featureLevels.level) return send(timeoutMs);
     const { clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
-    return this.#features
+    return this.#featureLevels
       .waitForLevel(level, timeoutMs)
       .then<Answer | Failure>((why) => why ?? send(Math.max(deadlineMs - clock.monotonicMs(), 0)));
   }
 
   async #proposeLevel(level: number, sessions: readonly number[] | 'any'): Promise<boolean> {
     const command = { kind: 'raise-level', level, sessions } as const;
-    const setsLimit = this.#workLimit !== undefined && level >= WORK_LIMIT_LEVEL;
-    const view = setsLimit ? workLimitView(await this.#nodeStatuses(RAISE_TIMEOUT_MS)) : undefined;
+    const setsLimit = this.#workLimitTracker !== undefined && level >= WORK_LIMIT_LEVEL;
+    const limitView = setsLimit
+      ? workLimitView(await this.#nodeStatuses(RAISE_TIMEOUT_MS))
+      : undefined;
     // From `WORK_LIMIT_LEVEL` on, the cluster enforces a work limit. Until it is set, the limit is
     // at its minimum, which could refuse writes that were accepted before. So set the limit in the
     // same batch that raises the level. The limit depends on the memory of all members, so it is
     // set only if all have answered (`silent` lists those that have not).
     const [outcome] = await Promise.all([
       this.#writer.write(command, RAISE_TIMEOUT_MS),
-      view?.silent.length === 0
-        ? this.#writer.write(automaticLimit(view), RAISE_TIMEOUT_MS, this.#access.revision)
+      limitView?.silent.length === 0
+        ? this.#writer.write(automaticLimit(limitView), RAISE_TIMEOUT_MS, this.#access.revision)
         : undefined,
     ]);
     return outcome.kind === 'level-raised';

@@ -27,24 +27,23 @@ export interface FeatureView {
 const LEVEL_MIN = 1;
 
 /**
- * `SILENT` is appended to the name of a process that has not answered. `RESTARTED` and `NAMELESS`
- * stand in for a gateway's name. By these three texts, `needsUpgrade` recognizes participants that
- * are not known to need an upgrade.
+ * If a participant's name ends with one of these three texts, `needsUpgrade` does not count it as
+ * running an older version.
  */
-const SILENT = ' (no answer)';
-const RESTARTED = 'former sessions of restarted gateways (they end within a minute)';
-const NAMELESS = 'a gateway that has ended, or whose name is not known yet';
+const NO_ANSWER_SUFFIX = ' (no answer)';
+const RESTARTED_GATEWAY_LABEL = 'former sessions of restarted gateways (they end within a minute)';
+const UNNAMED_GATEWAY_LABEL = 'a gateway that has ended, or whose name is not known yet';
 
-/** Builds the view from the members' status. `own` is the claim of this gateway. */
+/** Builds the view from the members' status. `ownClaim` is the claim of this gateway. */
 export function featureView(
   nodes: readonly NodeStatus[],
-  own: GatewayClaim | undefined,
+  ownClaim: GatewayClaim | undefined,
 ): FeatureView {
   const claimBySession = new Map<number, GatewayClaim>();
   for (const { consensus } of nodes) {
     for (const claim of consensus?.gateways ?? []) claimBySession.set(claim.session, claim);
   }
-  if (own !== undefined) claimBySession.set(own.session, own);
+  if (ownClaim !== undefined) claimBySession.set(ownClaim.session, ownClaim);
   const claims = [...claimBySession.values()];
   // A claim also covers its gateway's former sessions. They are added only now, so that `claims`
   // has no duplicates.
@@ -56,10 +55,10 @@ export function featureView(
       ...nodes
         .toSorted(byNode)
         .flatMap(({ node, consensus, storage }) => [
-          participant(`consensus ${node}`, consensus),
-          participant(`storage ${node}`, storage),
+          memberParticipant(`consensus ${node}`, consensus),
+          memberParticipant(`storage ${node}`, storage),
         ]),
-      ...liveSessions(nodes).map((session) => gatewayOf(session, claimBySession, claims)),
+      ...liveSessions(nodes).map((session) => gatewayParticipant(session, claimBySession, claims)),
     ],
     claims,
   };
@@ -93,22 +92,30 @@ export function namesOf(participants: readonly Participant[]): readonly string[]
  * has not reported yet, as in a new cluster.
  */
 export function needsUpgrade(names: readonly string[]): boolean {
-  return names.some((name) => ![SILENT, RESTARTED, NAMELESS].some((end) => name.endsWith(end)));
+  return names.some(
+    (name) =>
+      ![NO_ANSWER_SUFFIX, RESTARTED_GATEWAY_LABEL, UNNAMED_GATEWAY_LABEL].some((suffix) =>
+        name.endsWith(suffix),
+      ),
+  );
 }
 
 /** Completes the sentence "this needs …" for a feature that the named processes are blocking. */
 export function levelRequirement(names: readonly string[]): string {
   const list = names.join(', ');
   if (needsUpgrade(names)) return `the whole cluster upgraded, and some of it is not: ${list}`;
-  const remedy = names.some((name) => name.endsWith(SILENT))
+  const remedy = names.some((name) => name.endsWith(NO_ANSWER_SUFFIX))
     ? 'start the missing processes, or remove their members'
     : 'try again in a minute';
   return `every process of the cluster to report its version once; ${remedy}: ${list}`;
 }
 
-function participant(name: string, status: { readonly knows?: number } | undefined): Participant {
+function memberParticipant(
+  name: string,
+  status: { readonly knows?: number } | undefined,
+): Participant {
   return status === undefined
-    ? { name: name + SILENT, knows: LEVEL_MIN, isSure: false }
+    ? { name: name + NO_ANSWER_SUFFIX, knows: LEVEL_MIN, isSure: false }
     : { name, knows: status.knows ?? LEVEL_MIN, isSure: true };
 }
 
@@ -118,21 +125,28 @@ function participant(name: string, status: { readonly knows?: number } | undefin
  * storage knows which gateway a session belongs to.
  */
 function liveSessions(nodes: readonly NodeStatus[]): readonly LiveSession[] {
-  let newestStorage: NodeStatus['storage'];
-  const named = new Map<number, LiveSession>();
+  let mostAdvancedStorage: NodeStatus['storage'];
+  const sessionsWithGatewayName = new Map<number, LiveSession>();
   for (const { storage } of nodes) {
     if (storage?.sessions === undefined) continue;
     for (const session of storage.sessions) {
-      if (session.gateway !== undefined) named.set(session.id, session);
+      if (session.gateway !== undefined) sessionsWithGatewayName.set(session.id, session);
     }
-    if (newestStorage === undefined || storage.appliedIndex > newestStorage.appliedIndex)
-      newestStorage = storage;
+    if (
+      mostAdvancedStorage === undefined ||
+      storage.appliedIndex > mostAdvancedStorage.appliedIndex
+    )
+      mostAdvancedStorage = storage;
   }
-  return newestStorage?.sessions?.map((session) => named.get(session.id) ?? session) ?? [];
+  return (
+    mostAdvancedStorage?.sessions?.map(
+      (session) => sessionsWithGatewayName.get(session.id) ?? session,
+    ) ?? []
+  );
 }
 
 /** Returns the participant that stands for one live session of a gateway. */
-function gatewayOf(
+function gatewayParticipant(
   { id, gateway }: LiveSession,
   claimBySession: ReadonlyMap<number, GatewayClaim>,
   claims: readonly GatewayClaim[],
@@ -140,11 +154,11 @@ function gatewayOf(
   const claim = claimBySession.get(id);
   const name = claim?.name ?? gateway;
   const level = { knows: claim?.knows ?? LEVEL_MIN, isSure: claim !== undefined };
-  if (name === undefined) return { name: NAMELESS, ...level };
+  if (name === undefined) return { name: UNNAMED_GATEWAY_LABEL, ...level };
   // If a newer session with a higher level has the same name, the gateway has restarted on a newer
   // build. This older session then only has to expire.
-  const isFormer = claims.some(
+  const isFromBeforeUpgrade = claims.some(
     (later) => later.name === name && later.session > id && later.knows > level.knows,
   );
-  return { name: isFormer ? RESTARTED : `gateway ${name}`, ...level };
+  return { name: isFromBeforeUpgrade ? RESTARTED_GATEWAY_LABEL : `gateway ${name}`, ...level };
 }

@@ -1,6 +1,7 @@
 /**
- * Tracks the feature level of the cluster's state, and raises it to this build's level. Polls all
- * members until every process supports a higher level, then writes the command that raises it.
+ * Tracks the feature level of the cluster's state, and raises it to this build's level (the highest
+ * that this build supports). Polls all members until every process supports a higher level, then
+ * writes the command that raises it.
  *
  * Invariants
  *   1. `level` is never above the state's, and never falls.
@@ -63,7 +64,7 @@ const POLL_TIMEOUT_MS = 1_000;
  * Backoff between status polls: short for a cluster that is starting, and long for one that waits
  * for an operator.
  */
-const RETRY = { pauseMsMin: 20, pauseMsMax: 5_000 };
+const POLL_BACKOFF = { pauseMsMin: 20, pauseMsMax: 5_000 };
 /** Answers up to this age are used without asking again. */
 const FRESH_MS = 250;
 /**
@@ -77,7 +78,7 @@ const RETRY_AFTER_MS = 5_000;
 export class Features {
   readonly #options: FeaturesOptions;
   readonly #waiters = new Set<Waiter>();
-  #level = LEVEL_MIN;
+  #stateLevel = LEVEL_MIN;
   /**
    * A summary of the latest status replies: the state's level, the level that each process
    * supports, and the gateways' claims.
@@ -87,7 +88,7 @@ export class Features {
   /** The time since which every poll has found a process that may not support this build's level. */
   #blockedSinceMs: number | undefined;
   #isPolling = false;
-  readonly #backoff = new Backoff(RETRY);
+  readonly #backoff = new Backoff(POLL_BACKOFF);
   #timer: Timer | undefined;
   #stopped = false;
 
@@ -96,7 +97,7 @@ export class Features {
   }
 
   get level(): number {
-    return this.#level;
+    return this.#stateLevel;
   }
 
   /** Names of the processes that keep the cluster below this build's level, as last seen. */
@@ -107,8 +108,8 @@ export class Features {
 
   /** Records that the state has at least this level. */
   recordLevel(level: number): void {
-    if (level <= this.#level) return;
-    this.#level = level;
+    if (level <= this.#stateLevel) return;
+    this.#stateLevel = level;
     this.#options.onLevelRaised?.();
     if (this.#isAtBuildLevel) this.#timer?.cancel();
     for (const waiter of this.#waiters) if (waiter.level <= level) this.#settle(waiter, undefined);
@@ -129,18 +130,20 @@ export class Features {
 
   /** Resolves when the cluster has this level, or with the reason why it does not. */
   waitForLevel(level: number, timeoutMs: number): Promise<Failure | undefined> {
-    if (level <= this.#level) return Promise.resolve(undefined);
+    if (level <= this.#stateLevel) return Promise.resolve(undefined);
     const { clock, timers } = this.#options;
     const isFresh = clock.monotonicMs() - this.#viewUpdatedAtMs < FRESH_MS;
     if (this.#stopped || (isFresh && this.#isBlocked(level))) {
-      return Promise.resolve(this.#unavailable(level));
+      return Promise.resolve(this.#unavailableFailure(level));
     }
     if (this.#waiters.size >= WAITERS_MAX) {
       const detail = 'too many requests are waiting for the feature level of the cluster to rise';
       return Promise.resolve(failure('OVERLOADED', detail, { retryAfterMs: RETRY_AFTER_MS }));
     }
     return new Promise((resolve) => {
-      const timeout = timers.after(timeoutMs, () => this.#settle(waiter, this.#unavailable(level)));
+      const timeout = timers.after(timeoutMs, () =>
+        this.#settle(waiter, this.#unavailableFailure(level)),
+      );
       const waiter: Waiter = {
         level,
         settle: (why) => {
@@ -154,11 +157,11 @@ export class Features {
   }
 
   get #isAtBuildLevel(): boolean {
-    return this.#level >= this.#options.knows;
+    return this.#stateLevel >= this.#options.knows;
   }
 
   get #shouldRaise(): boolean {
-    return !this.#options.isAlone || this.#waiters.size > 0 || this.#level > RELEASED_LEVEL;
+    return !this.#options.isAlone || this.#waiters.size > 0 || this.#stateLevel > RELEASED_LEVEL;
   }
 
   #settle(waiter: Waiter, why: Failure | undefined): void {
@@ -180,17 +183,21 @@ export class Features {
    * write, so it is skipped while this gateway has no session.
    */
   async #poll(): Promise<void> {
-    const { isAlone, requestStatuses, ownClaim, knows, raiseLevel } = this.#options;
+    const { isAlone, requestStatuses, ownClaim, knows: buildLevel, raiseLevel } = this.#options;
     if (isAlone) {
-      if (ownClaim() !== undefined && (await raiseLevel(knows, 'any'))) this.recordLevel(knows);
+      if (ownClaim() !== undefined && (await raiseLevel(buildLevel, 'any')))
+        this.recordLevel(buildLevel);
       return;
     }
     const view = this.updateView(await requestStatuses(POLL_TIMEOUT_MS));
-    const common = Math.min(knows, commonLevel(view));
-    if (common <= this.#level || ownClaim() === undefined) return;
-    const capable = view.claims.filter((claim) => claim.knows >= common);
-    const sessions = capable.flatMap(({ session, formerSessions }) => [session, ...formerSessions]);
-    if (await raiseLevel(common, sessions)) this.recordLevel(common);
+    const targetLevel = Math.min(buildLevel, commonLevel(view));
+    if (targetLevel <= this.#stateLevel || ownClaim() === undefined) return;
+    const capableClaims = view.claims.filter((claim) => claim.knows >= targetLevel);
+    const sessions = capableClaims.flatMap(({ session, formerSessions }) => [
+      session,
+      ...formerSessions,
+    ]);
+    if (await raiseLevel(targetLevel, sessions)) this.recordLevel(targetLevel);
   }
 
   /** Updates the view from the members' status replies, even those requested for another purpose. */
@@ -208,7 +215,8 @@ export class Features {
   #afterPoll(): void {
     this.#isPolling = false;
     for (const waiter of this.#waiters) {
-      if (this.#isBlocked(waiter.level)) this.#settle(waiter, this.#unavailable(waiter.level));
+      if (this.#isBlocked(waiter.level))
+        this.#settle(waiter, this.#unavailableFailure(waiter.level));
     }
     if (this.#isAtBuildLevel || this.#stopped || !this.#shouldRaise) return;
     this.#timer = this.#options.timers.after(this.#backoff.nextMs(), () => this.#pollNow());
@@ -221,11 +229,13 @@ export class Features {
   #isBlocked(level: number): boolean {
     if (this.#view === undefined || this.#blockedSinceMs === undefined) return false;
     const blockers = participantsBelow(this.#view, level);
-    const forMs = this.#options.clock.monotonicMs() - this.#blockedSinceMs;
-    return blockers.some(({ isSure }) => isSure) || (blockers.length > 0 && forMs > STARTING_MS);
+    const blockedForMs = this.#options.clock.monotonicMs() - this.#blockedSinceMs;
+    return (
+      blockers.some(({ isSure }) => isSure) || (blockers.length > 0 && blockedForMs > STARTING_MS)
+    );
   }
 
-  #unavailable(level: number): Failure {
+  #unavailableFailure(level: number): Failure {
     const blockers = this.#view === undefined ? [] : participantsBelow(this.#view, level);
     const detail =
       blockers.length === 0

@@ -43,7 +43,7 @@ export type Consistency =
   | { readonly kind: 'session'; readonly minRevision: Revision }
   | { readonly kind: 'eventual' };
 
-/** One of the commands and queries that a client's request needs. */
+/** One step (a command or a query) of an API request, which may need several. */
 export interface RequestStep {
   /**
    * True if an earlier step of the request has passed the rate limits. Later steps are exempt, so
@@ -144,8 +144,8 @@ export interface KvClient {
   /** Set by a gateway that traces requests. */
   tracer?: CallTracer;
   /**
-   * The client owns the request's buffers until the call resolves. `allowedBy` is the revision of
-   * the access rules that authorized the write. The write is rejected if the rules have changed
+   * This `KvClient` owns the request's buffers until the call resolves. `allowedBy` is the revision
+   * of the access rules that authorized the write. The write is rejected if the rules have changed
    * since. Without `allowedBy`, the write comes from the cluster's own services, and bypasses rules
    * and schemas.
    */

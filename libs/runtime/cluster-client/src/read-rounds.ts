@@ -95,16 +95,15 @@ const LONE_READS_MIN = 8;
 export class ReadRounds {
   readonly #options: ReadRoundsOptions;
   readonly #sink: ReadSink;
-  /** Reads that wait for a round. */
-  #linearizable: WaitingRead[] = [];
+  #awaitingRound: WaitingRead[] = [];
   /** Reads that need no round and are about to be sent. */
-  #direct: WaitingRead[] = [];
+  #directReads: WaitingRead[] = [];
   /** Reads that need no round if there is a lease when they are about to be sent. */
-  #leased: WaitingRead[] = [];
+  #leaseReads: WaitingRead[] = [];
   /** Reads that no storage has answered, grouped by the log index that the storage must have applied. */
-  #retries = new Map<LogIndex, WaitingRead[]>();
-  /** The open round. */
-  #round: Round | undefined;
+  #retriesByIndex = new Map<LogIndex, WaitingRead[]>();
+  /** The round whose answer is awaited, if any. */
+  #openRound: Round | undefined;
   /** How many reads the last round had. */
   #lastRoundSize = 0;
   /** How many reads in a row needed a round, and found no other read waiting for one. */
@@ -117,7 +116,7 @@ export class ReadRounds {
     this.#sink = sink;
     this.#gathering = new Gathering(
       options.timers,
-      () => this.#linearizable.length + this.#direct.length + this.#leased.length,
+      () => this.#awaitingRound.length + this.#directReads.length + this.#leaseReads.length,
       () => this.#sendWaiting(),
     );
   }
@@ -127,19 +126,19 @@ export class ReadRounds {
   }
 
   add(read: WaitingRead): void {
-    const wasIdle = this.#round === undefined && this.#linearizable.length === 0;
+    const wasIdle = this.#openRound === undefined && this.#awaitingRound.length === 0;
     this.#enqueue(read);
     this.#loneReadStreak =
-      wasIdle && this.#linearizable.length === 1 ? this.#loneReadStreak + 1 : 0;
+      wasIdle && this.#awaitingRound.length === 1 ? this.#loneReadStreak + 1 : 0;
     if (this.#loneReadStreak > LONE_READS_MIN) this.#startRound();
     else this.#gathering.begin();
   }
 
   /** Queues reads that no storage answered. The next sweep sends them. */
   retryLater(reads: readonly WaitingRead[], minIndex: LogIndex): void {
-    const retries = this.#retries.get(minIndex) ?? [];
+    const retries = this.#retriesByIndex.get(minIndex) ?? [];
     retries.push(...reads);
-    this.#retries.set(minIndex, retries);
+    this.#retriesByIndex.set(minIndex, retries);
   }
 
   /** Starts a round that was put off. */
@@ -154,49 +153,49 @@ export class ReadRounds {
    */
   sweep(): void {
     const { clock, routing } = this.#options;
-    if (this.#round !== undefined && this.#round.overdueAtMs <= clock.monotonicMs()) {
-      this.#abandon(this.#round.reads);
+    if (this.#openRound !== undefined && this.#openRound.overdueAtMs <= clock.monotonicMs()) {
+      this.#abandonRound(this.#openRound.reads);
       routing.wakeFollowers();
     }
-    this.#linearizable = this.#linearizable.filter(needsIndex);
-    const retries = this.#retries;
-    this.#retries = new Map();
+    this.#awaitingRound = this.#awaitingRound.filter(needsIndex);
+    const retries = this.#retriesByIndex;
+    this.#retriesByIndex = new Map();
     for (const [minIndex, reads] of retries) this.#sink.send(reads, minIndex);
     this.#gathering.begin();
   }
 
   /** Retries an open round at the new leader, at once. */
   onNewTerm(): void {
-    if (this.#round !== undefined) this.#abandon(this.#round.reads);
+    if (this.#openRound !== undefined) this.#abandonRound(this.#openRound.reads);
     this.#gathering.begin();
   }
 
   #enqueue(read: WaitingRead): void {
-    if (!read.isLinearizable) this.#direct.push(read);
-    else if (read.mayUseLease && this.#options.lease !== undefined) this.#leased.push(read);
-    else this.#linearizable.push(read);
+    if (!read.isLinearizable) this.#directReads.push(read);
+    else if (read.mayUseLease && this.#options.lease !== undefined) this.#leaseReads.push(read);
+    else this.#awaitingRound.push(read);
   }
 
   #sendWaiting(): void {
     if (this.#stopped) return;
-    const direct = this.#direct;
-    this.#direct = [];
+    const direct = this.#directReads;
+    this.#directReads = [];
     this.#sink.send(direct, NO_INDEX);
-    if (this.#leased.length > 0) this.#sendLeased();
+    if (this.#leaseReads.length > 0) this.#sendLeased();
     this.#startRound();
   }
 
   #sendLeased(): void {
-    const reads = this.#leased;
-    this.#leased = [];
+    const reads = this.#leaseReads;
+    this.#leaseReads = [];
     const index = this.#options.lease?.();
-    if (index === undefined) this.#linearizable.push(...reads);
+    if (index === undefined) this.#awaitingRound.push(...reads);
     else this.#sink.send(reads, index);
   }
 
   #startRound(): void {
-    if (this.#round !== undefined || this.#linearizable.length === 0 || this.#stopped) return;
-    if (this.#sink.wouldQueue(this.#linearizable)) return;
+    if (this.#openRound !== undefined || this.#awaitingRound.length === 0 || this.#stopped) return;
+    if (this.#sink.wouldQueue(this.#awaitingRound)) return;
     const { leader, home } = this.#options.routing;
     // A round also needs a storage. Without one, its reads could not be sent, and would return
     // unanswered at once.
@@ -205,9 +204,9 @@ export class ReadRounds {
       return;
     }
     const overdueAtMs = this.#options.clock.monotonicMs() + ROUND_OVERDUE_MS;
-    const round = { reads: this.#linearizable, overdueAtMs };
-    this.#linearizable = [];
-    this.#round = round;
+    const round = { reads: this.#awaitingRound, overdueAtMs };
+    this.#awaitingRound = [];
+    this.#openRound = round;
     // The leader combines the requests of busy gateways (ADR 33). Measure the load over two rounds,
     // because clients that wait for their answers form two groups: one is in the open round while
     // the other waits for the next. The groups may differ much in size.
@@ -216,8 +215,8 @@ export class ReadRounds {
     this.#lastRoundSize = round.reads.length;
     this.#requestReadIndex(leader, isBusy).then(
       (index) => {
-        if (index !== undefined) this.#grant(round, index);
-        else if (this.#round === round) this.#abandon(round.reads);
+        if (index !== undefined) this.#onIndexGranted(round, index);
+        else if (this.#openRound === round) this.#abandonRound(round.reads);
       },
       (error: unknown) => this.#options.onFatal(error),
     );
@@ -227,8 +226,8 @@ export class ReadRounds {
    * Sends a round's reads with the index that the leader has granted. The reads of an abandoned
    * round are also in a later one (invariant 2), so `hasIndex` keeps them from being sent twice.
    */
-  #grant(round: Round, index: LogIndex): void {
-    if (this.#round === round) this.#round = undefined;
+  #onIndexGranted(round: Round, index: LogIndex): void {
+    if (this.#openRound === round) this.#openRound = undefined;
     const reads = round.reads.filter(needsIndex);
     for (const read of reads) read.hasIndex = true;
     this.#sink.send(reads, index);
@@ -236,9 +235,9 @@ export class ReadRounds {
   }
 
   /** Requeues the reads for a fresh round, which starts at the next sweep or leader change. */
-  #abandon(reads: readonly WaitingRead[]): void {
-    this.#round = undefined;
-    this.#linearizable.push(...reads);
+  #abandonRound(reads: readonly WaitingRead[]): void {
+    this.#openRound = undefined;
+    this.#awaitingRound.push(...reads);
   }
 
   /** The index that the leader has granted; undefined when there is no answer or a refusal. */

@@ -48,7 +48,7 @@ export interface RegistrationOptions {
 }
 
 const LEVEL_MIN = 1;
-const ANSWER_MS = 1_000;
+const PROPOSE_TIMEOUT_MS = 1_000;
 /** Without an outcome after this time the registration is retried. */
 const RETRY_MS = 250;
 /**
@@ -73,8 +73,8 @@ export class Registration {
   #hasSentLegacyForm = false;
   /** Batch numbers of recent registrations. */
   #recentBatchNos: readonly number[] = [];
-  /** Sessions of the last registrations. */
-  #sessions: readonly number[] = [];
+  /** The ids of the sessions that recent registrations have begun. */
+  #claimedSessions: readonly number[] = [];
   #sentAtMs = Number.NEGATIVE_INFINITY;
   /** The reason why this gateway was refused a session, if it was. */
   refusal: string | undefined;
@@ -84,7 +84,7 @@ export class Registration {
   }
 
   get sessions(): readonly number[] {
-    return this.#sessions;
+    return this.#claimedSessions;
   }
 
   /** Registers a new session, even if a registration is in progress. */
@@ -122,7 +122,7 @@ export class Registration {
     const body = encodePropose({ route: { home, gateway }, batch: this.#encodeBatch(batchNo) });
     const frame = frames.seal(FrameKind.propose, routing.term, body);
     bus
-      .request(subjects.consensus(leader, ConsensusOperation.propose), frame, ANSWER_MS)
+      .request(subjects.consensus(leader, ConsensusOperation.propose), frame, PROPOSE_TIMEOUT_MS)
       .catch((error: unknown) => {
         if (!(error instanceof BusError)) this.#options.onFatal(error);
       });
@@ -146,8 +146,9 @@ export class Registration {
         return outcome.session;
       }
       if (batchNo !== this.#currentBatchNo) continue;
-      const isTooLow = outcome?.kind === 'rejected' && outcome.code === RejectCode.featureLevel;
-      if (isTooLow) this.#onRefused(outcome.detail);
+      const isLevelTooLow =
+        outcome?.kind === 'rejected' && outcome.code === RejectCode.featureLevel;
+      if (isLevelTooLow) this.#onRefused(outcome.detail);
     }
     return undefined;
   }
@@ -164,8 +165,8 @@ export class Registration {
   }
 
   #claimSession(session: number): void {
-    if (this.#sessions.includes(session)) return;
-    this.#sessions = [session, ...this.#sessions].slice(0, REMEMBERED_MAX);
+    if (this.#claimedSessions.includes(session)) return;
+    this.#claimedSessions = [session, ...this.#claimedSessions].slice(0, REMEMBERED_MAX);
   }
 
   #beginRegistration(batchNo: number): number {
@@ -175,13 +176,13 @@ export class Registration {
   }
 
   #onRefused(detail: string): void {
-    const { onLevel, knows } = this.#options;
+    const { onLevel, knows: supportedLevel } = this.#options;
     this.#currentBatchNo = undefined;
     // A refusal of the legacy form only shows that the cluster is above level 1, so register again
     // with this build's level. This gateway is too old if the newer form was refused, or if this
     // build knows only level 1. `#hasSentLegacyForm` decides, and not `featureLevel()`, which may have
     // risen since the registration was sent.
-    if (!this.#hasSentLegacyForm || knows === LEVEL_MIN) {
+    if (!this.#hasSentLegacyForm || supportedLevel === LEVEL_MIN) {
       this.refusal = detail;
       return;
     }
@@ -193,10 +194,10 @@ export class Registration {
     const writer = new ByteWriter(64);
     // Session 0 marks a batch outside any session.
     beginBatch(writer, { session: 0, batchNo, doneBelow: 0, commands: 1 });
-    const { sessionTtlMs: ttlMs, featureLevel, knows } = this.#options;
+    const { sessionTtlMs: ttlMs, featureLevel, knows: supportedLevel } = this.#options;
     const isLegacyForm = featureLevel() <= LEVEL_MIN;
     this.#hasSentLegacyForm ||= isLegacyForm;
-    const levelField = isLegacyForm ? {} : { knows };
+    const levelField = isLegacyForm ? {} : { knows: supportedLevel };
     const command = { kind: 'register-session', ttlMs, ...levelField } as const;
     appendCommand(writer, (into) => encodeCommand(into, command));
     return writer.finish();

@@ -60,7 +60,10 @@ export interface RoutingOptions extends ClusterChoiceOptions {
 const LEADER_SILENT_MS = 1_000;
 /** `wakeFollowers` sends at most once in this interval. */
 const WAKE_INTERVAL_MS = 100;
-/** The gateway leaves a home that lags the most advanced storage by more than this many entries. */
+/**
+ * The gateway chooses another home if the current one lags the most advanced storage by more than
+ * this many entries.
+ */
 const LAG_ENTRIES_MAX = 2_000;
 /**
  * How long the result of `storages` is cached, provided that no storage in it is failing or far
@@ -87,8 +90,8 @@ export class Routing {
   #leaderExpiresAtMs = Number.NEGATIVE_INFINITY;
   #lastWakeAtMs = Number.NEGATIVE_INFINITY;
   /** The last result of `storages`. A mark, a beacon or a failure invalidates it. */
-  #ordered: readonly NodeId[] = [];
-  #orderedUntilMs = Number.NEGATIVE_INFINITY;
+  #cachedOrder: readonly NodeId[] = [];
+  #cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: RoutingOptions) {
     this.#options = options;
@@ -147,9 +150,9 @@ export class Routing {
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#lastWakeAtMs < WAKE_INTERVAL_MS) return;
     this.#lastWakeAtMs = nowMs;
-    const question = frames.seal(FrameKind.readIndex, this.#term, new Uint8Array(0));
+    const readIndexRequest = frames.seal(FrameKind.readIndex, this.#term, new Uint8Array(0));
     for (const node of this.#members) {
-      lanes.data.publish(subjects.consensus(node, ConsensusOperation.readIndex), question);
+      lanes.data.publish(subjects.consensus(node, ConsensusOperation.readIndex), readIndexRequest);
     }
   }
 
@@ -184,13 +187,14 @@ export class Routing {
    */
   storages(): readonly NodeId[] {
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs < this.#orderedUntilMs) return this.#ordered;
+    if (nowMs < this.#cachedOrderExpiresAtMs) return this.#cachedOrder;
     const { good, others } = this.#splitCandidates();
     const home = this.#homeChoice.choose(this.#members, good);
-    this.#ordered =
+    this.#cachedOrder =
       home === undefined ? others : [home, ...good.filter((node) => node !== home), ...others];
-    this.#orderedUntilMs = others.length === 0 ? nowMs + ORDER_CACHE_MS : Number.NEGATIVE_INFINITY;
-    return this.#ordered;
+    this.#cachedOrderExpiresAtMs =
+      others.length === 0 ? nowMs + ORDER_CACHE_MS : Number.NEGATIVE_INFINITY;
+    return this.#cachedOrder;
   }
 
   /**
@@ -203,9 +207,15 @@ export class Routing {
     const { home, lanes } = this.#options;
     if (typeof home === 'number' || lanes.data.status === 'connected') return undefined;
     const beacon = this.#storages.get(home)?.beacon;
-    return beacon && this.#members.includes(home) && this.#isOurs(beacon) ? home : undefined;
+    return beacon && this.#members.includes(home) && this.#isFromFollowedCluster(beacon)
+      ? home
+      : undefined;
   }
 
+  /**
+   * Splits the healthy storages: `others` are far behind or have an open breaker, and `good` are
+   * the rest.
+   */
   #splitCandidates(): { readonly good: readonly NodeId[]; readonly others: readonly NodeId[] } {
     const candidates = this.#candidateStorages();
     const appliedMax = candidates.reduce((most, { beacon }) => Math.max(most, beacon.applied), 0);
@@ -231,7 +241,7 @@ export class Routing {
    */
   failed(storage: NodeId): void {
     this.#storages.get(storage)?.breaker.recordFailure();
-    this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
+    this.#cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
   }
 
   #candidateStorages(): (KnownStorage & { readonly node: NodeId })[] {
@@ -240,22 +250,22 @@ export class Routing {
     const healthy: (KnownStorage & { readonly node: NodeId })[] = [];
     for (const [node, storage] of this.#storages) {
       if (!storage.beacon.healthy || storage.heardAtMs < silentBeforeMs) continue;
-      if (!this.#members.includes(node) || !this.#isOurs(storage.beacon)) continue;
+      if (!this.#members.includes(node) || !this.#isFromFollowedCluster(storage.beacon)) continue;
       healthy.push({ ...storage, node });
     }
     return healthy;
   }
 
   #onMark(payload: Payload): void {
-    this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
+    this.#cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
     const received = this.#options.frames.receive(payload, FrameKind.mark, decodeMark);
-    if (received === undefined || !this.#follows(received.body)) return;
+    if (received === undefined || !this.#checkClusterOfMark(received.body)) return;
     const { frame } = received;
     if (frame.term < this.#term) return;
     const { name } = frame.sender;
     if (!isNodeId(name)) return;
     const { members } = received.body;
-    const hasOtherMembers = members.join() !== this.#members.join();
+    const haveMembersChanged = members.join() !== this.#members.join();
     this.#members = members;
     const isNewTerm = frame.term > this.#term;
     this.#term = frame.term;
@@ -263,14 +273,14 @@ export class Routing {
     this.#leaderExpiresAtMs =
       this.#options.clock.monotonicMs() + LEADER_SILENT_MS + 2 * received.body.restMs;
     if (isNewTerm) this.#options.onNewTerm();
-    if (hasOtherMembers) this.#options.onStoragesChanged?.();
+    if (haveMembersChanged) this.#options.onStoragesChanged?.();
   }
 
   /**
    * Returns whether the mark is from the cluster that this gateway follows. If the mark causes a
    * switch to another cluster, the term and the leader are reset.
    */
-  #follows(mark: Mark): boolean {
+  #checkClusterOfMark(mark: Mark): boolean {
     const choice = this.#clusterChoice.receiveMark(mark);
     if (choice === 'foreign') this.#options.frames.recordRefusal(FrameRefusal.foreign);
     if (choice !== 'changed') return choice === 'followed';
@@ -281,12 +291,12 @@ export class Routing {
   }
 
   #onBeacon(payload: Payload): void {
-    this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
+    this.#cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
     const { frames, clock } = this.#options;
     const received = frames.receive(payload, FrameKind.beacon, decodeBeacon);
     const name = received?.frame.sender.name;
     if (received === undefined || name === undefined || !isNodeId(name)) return;
-    if (!this.#isOurs(received.body)) {
+    if (!this.#isFromFollowedCluster(received.body)) {
       frames.recordRefusal(FrameRefusal.foreign);
       return;
     }
@@ -308,7 +318,7 @@ export class Routing {
     if (isFirstBeaconSinceStart) this.#options.onStoragesChanged?.();
   }
 
-  #isOurs({ clusterTag }: Beacon): boolean {
+  #isFromFollowedCluster({ clusterTag }: Beacon): boolean {
     return this.#clusterChoice.acceptsCluster(clusterTag);
   }
 

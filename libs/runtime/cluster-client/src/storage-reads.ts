@@ -88,7 +88,7 @@ interface Exchange<Answer extends Reply> {
    * are current, but holding this reply would deadlock.
    */
   readonly isAboutRules?: boolean;
-  /** The read counts towards `RANGES_SENT_MAX`. */
+  /** Whether the read takes one of the `RANGES_IN_FLIGHT_MAX` slots. */
   readonly isLimited?: boolean;
   frame(waitCondition: WaitCondition): Payload;
   /** Decodes the storage's reply. Returns undefined if its frame is refused. Throws `DecodeError`. */
@@ -105,7 +105,7 @@ const REPLY_MS = 20;
  * Limit on range queries in flight: enough to keep a storage busy, and few enough that the slowest
  * pages are all read within an attempt.
  */
-const RANGES_SENT_MAX = 32;
+const RANGES_IN_FLIGHT_MAX = 32;
 /**
  * A batch of key reads ends when its keys reach this size. The rest of a frame is for namespaces
  * and revisions.
@@ -116,7 +116,7 @@ export class StorageReads {
   readonly #options: StorageReadsOptions;
   readonly #source: ReadSource;
   /** The newest revision that a storage has answered with. */
-  #seenRevision: Revision = revision(0);
+  #newestSeenRevision: Revision = revision(0);
   /** The queued range queries, in order. `Reader` limits their number and times them out. */
   #queuedRanges: { readonly read: WaitingQuery; readonly minIndex: LogIndex }[] = [];
   #rangesInFlight = 0;
@@ -131,7 +131,7 @@ export class StorageReads {
    * the caller postpones their ReadIndex round.
    */
   wouldQueue(reads: readonly WaitingRead[]): boolean {
-    return this.#hasBacklog && reads.every((read) => this.#isLimited(read));
+    return this.#hasBacklog && reads.every((read) => this.#needsRangeSlot(read));
   }
 
   /**
@@ -145,11 +145,11 @@ export class StorageReads {
     for (const read of reads) {
       if (read.settled) continue;
       if (read.kind === 'query') {
-        if (this.#isLimited(read)) this.#queuedRanges.push({ read, minIndex });
+        if (this.#needsRangeSlot(read)) this.#queuedRanges.push({ read, minIndex });
         else this.#sendQuery(read, minIndex, false);
         continue;
       }
-      if (read.minRevision > this.#seenRevision) {
+      if (read.minRevision > this.#newestSeenRevision) {
         this.#sendGets([read], minIndex);
         continue;
       }
@@ -179,16 +179,16 @@ export class StorageReads {
   }
 
   /**
-   * Whether the read counts towards `RANGES_SENT_MAX`. A range query that may have to wait for its
-   * revision does not.
+   * Whether the read takes one of the `RANGES_IN_FLIGHT_MAX` slots. Only range queries do, except those
+   * that may have to wait for their revision.
    */
-  #isLimited(read: WaitingRead): boolean {
+  #needsRangeSlot(read: WaitingRead): boolean {
     const isRange = read.kind === 'query' && read.query.kind === 'range';
-    return isRange && read.minRevision <= this.#seenRevision;
+    return isRange && read.minRevision <= this.#newestSeenRevision;
   }
 
   #sendQueuedRanges(): void {
-    while (this.#rangesInFlight < RANGES_SENT_MAX) {
+    while (this.#rangesInFlight < RANGES_IN_FLIGHT_MAX) {
       const next = this.#queuedRanges.shift();
       if (next === undefined) return;
       if (next.read.settled) continue;
@@ -228,21 +228,23 @@ export class StorageReads {
         const opened = openQueryReply(frames, payload);
         if (opened === undefined) return undefined;
         const reply = decodeQueryReply(opened.body);
-        const { status, revision: at } = reply;
+        const { status, revision: replyRevision } = reply;
         // `overloaded()` is only a placeholder: `resolve` is not called unless the query was
         // served.
         const answer = status === ReadStatus.served ? queryAnswerOf(query, reply) : overloaded();
-        return { access: opened.access, body: { status, revision: at, answer } };
+        return { access: opened.access, body: { status, revision: replyRevision, answer } };
       },
       resolve: ({ answer }) => settleQuery(read, answer),
     });
   }
 
   /**
-   * Makes one attempt at one storage, and handles the result: - No answer, or the storage is
-   * behind: the reads go back to their source for a retry. - The storage is overloaded or could not
-   * read: the reads fail. - Served: `exchange.resolve` gets the answer. In each case, a limited
-   * range query then frees its slot for the next one in the queue.
+   * Makes one attempt at one storage, and handles the result:
+   *   - No answer, or the storage is behind: the reads go back to their source for a retry.
+   *   - The storage is overloaded or could not read: the reads fail.
+   *   - Served: `exchange.resolve` gets the answer.
+   *
+   * In each case, a range query that holds a slot then frees it for the next one in the queue.
    */
   #attempt<Answer extends Reply>(
     reads: readonly WaitingRead[],
@@ -264,14 +266,14 @@ export class StorageReads {
       // The local storage shares this thread, so a range query that times out there means that the
       // thread is busy. That does not count as a failure, because switching to a remote storage
       // would add to the thread's work.
-      const isExcused = exchange.isLimited === true && routing.isOwn(storage);
+      const isLocalRangeQuery = exchange.isLimited === true && routing.isOwn(storage);
       if (answer !== undefined) routing.answered(storage);
-      else if (!isExcused) routing.failed(storage);
+      else if (!isLocalRangeQuery) routing.failed(storage);
       if (answer === undefined || answer.status === ReadStatus.behind) {
         // The queued range queries would fare no better at this storage, so mark it as tried for
         // them too.
-        const waiting = exchange.isLimited ? this.#queuedRanges.map(({ read }) => read) : [];
-        const notYetTried = waiting.filter(({ tried }) => !tried.includes(storage));
+        const queued = exchange.isLimited ? this.#queuedRanges.map(({ read }) => read) : [];
+        const notYetTried = queued.filter(({ tried }) => !tried.includes(storage));
         recordTried([...reads, ...notYetTried], storage, storages.length);
         this.#source.retryLater(reads, minIndex);
       } else if (answer.status === ReadStatus.overloaded) {
@@ -279,7 +281,7 @@ export class StorageReads {
       } else if (answer.status === ReadStatus.failed) {
         for (const read of reads) fail(read, readFailed());
       } else {
-        if (answer.revision > this.#seenRevision) this.#seenRevision = answer.revision;
+        if (answer.revision > this.#newestSeenRevision) this.#newestSeenRevision = answer.revision;
         exchange.resolve(answer);
       }
       if (!exchange.isLimited) return;

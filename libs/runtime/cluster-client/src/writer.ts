@@ -7,8 +7,9 @@
  * is asked. If the leader's answer is missing, the same bytes are proposed again. That is harmless,
  * because the state machine recognises a batch by its session and number.
  *
- * A batch's `copies` counts its proposals that may have reached the log. The window is the set of
- * outstanding batches: those that were sent and have not ended.
+ * A batch's `copies` counts its proposals that may have reached the log, and `committedAt` is the
+ * log index at which it was committed. The window is the set of outstanding batches: those that
+ * were sent and have not ended.
  *
  * Invariants
  *   1. Every request is answered exactly once, at the latest at its deadline.
@@ -115,7 +116,7 @@ const IDLE_SWEEP_MS = 5_000;
 const OUTCOME_WAIT_MS = 20;
 /** Timeout of an outcome query. A storage waits up to one second for the batch to be applied. */
 const OUTCOME_QUERY_TIMEOUT_MS = 1_100;
-const REPROPOSE = { pauseMsMin: 250, pauseMsMax: 2_000 };
+const REPROPOSE_BACKOFF = { pauseMsMin: 250, pauseMsMax: 2_000 };
 const LEADER_WAIT_MS = 20;
 const RETRY_AFTER_MS = 1_000;
 
@@ -196,7 +197,7 @@ export class Writer {
   start(): void {
     const { bus, subjects, gateway } = this.#options;
     this.#subscription = bus.subscribe(subjects.gatewayOutcomes(gateway), (message) => {
-      this.#onOutcomes(message.payload);
+      this.#onOutcomesFrame(message.payload);
     });
     this.#sweeper.wake();
   }
@@ -263,7 +264,7 @@ export class Writer {
    * or a leader, or while refused batches wait.
    */
   #flush(): void {
-    if (this.#mayHaveExpired) this.#onSessionLost();
+    if (this.#sessionMayHaveExpired) this.#onSessionLost();
     if (this.#session === undefined) return;
     if (this.#options.routing.leader === undefined) {
       this.#options.routing.wakeFollowers();
@@ -273,30 +274,30 @@ export class Writer {
     // for resending.
     if (this.#outstanding.size === 0) this.#queue = this.#deferrals.resume(this.#queue);
     if (!this.#refusedBatches.isEmpty) return;
-    let taken = 0;
-    while (taken < this.#queue.length && !this.#session.isFull) {
+    let sentCount = 0;
+    while (sentCount < this.#queue.length && !this.#session.isFull) {
       if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
-      const count = nextBatchSize(this.#queue, taken, this.#options.batchLimits);
-      const requests = this.#queue.slice(taken, taken + count);
-      const sentBytes = this.#sentBytes + bytesOf(requests);
+      const count = nextBatchSize(this.#queue, sentCount, this.#options.batchLimits);
+      const batchWrites = this.#queue.slice(sentCount, sentCount + count);
+      const sentBytesWithBatch = this.#sentBytes + bytesOf(batchWrites);
       // Always allow one batch. Otherwise a value above `sentBytesMax` could never be sent.
-      if (this.#sentBytes > 0 && sentBytes > this.#options.sentBytesMax) break;
-      this.#send(this.#session, requests);
-      taken += requests.length;
+      if (this.#sentBytes > 0 && sentBytesWithBatch > this.#options.sentBytesMax) break;
+      this.#sendNewBatch(this.#session, batchWrites);
+      sentCount += batchWrites.length;
     }
-    if (taken > 0) this.#queue = this.#queue.slice(taken);
+    if (sentCount > 0) this.#queue = this.#queue.slice(sentCount);
   }
 
-  #send(session: Session, requests: readonly PendingWrite[]): void {
+  #sendNewBatch(session: Session, batchWrites: readonly PendingWrite[]): void {
     const batchNo = session.begin();
-    const bytes = encodeBatch(session, batchNo, requests);
-    const deadlines = requests.map((request) => request.deadlineMs);
+    const bytes = encodeBatch(session, batchNo, batchWrites);
+    const deadlines = batchWrites.map((request) => request.deadlineMs);
     const batch: OutstandingBatch = {
       batchNo,
       bytes,
-      waiting: requests.slice(),
-      routes: routesOf(requests),
-      bytesMax: bytesOf(requests),
+      waiting: batchWrites.slice(),
+      routes: routesOf(batchWrites),
+      bytesMax: bytesOf(batchWrites),
       earliestDeadlineMs: Math.min(...deadlines),
       latestDeadlineMs: Math.max(...deadlines),
       copies: 0,
@@ -335,14 +336,14 @@ export class Writer {
     recordAttempt(batch, home, now);
     this.#recordSent();
     this.#requestProposal(leader, home, batch).then(
-      (reply) => this.#onReply(batch, leader, reply),
+      (reply) => this.#onProposeReply(batch, leader, reply),
       (error: unknown) => this.#options.onFatal(error),
     );
   }
 
   /** Exponential backoff from 250 ms, with up to 25% jitter. */
   #retryDelayMs(attempts: number): number {
-    const base = backoffMs(REPROPOSE, attempts - 1);
+    const base = backoffMs(REPROPOSE_BACKOFF, attempts - 1);
     return base + this.#options.random.below(Math.floor(base / 4));
   }
 
@@ -352,9 +353,12 @@ export class Writer {
     batch: OutstandingBatch,
   ): Promise<ProposeReply | 'not-sent' | 'no-answer'> {
     const { bus, frames, subjects, gateway, routing, clock } = this.#options;
-    const propose = { route: { home, gateway }, batch: batch.bytes };
-    const frame = frames.wrap(PROPOSE, routing.term, propose);
-    const timeoutMs = Math.max(REPROPOSE.pauseMsMax, batch.latestDeadlineMs - clock.monotonicMs());
+    const proposal = { route: { home, gateway }, batch: batch.bytes };
+    const frame = frames.wrap(PROPOSE, routing.term, proposal);
+    const timeoutMs = Math.max(
+      REPROPOSE_BACKOFF.pauseMsMax,
+      batch.latestDeadlineMs - clock.monotonicMs(),
+    );
     try {
       const subject = subjects.consensus(leader, ConsensusOperation.propose);
       const answer = await bus.request(subject, frame, timeoutMs);
@@ -369,7 +373,7 @@ export class Writer {
    * A refusal applies only to the attempt that it answers: an earlier copy of the batch may still
    * be in the log.
    */
-  #onReply(
+  #onProposeReply(
     batch: OutstandingBatch,
     leader: NodeId,
     reply: ProposeReply | 'not-sent' | 'no-answer',
@@ -397,7 +401,7 @@ export class Writer {
         return;
       case 'refused':
         batch.copies -= 1;
-        if (batch.copies === 0) this.#refused(batch, reply.reason);
+        if (batch.copies === 0) this.#onRefused(batch, reply.reason);
         return;
       // This copy may still commit, so it stays counted. A later sweep proposes the batch again.
       case 'unknown':
@@ -407,14 +411,14 @@ export class Writer {
     }
   }
 
-  #refused(batch: OutstandingBatch, reason: RefusalReason): void {
+  #onRefused(batch: OutstandingBatch, reason: RefusalReason): void {
     assert(reason !== RefusalReason.malformed, 'the leader refused a batch of ours as malformed');
     if (reason === RefusalReason.overloaded) {
       return this.#refusedBatches.add(batch, this.#options.clock.monotonicMs());
     }
     const detail = reason === RefusalReason.directoryLost ? DIRECTORY_LOST : DISK_FULL;
-    const why = failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
-    this.#finish(batch, () => why);
+    const unavailable = failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
+    this.#endAndAnswer(batch, () => unavailable);
   }
 
   /**
@@ -423,72 +427,72 @@ export class Writer {
    * retry could reorder those writes, so the batch fails instead.
    */
   #retryRefused(batch: OutstandingBatch, now: number): void {
-    if (batch.isOvertaken || batch.earliestDeadlineMs <= now) this.#finish(batch, overloaded);
+    if (batch.isOvertaken || batch.earliestDeadlineMs <= now) this.#endAndAnswer(batch, overloaded);
     else if (this.#refusedBatches.isDue(batch, now)) this.#propose(batch);
   }
 
   // --- outcomes ---------------------------------------------------------------------------------
 
-  #onOutcomes(payload: Payload): void {
+  #onOutcomesFrame(payload: Payload): void {
     const frame = this.#options.frames.unwrap(payload, OUTCOMES);
     if (frame === undefined) return;
     if (isNodeId(frame.sender.name)) this.#options.routing.answered(frame.sender.name);
-    this.#takeOutcomes(frame.body);
+    this.#dispatchOutcomes(frame.body);
   }
 
-  #takeOutcomes({ session, batches }: Outcomes): void {
+  #dispatchOutcomes({ session, batches }: Outcomes): void {
     try {
       // Session 0 marks the outcomes of registrations, which belong to no session.
       if (session === 0) this.#onRegistered(batches);
-      else if (session === this.#session?.id) for (const each of batches) this.#onOutcome(each);
+      else if (session === this.#session?.id)
+        for (const each of batches) this.#onBatchOutcome(each);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
     }
   }
 
-  #onOutcome({ batchNo, status, bytes }: BatchOutcomeBytes): void {
+  #onBatchOutcome({ batchNo, status, bytes }: BatchOutcomeBytes): void {
     const batch = this.#outstanding.get(batchNo);
     if (batch === undefined) return;
     if (status === OutcomeStatus.unknownSession) this.#onSessionLost();
     // Only `decided` comes with an outcome. If the batch is still outstanding, a later sweep
     // follows it up.
     if (status !== OutcomeStatus.decided) return;
-    const decided = decodeOutcomes(bytes);
-    switch (decided.kind) {
+    const batchOutcome = decodeOutcomes(bytes);
+    switch (batchOutcome.kind) {
       case 'applied':
         assert(
-          decided.outcomes.length === batch.waiting.length,
+          batchOutcome.outcomes.length === batch.waiting.length,
           'the number of outcomes must equal the number of writes in the batch',
         );
-        // Deferred writes are taken out of the batch first, so `#finish` does not answer them.
-        this.#requeue(this.#deferrals.extractDeferred(batch, decided.outcomes));
-        this.#finish(batch, (place) => decided.outcomes[place] as Outcome);
+        // Deferred writes are taken out of the batch first, so `#endAndAnswer` does not answer them.
+        this.#requeue(this.#deferrals.extractDeferred(batch, batchOutcome.outcomes));
+        this.#endAndAnswer(batch, (position) => batchOutcome.outcomes[position] as Outcome);
         return;
       case 'session-expired':
         this.#onSessionLost();
         return;
       // The state machine counts the batch as finished, and may have discarded its outcomes.
       case 'stale':
-        this.#finish(batch, commitUnknown);
+        this.#endAndAnswer(batch, commitUnknown);
         return;
       case 'window-exceeded':
         // The state machine has refused this copy, because the session has too many outstanding
         // batches. If the batch was sent more than once, another copy may still be applied.
-        this.#finish(batch, () => (batch.attempts === 1 ? overloaded() : commitUnknown()));
+        this.#endAndAnswer(batch, () => (batch.attempts === 1 ? overloaded() : commitUnknown()));
         return;
       default:
-        assertNever(decided);
+        assertNever(batchOutcome);
     }
   }
 
-  /** Ends the batch and answers its writes. `result` gives the answer for each position in the batch. */
-  #finish(batch: OutstandingBatch, result: (place: number) => Outcome | Failure): void {
-    this.#end(batch);
-    settleAll(batch, result);
+  #endAndAnswer(batch: OutstandingBatch, answerAt: (position: number) => Outcome | Failure): void {
+    this.#removeFromWindow(batch);
+    settleAll(batch, answerAt);
     if (this.#queue.length > 0) this.#gathering.begin();
   }
 
-  #end(batch: OutstandingBatch): void {
+  #removeFromWindow(batch: OutstandingBatch): void {
     this.#outstanding.delete(batch.batchNo);
     this.#refusedBatches.onFinished(batch);
     this.#session?.end(batch.batchNo);
@@ -514,7 +518,7 @@ export class Writer {
    * Asks one storage for the outcome of a committed batch. Successive calls rotate through the
    * storages. The home comes last, because it has already failed to send the outcome.
    */
-  #query(batch: OutstandingBatch, session: Session): void {
+  #queryNextStorage(batch: OutstandingBatch, session: Session): void {
     const { routing, clock } = this.#options;
     const storages = routing.storages().filter((storage) => storage !== batch.home);
     if (batch.home !== undefined) storages.push(batch.home);
@@ -528,7 +532,7 @@ export class Writer {
       minIndex: batch.committedAt,
       batches: [batch.batchNo],
     });
-    this.#askOutcomes(storage, body)
+    this.#requestOutcomes(storage, body)
       .then(
         (answered) => {
           if (answered) this.#onQueryAnswered(batch, storage);
@@ -542,14 +546,14 @@ export class Writer {
   }
 
   /** Returns whether the storage answered, even without the outcome. */
-  async #askOutcomes(storage: NodeId, body: Uint8Array): Promise<boolean> {
+  async #requestOutcomes(storage: NodeId, body: Uint8Array): Promise<boolean> {
     const { bus, frames, subjects, routing } = this.#options;
     const frame = frames.seal(FrameKind.outcomesQuery, routing.term, body);
     const subject = subjects.storage(storage, StorageOperation.outcomes);
     try {
       const answer = await bus.request(subject, frame, OUTCOME_QUERY_TIMEOUT_MS);
       const opened = frames.unwrap(answer, OUTCOMES);
-      if (opened !== undefined) this.#takeOutcomes(opened.body);
+      if (opened !== undefined) this.#dispatchOutcomes(opened.body);
       return opened !== undefined;
     } catch (error) {
       if (error instanceof BusError) return false;
@@ -588,7 +592,7 @@ export class Writer {
    * first. Replacing it would lose the outcomes of outstanding batches, so the result is false
    * while there are any.
    */
-  get #mayHaveExpired(): boolean {
+  get #sessionMayHaveExpired(): boolean {
     if (this.#session === undefined || this.#outstanding.size > 0) return false;
     const { clock, sessionTtlMs } = this.#options;
     const { atMs, wallMs } = this.#lastSent;
@@ -596,22 +600,22 @@ export class Writer {
     return unusedMs > SESSION_SAFE_FRACTION * sessionTtlMs;
   }
 
-  #keepAlive(session: Session): void {
+  #sendKeepAlive(session: Session): void {
     const { leader, home } = this.#options.routing;
     if (session.isFull || leader === undefined || home === undefined) return;
     // Postpone the keep-alive while deferred or refused writes wait to be resent. A keep-alive is a
     // batch too, and would disturb their order. For example, it reports which outcomes have
     // arrived. The state machine would then stop deferring, and could apply a batch that is still
     // in flight ahead of the deferred writes.
-    const isWaiting = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
-    if (isWaiting && this.#outstanding.size > 0) return;
+    const hasWritesToResend = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
+    if (hasWritesToResend && this.#outstanding.size > 0) return;
     this.#isKeepAliveDue = false;
     const deadlineMs = this.#options.clock.monotonicMs() + this.#options.sessionTtlMs;
     const settle = (): void => undefined;
     this.#heldBytes += KEEP_ALIVE_BYTES;
     const command: Encodable = { kind: 'keep-alive' };
     const write = { command, allowedBy: 0, bytesMax: KEEP_ALIVE_BYTES, deadlineMs, settle };
-    this.#send(session, [write]);
+    this.#sendNewBatch(session, [write]);
   }
 
   // --- deadlines and retries --------------------------------------------------------------------
@@ -626,9 +630,9 @@ export class Writer {
       return true;
     }
     const unusedMs = now - this.#lastSent.atMs;
-    if (this.#mayHaveExpired) this.#onSessionLost();
+    if (this.#sessionMayHaveExpired) this.#onSessionLost();
     else if (this.#isKeepAliveDue || unusedMs > this.#options.sessionTtlMs / 3) {
-      this.#keepAlive(this.#session);
+      this.#sendKeepAlive(this.#session);
     }
     if (this.#queue.length > 0) this.#gathering.begin();
     return this.#queue.length > 0 || this.#outstanding.size > 0 || this.#isKeepAliveDue;
@@ -636,20 +640,21 @@ export class Writer {
 
   #sweepQueue(now: number): void {
     if (!this.#queue.some((queued) => queued.deadlineMs <= now)) return;
-    const late = this.#queue.filter((queued) => queued.deadlineMs <= now);
+    const overdue = this.#queue.filter((queued) => queued.deadlineMs <= now);
     this.#queue = this.#queue.filter((queued) => queued.deadlineMs > now);
-    for (const queued of late) {
+    for (const queued of overdue) {
       this.#heldBytes -= queued.bytesMax;
       queued.settle(this.#notSentFailure());
     }
   }
 
   /**
-   * Checks one outstanding batch, in this order: 1. A batch for which the leader had no room is
-   * left to `#retryRefused`. 2. If a write's deadline has passed and no copy can be in the log, the
-   * batch is withdrawn. 3. Otherwise each overdue write gets COMMIT_UNKNOWN, and the batch ends
-   * with the last of them. 4. When a retry is due, the batch is proposed again or, if committed,
-   * its outcome is queried.
+   * Checks one outstanding batch, in this order:
+   *   1. A batch for which the leader had no room is left to `#retryRefused`.
+   *   2. If a write's deadline has passed and no copy can be in the log, the batch is withdrawn.
+   *   3. Otherwise each overdue write gets COMMIT_UNKNOWN, and the batch ends with the last of
+   *      them.
+   *   4. When a retry is due, the batch is proposed again or, if committed, its outcome is queried.
    */
   #sweepBatch(batch: OutstandingBatch, now: number): void {
     if (waitsForRoom(batch)) return this.#retryRefused(batch, now);
@@ -658,19 +663,19 @@ export class Writer {
         this.#withdrawBatch(batch, now);
         return;
       }
-      for (const [place, waiting] of batch.waiting.entries()) {
+      for (const [position, waiting] of batch.waiting.entries()) {
         if (waiting === undefined || waiting.deadlineMs > now) continue;
-        batch.waiting[place] = undefined;
+        batch.waiting[position] = undefined;
         waiting.settle(commitUnknown());
       }
       if (batch.latestDeadlineMs <= now) {
-        this.#finish(batch, commitUnknown);
+        this.#endAndAnswer(batch, commitUnknown);
         return;
       }
     }
     if (now < batch.nextActionMs || batch.querying || this.#session === undefined) return;
     if (batch.committedAt === undefined) this.#propose(batch);
-    else this.#query(batch, this.#session);
+    else this.#queryNextStorage(batch, this.#session);
   }
 
   /**
@@ -679,14 +684,14 @@ export class Writer {
    * resent, because they contain the write that is now answered as certainly not applied.
    */
   #withdrawBatch(batch: OutstandingBatch, now: number): void {
-    this.#end(batch);
-    const alive: PendingWrite[] = [];
+    this.#removeFromWindow(batch);
+    const unexpired: PendingWrite[] = [];
     for (const waiting of batch.waiting) {
       if (waiting === undefined) continue;
-      if (waiting.deadlineMs > now) alive.push(waiting);
+      if (waiting.deadlineMs > now) unexpired.push(waiting);
       else waiting.settle(this.#notSentFailure());
     }
-    this.#requeue(alive);
+    this.#requeue(unexpired);
   }
 
   #requeue(writes: readonly PendingWrite[]): void {

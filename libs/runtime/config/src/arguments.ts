@@ -44,7 +44,7 @@ export class Arguments {
   readonly words: readonly string[];
   /** The command line after `--`. */
   readonly program: readonly string[];
-  readonly #given: ReadonlyMap<string, readonly string[]>;
+  readonly #valuesByOption: ReadonlyMap<string, readonly string[]>;
 
   constructor(
     words: readonly string[],
@@ -53,24 +53,24 @@ export class Arguments {
   ) {
     this.words = words;
     this.program = program;
-    this.#given = given;
+    this.#valuesByOption = given;
   }
 
   /** Names of the options that were given, in their order. */
   get options(): readonly string[] {
-    return [...this.#given.keys()];
+    return [...this.#valuesByOption.keys()];
   }
 
   has(option: string): boolean {
-    return this.#given.has(option);
+    return this.#valuesByOption.has(option);
   }
 
   text(option: string): string | undefined {
-    return this.#given.get(option)?.at(-1);
+    return this.#valuesByOption.get(option)?.at(-1);
   }
 
   all(option: string): readonly string[] {
-    return this.#given.get(option) ?? [];
+    return this.#valuesByOption.get(option) ?? [];
   }
 
   number(option: string, min = 0): number | undefined {
@@ -87,7 +87,7 @@ export class Arguments {
  * Otherwise they are positional arguments.
  */
 export function readArguments(
-  line: readonly string[],
+  argv: readonly string[],
   options: Options,
   takesProgram = false,
 ): Arguments {
@@ -97,30 +97,32 @@ export function readArguments(
   // The list that receives positional arguments. With `takesProgram`, the arguments after `--` go
   // to `program` instead. The loop's last branch handles `--`, the only token that is neither
   // positional nor an option.
-  let positionals = words;
-  for (const token of tokenize(line, options)) {
-    const word = line[token.index] as string;
-    if (token.kind === 'positional') positionals.push(word);
+  let positionalTarget = words;
+  for (const token of tokenize(argv, options)) {
+    const word = argv[token.index] as string;
+    if (token.kind === 'positional') positionalTarget.push(word);
     else if (token.kind === 'option') {
-      // For `--limit=5`, `written` is `--limit` and `inline` is `5`.
-      const [, written = word, inline] = /^(--?[^=]+)=(.*)$/s.exec(word) ?? [];
-      const [name, option] = optionOf(written, options);
-      if (option.value === undefined && inline !== undefined) {
-        throw new UsageError(`${written} does not accept a value`);
+      // For `--limit=5`, `writtenName` is `--limit` and `inlineValue` is `5`.
+      const [, writtenName = word, inlineValue] = /^(--?[^=]+)=(.*)$/s.exec(word) ?? [];
+      const [name, option] = optionOf(writtenName, options);
+      if (option.value === undefined && inlineValue !== undefined) {
+        throw new UsageError(`${writtenName} does not accept a value`);
       }
-      const earlier = given.get(name) ?? [];
-      const next = line[token.index + 1];
+      const earlierValues = given.get(name) ?? [];
+      const next = argv[token.index + 1];
       const text =
-        option.value === undefined ? '' : (inline ?? nextValue(written, option, next, options));
-      if (option.value !== undefined) checkValue(written, option, text, earlier);
-      given.set(name, [...earlier, text]);
-    } else if (takesProgram) positionals = program;
+        option.value === undefined
+          ? ''
+          : (inlineValue ?? nextValue(writtenName, option, next, options));
+      if (option.value !== undefined) checkValue(writtenName, option, text, earlierValues);
+      given.set(name, [...earlierValues, text]);
+    } else if (takesProgram) positionalTarget = program;
   }
   for (const name of given.keys()) {
     const other = options[name]?.excludes?.find((each) => given.has(each));
     if (other !== undefined) throw conflict(`--${name}`, `--${other}`);
   }
-  if (positionals === program && !program[0]) {
+  if (positionalTarget === program && !program[0]) {
     throw new UsageError('the program to start is missing: specify it after --');
   }
   return new Arguments(words, program, given);
@@ -128,19 +130,19 @@ export function readArguments(
 
 /**
  * Classifies the words as options, positional arguments or `--`. An option and its value form one
- * token. The caller must take the texts from `line`, by each token's `index`, because negative
+ * token. The caller must take the texts from `argv`, by each token's `index`, because negative
  * numbers are masked here.
  *
  * Avoids the strict mode of `parseArgs`, whose errors give no remedy, and which refuses values such
  * as `-5`.
  */
-function tokenize(line: readonly string[], options: Options) {
-  const types = Object.entries(options).map(([name, { value, short }]) => {
-    const type = value === undefined ? 'boolean' : 'string';
+function tokenize(argv: readonly string[], options: Options) {
+  const types = Object.entries(options).map(([name, { value: placeholder, short }]) => {
+    const type = placeholder === undefined ? 'boolean' : 'string';
     return [name, { type, ...(short !== undefined && { short }) }] as const;
   });
   // Mask negative numbers, because `parseArgs` would take `-12` for the options `-1` and `-2`.
-  const args = line.map((word) => (/^-\d/.test(word) && !findOption(word, options) ? '0' : word));
+  const args = argv.map((word) => (/^-\d/.test(word) && !findOption(word, options) ? '0' : word));
   return parseArgs({ args, options: Object.fromEntries(types), strict: false, tokens: true })
     .tokens;
 }
@@ -153,12 +155,12 @@ export function conflict(one: string, other: string): UsageError {
  * Whether `--help` or `-h` is given as an option, so neither after `--` nor in the place of another
  * option's value. A request for help takes precedence over any error in the line.
  */
-export function asksForHelp(line: readonly string[], options: Options): boolean {
-  const end = line.indexOf('--');
-  return (end === -1 ? line : line.slice(0, end)).some(
+export function asksForHelp(argv: readonly string[], options: Options): boolean {
+  const end = argv.indexOf('--');
+  return (end === -1 ? argv : argv.slice(0, end)).some(
     (word, i) =>
       (word === '--help' || word === '-h') &&
-      findOption(line[i - 1] ?? '', options)?.[1].value === undefined,
+      findOption(argv[i - 1] ?? '', options)?.[1].value === undefined,
   );
 }
 
@@ -167,29 +169,30 @@ export function asksForHelp(line: readonly string[], options: Options): boolean 
  * as a value. Otherwise, with `$P` unset, `--prefix $P --replace` would swallow `--replace`.
  */
 function nextValue(
-  written: string,
-  { value }: Option,
+  writtenName: string,
+  { value: placeholder }: Option,
   text: string | undefined,
   options: Options,
 ): string {
-  if (text === undefined) throw new UsageError(`${written} needs a value: ${written} ${value}`);
+  if (text === undefined)
+    throw new UsageError(`${writtenName} needs a value: ${writtenName} ${placeholder}`);
   if (!text.startsWith('--') && findOption(text, options) === undefined) return text;
   throw new UsageError(
-    `${written} needs a value, and ${text} looks like an option. If it is the value, write ${written}=${text}`,
+    `${writtenName} needs a value, and ${text} looks like an option. If it is the value, write ${writtenName}=${text}`,
   );
 }
 
 function checkValue(
-  written: string,
+  writtenName: string,
   option: Option,
   text: string,
-  earlier: readonly string[],
+  earlierValues: readonly string[],
 ): void {
   if (text === '' && option.mayBeEmpty !== true) {
-    throw new UsageError(`${written} is empty: give it a value, or leave it out`);
+    throw new UsageError(`${writtenName} is empty: give it a value, or leave it out`);
   }
-  if (option.isRepeatable !== true && earlier.some((each) => each !== text)) {
-    throw new UsageError(`${written} is given twice, with different values`);
+  if (option.isRepeatable !== true && earlierValues.some((each) => each !== text)) {
+    throw new UsageError(`${writtenName} is given twice, with different values`);
   }
 }
 
@@ -215,9 +218,12 @@ function optionOf(given: string, options: Options): readonly [string, Option] {
  */
 export function nearestHint(given: string, known: readonly string[]): string {
   const end = given.replace(/^(--|KVSTORE_)/, '');
-  const longer = known.filter((name) => ['.', '-', '_'].some((mark) => name.endsWith(mark + end)));
+  const suffixMatches = known.filter((name) =>
+    ['.', '-', '_'].some((separator) => name.endsWith(separator + end)),
+  );
   // Prefer the shortest: `cert_file` more likely means `tls.cert_file` than `nats_tls.cert_file`.
-  const nearest = longer.toSorted((a, b) => a.length - b.length)[0] ?? nearestName(given, known);
+  const nearest =
+    suffixMatches.toSorted((a, b) => a.length - b.length)[0] ?? nearestName(given, known);
   return nearest === undefined ? '' : `; the nearest is ${nearest}`;
 }
 
@@ -231,20 +237,20 @@ export function checkWords(
   mayBeEmpty: readonly string[] = [],
 ): void {
   // Split the usage before any `--` into words and bracketed groups.
-  const names = usage.split(/ \[?-- /)[0]?.match(/\[[^\]]*\]…?|\S+/g) ?? [];
-  const minCount = names.filter((name) => !name.startsWith('[')).length;
-  const maxCount = names.some((name) => name.endsWith('…')) ? Infinity : names.length;
-  const missing = words.length < minCount ? names[words.length] : undefined;
+  const usageGroups = usage.split(/ \[?-- /)[0]?.match(/\[[^\]]*\]…?|\S+/g) ?? [];
+  const minCount = usageGroups.filter((name) => !name.startsWith('[')).length;
+  const maxCount = usageGroups.some((name) => name.endsWith('…')) ? Infinity : usageGroups.length;
+  const missing = words.length < minCount ? usageGroups[words.length] : undefined;
   if (missing !== undefined) throw new UsageError(`${missing.replace('…', '')} is missing`);
   const surplus = words[maxCount];
   if (surplus !== undefined) {
     throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}`);
   }
-  const placeholders = names.flatMap((name) => name.match(/[^\s[\]…]+/g) ?? []);
+  const placeholders = usageGroups.flatMap((name) => name.match(/[^\s[\]…]+/g) ?? []);
   // Find each argument's placeholder, to see whether the argument may be empty. If there are more
   // arguments than placeholders, the last group repeats. For `[KEY VALUE]…`, the index passed to
   // `at` then alternates between -2 (KEY) and -1 (VALUE).
-  const lastGroupSize = names.at(-1)?.split(' ').length ?? 1;
+  const lastGroupSize = usageGroups.at(-1)?.split(' ').length ?? 1;
   for (const [i, word] of words.entries()) {
     const name =
       placeholders[i] ??

@@ -91,30 +91,31 @@ export async function loadConfig<Values>(
   const table = Object.entries(configTable(features)) as Entry[];
   const flags = readFlags(sources, table);
   if (flags.kind !== 'flags') return flags;
-  const environment = readEnvironment(sources, table);
+  const environmentSettings = readEnvironment(sources, table);
   const explicitPath = configPath(sources, flags.configPath);
   const found = findConfigFile(sources, explicitPath);
-  const file = found && (await settingsIn(sources, found, table));
+  const fileSettings = found && (await settingsIn(sources, found, table));
   const values: Partial<Record<ConfigField, unknown>> = {};
-  const set = new Set<ConfigField>();
+  const explicitFields = new Set<ConfigField>();
   const secretFiles = new Map<ConfigField, string>();
   for (const [field, option] of table) {
-    const setting = flags.settings.get(field) ?? environment.get(field) ?? file?.get(field);
+    const setting =
+      flags.settings.get(field) ?? environmentSettings.get(field) ?? fileSettings?.get(field);
     if (setting !== undefined) {
       values[field] = parse(option, setting, sources);
-      set.add(field);
+      explicitFields.add(field);
       if (setting.path !== undefined) secretFiles.set(field, setting.path);
     } else if (option.default !== undefined) {
       values[field] = parse(option, { value: option.default, origin: 'the default' }, sources);
     } else values[field] = undefined;
   }
   // The entry point of the container image sets `KV_DEFAULT_HOST` for the command `kvstore start`.
-  if (!set.has('host')) values.host = sources.env['KV_DEFAULT_HOST'] ?? values.host;
-  if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
+  if (!explicitFields.has('host')) values.host = sources.env['KV_DEFAULT_HOST'] ?? values.host;
+  if (!explicitFields.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
   const isSystemFile = explicitPath === undefined && found?.path === SYSTEM_FILE;
   // `config` is the same object as `values`, so the assignments to `values` below change it too.
   const config = values as Config & Values;
-  const otel = readOtelSettings(config, set, sources);
+  const otel = readOtelSettings(config, explicitFields, sources);
   Object.assign(values, otel.options);
   refuseUnusedFlags(features, config, new Set(flags.settings.keys()));
   // Clear the endpoint only after `refuseUnusedFlags`, which would otherwise refuse the tracing
@@ -123,7 +124,7 @@ export async function loadConfig<Values>(
   return {
     kind: 'config',
     config,
-    set,
+    set: explicitFields,
     otel,
     secretFiles,
     ...(isSystemFile && { systemFile: SYSTEM_FILE }),
@@ -138,7 +139,7 @@ function nodeAtOwnAddress({ nodeId, peers, linkAddress }: Config): string {
   if (peers === undefined || linkAddress === undefined) return nodeId;
   const namesAndAddresses = peers.map((each) => each.split('='));
   const own = namesAndAddresses.filter(
-    ([, place = '']) => parseHostPort(place)?.host === linkAddress,
+    ([, address = '']) => parseHostPort(address)?.host === linkAddress,
   );
   const name = own[0]?.[0];
   if (name !== undefined && own.length === 1) return name;
@@ -261,10 +262,10 @@ async function settingsIn(
   table: readonly Entry[],
 ): Promise<Settings> {
   const settings: Settings = new Map();
-  const byPath = new Map(table.map(([field, option]) => [yamlPath(option), { field, option }]));
+  const byYamlPath = new Map(table.map(([field, option]) => [yamlPath(option), { field, option }]));
   const sections = new Set(table.map(([, option]) => option.section));
   for (const [key, value] of await yamlLeaves(content, path, sections)) {
-    const found = byPath.get(key);
+    const found = byYamlPath.get(key);
     if (found === undefined) throw unknownKey(path, key, table);
     const { field, option } = found;
     settings.set(field, settingOf(sources, [field, option], value, `${key} in ${path}`));

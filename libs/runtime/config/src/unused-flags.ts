@@ -116,26 +116,27 @@ const WARNING_ONLY_DEPENDENCIES: readonly Dependency[] = [
   },
 ];
 
-/** `flags` lists the options that were set on the command line. Throws `StartError`. */
+/** Throws `StartError` if an option that was set on the command line would have no effect. */
 export function refuseUnusedFlags<Values>(
   features: FeatureOptions<Values>,
   config: Config & Values,
-  flags: ReadonlySet<string>,
+  fieldsSetByFlag: ReadonlySet<string>,
 ): void {
   for (const { fields, needs, isMet } of DEPENDENCIES) {
-    const unused = fields.find((field) => flags.has(field));
-    if (unused !== undefined && !isMet(config)) throw unusedFlag(CORE_OPTIONS[unused], needs);
+    const givenField = fields.find((field) => fieldsSetByFlag.has(field));
+    if (givenField !== undefined && !isMet(config))
+      throw unusedFlagError(CORE_OPTIONS[givenField], needs);
   }
   for (const [field, option] of Object.entries(configTable(features))) {
-    if (!flags.has(field)) continue;
+    if (!fieldsSetByFlag.has(field)) continue;
     const unmet = features.dependencies.find(
       (each) => each.section === option.section && !each.isMet(config),
     );
-    if (unmet !== undefined) throw unusedFlag(option, unmet.needs);
+    if (unmet !== undefined) throw unusedFlagError(option, unmet.needs);
   }
 }
 
-function unusedFlag(option: OptionRow<unknown>, needs: string): StartError {
+function unusedFlagError(option: OptionRow<unknown>, needs: string): StartError {
   return new StartError(
     'CONFIGURATION',
     `flag ${flagOf(option)} has no effect without ${needs}`,

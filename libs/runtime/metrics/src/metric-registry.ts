@@ -88,12 +88,12 @@ export interface MetricFamily {
   readonly name: string;
   readonly help: string;
   readonly kind: MetricKind;
-  /** Set for an `additiveGauge`. */
+  /** Whether the values of all threads are summed (see `additiveGauge`). */
   readonly isAdditive?: boolean | undefined;
   readonly series: readonly Series[];
 }
 
-interface Family {
+interface RegisteredFamily {
   readonly help: string;
   readonly kind: MetricKind;
   isAdditive?: boolean;
@@ -104,7 +104,7 @@ interface Family {
 const METRIC_NAME = /^[a-z][a-z0-9_]*$/;
 
 export class MetricRegistry {
-  readonly #families = new Map<string, Family>();
+  readonly #families = new Map<string, RegisteredFamily>();
 
   /** `name` ends in `_total`. */
   counter(name: string, help: string, labels: Labels = {}): Counter {
@@ -121,7 +121,7 @@ export class MetricRegistry {
    * omitted from that scrape.
    */
   gauge(name: string, help: string, read: () => number | undefined, labels: Labels = {}): void {
-    this.observe('gauge', name, help, () => single(read(), labels));
+    this.observe('gauge', name, help, () => observationsOf(read(), labels));
   }
 
   /** A gauge of which each thread measures its own part, so that the process reports their sum. */
@@ -131,8 +131,8 @@ export class MetricRegistry {
   }
 
   /**
-   * Registers a counter whose total the caller keeps, and `read` returns at each scrape. The total
-   * must never decrease while the process lives. `name` ends in `_total`.
+   * Registers a counter whose total is kept by the caller. At each scrape, `read` returns that
+   * total. The total must never decrease while the process lives. `name` ends in `_total`.
    */
   observedCounter(
     name: string,
@@ -141,7 +141,7 @@ export class MetricRegistry {
     labels: Labels = {},
   ): void {
     assert(name.endsWith('_total'), `counter ${name} must end in _total`);
-    this.observe('counter', name, help, () => single(read(), labels));
+    this.observe('counter', name, help, () => observationsOf(read(), labels));
   }
 
   /** Several series of one name, read together at each scrape. */
@@ -162,7 +162,7 @@ export class MetricRegistry {
         series.push(
           metric instanceof Counter
             ? { labels, value: metric.value }
-            : { labels, histogram: valueOf(metric) },
+            : { labels, histogram: snapshotOf(metric) },
         );
       }
       for (const read of family.observed) {
@@ -180,16 +180,16 @@ export class MetricRegistry {
     create: () => M,
   ): M {
     const family = this.#getOrCreateFamily(name, help, kind);
-    const identity = JSON.stringify(Object.entries(labels).sort());
-    const found = family.stored.get(identity);
+    const labelsKey = JSON.stringify(Object.entries(labels).sort());
+    const found = family.stored.get(labelsKey);
     // Invariant: one name has one kind, so the stored metric is of the requested class.
     if (found !== undefined) return found.metric as M;
     const metric = create();
-    family.stored.set(identity, { labels, metric });
+    family.stored.set(labelsKey, { labels, metric });
     return metric;
   }
 
-  #getOrCreateFamily(name: string, help: string, kind: MetricKind): Family {
+  #getOrCreateFamily(name: string, help: string, kind: MetricKind): RegisteredFamily {
     assert(METRIC_NAME.test(name), `metric name ${name} is not [a-z][a-z0-9_]*`);
     const found = this.#families.get(name);
     if (found !== undefined) {
@@ -199,16 +199,16 @@ export class MetricRegistry {
       );
       return found;
     }
-    const family: Family = { help, kind, stored: new Map(), observed: [] };
+    const family: RegisteredFamily = { help, kind, stored: new Map(), observed: [] };
     this.#families.set(name, family);
     return family;
   }
 }
 
-function valueOf({ bounds, counts, sum }: Histogram): HistogramValue {
+function snapshotOf({ bounds, counts, sum }: Histogram): HistogramValue {
   return { bounds, counts, sum };
 }
 
-function single(value: number | undefined, labels: Labels): Observation[] {
+function observationsOf(value: number | undefined, labels: Labels): Observation[] {
   return value === undefined ? [] : [{ value, labels }];
 }

@@ -66,11 +66,11 @@ export interface ServiceStart<Values = unknown> {
   readonly shutdown: Shutdown;
   /** Absent without encryption at rest, and in a gateway, which stores nothing. */
   readonly keyring?: RotatingKeyring | undefined;
-  /** Set in each thread with a gateway, if the node has several gateway threads. */
+  /** Present in each thread with a gateway, if the node has several gateway threads. */
   readonly thread?: GatewayThread | undefined;
   /**
-   * The channels between threads: one set for each thread that the main thread starts. Present only
-   * in the main thread of a node with several gateway threads.
+   * The channels between threads: one `ThreadLinks` for each thread that the main thread starts.
+   * Present only in the main thread of a node with several gateway threads.
    */
   readonly threadLinks?: readonly ThreadLinks[];
 }
@@ -105,8 +105,12 @@ export function runService<Values>(
       cores: availableParallelism(),
       limitBytes: loaded.config.memoryLimit ?? memoryLimitBytes(),
     };
-    const { gatewayThreads, warning } = chooseThreads(loaded.config.gatewayThreads, parts, machine);
-    const memory = memoryOf(loaded.config, loaded.set, { ...machine, parts, gatewayThreads });
+    const { gatewayThreads, warning: threadsWarning } = chooseThreads(
+      loaded.config.gatewayThreads,
+      parts,
+      machine,
+    );
+    const memory = memoryBudgetOf(loaded.config, loaded.set, { ...machine, parts, gatewayThreads });
     // Restarts the process once, with memory settings that can be chosen only at startup. In the
     // restarted process, this call returns.
     if (memory.isShort) reExecForLowMemory();
@@ -122,9 +126,10 @@ export function runService<Values>(
     if (systemFile !== undefined) log.event('info', `using the configuration in ${systemFile}`);
     const folderWarning = oddFolderNotice(config.dataDir);
     if (folderWarning !== undefined) log.event('warn', folderWarning);
-    for (const unused of unusedFlagWarnings(config, process.argv)) log.event('warn', unused);
+    for (const flagWarning of unusedFlagWarnings(config, process.argv))
+      log.event('warn', flagWarning);
     if (memory.warning !== undefined) log.event('warn', memory.warning);
-    if (warning !== undefined) log.event('warn', warning);
+    if (threadsWarning !== undefined) log.event('warn', threadsWarning);
     configureOutbound(features, config, log);
     SecretMonitor.start(loaded.secretFiles, log);
     // `tuneHeaps` invalidates V8's cache of compiled code, so it normally runs after startup. A
@@ -137,8 +142,8 @@ export function runService<Values>(
     const threads =
       gatewayThreads > 1 &&
       (await import('./gateway-threads/join-threads.ts')).prepareThreads(gatewayThreads, log);
-    const { otel, set } = loaded;
-    await start({ config, otel, set, memory, log, shutdown, keyring, ...threads });
+    const { otel, set: explicitFields } = loaded;
+    await start({ config, otel, set: explicitFields, memory, log, shutdown, keyring, ...threads });
     if (!memory.isShort) tuneHeaps(memory);
     // Lowers V8's thresholds for optimizing a function, now that the one-time startup code has run.
     compileEarly();
@@ -151,20 +156,20 @@ export function runService<Values>(
 /** Fills in the names of a node and of its gateway, where they are not set. */
 async function withNames(
   given: Config,
-  set: ReadonlySet<ConfigField>,
+  explicitFields: ReadonlySet<ConfigField>,
   log: KvLogger,
 ): Promise<Config> {
-  const config = set.has('nodeId') ? given : await withStoredMember(given, log);
-  return set.has('gatewayName') ? config : withGatewayOfNode(config);
+  const config = explicitFields.has('nodeId') ? given : await withStoredMember(given, log);
+  return explicitFields.has('gatewayName') ? config : withGatewayOfNode(config);
 }
 
 /**
  * Computes the memory budget. Only the sizes that were set explicitly are passed on, so that the
  * others are fitted to the available memory.
  */
-function memoryOf(
+function memoryBudgetOf(
   config: Config,
-  set: ReadonlySet<ConfigField>,
+  explicitFields: ReadonlySet<ConfigField>,
   options: Omit<MemoryBudgetOptions, 'set' | 'tuning'>,
 ): MemoryBudget {
   const { memtableSize, numMemtables, blockCacheSize, indexCacheSize } = config;
@@ -172,11 +177,11 @@ function memoryOf(
     ...options,
     tuning: config.tuning,
     set: {
-      ...(set.has('memtableSize') && { memtableBytes: memtableSize }),
-      ...(set.has('numMemtables') && { numMemtables }),
-      ...(set.has('blockCacheSize') && { blockCacheBytes: blockCacheSize }),
-      ...(set.has('indexCacheSize') && { indexCacheBytes: indexCacheSize }),
-      ...(set.has('numCompactors') && { compactors: config.numCompactors }),
+      ...(explicitFields.has('memtableSize') && { memtableBytes: memtableSize }),
+      ...(explicitFields.has('numMemtables') && { numMemtables }),
+      ...(explicitFields.has('blockCacheSize') && { blockCacheBytes: blockCacheSize }),
+      ...(explicitFields.has('indexCacheSize') && { indexCacheBytes: indexCacheSize }),
+      ...(explicitFields.has('numCompactors') && { compactors: config.numCompactors }),
     },
   });
 }

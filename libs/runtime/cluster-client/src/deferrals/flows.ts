@@ -27,12 +27,9 @@ interface Span {
   readonly end?: Uint8Array | undefined;
 }
 
-const UNBOUNDED = new Uint8Array(0);
-/**
- * The empty array has two meanings here: as `key` it is the lowest possible key, and as `end` it
- * means unbounded.
- */
-const ALL_KEYS: Span = { key: UNBOUNDED, end: UNBOUNDED };
+const EMPTY_BOUND = new Uint8Array(0);
+/** An empty `key` is the lowest possible key, and an empty `end` is unbounded. */
+const ALL_KEYS: Span = { key: EMPTY_BOUND, end: EMPTY_BOUND };
 
 /** Returns undefined for session management commands. */
 export function flowOf(command: Encodable): Flow | undefined {
@@ -89,7 +86,8 @@ export function mayShareKey(
  */
 function spansOf(command: WriteRequest): readonly Span[] {
   if ('key' in command) return [command];
-  if (command.kind === 'delete-range') return [{ key: command.from, end: command.to ?? UNBOUNDED }];
+  if (command.kind === 'delete-range')
+    return [{ key: command.from, end: command.to ?? EMPTY_BOUND }];
   if (command.kind === 'transaction') {
     return [...command.compares, ...command.success, ...command.failure];
   }
@@ -103,21 +101,20 @@ function spansOf(command: WriteRequest): readonly Span[] {
  * delays a write.
  */
 class SpanSet {
-  /** The hashes of the single keys. */
-  readonly #hashes = new Set<number>();
+  readonly #singleKeyHashes = new Set<number>();
   /** Two bounding spans: one over all ranges, and one over all keys and ranges. */
-  #ranges: Span | undefined;
-  #all: Span | undefined;
+  #spanOverRanges: Span | undefined;
+  #spanOverEverything: Span | undefined;
 
   add(span: Span): void {
-    if (span.end === undefined) this.#hashes.add(xxh32(span.key, 0));
-    else this.#ranges = boundingSpan(this.#ranges, span);
-    this.#all = boundingSpan(this.#all, span);
+    if (span.end === undefined) this.#singleKeyHashes.add(xxh32(span.key, 0));
+    else this.#spanOverRanges = boundingSpan(this.#spanOverRanges, span);
+    this.#spanOverEverything = boundingSpan(this.#spanOverEverything, span);
   }
 
   mayOverlap(span: Span): boolean {
-    if (span.end !== undefined) return overlaps(this.#all, span);
-    return this.#hashes.has(xxh32(span.key, 0)) || overlaps(this.#ranges, span);
+    if (span.end !== undefined) return overlaps(this.#spanOverEverything, span);
+    return this.#singleKeyHashes.has(xxh32(span.key, 0)) || overlaps(this.#spanOverRanges, span);
   }
 }
 

@@ -1,7 +1,7 @@
 /**
- * Finds the watchers of a key among thousands. Watchers of the same range form a group, so that a
- * revision's changes to the range are collected and rendered once for all of them. Keys are
- * compared as Latin-1 strings, which make fast `Map` keys.
+ * Finds the watchers of a key among thousands. Each watcher is registered as a `Listener`. Watchers
+ * of the same range form a group, so that a revision's changes to the range are collected and
+ * rendered once for all of them. Keys are compared as Latin-1 strings, which make fast `Map` keys.
  */
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -28,7 +28,7 @@ interface RangeGroup {
 }
 
 /** The watcher groups of one namespace. */
-interface Groups {
+interface NamespaceGroups {
   readonly ofKey: Map<string, Group>;
   /** Keyed by the length of the prefix, then the prefix. */
   readonly ofPrefix: Map<number, Map<string, Group>>;
@@ -44,7 +44,7 @@ export const MATCHES_MAX = 500_000;
 export const COMPARISONS_MAX = 10_000_000;
 
 export class Audience {
-  readonly #namespaces = new Map<string, Groups>();
+  readonly #namespaces = new Map<string, NamespaceGroups>();
   #listenerCount = 0;
 
   get size(): number {
@@ -72,14 +72,14 @@ export class Audience {
    * many were notified.
    */
   deliver(revision: Revision, changes: readonly Change[]): number {
-    let delivered = 0;
-    for (const [group, matched] of this.#match(changes)) {
-      const watched = new WatchedRevision(revision, matched);
-      delivered += group.listeners.size;
+    let notifiedCount = 0;
+    for (const [group, groupChanges] of this.#match(changes)) {
+      const watched = new WatchedRevision(revision, groupChanges);
+      notifiedCount += group.listeners.size;
       // Iterate over a copy, because a listener may leave when it is notified.
       for (const listener of Array.from(group.listeners)) listener.onLiveRevision(watched);
     }
-    return delivered;
+    return notifiedCount;
   }
 
   /** Removes all listeners, and makes each read further changes by itself. */
@@ -97,7 +97,7 @@ export class Audience {
    */
   #match(changes: readonly Change[]): Map<Group, Change[]> {
     const changesByGroup = new Map<Group, Change[]>();
-    let matches = 0;
+    let matchCount = 0;
     let comparisons = 0;
     for (const change of changes) {
       const groups = this.#namespaces.get(change.namespace);
@@ -105,15 +105,15 @@ export class Audience {
       comparisons += groups.ofPrefix.size + groups.ofRange.size;
       // One match per change is always allowed. Groups of single keys never need more, so the
       // second pass cannot exceed the limits.
-      if (comparisons > COMPARISONS_MAX || matches > Math.max(MATCHES_MAX, changes.length)) {
+      if (comparisons > COMPARISONS_MAX || matchCount > Math.max(MATCHES_MAX, changes.length)) {
         this.#dismissPrefixesAndRanges();
         return this.#match(changes);
       }
-      for (const group of groupsOf(groups, mapKeyOf(change.key))) {
-        const matched = changesByGroup.get(group);
-        if (matched === undefined) changesByGroup.set(group, [change]);
-        else matched.push(change);
-        matches += 1;
+      for (const group of groupsWatching(groups, mapKeyOf(change.key))) {
+        const groupChanges = changesByGroup.get(group);
+        if (groupChanges === undefined) changesByGroup.set(group, [change]);
+        else groupChanges.push(change);
+        matchCount += 1;
       }
     }
     return changesByGroup;
@@ -152,14 +152,17 @@ export class Audience {
       groups.ofPrefix.set(length, sameLength.set(mapKeyOf(range.prefix), group));
     } else {
       const { from, to } = boundsOf(range);
-      const bounds = { from: mapKeyOf(from), to: to && mapKeyOf(to), group };
-      groups.ofRange.set(rangeName(range), bounds);
+      const rangeGroup = { from: mapKeyOf(from), to: to && mapKeyOf(to), group };
+      groups.ofRange.set(rangeName(range), rangeGroup);
     }
     return group;
   }
 }
 
-function* groupsOf({ ofKey, ofPrefix, ofRange }: Groups, key: string): Generator<Group> {
+function* groupsWatching(
+  { ofKey, ofPrefix, ofRange }: NamespaceGroups,
+  key: string,
+): Generator<Group> {
   const exact = ofKey.get(key);
   if (exact !== undefined) yield exact;
   for (const [length, sameLength] of ofPrefix) {
@@ -171,13 +174,16 @@ function* groupsOf({ ofKey, ofPrefix, ofRange }: Groups, key: string): Generator
   }
 }
 
-function findGroup({ ofKey, ofPrefix, ofRange }: Groups, range: WatchRange): Group | undefined {
+function findGroup(
+  { ofKey, ofPrefix, ofRange }: NamespaceGroups,
+  range: WatchRange,
+): Group | undefined {
   if (range.kind === 'key') return ofKey.get(mapKeyOf(range.key));
   if (range.kind === 'range') return ofRange.get(rangeName(range))?.group;
   return ofPrefix.get(range.prefix.length)?.get(mapKeyOf(range.prefix));
 }
 
-function removeGroup({ ofKey, ofPrefix, ofRange }: Groups, range: WatchRange): void {
+function removeGroup({ ofKey, ofPrefix, ofRange }: NamespaceGroups, range: WatchRange): void {
   if (range.kind === 'key') ofKey.delete(mapKeyOf(range.key));
   else if (range.kind === 'range') ofRange.delete(rangeName(range));
   else {

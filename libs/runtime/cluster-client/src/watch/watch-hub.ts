@@ -49,18 +49,18 @@ export interface WatchHubOptions {
 
 export const WATCHERS_MAX = 50_000;
 /** Limit on concurrent catch-up reads. Each answer may be 384 KiB. */
-const READERS_MAX = 16;
+const CATCH_UP_READS_MAX = 16;
 const READ_TIMEOUT_MS = 5_000;
 /** The long-poll wait time. Short, because it bounds the delay when a storage dies silently. */
-const WAIT_MS = 500;
-const PAUSE_MS = 100;
+const LONG_POLL_MS = 500;
+const RETRY_PAUSE_MS = 100;
 /**
  * The hub pauses between polls, so that changes accumulate and share socket writes. The pause is
- * `GATHER_MS` times the number of watchers that were just notified: 5 ms for 50 watchers. If none
+ * `GATHER_MS_PER_WATCHER` times the number of watchers that were just notified: 5 ms for 50 watchers. If none
  * was notified, the number of revisions read is used instead, so that a busy store is not polled
  * constantly for changes that no watcher wants.
  */
-const GATHER_MS = 0.1;
+const GATHER_MS_PER_WATCHER = 0.1;
 const GATHER_MS_MAX = 10;
 /**
  * Time slice for notifications. Notifying thousands of watchers takes long, and other requests wait
@@ -87,7 +87,7 @@ export class WatchHub {
   readonly #liveQueries: LiveQueries;
   readonly #watchers = new Set<Watcher>();
   readonly #allThreadsWatcherCount: SharedCount;
-  readonly #readers = new Semaphore(READERS_MAX);
+  readonly #catchUpSlots = new Semaphore(CATCH_UP_READS_MAX);
   #delivered = 0 as Revision;
   #sliceBeganMs = 0;
   #isPolling = false;
@@ -97,7 +97,7 @@ export class WatchHub {
    */
   #isPositionLost = false;
   #sweeper: Timer | undefined;
-  #stopped: Failure | undefined;
+  #stopReason: Failure | undefined;
 
   constructor(options: WatchHubOptions) {
     this.#options = options;
@@ -122,30 +122,30 @@ export class WatchHub {
   watch(request: WatchRequest, sink: WatchSink): Watch {
     const watcher = new Watcher(this, request, sink);
     const isFull = this.#allThreadsWatcherCount.add(1) > WATCHERS_MAX;
-    const refusal = this.#stopped ?? (isFull ? tooManyWatchers() : undefined);
+    const refusal = this.#stopReason ?? (isFull ? tooManyWatchers() : undefined);
     // A refused watcher is added and counted too. `removeWatcher` undoes both when it ends.
     this.#watchers.add(watcher);
-    if (this.#stopped === undefined) {
+    if (this.#stopReason === undefined) {
       this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#sweep());
     }
     // Deferred, so that the caller has the watch before the sink's `open` or `end` is called.
-    this.#run(async () => (refusal === undefined ? watcher.read() : watcher.end(refusal)));
+    this.#runDeferred(async () => (refusal === undefined ? watcher.read() : watcher.end(refusal)));
     return watcher;
   }
 
   stop(why: Failure): void {
-    this.#stopped = why;
+    this.#stopReason = why;
     this.#sweeper?.cancel();
     for (const watcher of this.#watchers) watcher.end(why);
   }
 
   /** Runs a watcher's work asynchronously. Any error is fatal. */
-  #run(work: () => Promise<void>): void {
+  #runDeferred(work: () => Promise<void>): void {
     Promise.resolve().then(work).catch(this.#options.onFatal);
   }
 
   resume(watcher: Watcher): void {
-    this.#run(() => watcher.read());
+    this.#runDeferred(() => watcher.read());
   }
 
   removeWatcher(watcher: Watcher): void {
@@ -156,20 +156,21 @@ export class WatchHub {
   }
 
   /**
-   * Performs one catch-up read for a watcher. `timeoutMs` is set for the first read, which is
-   * linearizable. `match` is set for a live query (a watch on the results of an index query).
+   * Performs one catch-up read for a watcher. `firstReadTimeoutMs` is set only for the watcher's first read,
+   * which is linearizable. `match` is set for a live query (a watch on the results of an index
+   * query).
    */
   read(
     { match, ...query }: WatcherQuery,
-    timeoutMs: number | undefined,
+    firstReadTimeoutMs: number | undefined,
   ): Promise<QueryAnswer<ChangesQuery>> {
     const { source } = this.#options;
     const ask = (options: QueryOptions, limitMs: number) =>
       match === undefined
         ? source.query(query, options, limitMs)
         : readMatchingChanges(source, match, query, options, limitMs);
-    return this.#readers.run(() => {
-      if (timeoutMs !== undefined) return ask(LINEARIZABLE, timeoutMs);
+    return this.#catchUpSlots.run(() => {
+      if (firstReadTimeoutMs !== undefined) return ask(LINEARIZABLE, firstReadTimeoutMs);
       // Read at least up to the hub's position, so that the watcher can join afterwards.
       const minRevision = this.#isPolling ? this.#delivered : (0 as Revision);
       const options = { consistency: { kind: 'session', minRevision }, minRevision } as const;
@@ -181,25 +182,25 @@ export class WatchHub {
    * Waits for `ms`. The default, used after a failure, is randomized so that thousands of watchers
    * do not retry at once.
    */
-  pause(ms = PAUSE_MS + this.#options.random.below(PAUSE_MS * 4)): Promise<void> {
+  pause(ms = RETRY_PAUSE_MS + this.#options.random.below(RETRY_PAUSE_MS * 4)): Promise<void> {
     return new Promise((resolve) => {
       this.#options.timers.after(ms, resolve);
     });
   }
 
   /**
-   * Adds a listener. The argument `delivered` is the revision up to which the listener has received
-   * all changes. Returns false if that is behind the hub's position. A hub that is idle or has lost
-   * its position adopts the listener's revision.
+   * Adds a listener that has received all changes up to `listenerRevision`. Returns false if that
+   * is behind the hub's position. A hub that is idle or has lost its position adopts the listener's
+   * revision.
    */
-  join(range: WatchRange, listener: Listener, delivered: Revision): boolean {
-    if (!this.#isPolling || this.#isPositionLost) this.#delivered = delivered;
+  join(range: WatchRange, listener: Listener, listenerRevision: Revision): boolean {
+    if (!this.#isPolling || this.#isPositionLost) this.#delivered = listenerRevision;
     this.#isPositionLost = false;
-    if (delivered < this.#delivered) return false;
+    if (listenerRevision < this.#delivered) return false;
     if (range.kind === 'prefix' && range.match)
-      this.#liveQueries.add(range.prefix, range.match, listener, delivered);
+      this.#liveQueries.add(range.prefix, range.match, listener, listenerRevision);
     else this.#audience.add(range, listener);
-    if (!this.#isPolling) this.#run(() => this.#pollChanges());
+    if (!this.#isPolling) this.#runDeferred(() => this.#pollChanges());
     this.#isPolling = true;
     return true;
   }
@@ -218,22 +219,22 @@ export class WatchHub {
   async #pollChanges(): Promise<void> {
     const { source } = this.#options;
     let revisions = new Revisions();
-    let at = positionAfter(this.#delivered);
+    let position = positionAfter(this.#delivered);
     let laggingReplies = 0;
     while (this.#audience.size > 0 || !this.#liveQueries.isEmpty) {
       const askedMs = this.nowMs;
-      const next = await source.nextChanges(at, WAIT_MS);
-      if (next.kind === 'changes') {
+      const reply = await source.nextChanges(position, LONG_POLL_MS);
+      if (reply.kind === 'changes') {
         laggingReplies = 0;
-        const complete = revisions.assemble(next.result);
-        const notifiedMax = await this.#deliverAll(complete);
-        at = next.result.next;
-        // `taken` counts the changes of `at.revision` that were already read, so 0 is a boundary
+        const completeRevisions = revisions.assemble(reply.result);
+        const notifiedMax = await this.#deliverAll(completeRevisions);
+        position = reply.result.next;
+        // `taken` counts the changes of `position.revision` that were already read, so 0 is a boundary
         // between revisions.
-        if (at.taken === 0) this.#delivered = (at.revision - 1) as Revision;
+        if (position.taken === 0) this.#delivered = (position.revision - 1) as Revision;
         const gatherMs = Math.min(
           GATHER_MS_MAX,
-          Math.floor((notifiedMax || complete.length) * GATHER_MS),
+          Math.floor((notifiedMax || completeRevisions.length) * GATHER_MS_PER_WATCHER),
         );
         if (gatherMs > 0) await this.pause(gatherMs);
         continue;
@@ -241,15 +242,15 @@ export class WatchHub {
       // Drop any partial revision, because another storage may split it at a different point.
       revisions = new Revisions();
       laggingReplies =
-        next.kind === 'none' && next.revision < this.#delivered ? laggingReplies + 1 : 0;
-      if (next.kind === 'unreadable' || laggingReplies === LAGGING_REPLIES_MAX) {
+        reply.kind === 'none' && reply.revision < this.#delivered ? laggingReplies + 1 : 0;
+      if (reply.kind === 'unreadable' || laggingReplies === LAGGING_REPLIES_MAX) {
         this.#isPositionLost = true;
         this.#audience.dismiss();
         this.#liveQueries.dismiss();
       }
       // Avoid a busy loop: a storage that is not serving reports "no changes" immediately.
-      if (this.nowMs - askedMs < WAIT_MS / 2) await this.pause();
-      at = positionAfter(this.#delivered);
+      if (this.nowMs - askedMs < LONG_POLL_MS / 2) await this.pause();
+      position = positionAfter(this.#delivered);
     }
     this.#isPolling = false;
   }
@@ -273,18 +274,18 @@ export class WatchHub {
    */
   async #deliver(changes: readonly Change[]): Promise<number> {
     const revision = changes[0]?.record.modRevision as Revision;
-    const count =
+    const notifiedCount =
       this.#audience.deliver(revision, changes) + this.#liveQueries.deliver(revision, changes);
     this.#delivered = revision;
-    if (this.nowMs - this.#sliceBeganMs < SLICE_MS) return count;
+    if (this.nowMs - this.#sliceBeganMs < SLICE_MS) return notifiedCount;
     await new Promise<void>((resolve) => this.#options.timers.endOfTurn(resolve));
     this.#sliceBeganMs = this.nowMs;
-    return count;
+    return notifiedCount;
   }
 
   /** Dismisses the live queries whose index was removed, and ends the watchers that have stalled. */
   #sweep(): void {
-    if (!this.#liveQueries.isEmpty) this.#run(() => this.#liveQueries.verify());
+    if (!this.#liveQueries.isEmpty) this.#runDeferred(() => this.#liveQueries.verify());
     for (const watcher of this.#watchers) {
       if (watcher.isPausedFor(this.nowMs, STALLED_MS_MAX)) watcher.end(stalledReader());
     }

@@ -33,6 +33,7 @@ export interface WatcherHub {
   /** Schedules a call of `watcher.read`. */
   resume(watcher: Watcher): void;
   removeWatcher(watcher: Watcher): void;
+  /** Waits for `ms`, or by default for a random backoff, before a read is retried. */
   pause(ms?: number): Promise<void>;
 }
 
@@ -92,7 +93,7 @@ export class Watcher implements Watch, Listener {
   }
 
   close(): void {
-    this.#leave('ended');
+    this.#stopDelivering('ended');
     this.#hub.removeWatcher(this);
   }
 
@@ -122,11 +123,11 @@ export class Watcher implements Watch, Listener {
     if (outcome === true) return true;
     if (outcome === 'declined') this.#delivered = (revision.revision - 1) as Revision;
     this.#pausedSinceMs = this.#hub.nowMs;
-    this.#leave('resting');
+    this.#stopDelivering('resting');
     return false;
   }
 
-  #leave(state: 'resting' | 'ended'): void {
+  #stopDelivering(state: 'resting' | 'ended'): void {
     if (this.#state === 'ended') return;
     if (this.#state === 'listening') this.#hub.leave(this.#request.range, this);
     this.#state = state;
@@ -144,11 +145,11 @@ export class Watcher implements Watch, Listener {
     // Each step is a separate call, so that no local variable keeps the previous page in memory
     // while the next one is awaited.
     while (step !== undefined && this.#state === 'reading') {
-      step = await this.#take(step);
+      step = await this.#runStep(step);
     }
   }
 
-  #take(step: Step): Promise<Step | undefined> {
+  #runStep(step: Step): Promise<Step | undefined> {
     return 'large' in step ? this.#readLarge(step.large) : this.#readPage(step.at);
   }
 
@@ -164,7 +165,7 @@ export class Watcher implements Watch, Listener {
       this.#needsLinearizableRead ? timeoutMs : undefined,
     );
     if (this.#state !== 'reading') return undefined;
-    if (isFailure(answer)) return this.#pauseOrEnd(answer, { at });
+    if (isFailure(answer)) return this.#backOffOrEnd(answer, { at });
     this.#needsLinearizableRead = false;
     // `next` is the position at which the next page begins, so `next.revision - 1` is the last
     // revision that is complete.
@@ -172,9 +173,9 @@ export class Watcher implements Watch, Listener {
     if (this.#delivered === undefined) this.#open(after ?? ((next.revision - 1) as Revision));
     // The sink may have closed the watch as it opened.
     if (this.#state !== 'reading') return undefined;
-    for (const whole of new Revisions().assemble(answer.result)) {
-      const revision = whole[0]?.record.modRevision as Revision;
-      if (!this.#deliver(new WatchedRevision(revision, whole)) || this.#state !== 'reading')
+    for (const wholeRevision of new Revisions().assemble(answer.result)) {
+      const revision = wholeRevision[0]?.record.modRevision as Revision;
+      if (!this.#deliver(new WatchedRevision(revision, wholeRevision)) || this.#state !== 'reading')
         return undefined;
     }
     if (changes.at(-1)?.record.modRevision === next.revision) {
@@ -193,15 +194,15 @@ export class Watcher implements Watch, Listener {
       this.#state = 'listening';
       return undefined;
     }
-    // The hub has advanced meanwhile. Pause after an empty answer, because an immediate retry would
-    // be empty too.
+    // The hub has advanced meanwhile. Wait briefly after an empty answer, because an immediate
+    // retry would be empty too.
     if (changes.length === 0) await this.#hub.pause(RETRY_MS);
     return { at: next };
   }
 
   async #readLarge(revision: Revision): Promise<Step | undefined> {
     const isStillReading = (): boolean => this.#state === 'reading';
-    const whole = await this.#hub.largeRevisions.read(
+    const wholeRevision = await this.#hub.largeRevisions.read(
       this.#request.range,
       revision,
       isStillReading,
@@ -209,16 +210,16 @@ export class Watcher implements Watch, Listener {
     if (!isStillReading()) return undefined;
     // Watchers share the read of a large revision. Undefined means that the read was abandoned
     // because no watcher needed it at that moment, so repeat it.
-    if (whole === undefined) return { large: revision };
-    if (isFailure(whole)) return this.#pauseOrEnd(whole, { large: revision });
-    return this.#deliver(whole) ? { at: positionAfter(revision) } : undefined;
+    if (wholeRevision === undefined) return { large: revision };
+    if (isFailure(wholeRevision)) return this.#backOffOrEnd(wholeRevision, { large: revision });
+    return this.#deliver(wholeRevision) ? { at: positionAfter(revision) } : undefined;
   }
 
   /**
    * Handles a failed read, and returns the same step to be repeated. If the failure ends the watch,
    * the loop in `read` stops without running that step.
    */
-  async #pauseOrEnd(why: Failure, step: Step): Promise<Step> {
+  async #backOffOrEnd(why: Failure, step: Step): Promise<Step> {
     // A watch that has opened waits out an outage. A watch that has not opened yet waits only with
     // `waitsForStore`.
     const mayWait = this.#request.waitsForStore === true || this.#delivered !== undefined;

@@ -175,12 +175,12 @@ export const backupOptions = {
   },
 } as const;
 
-function retentionRow(period: 'daily' | 'weekly' | 'monthly', count: string, unit: string) {
+function retentionRow(period: 'daily' | 'weekly' | 'monthly', defaultCount: string, unit: string) {
   return {
     ...row(
       `backup_${period}`,
       integer('integer', 0, 10_000),
-      count,
+      defaultCount,
       `Number of ${unit} whose last backup is kept, not counting ${unit} without a backup. The newest backup is always kept.`,
     ),
     ...within('backup.retention', period),

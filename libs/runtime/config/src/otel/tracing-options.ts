@@ -39,7 +39,7 @@ const SAMPLER = inAnyCase(
 const RATIO = optionType('number', 'a number from 0 to 1', (value) =>
   Number(value) >= 0 && Number(value) <= 1 ? Number(value) : undefined,
 );
-const KEEP_ONE = 'set only one of them';
+const SET_ONLY_ONE_REMEDY = 'set only one of them';
 
 /**
  * Reads the tracing settings from the environment. Each step takes the variables that it handles
@@ -57,8 +57,8 @@ export function readOtelSettings(
     isSdkDisabled(variables, explicitOptions) || !selectsOtlp(variables, explicitOptions);
   const hasEndpoint = explicitOptions.has('tracingEndpoint') || variables.hasOtlp('ENDPOINT');
   const receiver = hasEndpoint ? takeReceiver(variables, config, explicitOptions) : undefined;
-  // The receiver is returned even if tracing is disabled, because the caller would refuse tracing
-  // flags as unused without an endpoint. The caller clears the endpoint after that check.
+  // Return the receiver even if tracing is disabled. Without an endpoint, the caller would refuse
+  // any other tracing flags as unused. The caller clears the endpoint after that check.
   if (isDisabled) return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
   if (receiver?.tracingEndpoint === undefined) {
     variables.warnIgnored(
@@ -82,7 +82,7 @@ function isSdkDisabled(
     variables.warnings.push({
       message: 'tracing.endpoint has no effect',
       cause: 'OTEL_SDK_DISABLED is true',
-      remedy: KEEP_ONE,
+      remedy: SET_ONLY_ONE_REMEDY,
     });
   }
   return isDisabled;
@@ -97,7 +97,7 @@ function selectsOtlp(variables: OtelVariables, explicitOptions: ReadonlySet<Conf
   if (value === 'otlp') return true;
   const variable = variables.take('OTEL_TRACES_EXPORTER');
   if (explicitOptions.has('tracingEndpoint')) {
-    variables.warnIgnored([variable], 'tracing.endpoint takes precedence', KEEP_ONE);
+    variables.warnIgnored([variable], 'tracing.endpoint takes precedence', SET_ONLY_ONE_REMEDY);
     return true;
   }
   if (value === 'none') return false;
@@ -119,7 +119,11 @@ function takeReceiver(
   let { tracingEndpoint, tracingProtocol } = config;
   if (tracingEndpoint !== undefined && endpoint !== undefined) {
     // Ignore the protocol variable too, because it describes the ignored endpoint.
-    variables.warnIgnored([endpoint, protocol], 'tracing.endpoint takes precedence', KEEP_ONE);
+    variables.warnIgnored(
+      [endpoint, protocol],
+      'tracing.endpoint takes precedence',
+      SET_ONLY_ONE_REMEDY,
+    );
     if (variables.hasOtlp('HEADERS')) {
       // The headers are kept, because they are the only way to authenticate to tracing.endpoint.
       variables.warnings.push({
@@ -131,7 +135,7 @@ function takeReceiver(
     return { tracingEndpoint, tracingProtocol };
   }
   if (explicitOptions.has('tracingProtocol')) {
-    variables.warnIgnored([protocol], 'tracing.protocol takes precedence', KEEP_ONE);
+    variables.warnIgnored([protocol], 'tracing.protocol takes precedence', SET_ONLY_ONE_REMEDY);
   } else {
     tracingProtocol = variables.parse(protocol, PROTOCOL) ?? tracingProtocol;
   }
@@ -167,20 +171,25 @@ function takeSampling(
   explicitOptions: ReadonlySet<ConfigField>,
 ): Sampling | undefined {
   const given = variables.take('OTEL_TRACES_SAMPLER');
-  const argument = variables.take('OTEL_TRACES_SAMPLER_ARG');
+  const samplerArgument = variables.take('OTEL_TRACES_SAMPLER_ARG');
   if (explicitOptions.has('tracingSampleRate') || explicitOptions.has('tracingParentBased')) {
     const cause = 'tracing.sample_rate and tracing.parent_based take precedence';
-    variables.warnIgnored([given, argument], cause, 'use either the options or the variables');
+    variables.warnIgnored(
+      [given, samplerArgument],
+      cause,
+      'use either the options or the variables',
+    );
     return undefined;
   }
   // If `OTEL_TRACES_SAMPLER_ARG` is set without a sampler, it is the rate of the store's default
   // sampler, `parentbased_traceidratio`.
-  const sampler = variables.parse(given, SAMPLER) ?? (argument && 'parentbased_traceidratio');
+  const sampler =
+    variables.parse(given, SAMPLER) ?? (samplerArgument && 'parentbased_traceidratio');
   if (sampler === undefined) return undefined;
   const tracingParentBased = sampler.startsWith('parentbased_') ? 'true' : 'false';
   if (!sampler.endsWith('traceidratio')) {
     variables.warnIgnored(
-      [argument],
+      [samplerArgument],
       `the sampler ${sampler} does not accept an argument`,
       'unset it',
     );
@@ -188,7 +197,7 @@ function takeSampling(
   }
   // A missing ratio means 1, as the OpenTelemetry standard says. An invalid ratio falls back to the
   // store's default rate instead, so that a typo does not trace every request.
-  const ratio = argument === undefined ? 1 : variables.parse(argument, RATIO);
+  const ratio = samplerArgument === undefined ? 1 : variables.parse(samplerArgument, RATIO);
   const tracingSampleRate = ratio ?? Number(CORE_OPTIONS.tracingSampleRate.default);
   return { tracingParentBased, tracingSampleRate };
 }

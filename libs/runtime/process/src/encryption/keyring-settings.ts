@@ -28,7 +28,7 @@ const VAULT_PATH = /^(?=.{1,120}$)(\w[\w.-]*\/)*\w[\w.-]*$/;
  * The file in the data directory that records whether Vault's secret id has expired or was refused,
  * to avoid needless logins.
  */
-const SECRET_ID_NOTE = 'vault-login.json';
+const SECRET_ID_STATE_FILE = 'vault-login.json';
 const MISSING_KEY_REMEDY =
   'Copy the key of the cluster there. For a new store, make one with `openssl rand -base64 32 > FILE`.';
 const MISSING_PREVIOUS_KEY_REMEDY =
@@ -67,26 +67,30 @@ export async function keyringOf(config: Config, log: EventLog): Promise<Rotating
 }
 
 function currentMaster(config: Config, log: EventLog): MasterKey | Promise<MasterKey> {
-  const { encryptionKeyFile: file, encryptionVaultKey: vault, encryptionKmsKey: kms } = config;
+  const {
+    encryptionKeyFile: file,
+    encryptionVaultKey: vaultKeyName,
+    encryptionKmsKey: kmsKeyId,
+  } = config;
   const names = 'encryption.key_file, encryption.vault.key and encryption.kms.key';
-  if ([file, vault, kms].filter((each) => each !== undefined).length > 1) {
+  if ([file, vaultKeyName, kmsKeyId].filter((each) => each !== undefined).length > 1) {
     throw configError(
       `more than one of ${names} is set`,
       'Keep one, and list an old key in encryption.previous.',
     );
   }
   if (file !== undefined) return currentMasterFromFile(file, resolve(config.dataDir));
-  if (vault !== undefined) return vaultKey(config, vault, log);
-  if (kms !== undefined) return kmsKey(config, kms);
+  if (vaultKeyName !== undefined) return openVaultKey(config, vaultKeyName, log);
+  if (kmsKeyId !== undefined) return openKmsKey(config, kmsKeyId);
   throw configError('encryption options are set, but no master key', `Set one of ${names}.`);
 }
 
 async function previousMaster(config: Config, key: string, log: EventLog): Promise<MasterKey> {
-  if (key.startsWith('vault:')) return vaultKey(config, key.slice('vault:'.length), log);
-  if (key.startsWith('kms:')) return kmsKey(config, key.slice('kms:'.length));
+  if (key.startsWith('vault:')) return openVaultKey(config, key.slice('vault:'.length), log);
+  if (key.startsWith('kms:')) return openKmsKey(config, key.slice('kms:'.length));
   const path = pathValue(key, 'encryption.previous', { env: process.env, exists: existsSync });
   if (typeof path !== 'string') throw configError(path.message, path.remedy);
-  return fileKey('encryption.previous', path, MISSING_PREVIOUS_KEY_REMEDY, 'unwrap');
+  return openFileKey('encryption.previous', path, MISSING_PREVIOUS_KEY_REMEDY, 'unwrap');
 }
 
 function currentMasterFromFile(path: string, dataDir: string): MasterKey {
@@ -94,7 +98,7 @@ function currentMasterFromFile(path: string, dataDir: string): MasterKey {
   const remedy = hasData
     ? `Put the key of this store there: a new one cannot open what is encrypted in ${dataDir}. If the key is lost, copy it from another member, or restore a backup.`
     : MISSING_KEY_REMEDY;
-  return fileKey('encryption.key_file', path, remedy, 'wrap');
+  return openFileKey('encryption.key_file', path, remedy, 'wrap');
 }
 
 /**
@@ -103,13 +107,13 @@ function currentMasterFromFile(path: string, dataDir: string): MasterKey {
  * (encrypting a data key). A previous master key never wraps, so it is rechecked before `unwrap`. A
  * pipe is not rechecked, because it can be read only once.
  */
-function fileKey(
+function openFileKey(
   option: string,
   path: string,
   remedy: string,
   recheckBefore: 'wrap' | 'unwrap',
 ): MasterKey {
-  const master = readFile(option, path, (content) => new FileMasterKey(content), remedy);
+  const master = decodeOptionFile(option, path, (content) => new FileMasterKey(content), remedy);
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return master;
   const check = keyFileCheck(path, master.prefix);
   return {
@@ -126,7 +130,7 @@ function fileKey(
   };
 }
 
-function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey> {
+function openVaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey> {
   const { encryptionVaultAddress: address, encryptionVaultRoleId: roleId } = config;
   const { encryptionVaultTokenFile: tokenFile, encryptionVaultSecretIdFile: secretIdFile } = config;
   const { encryptionVaultCaFile: caFile, encryptionVaultNamespace: namespace } = config;
@@ -152,7 +156,7 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
     );
   }
   const readSecret = secretReader(`encryption.vault.${option}`, path);
-  const readTls = (read: ReadFile) => ({ ca: caFile && vaultAuthorities(caFile, read) });
+  const readTls = (read: ReadFile) => ({ ca: caFile && readVaultCa(caFile, read) });
   const tls = reloading(readTls, 'encryption.vault', log);
   const service = serviceAt('encryption.vault.address', address);
   const onExpiring = (cause: string): void =>
@@ -167,7 +171,7 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
       namespace,
       roleId,
       approleMount: approleMountOf(config),
-      notePath: resolve(config.dataDir, SECRET_ID_NOTE),
+      notePath: resolve(config.dataDir, SECRET_ID_STATE_FILE),
       readSecret,
       clock: systemClock,
       onExpiring,
@@ -181,22 +185,22 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
  * unusable file fails at startup.
  */
 function secretReader(option: string, path: string): () => Promise<string> {
-  readFile(option, path, decodeSecret);
+  decodeOptionFile(option, path, decodeSecret);
   const read = timelyReader(path);
   return async () => {
     try {
       return decodeSecret(await read());
     } catch (error) {
-      throw unreadable(option, path, error);
+      throw unreadableFileError(option, path, error);
     }
   };
 }
 
-function vaultAuthorities(path: string, read: ReadFile): string {
+function readVaultCa(path: string, read: ReadFile): string {
   try {
     return decodeText(read(path));
   } catch (error) {
-    throw unreadable('encryption.vault.ca_file', path, error);
+    throw unreadableFileError('encryption.vault.ca_file', path, error);
   }
 }
 
@@ -211,7 +215,7 @@ function approleMountOf(config: Config): string | undefined {
   throw configError(`${option} is not a path in Vault`, 'Write it as `vault auth list` shows it.');
 }
 
-function kmsKey(config: Config, key: string): Promise<MasterKey> {
+function openKmsKey(config: Config, key: string): Promise<MasterKey> {
   const { AWS_REGION, AWS_DEFAULT_REGION, AWS_ENDPOINT_URL_KMS, AWS_ENDPOINT_URL } = process.env;
   const region =
     config.encryptionKmsRegion ?? regionOfArn(key) ?? (AWS_REGION || AWS_DEFAULT_REGION);
@@ -241,7 +245,7 @@ function decodeSecret(content: Uint8Array): string {
   throw new DecodeError(secret === '' ? 'is empty' : 'must be one word of printable ASCII');
 }
 
-function readFile<T>(
+function decodeOptionFile<T>(
   option: string,
   path: string,
   decode: (content: Uint8Array) => T,
@@ -253,13 +257,13 @@ function readFile<T>(
     const content = Buffer.alloc(FILE_BYTES_MAX);
     return decode(content.subarray(0, readSync(file, content)));
   } catch (error) {
-    throw unreadable(option, path, error, remedy);
+    throw unreadableFileError(option, path, error, remedy);
   } finally {
     if (file !== undefined) closeSync(file);
   }
 }
 
-function unreadable(
+function unreadableFileError(
   option: string,
   path: string,
   error: unknown,

@@ -71,8 +71,8 @@ const FORMAT_FIRST_RELEASE = 1;
 /** Unencrypted data at a feature level that the first release cannot read. */
 const FORMAT_PLAIN = 2;
 const FORMAT_ENCRYPTED = 3;
-const IDENTITY = 'identity.json';
-const SECRET = 'cluster-secret';
+const IDENTITY_FILE = 'identity.json';
+const SECRET_FILE = 'cluster-secret';
 const SECRET_BYTES = 32;
 /** The same minimum as for the option `cluster_secret`. */
 const SECRET_BYTES_MIN = 16;
@@ -82,10 +82,10 @@ const DISK_ID_BYTES = 12;
 export class DataDirectory {
   readonly #file: AtomicFile;
   #identity: NodeIdentity;
-  #writing: Promise<void> = Promise.resolve();
+  #lastWrite: Promise<void> = Promise.resolve();
 
-  private constructor(disk: Disk, identity: NodeIdentity) {
-    this.#file = new AtomicFile(disk, IDENTITY);
+  private constructor(fileSystem: Disk, identity: NodeIdentity) {
+    this.#file = new AtomicFile(fileSystem, IDENTITY_FILE);
     this.#identity = identity;
   }
 
@@ -94,13 +94,13 @@ export class DataDirectory {
    * the directory is another cluster's or member's.
    */
   static async open(
-    disk: Disk,
+    fileSystem: Disk,
     path: string,
     expected: { readonly cluster: string; readonly node: NodeId },
   ): Promise<DataDirectory> {
-    const stored = await readIdentity(disk, path);
+    const stored = await readIdentity(fileSystem, path);
     if (stored !== undefined) checkOwner(stored, path, expected);
-    const directory = new DataDirectory(disk, {
+    const directory = new DataDirectory(fileSystem, {
       ...expected,
       incarnation: (stored?.incarnation ?? 0) + 1,
       disk: stored?.disk ?? randomBytes(DISK_ID_BYTES).toString('hex'),
@@ -111,16 +111,16 @@ export class DataDirectory {
       yieldedTo: stored?.yielded_to,
       format: stored?.format ?? FORMAT_FIRST_RELEASE,
     });
-    await directory.#write();
+    await directory.#queueWrite();
     return directory;
   }
 
   /**
-   * The node that the directory belongs to. Changes nothing. Returns undefined if it has no data
-   * yet. Throws `StartError`.
+   * Returns the node that the directory belongs to, or undefined if the directory has no data yet.
+   * Changes nothing. Throws `StartError`.
    */
-  static async ownerOf(disk: Disk, path: string): Promise<DirectoryOwner | undefined> {
-    const stored = await readIdentity(disk, path);
+  static async ownerOf(fileSystem: Disk, path: string): Promise<DirectoryOwner | undefined> {
+    const stored = await readIdentity(fileSystem, path);
     if (stored === undefined) return undefined;
     checkFormat(stored, path);
     const { cluster, node, incarnation, established, cluster_id: clusterId, founders } = stored;
@@ -146,20 +146,20 @@ export class DataDirectory {
    */
   async found(clusterId: string, founders: NonNullable<NodeIdentity['founders']>): Promise<void> {
     this.#identity = { ...this.#identity, clusterId, founders };
-    await this.#write();
+    await this.#queueWrite();
   }
 
   /** Records that the member is about to participate. From now on, a missing log counts as damage. */
   async markEstablished(): Promise<void> {
     if (this.#identity.established) return;
     this.#identity = { ...this.#identity, established: true };
-    await this.#write();
+    await this.#queueWrite();
   }
 
   /** Records which cluster the stored data belongs to. */
   async recordClusterTag(clusterTag: number): Promise<void> {
     this.#identity = { ...this.#identity, clusterTag };
-    await this.#write();
+    await this.#queueWrite();
   }
 
   /**
@@ -168,7 +168,7 @@ export class DataDirectory {
    */
   async recordYieldedTo(node: NodeId): Promise<void> {
     this.#identity = { ...this.#identity, yieldedTo: node };
-    await this.#write();
+    await this.#queueWrite();
   }
 
   /**
@@ -178,10 +178,13 @@ export class DataDirectory {
   async lockOutFirstRelease(): Promise<void> {
     if (this.#identity.format >= FORMAT_PLAIN) return;
     this.#identity = { ...this.#identity, format: FORMAT_PLAIN };
-    await this.#write();
+    await this.#queueWrite();
   }
 
-  /** Encryption has begun in this directory: a process with a key writes no plain text here. */
+  /**
+   * Whether encryption has begun in this directory. If so, a process that has an encryption key
+   * writes no plain text here.
+   */
   get isEncrypted(): boolean {
     return this.#identity.format >= FORMAT_ENCRYPTED;
   }
@@ -191,17 +194,17 @@ export class DataDirectory {
     this.#identity = { ...this.#identity, format: FORMAT_ENCRYPTED };
     // Write even if the format was already set: an earlier call may have failed, or may not have
     // finished.
-    await this.#write();
+    await this.#queueWrite();
   }
 
   /** Serializes writes, because a storage may learn its cluster and a feature level concurrently. */
-  #write(): Promise<void> {
-    const written = this.#writing.then(() => this.#replace());
-    this.#writing = written.catch(() => undefined);
+  #queueWrite(): Promise<void> {
+    const written = this.#lastWrite.then(() => this.#replaceFile());
+    this.#lastWrite = written.catch(() => undefined);
     return written;
   }
 
-  async #replace(): Promise<void> {
+  async #replaceFile(): Promise<void> {
     const identity = this.#identity;
     const stored: StoredIdentity = {
       format: identity.format,
@@ -227,13 +230,13 @@ export class DataDirectory {
  * which is generated at first use.
  */
 export async function clusterSecret(
-  disk: Disk,
+  fileSystem: Disk,
   configured: string | undefined,
 ): Promise<Uint8Array> {
-  const existing = await configuredOrStored(disk, configured);
+  const existing = await configuredOrStoredSecret(fileSystem, configured);
   if (existing !== undefined) return existing;
   const generated = encodeUtf8(randomBytes(SECRET_BYTES).toString('hex'));
-  await new AtomicFile(disk, SECRET).write(generated);
+  await new AtomicFile(fileSystem, SECRET_FILE).write(generated);
   return generated;
 }
 
@@ -242,38 +245,40 @@ export async function clusterSecret(
  * must all have the same secret.
  */
 export async function existingClusterSecret(
-  disk: Disk,
+  fileSystem: Disk,
   configured: string | undefined,
 ): Promise<Uint8Array> {
-  const existing = await configuredOrStored(disk, configured);
+  const existing = await configuredOrStoredSecret(fileSystem, configured);
   if (existing !== undefined) return existing;
   throw new StartError(
     'CONFIGURATION',
-    `cluster_secret is not set, and there is no ${SECRET} in the data directory`,
-    `Give every process of the cluster the same secret, as KVSTORE_CLUSTER_SECRET_FILE, or copy ${SECRET} from the data directory of another node.`,
+    `cluster_secret is not set, and there is no ${SECRET_FILE} in the data directory`,
+    `Give every process of the cluster the same secret, as KVSTORE_CLUSTER_SECRET_FILE, or copy ${SECRET_FILE} from the data directory of another node.`,
   );
 }
 
 /** Returns the existing cluster secret, along with the second secret that this process accepts, if any. */
 export async function clusterSecrets(
-  disk: Disk,
-  { clusterSecret: first, clusterSecretAlso: also }: Pick<Config, SecretField>,
+  fileSystem: Disk,
+  { clusterSecret: mainSecret, clusterSecretAlso: secondSecret }: Pick<Config, SecretField>,
 ): Promise<FrameSecret> {
-  const secret = await existingClusterSecret(disk, first);
-  return also === undefined || also === '' ? secret : [secret, encodeUtf8(also)];
+  const secret = await existingClusterSecret(fileSystem, mainSecret);
+  return secondSecret === undefined || secondSecret === ''
+    ? secret
+    : [secret, encodeUtf8(secondSecret)];
 }
 
-async function configuredOrStored(
-  disk: Disk,
+async function configuredOrStoredSecret(
+  fileSystem: Disk,
   configured: string | undefined,
 ): Promise<Uint8Array | undefined> {
   if (configured !== undefined) return encodeUtf8(configured);
-  const stored = await readFile(disk, SECRET);
+  const stored = await readFile(fileSystem, SECRET_FILE);
   return stored !== undefined && stored.length >= SECRET_BYTES_MIN ? stored : undefined;
 }
 
-async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity | undefined> {
-  const bytes = await readFile(disk, IDENTITY);
+async function readIdentity(fileSystem: Disk, path: string): Promise<StoredIdentity | undefined> {
+  const bytes = await readFile(fileSystem, IDENTITY_FILE);
   if (bytes === undefined) return undefined;
   try {
     const fields: unknown = JSON.parse(decodeText(bytes));
@@ -287,7 +292,7 @@ async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity | 
     if (!(error instanceof SyntaxError || error instanceof DecodeError)) throw error;
     throw new StartError(
       'DATA_DIR_DAMAGED',
-      `${path}/${IDENTITY} cannot be read`,
+      `${path}/${IDENTITY_FILE} cannot be read`,
       'Keep the data directory: it may be the last copy. Restore the file. Without a copy of it, ' +
         `replace this member if a majority of its cluster is available (${programLine(process.env, 'cluster', 'replace NODE')}), ` +
         'or restore a backup into another data_dir.',
@@ -329,9 +334,9 @@ function checkOwner(
   );
 }
 
-async function readFile(disk: Disk, path: string): Promise<Uint8Array | undefined> {
+async function readFile(fileSystem: Disk, path: string): Promise<Uint8Array | undefined> {
   try {
-    const file = await disk.open(path);
+    const file = await fileSystem.open(path);
     const bytes = await file.read(0, await file.size());
     await file.close();
     return bytes;

@@ -26,7 +26,7 @@ type GarbageBudget = Pick<MemoryBudget, 'garbageBytes' | 'pauseAboveBytes'>;
 
 /**
  * V8's two thresholds for starting to mark, as percentages of the headroom between the heap size
- * after the last collection and the limit.
+ * after the last collection and V8's allocation limit.
  */
 const SOFT_TRIGGER = 80;
 const HARD_TRIGGER = 95;
@@ -34,7 +34,7 @@ const HARD_TRIGGER = 95;
  * V8 scavenges when newly allocated buffers total this multiple of
  * `--scavenger-max-new-space-capacity-mb`.
  */
-const YOUNG_BUFFERS_PER_FLAG = 4;
+const YOUNG_BUFFERS_CAPACITY_FACTOR = 4;
 /**
  * The V8 version of Node.js 24. Later versions print an error for
  * `--scavenger-max-new-space-capacity-mb`, and use their own limit for young buffers.
@@ -63,7 +63,7 @@ export function tuneHeaps(budget: GarbageBudget): void {
   setFlagsFromString(`--incremental-marking-hard-trigger=${HARD_TRIGGER}`);
   const scavengerCapacityMb = Math.max(
     2,
-    Math.floor(budget.garbageBytes / 2 / YOUNG_BUFFERS_PER_FLAG / MIB),
+    Math.floor(budget.garbageBytes / 2 / YOUNG_BUFFERS_CAPACITY_FACTOR / MIB),
   );
   if (Number.parseInt(process.versions.v8, 10) <= LAST_V8_WITH_SCAVENGER_FLAG) {
     setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${scavengerCapacityMb}`);
@@ -72,7 +72,7 @@ export function tuneHeaps(budget: GarbageBudget): void {
   afterEachGc(() => {
     // A factor of 1 stops the young generation from growing. The factor is chosen after each GC,
     // because V8 shrinks that generation when idle, and it then has to grow again.
-    const nextGrowthFactor = space('new_space').space_size < YOUNG_HEAP_BYTES ? 2 : 1;
+    const nextGrowthFactor = heapSpaceStatistics('new_space').space_size < YOUNG_HEAP_BYTES ? 2 : 1;
     if (nextGrowthFactor !== growthFactor)
       setFlagsFromString(`--semi-space-growth-factor=${nextGrowthFactor}`);
     growthFactor = nextGrowthFactor;
@@ -90,14 +90,14 @@ export function tuneHeaps(budget: GarbageBudget): void {
  * for a while. Once the RSS is above `pauseAboveBytes`, a collection pauses the thread.
  */
 export function limitGarbage({ garbageBytes, pauseAboveBytes }: GarbageBudget): void {
-  const isNearLimit = (): boolean =>
+  const isNearMemoryLimit = (): boolean =>
     pauseAboveBytes !== undefined && residentBytes() > pauseAboveBytes;
-  const monitor = new GcMonitor(garbageBytes / 2, isNearLimit);
+  const monitor = new GcMonitor(garbageBytes / 2, isNearMemoryLimit);
   let isMarking = false;
   const collectUnlessMarking = () => (isMarking ? undefined : collectConcurrently());
-  const collect = () => (isNearLimit() ? collectNow() : collectUnlessMarking());
+  const collect = () => (isNearMemoryLimit() ? collectNow() : collectUnlessMarking());
   const collector = { clock: systemClock, timers: systemTimers, heldBytes, collect };
-  const check = checkAfterScavenge(monitor, collector, isNearLimit);
+  const check = checkAfterScavenge(monitor, collector, isNearMemoryLimit);
   afterEachGc((kind) => {
     if (kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL) isMarking = true;
     else if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) isMarking = false;
@@ -120,7 +120,7 @@ function heldBytes(): number {
   // Allocate a dummy buffer, because V8 subtracts freed buffers from `external_memory` only at the
   // next allocation.
   Buffer.allocUnsafeSlow(DUMMY_BUFFER_BYTES);
-  return getHeapStatistics().external_memory + space('old_space').space_used_size;
+  return getHeapStatistics().external_memory + heapSpaceStatistics('old_space').space_used_size;
 }
 
 /**
@@ -135,6 +135,6 @@ function residentBytes(): number {
   }
 }
 
-function space(name: string): HeapSpaceInfo {
+function heapSpaceStatistics(name: string): HeapSpaceInfo {
   return getHeapSpaceStatistics().find(({ space_name }) => space_name === name) as HeapSpaceInfo;
 }

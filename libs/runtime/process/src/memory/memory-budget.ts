@@ -112,13 +112,13 @@ const KERNEL_SHARE = 0.05;
  * The garbage that V8 tolerates by default. Memory counts as tight (`isShort`) if this amount,
  * times the number of gateway threads, exceeds `GARBAGE_SHARE` of the limit.
  */
-const RELAXED_GARBAGE_BYTES = 130 * MIB;
+const V8_DEFAULT_GARBAGE_BYTES = 130 * MIB;
 const GARBAGE_SHARE = 0.1;
 /**
  * How far `pauseAboveBytes` lies below the usable memory. The margin leaves room for the garbage of
  * two threads, main and consensus, which both keep allocating while a concurrent collection runs.
  */
-const PAUSE_MARGIN_BYTES = 2 * RELAXED_GARBAGE_BYTES;
+const PAUSE_MARGIN_BYTES = 2 * V8_DEFAULT_GARBAGE_BYTES;
 /**
  * Caps garbage regardless of the memory limit. Without this cap, a node under full write load needs
  * 100 to 200 MB more.
@@ -170,70 +170,77 @@ const WEIGHTS = {
   answers: 4,
   proposals: 6,
 };
-type Share = keyof typeof WEIGHTS;
+type Consumer = keyof typeof WEIGHTS;
 
 export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
-  const { tuning, set } = options;
-  const fixed = fixedBudget(options);
-  return tuning === 'auto' && set.blockCacheBytes === undefined ? pooledBudget(fixed, set) : fixed;
+  const { tuning, set: configured } = options;
+  const unpooled = unpooledBudget(options);
+  return tuning === 'auto' && configured.blockCacheBytes === undefined
+    ? pooledBudget(unpooled, configured)
+    : unpooled;
 }
 
 /**
- * Combines the fixed memtable and cache budgets into one pool of the same total size (ADR 29).
+ * Combines the separate memtable and cache budgets into one pool of the same total size (ADR 29).
  * Memtables get as large as the pool allows, because the cache borrows whatever memory the
  * memtables are not using.
  */
-function pooledBudget(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget {
-  const { blockCacheBytes, memtableBytes, numMemtables } = fixed;
-  if (set.memtableBytes !== undefined) {
-    // The operator has fixed the memtable size, so no size changes. The pool is the block cache
-    // plus the memory that `fixedBudget` set aside for those memtables. The index cache is not part
-    // of the pool, hence the 0.
+function pooledBudget(unpooled: MemoryBudget, configured: Partial<MemorySettings>): MemoryBudget {
+  const { blockCacheBytes, memtableBytes, numMemtables } = unpooled;
+  if (configured.memtableBytes !== undefined) {
+    // The operator has set the memtable size, so no size changes. The pool is the block cache plus
+    // the memory that `unpooledBudget` set aside for those memtables. The index cache is not part of
+    // the pool, hence the 0.
     return {
-      ...fixed,
-      poolBytes: memoryNeededFor({ ...set, blockCacheBytes, indexCacheBytes: 0 }),
+      ...unpooled,
+      poolBytes: memoryNeededFor({ ...configured, blockCacheBytes, indexCacheBytes: 0 }),
     };
   }
   const poolBytes = memoryNeededFor({ blockCacheBytes, memtableBytes, numMemtables });
-  const cacheBytes = Math.min(blockCacheBytes, Math.floor(poolBytes * POOL_CACHE_SHARE_MIN));
-  const pooledMemtableBytes = Math.floor((poolBytes - cacheBytes) / (numMemtables + FLUSH_COPIES));
+  const cacheBytesMin = Math.min(blockCacheBytes, Math.floor(poolBytes * POOL_CACHE_SHARE_MIN));
+  const pooledMemtableBytes = Math.floor(
+    (poolBytes - cacheBytesMin) / (numMemtables + FLUSH_COPIES),
+  );
   return {
-    ...fixed,
+    ...unpooled,
     poolBytes,
-    blockCacheBytes: cacheBytes,
+    blockCacheBytes: cacheBytesMin,
     memtableBytes: pooledMemtableBytes,
     // Scale the covered log by the same factor as the memtable.
-    memtableLogBytes: Math.floor((fixed.memtableLogBytes * pooledMemtableBytes) / memtableBytes),
+    memtableLogBytes: Math.floor((unpooled.memtableLogBytes * pooledMemtableBytes) / memtableBytes),
   };
 }
 
 /**
  * Returns a budget in which memtables and the block cache have fixed sizes, instead of sharing a pool.
  *
- * The fixed costs are subtracted from the limit first: the kernel's share, the baseline with its
+ * Four costs are subtracted from the limit first: the kernel's share, the baseline with its
  * garbage, the sizes that the operator has set, and room to apply one entry. The remainder is
  * divided by weight, and each resulting size is clamped between a minimum and its default.
  */
-function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
-  const { limitBytes, set, gatewayThreads = 1 } = options;
+function unpooledBudget(options: MemoryBudgetOptions): MemoryBudget {
+  const { limitBytes, set: configured, gatewayThreads = 1 } = options;
   const garbageBytes = clamp(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
-  const isShort = limitBytes * GARBAGE_SHARE < RELAXED_GARBAGE_BYTES * gatewayThreads;
+  const isShort = limitBytes * GARBAGE_SHARE < V8_DEFAULT_GARBAGE_BYTES * gatewayThreads;
   const usableBytes = limitBytes * (1 - KERNEL_SHARE);
   // A single gateway runs on the main thread. With several, each is counted as an additional
   // thread.
   const extraThreads = gatewayThreads > 1 ? gatewayThreads : 0;
   const baselineBytes =
     baselineOf(options) + garbageBytes + extraThreads * (GATEWAY_THREAD_BYTES + garbageBytes);
-  const configuredBytes = memoryNeededFor(set);
+  const configuredBytes = memoryNeededFor(configured);
   const spareBytes = usableBytes - baselineBytes;
   const entryBytes = options.parts.includes('storage') ? limitBytes * ENTRY_SHARE : 0;
-  const shares = divideByWeight(spareBytes - configuredBytes - entryBytes, unsetShares(options));
-  const memtables = memtablesWithin(shares.memtables, set);
-  const { proposals } = shares;
-  // One thread's share for requests. Half is for request bodies, and half for writes.
-  const requests = shares.requests / gatewayThreads;
-  const marginBytes = PAUSE_MARGIN_BYTES + extraThreads * RELAXED_GARBAGE_BYTES;
-  const cacheSizedBy = shares.blockCache < DEFAULTS.blockCacheBytes ? 'limit' : 'default';
+  const bytesFor = divideByWeight(
+    spareBytes - configuredBytes - entryBytes,
+    consumersToSize(options),
+  );
+  const memtables = memtablesWithin(bytesFor.memtables, configured);
+  const { proposals } = bytesFor;
+  // Half is for request bodies, and half for writes.
+  const requestBytesPerThread = bytesFor.requests / gatewayThreads;
+  const marginBytes = PAUSE_MARGIN_BYTES + extraThreads * V8_DEFAULT_GARBAGE_BYTES;
+  const cacheSizedBy = bytesFor.blockCache < DEFAULTS.blockCacheBytes ? 'limit' : 'default';
   return {
     ...memtables,
     limitBytes,
@@ -241,18 +248,24 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
     autoThreads: options.parts.includes('gateway') ? autoThreads(options) : 1,
     neededBytes: Math.ceil((baselineBytes + configuredBytes) / (1 - KERNEL_SHARE)),
     poolBytes: 0,
-    cacheSizedBy: set.blockCacheBytes === undefined ? cacheSizedBy : 'option',
+    cacheSizedBy: configured.blockCacheBytes === undefined ? cacheSizedBy : 'option',
     memtableLogBytes: Math.min(DEFAULTS.memtableLogBytes, memtables.memtableBytes),
-    blockCacheBytes: set.blockCacheBytes ?? clamp(MIB, shares.blockCache, DEFAULTS.blockCacheBytes),
-    indexCacheBytes: set.indexCacheBytes ?? clamp(MIB, shares.indexCache, DEFAULTS.indexCacheBytes),
-    compactors: set.compactors ?? compactorsOf(options),
-    openSegmentBytes: clamp(4 * MIB, shares.segments, DEFAULTS.openSegmentBytes),
+    blockCacheBytes:
+      configured.blockCacheBytes ?? clamp(MIB, bytesFor.blockCache, DEFAULTS.blockCacheBytes),
+    indexCacheBytes:
+      configured.indexCacheBytes ?? clamp(MIB, bytesFor.indexCache, DEFAULTS.indexCacheBytes),
+    compactors: configured.compactors ?? compactorsOf(options),
+    openSegmentBytes: clamp(4 * MIB, bytesFor.segments, DEFAULTS.openSegmentBytes),
     segmentBytes: clamp(4 * MIB, limitBytes * SEGMENT_SHARE, DEFAULTS.segmentBytes),
-    aheadBytes: clamp(MIB, shares.ahead, DEFAULTS.aheadBytes),
-    bodyBytes: clamp(2 * IN_FLIGHT_BYTES_MIN, requests / 2, DEFAULTS.bodyBytes),
-    requestBytes: clamp(2 * IN_FLIGHT_BYTES_MIN, requests / 2, DEFAULTS.requestBytes),
-    sentBytes: clamp(IN_FLIGHT_BYTES_MIN, requests / 2 / SENT_COPIES, DEFAULTS.requestBytes),
-    answerBytes: clamp(ANSWER_BYTES_MIN, shares.answers, DEFAULTS.answerBytes),
+    aheadBytes: clamp(MIB, bytesFor.ahead, DEFAULTS.aheadBytes),
+    bodyBytes: clamp(2 * IN_FLIGHT_BYTES_MIN, requestBytesPerThread / 2, DEFAULTS.bodyBytes),
+    requestBytes: clamp(2 * IN_FLIGHT_BYTES_MIN, requestBytesPerThread / 2, DEFAULTS.requestBytes),
+    sentBytes: clamp(
+      IN_FLIGHT_BYTES_MIN,
+      requestBytesPerThread / 2 / SENT_COPIES,
+      DEFAULTS.requestBytes,
+    ),
+    answerBytes: clamp(ANSWER_BYTES_MIN, bytesFor.answers, DEFAULTS.answerBytes),
     proposalBytes: clamp(IN_FLIGHT_BYTES_MIN, proposals / SENT_COPIES, DEFAULTS.proposalBytes),
     garbageBytes,
     isShort,
@@ -288,38 +301,43 @@ function memoryNeededFor({
   return blockCacheBytes + indexCacheBytes + memtableBytes * (numMemtables + FLUSH_COPIES);
 }
 
-/** Returns the shares that this process's services need, except those whose size the operator has set. */
-function unsetShares({ parts, set }: MemoryBudgetOptions): readonly Share[] {
-  const unset: Share[] = [];
-  if (parts.includes('gateway')) unset.push('requests', 'answers');
-  // Proposals need no share if the process has a gateway: they are the same bytes that the gateway
-  // has sent.
-  else if (parts.includes('consensus')) unset.push('proposals');
-  if (!parts.includes('storage')) return unset;
-  if (set.memtableBytes === undefined) unset.push('memtables');
-  if (set.blockCacheBytes === undefined) unset.push('blockCache');
-  if (set.indexCacheBytes === undefined) unset.push('indexCache');
-  return [...unset, 'segments', 'ahead'];
+/**
+ * Returns the consumers of memory in this process's services, except those whose size the operator
+ * has set.
+ */
+function consumersToSize({ parts, set: configured }: MemoryBudgetOptions): readonly Consumer[] {
+  const consumers: Consumer[] = [];
+  if (parts.includes('gateway')) consumers.push('requests', 'answers');
+  // Proposals need no memory of their own if the process has a gateway: they are the same bytes
+  // that the gateway has sent.
+  else if (parts.includes('consensus')) consumers.push('proposals');
+  if (!parts.includes('storage')) return consumers;
+  if (configured.memtableBytes === undefined) consumers.push('memtables');
+  if (configured.blockCacheBytes === undefined) consumers.push('blockCache');
+  if (configured.indexCacheBytes === undefined) consumers.push('indexCache');
+  return [...consumers, 'segments', 'ahead'];
 }
 
 /**
- * Divides `bytes` among the `unset` shares by weight. The other shares get Infinity. For those the
- * caller uses the operator's setting if there is one, and otherwise caps Infinity at the default
- * size.
+ * Divides `bytes` among the `consumers` by weight. Any other consumer gets Infinity, which the caller
+ * replaces with the operator's setting, or else caps at the default size.
  */
-function divideByWeight(bytes: number, unset: readonly Share[]): Readonly<Record<Share, number>> {
-  const sum = unset.reduce((total, share) => total + WEIGHTS[share], 0);
-  const shareOf = (share: Share): number =>
-    unset.includes(share) ? (bytes * WEIGHTS[share]) / sum : Number.POSITIVE_INFINITY;
+function divideByWeight(
+  bytes: number,
+  consumers: readonly Consumer[],
+): Readonly<Record<Consumer, number>> {
+  const sum = consumers.reduce((total, consumer) => total + WEIGHTS[consumer], 0);
+  const bytesOfConsumer = (consumer: Consumer): number =>
+    consumers.includes(consumer) ? (bytes * WEIGHTS[consumer]) / sum : Number.POSITIVE_INFINITY;
   return {
-    memtables: shareOf('memtables'),
-    blockCache: shareOf('blockCache'),
-    indexCache: shareOf('indexCache'),
-    segments: shareOf('segments'),
-    ahead: shareOf('ahead'),
-    requests: shareOf('requests'),
-    answers: shareOf('answers'),
-    proposals: shareOf('proposals'),
+    memtables: bytesOfConsumer('memtables'),
+    blockCache: bytesOfConsumer('blockCache'),
+    indexCache: bytesOfConsumer('indexCache'),
+    segments: bytesOfConsumer('segments'),
+    ahead: bytesOfConsumer('ahead'),
+    requests: bytesOfConsumer('requests'),
+    answers: bytesOfConsumer('answers'),
+    proposals: bytesOfConsumer('proposals'),
   };
 }
 
@@ -330,16 +348,19 @@ function divideByWeight(bytes: number, unset: readonly Share[]): Readonly<Record
  */
 function memtablesWithin(
   bytes: number,
-  set: Partial<MemorySettings>,
+  configured: Partial<MemorySettings>,
 ): Pick<MemorySettings, 'memtableBytes' | 'numMemtables'> {
   const sizeOf = (count: number): number =>
-    set.memtableBytes ??
+    configured.memtableBytes ??
     clamp(MEMTABLE_BYTES_MIN, bytes / (count + FLUSH_COPIES), DEFAULTS.memtableBytes);
   const candidateCounts =
-    set.numMemtables === undefined ? [DEFAULTS.numMemtables, 3] : [set.numMemtables];
+    configured.numMemtables === undefined ? [DEFAULTS.numMemtables, 3] : [configured.numMemtables];
   const numMemtables =
     candidateCounts.find((count) => sizeOf(count) >= MEMTABLE_BYTES_PREFERRED) ?? 2;
-  return { memtableBytes: sizeOf(numMemtables), numMemtables: set.numMemtables ?? numMemtables };
+  return {
+    memtableBytes: sizeOf(numMemtables),
+    numMemtables: configured.numMemtables ?? numMemtables,
+  };
 }
 
 function clamp(min: number, bytes: number, max: number): number {

@@ -36,7 +36,7 @@ import { logMeshEvent } from './link-logging.ts';
 import { PlainLinks } from './plain-links.ts';
 
 const FALLBACK_PORTS_MAX = 100;
-const NAME_CONFLICT_MS = 5_000;
+const NAME_CONFLICT_FATAL_MS = 5_000;
 /** A name conflict counts as over once no peer has refused this node's name for this long. */
 const NAME_CONFLICT_RESET_MS = 15_000;
 const OTHER_STORE_SUFFIX = 'but belongs to another store or has a different cluster_secret';
@@ -59,8 +59,8 @@ export interface MeshConnectionOptions {
   readonly group: string;
   readonly node: NodeId;
   /**
-   * Stands in for the MAC in frames within this process (see `FrameIdentity`). The links replace
-   * the tag in the frames that they send.
+   * A tag that stands in for the MAC in frames within this process (see `FrameIdentity`). The links
+   * replace this tag in the frames that they send.
    */
   readonly localTag: Uint8Array;
   /** Called when connectivity may have changed. */
@@ -81,41 +81,59 @@ export async function connectToMesh(
     ...(await readPeers(new NodeDisk(join(resolve(config.dataDir), node)))).endpoints,
     ...configuredEndpoints(config),
   ]);
-  const ownEndpoint = knownEndpoints.get(node);
-  const { linkHost: host = ownEndpoint?.host ?? config.host } = config;
+  const lastKnownOwnEndpoint = knownEndpoints.get(node);
+  const { linkHost: host = lastKnownOwnEndpoint?.host ?? config.host } = config;
   // Without a configured port, reuse this node's last known port, where the other nodes expect it.
   // If there is none, 0 selects any free port.
-  const firstPort = config.linkPort || ownEndpoint?.port || 0;
+  const firstPort = config.linkPort || lastKnownOwnEndpoint?.port || 0;
   // A node launched by `kvstore start` may change its port: if the reused port is taken, the node
   // tries the following ones and announces the new one. In all other cases only `firstPort` is
   // tried.
   const isPortFixed =
     firstPort === 0 || Boolean(config.linkPort) || !isLaunchedByStart(process.env);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
-  const alarm = OtherStoreAlarm.of(metrics, log);
-  const calledHere = new Set<string>();
+  const otherStoreAlarm = OtherStoreAlarm.of(metrics, log);
+  const namesExpectedHere = new Set<string>();
   // Handles an incoming link that this node refused. `call` is set for only two kinds of refusal.
   // If `why` is 'name', the caller expected another node, `call.to`, at this address. Otherwise the
   // caller has a different cluster secret.
-  const onRefused = ({ why, call, address = 'an unknown address' }: LinkRefusal): void => {
+  const onIncomingLinkRefused = ({
+    why,
+    call,
+    address = 'an unknown address',
+  }: LinkRefusal): void => {
     if (call === undefined) return;
-    if (why === 'name') calledHere.add(call.to);
-    else alarm.raise(`a node at ${address} is connecting to this node, ${OTHER_STORE_SUFFIX}`);
+    if (why === 'name') namesExpectedHere.add(call.to);
+    else
+      otherStoreAlarm.raise(
+        `a node at ${address} is connecting to this node, ${OTHER_STORE_SUFFIX}`,
+      );
   };
   const listener = await listen(
-    { config, group, node, secret, localTag, tls, plainLinks, metrics, log, onRefused },
+    {
+      config,
+      group,
+      node,
+      secret,
+      localTag,
+      tls,
+      plainLinks,
+      metrics,
+      log,
+      onRefused: onIncomingLinkRefused,
+    },
     host,
     firstPort,
     isPortFixed ? firstPort : firstPort + FALLBACK_PORTS_MAX,
   );
   const { port } = listener;
-  const advertisedHost = config.linkAddress ?? ownEndpoint?.host ?? host;
+  const advertisedHost = config.linkAddress ?? lastKnownOwnEndpoint?.host ?? host;
   // A wildcard host is advertised as '', which tells the other nodes to use the address that this
   // node connects from.
   const endpoint = { host: reachableHost(advertisedHost, ''), port };
   const peers = new MeshPeers(node, knownEndpoints);
   const nameConflicts = new NameConflictMonitor(node, stopOn(log));
-  const meshLane = (lane: keyof Lanes): MeshBus =>
+  const createLane = (lane: keyof Lanes): MeshBus =>
     new MeshBus({
       listener,
       lane: `mesh-${lane}`,
@@ -127,13 +145,13 @@ export async function connectToMesh(
         if (event.kind === 'lost' && event.why === 'taken') nameConflicts.recordRefusal();
         if (event.kind === 'failed' && event.why === 'secret') {
           const address = hostPort(event.endpoint.host, event.endpoint.port);
-          alarm.raise(
+          otherStoreAlarm.raise(
             `a node answers at ${address} in place of ${event.peer}, ${OTHER_STORE_SUFFIX}`,
           );
         }
       },
     });
-  const lanes = { data: meshLane('data'), control: meshLane('control') };
+  const lanes = { data: createLane('data'), control: createLane('control') };
   shutdown.add('links', async () => {
     await Promise.all([lanes.data.close(), lanes.control.close()]);
     await listener.close();
@@ -147,7 +165,7 @@ export async function connectToMesh(
     peers,
     plainLinks,
     endpoint: { host, port },
-    calledHere,
+    calledHere: namesExpectedHere,
     lanes: { ...lanes, tls },
     subjects: new Subjects(cluster, group),
     frames: (incarnation) =>
@@ -172,13 +190,13 @@ class NameConflictMonitor {
 
   /**
    * Records that a peer has closed a link because this node's name is taken. Stops the process once
-   * such refusals have continued for `NAME_CONFLICT_MS`.
+   * such refusals have continued for `NAME_CONFLICT_FATAL_MS`.
    */
   recordRefusal(): void {
     const nowMs = performance.now();
     if (nowMs - this.#lastRefusalMs > NAME_CONFLICT_RESET_MS) this.#firstRefusalMs = nowMs;
     this.#lastRefusalMs = nowMs;
-    if (nowMs - this.#firstRefusalMs < NAME_CONFLICT_MS) return;
+    if (nowMs - this.#firstRefusalMs < NAME_CONFLICT_FATAL_MS) return;
     this.#onFatal(
       new StartError(
         'NAME_IN_USE',

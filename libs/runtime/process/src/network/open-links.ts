@@ -65,7 +65,7 @@ export interface LinkedLanes {
   readonly link: string | undefined;
 }
 
-const OPERATIONS: Readonly<Record<keyof Lanes, ConsensusOperation>> = {
+const OPERATION_BY_LANE: Readonly<Record<keyof Lanes, ConsensusOperation>> = {
   data: ConsensusOperation.raft,
   control: ConsensusOperation.vote,
 };
@@ -93,7 +93,7 @@ export async function openLinks(options: LinksOptions): Promise<LinkedLanes> {
     await Promise.all([data.close(), control.close()]);
     await listener.close();
   });
-  observeLinks(metrics, { data, control });
+  registerLinkMetrics(metrics, { data, control });
   const address = linkAddress ?? reachableHost(host, hostname());
   return { lanes: { data, control }, link: hostPort(address, listener.port) };
 }
@@ -113,7 +113,7 @@ export async function listen(
     const remedy = 'Set nats_tls.cert_file and nats_tls.key_file, or remove link_port.';
     throw new StartError('CONFIGURATION', 'link_port needs nats_tls.cert_file', remedy);
   }
-  const refused = metrics.counter(
+  const refusalCounter = metrics.counter(
     'kvstore_links_refused_total',
     'Connections to link_port that were closed, because they failed authentication or violated the protocol.',
   );
@@ -133,7 +133,7 @@ export async function listen(
         host,
         port,
         onRefused: (refusal) => {
-          refused.add();
+          refusalCounter.add();
           logRefusal(refusal);
           options.onRefused?.(refusal);
         },
@@ -150,15 +150,15 @@ export async function listen(
 function linkedBus(lane: keyof Lanes, options: LinksOptions, listener: LinkListener): LinkedBus {
   const { config, group, node, lanes, log } = options;
   const subjects = new Subjects(config.cluster, group);
-  const ownSubject = subjects.consensus(node, OPERATIONS[lane]);
+  const ownSubject = subjects.consensus(node, OPERATION_BY_LANE[lane]);
   return new LinkedBus({
     // The NATS connection, which carries everything that does not go over a link.
     behind: lanes[lane],
     listener,
     lane,
-    peerOf: subjects.nodeExtractorFor(OPERATIONS[lane]),
+    peerOf: subjects.nodeExtractorFor(OPERATION_BY_LANE[lane]),
     acceptsSubject: (subject) => subject === ownSubject,
-    locate: (peer) => locate(peer, subjects, options),
+    locate: (peer) => requestLinkAddress(peer, subjects, options),
     // The control lane carries Raft's heartbeats.
     hasBeats: lane === 'control',
     onEvent: (event) => logLinkEvent(log, lane, event),
@@ -169,7 +169,7 @@ function linkedBus(lane: keyof Lanes, options: LinksOptions, listener: LinkListe
  * Asks `peer` for its link address. Returns 'none' if the peer accepts no links, and undefined if
  * it does not answer.
  */
-async function locate(
+async function requestLinkAddress(
   peer: string,
   subjects: Subjects,
   { lanes, frames }: LinksOptions,
@@ -190,7 +190,7 @@ async function locate(
 /** Help text of `kvstore_links_open`. */
 export const LINKS_OPEN = 'Open direct links from this process to other consensus processes.';
 
-function observeLinks(
+function registerLinkMetrics(
   metrics: MetricRegistry,
   lanes: Readonly<Record<keyof Lanes, LinkedBus>>,
 ): void {

@@ -29,7 +29,7 @@ import { RecentTerms, termBytes } from './recent-terms.ts';
 const TERM_BYTES_MAX = 4 * 1024 * 1024;
 /** The maximum number of indexes whose previous terms are read concurrently. */
 const READS_MAX = 8;
-const QUERY_BYTES_MAX = 16 * 1024;
+const REQUEST_BYTES_MAX = 16 * 1024;
 /** The size of one `KeyVersion` in a request to a storage, without its key. */
 const VERSION_BYTES = 10;
 const TIMEOUT_MS = 5_000;
@@ -42,10 +42,10 @@ export class LiveQueries {
    * index id. None is empty.
    */
   readonly #audiencesByNamespace = new Map<string, Map<string, IndexAudience>>();
-  readonly #reads = new Semaphore(READS_MAX);
+  readonly #readSlots = new Semaphore(READS_MAX);
   /** Caches the terms of recently changed keys. */
   readonly #recentTerms = new RecentTerms();
-  #prepared: readonly IndexAudience[] = [];
+  #preparedAudiences: readonly IndexAudience[] = [];
   #heldTermBytes = 0;
   #isVerifying = false;
 
@@ -83,19 +83,19 @@ export class LiveQueries {
    * index covers (the key is in the index's namespace and has its prefix). The terms are held until
    * `release`.
    */
-  async prepare(revisions: readonly (readonly Change[])[]): Promise<void> {
-    const covered = new Map<IndexAudience, Change[]>();
-    for (const revision of revisions) {
+  async prepare(changesByRevision: readonly (readonly Change[])[]): Promise<void> {
+    const changesByAudience = new Map<IndexAudience, Change[]>();
+    for (const revision of changesByRevision) {
       this.#forEachCovered(revision, (audience, change) => {
-        const changes = covered.get(audience);
-        if (changes === undefined) covered.set(audience, [change]);
+        const changes = changesByAudience.get(audience);
+        if (changes === undefined) changesByAudience.set(audience, [change]);
         else changes.push(change);
       });
     }
-    this.#prepared = [...covered.keys()];
+    this.#preparedAudiences = [...changesByAudience.keys()];
     await Promise.all(
-      Array.from(covered, ([audience, changes]) =>
-        this.#reads.run(async () => {
+      Array.from(changesByAudience, ([audience, changes]) =>
+        this.#readSlots.run(async () => {
           const isRead = await this.#readPrevious(audience, this.#changesToRead(audience, changes));
           if (!isRead) this.#dismissAudience(audience);
         }),
@@ -104,8 +104,8 @@ export class LiveQueries {
   }
 
   release(): void {
-    for (const audience of this.#prepared) audience.previousTerms.clear();
-    this.#prepared = [];
+    for (const audience of this.#preparedAudiences) audience.previousTerms.clear();
+    this.#preparedAudiences = [];
     this.#heldTermBytes = 0;
     this.#recentTerms.trim();
   }
@@ -194,17 +194,17 @@ export class LiveQueries {
    * failure, at the limit of memory, or if the index is gone.
    */
   async #readPrevious(audience: IndexAudience, changes: readonly Change[]): Promise<boolean> {
-    let next = 0;
-    while (next < changes.length && this.#heldTermBytes <= TERM_BYTES_MAX) {
-      const answer = await this.#readTerms(audience, previousVersions(changes, next));
+    let readCount = 0;
+    while (readCount < changes.length && this.#heldTermBytes <= TERM_BYTES_MAX) {
+      const answer = await this.#readTerms(audience, previousVersions(changes, readCount));
       if (isFailure(answer) || answer.result.terms === undefined) return false;
       for (const terms of answer.result.terms) {
         this.#heldTermBytes += termBytes(terms);
         if (this.#heldTermBytes > TERM_BYTES_MAX) return false;
-        audience.previousTerms.set(changes[next++] as Change, terms.map(mapKeyOf));
+        audience.previousTerms.set(changes[readCount++] as Change, terms.map(mapKeyOf));
       }
     }
-    return next === changes.length;
+    return readCount === changes.length;
   }
 
   /**
@@ -230,11 +230,14 @@ export class LiveQueries {
   }
 }
 
-/** Returns the key version preceding each change from `start` on, as many as fit in one query. */
+/**
+ * Returns the key version preceding each change from `start` on, as many as fit in one request to a
+ * storage.
+ */
 function previousVersions(changes: readonly Change[], start: number): KeyVersion[] {
   const versions: KeyVersion[] = [];
   let bytes = 0;
-  for (let at = start; at < changes.length && bytes < QUERY_BYTES_MAX; at++) {
+  for (let at = start; at < changes.length && bytes < REQUEST_BYTES_MAX; at++) {
     const { key, record } = changes[at] as Change;
     versions.push({ key, revision: (record.modRevision - 1) as Revision });
     bytes += VERSION_BYTES + key.length;
