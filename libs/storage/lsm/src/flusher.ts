@@ -58,9 +58,9 @@ export class Flusher {
   readonly #options: FlusherOptions;
   readonly #backoff: Backoff;
   readonly #queue: SealedMemtable[] = [];
-  #running: Promise<void> | undefined;
+  #flushLoop: Promise<void> | undefined;
   #error: Error | undefined;
-  /** Whether something waits for the queued memtables. */
+  /** Whether flushing skips its pauses until the queue is empty. See `hurry`. */
   #isUrgent = false;
   /** Set by `stop`. The queue is still flushed, but a failure is no longer retried. */
   #stopping = false;
@@ -70,9 +70,9 @@ export class Flusher {
    * Segments that are written but not in the manifest yet. If the commit failed, only the commit is
    * retried.
    */
-  #written: readonly SegmentReader[] = [];
+  #uncommittedSegments: readonly SegmentReader[] = [];
   /** The ids of the current segment and its value file. A retry reuses them, and replaces the files. */
-  #ids: { readonly segment: number; readonly values: number | undefined } | undefined;
+  #fileIds: { readonly segment: number; readonly values: number | undefined } | undefined;
 
   constructor(options: FlusherOptions) {
     this.#options = options;
@@ -88,7 +88,7 @@ export class Flusher {
     if (this.#ended) return;
     this.#queue.push(sealed);
     if (this.#queue.length > 1) this.hurry();
-    this.#running ??= this.#run();
+    this.#flushLoop ??= this.#run();
   }
 
   /**
@@ -107,9 +107,9 @@ export class Flusher {
     this.#stopping = true;
     this.hurry();
     this.#backoff.wake();
-    await this.#running;
-    for (const segment of this.#written) segment.close();
-    this.#written = [];
+    await this.#flushLoop;
+    for (const segment of this.#uncommittedSegments) segment.close();
+    this.#uncommittedSegments = [];
   }
 
   /** Ends flushing without another attempt. Resolves when nothing runs any more. */
@@ -125,18 +125,20 @@ export class Flusher {
       try {
         await this.#flush(sealed);
       } catch (error) {
-        await this.#failed(error instanceof Error ? error : new InvariantError(String(error)));
+        await this.#backOffOrEnd(
+          error instanceof Error ? error : new InvariantError(String(error)),
+        );
       }
     }
-    this.#running = undefined;
+    this.#flushLoop = undefined;
     this.#isUrgent = false;
   }
 
   async #flush(sealed: SealedMemtable): Promise<void> {
-    if (sealed.memtable.entries > 0 && this.#written.length === 0) {
-      this.#written = await this.#write(sealed);
+    if (sealed.memtable.entries > 0 && this.#uncommittedSegments.length === 0) {
+      this.#uncommittedSegments = await this.#write(sealed);
     }
-    const segments = this.#written;
+    const segments = this.#uncommittedSegments;
     const { position, owner } = sealed;
     const added = segments.map(({ metadata }) => metadata);
     // Segments and the manifest number their formats separately. `owner.format` is the segment
@@ -148,8 +150,8 @@ export class Flusher {
       ...(owner.format === 2 && { format: 3 as const }),
     };
     await this.#options.manifest.commit(edit);
-    this.#written = [];
-    this.#ids = undefined;
+    this.#uncommittedSegments = [];
+    this.#fileIds = undefined;
     this.#queue.shift();
     this.#error = undefined;
     this.#backoff.reset();
@@ -164,7 +166,7 @@ export class Flusher {
     // `supersededBytes`. Only segment format 2 supports value files.
     const wantsValueFile =
       valueBytesMax >= config.valueThreshold || justifiesValueFile(config, supersededBytes);
-    const ids = (this.#ids ??= {
+    const ids = (this.#fileIds ??= {
       segment: this.#options.nextId(),
       values: owner.format === 2 && wantsValueFile ? this.#options.nextId() : undefined,
     });
@@ -186,7 +188,7 @@ export class Flusher {
     return openReaders(segments, await segments.write(memtable.share(), options), caches);
   }
 
-  async #failed(error: Error): Promise<void> {
+  async #backOffOrEnd(error: Error): Promise<void> {
     const attemptWasLast = this.#stopping;
     this.#error = error;
     if (mustStop(error)) {

@@ -48,16 +48,19 @@ export interface HistoryRules {
   /** The key-value pair that holds the owner's state. It is rewritten whenever a log entry is applied. */
   readonly state: {
     readonly key: readonly number[];
-    /** Offset of the u64 watermark in its value. */
+    /** Offset of the u64 watermark in this pair's value. */
     readonly watermarkAt: number;
-    /** Offset of the u16 feature level in its value. */
+    /** Offset of the u16 feature level in this pair's value. */
     readonly levelAt: number;
     /**
-     * From this feature level on, every process can read a multi-level LSM tree, and segment files
-     * of format 2.
+     * The lowest feature level at which every process can read segment files of format 2, and a
+     * leveled LSM tree.
      */
     readonly levelOfFormat2: number;
-    /** From this feature level on, every process can read encrypted files. Defaults to `levelOfFormat2`. */
+    /**
+     * The lowest feature level at which every process can read encrypted files. Defaults to
+     * `levelOfFormat2`.
+     */
     readonly levelOfEncryption?: number;
   };
 }

@@ -58,7 +58,7 @@ export interface LsmOptions {
  * A memtable holds whole log entries, so it normally ends up somewhat over its limit. `#weightOf`
  * ignores this much excess.
  */
-const ORDINARY_ENTRY_BYTES = 1024 ** 2;
+const TOLERATED_EXCESS_BYTES = 1024 ** 2;
 
 interface Waiter {
   isReady(): boolean;
@@ -74,35 +74,35 @@ export class LsmEngine {
   readonly #flusher: Flusher;
   readonly #largeValueBurst: LargeValueBurst;
   readonly #garbage: FlushGarbage;
-  readonly #live: LiveSegments;
+  readonly #liveSegments: LiveSegments;
   readonly #filterPrefixLength: FilterPrefixLength;
   /** The current set of memtables and segments, which reads consult. */
-  #version: SuperVersion;
+  #superVersion: SuperVersion;
   #applied: LogPosition;
   /** Whether the current entry has writes and has not ended. */
   #withinEntry = false;
   /** Counts writes, so that a scan that continues after a write is noticed. */
-  #writes = 0;
+  #writeCount = 0;
   /** The total size of the log entries that were applied to the active memtable. */
   #logBytes = 0;
   #ageTimer: Timer | undefined;
   /** Whether a seal had to be postponed. It is tried again after each entry, flush and compaction. */
   #sealWanted = false;
-  #lastSealed: LogPosition | undefined;
+  #lastSealedPosition: LogPosition | undefined;
   #waiters: Waiter[] = [];
   /**
-   * Set once the engine is closed or discarded, or flushing has stopped permanently. Waiting
-   * callers are rejected with this error.
+   * The error with which waiting callers are rejected, once the engine is closed or discarded, or
+   * flushing has stopped permanently.
    */
-  #endReason: Error | undefined;
+  #terminationReason: Error | undefined;
   #closing: Promise<void> | undefined;
 
   private constructor(options: LsmOptions, caches: SegmentCaches, live: LiveSegments) {
     this.#options = options;
-    this.#live = live;
+    this.#liveSegments = live;
     this.#caches = caches;
     this.#filterPrefixLength = filterPrefixLengthOf(options.keys);
-    this.#version = new SuperVersion(this.#freshMemtable(), [], live.levels);
+    this.#superVersion = new SuperVersion(this.#freshMemtable(), [], live.levels);
     this.#applied = live.state.position;
     this.#largeValueBurst = new LargeValueBurst(options.timers, () => this.#flushBurst());
     this.#garbage = new FlushGarbage(options.timers, () => options.onGarbage?.());
@@ -116,10 +116,10 @@ export class LsmEngine {
       history: options.keys.history,
       nextId: () => live.nextId(),
       onFlushed: (sealed, segments, edit) => this.#onFlushed(sealed, segments, edit),
-      onEnd: (error) => this.#end(error),
+      onEnd: (error) => this.#terminate(error),
       onFatal: (error) => options.onFatal(error),
     });
-    this.#applyOwnerState(this.#ownerState());
+    this.#applyOwnerState(this.#readOwnerState());
     live.onFilesRemoved = () => this.#settleWaiters();
     live.onCompacted = () => this.#onCompacted();
     live.onIdle = () => this.#resizeCache();
@@ -153,26 +153,26 @@ export class LsmEngine {
 
   /** The last entry whose effects survive a crash. */
   get durable(): LogPosition {
-    return this.#live.state.position;
+    return this.#liveSegments.state.position;
   }
 
   get statistics(): LsmStatistics {
-    const { segments } = this.#live.state;
+    const { segments } = this.#liveSegments.state;
     return {
       segments: segments.length,
       segmentBytes: segments.reduce((sum, { bytes }) => sum + bytes, 0),
       memtableBytes: this.#memtableBytes(),
-      sealedMemtables: this.#version.sealed.length,
+      sealedMemtables: this.#superVersion.sealed.length,
       levels: levelSizes(segments),
       valueFiles: valueFileStatistics(segments),
-      writeLimit: this.#live.writeLimit,
+      writeLimit: this.#liveSegments.writeLimit,
       blockCache: this.#caches.blocks.statistics,
       blockCacheLimit: this.#caches.blocks.bytesMax,
       indexCache: this.#caches.indexes.statistics,
       flushError: this.#flusher.error?.message,
-      compactionError: this.#live.compactionError?.message,
-      flushedBytes: this.#live.flushedBytes,
-      compaction: this.#live.compactionWork,
+      compactionError: this.#liveSegments.compactionError?.message,
+      flushedBytes: this.#liveSegments.flushedBytes,
+      compaction: this.#liveSegments.compactionWork,
     };
   }
 
@@ -186,12 +186,12 @@ export class LsmEngine {
    * Everything that is durable: the live segments, and the position up to which they are complete.
    */
   get live(): ManifestState {
-    return this.#live.state;
+    return this.#liveSegments.state;
   }
 
   /** The live files, plus replaced unencrypted files that are not deleted yet. */
   get files(): readonly SegmentMetadata[] {
-    return [...this.live.segments, ...this.#live.retiredFiles.filter(isPlain)];
+    return [...this.live.segments, ...this.#liveSegments.retiredFiles.filter(isPlain)];
   }
 
   /**
@@ -199,9 +199,9 @@ export class LsmEngine {
    * compaction replaces them.
    */
   hold(): { readonly live: ManifestState; readonly release: () => void } {
-    const { levels } = this.#live;
-    this.#live.hold(levels);
-    return { live: this.live, release: () => this.#live.release(levels) };
+    const { levels } = this.#liveSegments;
+    this.#liveSegments.hold(levels);
+    return { live: this.live, release: () => this.#liveSegments.release(levels) };
   }
 
   /**
@@ -210,12 +210,14 @@ export class LsmEngine {
    */
   get isStalled(): boolean {
     let sealed = 0;
-    for (const memtable of this.#version.sealed) sealed += this.#weightOf(memtable);
-    return sealed >= this.#options.config.numMemtables || this.#live.writeLimit === 'stopped';
+    for (const memtable of this.#superVersion.sealed) sealed += this.#weightOf(memtable);
+    return (
+      sealed >= this.#options.config.numMemtables || this.#liveSegments.writeLimit === 'stopped'
+    );
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    const stored = this.#version.find(key, this.#filterPrefixLength);
+    const stored = this.#superVersion.find(key, this.#filterPrefixLength);
     return stored === TOMBSTONE ? undefined : stored;
   }
 
@@ -229,13 +231,13 @@ export class LsmEngine {
    */
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {
     assert(prefixLength <= from.length, 'the prefix must not be longer than its key');
-    const filterPrefix = this.#filterPrefixLength(from);
-    const filtered = filterPrefix > 0 && filterPrefix <= prefixLength;
-    const cursor = this.#version.cursor({
+    const filterPrefixBytes = this.#filterPrefixLength(from);
+    const canUseFilters = filterPrefixBytes > 0 && filterPrefixBytes <= prefixLength;
+    const cursor = this.#superVersion.cursor({
       from,
       to: prefixEnd(from, prefixLength),
       reverse: false,
-      prefix: filtered ? hashPrefix(from, filterPrefix) : undefined,
+      prefix: canUseFilters ? hashPrefix(from, filterPrefixBytes) : undefined,
     });
     // Skip tombstones, which have a negative value length.
     while (!cursor.done && cursor.entry.valueLength < 0) cursor.next();
@@ -250,8 +252,8 @@ export class LsmEngine {
    */
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     assert(prefixLength <= from.length, 'the prefix must not be longer than its key');
-    const filterPrefix = this.#filterPrefixLength(from);
-    const stored = this.#version.newest(from, prefixLength, filterPrefix);
+    const filterPrefixBytes = this.#filterPrefixLength(from);
+    const stored = this.#superVersion.newest(from, prefixLength, filterPrefixBytes);
     assert(stored !== TOMBSTONE, 'a key that is written once was deleted');
     return stored;
   }
@@ -268,27 +270,27 @@ export class LsmEngine {
    */
   cursor(bounds: KeyBounds): PairCursor {
     const { from, to, reverse = false } = bounds;
-    const merged = this.#version.cursor({ from, to, reverse, prefix: undefined });
-    const { levels } = this.#version;
-    const writes = this.#writes;
-    this.#live.hold(levels);
+    const merged = this.#superVersion.cursor({ from, to, reverse, prefix: undefined });
+    const { levels } = this.#superVersion;
+    const writeCountAtOpen = this.#writeCount;
+    this.#liveSegments.hold(levels);
     return new PairCursor(merged, {
-      isCurrent: () => this.#writes === writes,
-      release: () => this.#live.release(levels),
+      isCurrent: () => this.#writeCount === writeCountAtOpen,
+      release: () => this.#liveSegments.release(levels),
     });
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
     this.#withinEntry = true;
-    this.#writes += 1;
-    this.#version.active.put(key, value);
+    this.#writeCount += 1;
+    this.#superVersion.active.put(key, value);
     this.#largeValueBurst.recordWrite(value.length);
   }
 
   delete(key: Uint8Array): void {
     this.#withinEntry = true;
-    this.#writes += 1;
-    this.#version.active.put(key, TOMBSTONE);
+    this.#writeCount += 1;
+    this.#superVersion.active.put(key, TOMBSTONE);
   }
 
   /** Ends the entry at `position`, which must follow `applied`. Its body has `logBytes` bytes. */
@@ -303,14 +305,15 @@ export class LsmEngine {
       this.#sealWhenPossible();
     });
     const { memtableBytes, memtableLogBytes } = this.#options.config;
-    const full = this.#version.active.bytes >= memtableBytes || this.#logBytes >= memtableLogBytes;
+    const full =
+      this.#superVersion.active.bytes >= memtableBytes || this.#logBytes >= memtableLogBytes;
     if (full || this.#sealWanted) this.#sealWhenPossible();
     this.#resizeCache();
   }
 
   /** Resolves when `isStalled` is false. Rejects if flushing has stopped permanently. */
   async whenWritable(): Promise<void> {
-    await this.#wait(() => !this.isStalled);
+    await this.#waitUntil(() => !this.isStalled);
   }
 
   /**
@@ -319,9 +322,9 @@ export class LsmEngine {
    */
   async flush(): Promise<void> {
     const target = this.#applied.index;
-    if (this.#hasUnsealed()) this.#sealWhenPossible();
+    if (this.#hasUnsealedEntries()) this.#sealWhenPossible();
     this.#flusher.hurry();
-    await this.#wait(() => this.durable.index >= target);
+    await this.#waitUntil(() => this.durable.index >= target);
   }
 
   /**
@@ -332,13 +335,13 @@ export class LsmEngine {
    */
   async reseal(rewrap: Rewrap): Promise<boolean> {
     await this.flush();
-    if (!this.#live.mayEncrypt) return false;
-    this.#live.compactor.startRewritingPlaintext();
-    await this.#wait(() => !this.files.some(isPlain));
-    const keys = await RewrappedKeys.of(this.live.segments, rewrap);
-    this.#live.compactor.queueRewrappedKeys(keys);
+    if (!this.#liveSegments.mayEncrypt) return false;
+    this.#liveSegments.compactor.startRewritingPlaintext();
+    await this.#waitUntil(() => !this.files.some(isPlain));
+    const rewrappedKeys = await RewrappedKeys.of(this.live.segments, rewrap);
+    this.#liveSegments.compactor.queueRewrappedKeys(rewrappedKeys);
     // `applyTo` changes nothing: it returns the segments whose key has yet to be replaced.
-    await this.#wait(() => keys.applyTo(this.live.segments).length === 0);
+    await this.#waitUntil(() => rewrappedKeys.applyTo(this.live.segments).length === 0);
     if (this.#closing !== undefined) throw new Error('the engine is closing');
     // Erase the manifest's earlier states, which have the data keys under the old master key.
     await this.#options.manifest.vacuum();
@@ -364,28 +367,28 @@ export class LsmEngine {
 
   async #discard(): Promise<void> {
     this.#ageTimer?.cancel();
-    this.#end(new Error('the engine is discarded'));
+    this.#terminate(new Error('the engine is discarded'));
     await this.#flusher.abandon();
-    await this.#live.stop();
-    this.#live.close();
+    await this.#liveSegments.stop();
+    this.#liveSegments.close();
   }
 
   async #close(): Promise<void> {
-    if (this.#endReason === undefined && this.#hasUnsealed()) this.#seal();
-    await this.#live.stop();
+    if (this.#terminationReason === undefined && this.#hasUnsealedEntries()) this.#seal();
+    await this.#liveSegments.stop();
     await this.#flusher.stop();
     this.#ageTimer?.cancel();
     await this.#options.manifest.close();
     await this.#options.segments.close();
-    this.#live.close();
-    const failure = this.#endReason;
-    this.#end(failure ?? new Error('the engine is closed'));
+    this.#liveSegments.close();
+    const failure = this.#terminationReason;
+    this.#terminate(failure ?? new Error('the engine is closed'));
     if (failure !== undefined) throw failure;
   }
 
   /** Whether an ended entry is neither in a sealed memtable nor durable. */
-  #hasUnsealed(): boolean {
-    return (this.#lastSealed ?? this.durable).index < this.#applied.index;
+  #hasUnsealedEntries(): boolean {
+    return (this.#lastSealedPosition ?? this.durable).index < this.#applied.index;
   }
 
   /**
@@ -397,7 +400,7 @@ export class LsmEngine {
     this.#sealWhenPossible();
     // A rejection can be ignored: either the engine was closed, or `onFatal` has received the
     // error.
-    this.#wait(() => this.durable.index >= target).then(
+    this.#waitUntil(() => this.durable.index >= target).then(
       () => this.#garbage.requestCollection(),
       () => undefined,
     );
@@ -405,22 +408,22 @@ export class LsmEngine {
 
   #sealWhenPossible(): void {
     this.#sealWanted = true;
-    if (this.#withinEntry || this.isStalled || this.#endReason !== undefined) return;
+    if (this.#withinEntry || this.isStalled || this.#terminationReason !== undefined) return;
     if (this.#closing !== undefined) return;
-    if (this.#hasUnsealed()) this.#seal();
+    if (this.#hasUnsealedEntries()) this.#seal();
     this.#sealWanted = false;
   }
 
   #seal(): void {
-    const memtable = this.#version.active;
-    const owner = this.#ownerState();
+    const memtable = this.#superVersion.active;
+    const ownerSettings = this.#readOwnerState();
     const logBytes = this.#logBytes;
     this.#ageTimer?.cancel();
     this.#ageTimer = undefined;
     this.#logBytes = 0;
-    this.#lastSealed = this.#applied;
-    this.#version = this.#version.seal(this.#freshMemtable());
-    this.#flusher.enqueue({ memtable, position: this.#applied, logBytes, owner });
+    this.#lastSealedPosition = this.#applied;
+    this.#superVersion = this.#superVersion.seal(this.#freshMemtable());
+    this.#flusher.enqueue({ memtable, position: this.#applied, logBytes, owner: ownerSettings });
     if (this.isStalled) this.#flusher.hurry();
     this.#resizeCache();
   }
@@ -429,12 +432,12 @@ export class LsmEngine {
   #weightOf({ bytes }: Memtable): number {
     return Math.max(
       1,
-      Math.floor((bytes - ORDINARY_ENTRY_BYTES) / this.#options.config.memtableBytes),
+      Math.floor((bytes - TOLERATED_EXCESS_BYTES) / this.#options.config.memtableBytes),
     );
   }
 
   #memtableBytes(): number {
-    const { active, sealed } = this.#version;
+    const { active, sealed } = this.#superVersion;
     return sealed.reduce((sum, memtable) => sum + memtable.bytes, active.bytes);
   }
 
@@ -446,8 +449,8 @@ export class LsmEngine {
     const { config } = this.#options;
     if (config.poolBytes === 0) return;
     // The last sealed memtable is the oldest, which is flushed first.
-    const flushingBytes = this.#version.sealed.at(-1)?.bytes ?? 0;
-    const isMerging = this.#live.compactionWork.isRunning;
+    const flushingBytes = this.#superVersion.sealed.at(-1)?.bytes ?? 0;
+    const isMerging = this.#liveSegments.compactionWork.isRunning;
     const memtableBytes = this.#memtableBytes();
     this.#caches.blocks.resize(cacheLimit(config, { memtableBytes, flushingBytes, isMerging }));
   }
@@ -455,9 +458,9 @@ export class LsmEngine {
   #onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
     assert(sealed.position.index > this.durable.index, 'a flush must advance the durable index');
     this.#applyOwnerState(sealed.owner);
-    this.#live.recordFlush(segments, edit);
-    this.#version = this.#version.withFlushed(sealed.memtable, this.#live.levels);
-    if (this.#endReason === undefined)
+    this.#liveSegments.recordFlush(segments, edit);
+    this.#superVersion = this.#superVersion.withFlushed(sealed.memtable, this.#liveSegments.levels);
+    if (this.#terminationReason === undefined)
       this.#garbage.recordFlush(sealed.memtable.bytes, sealed.logBytes);
     if (this.#sealWanted) this.#sealWhenPossible();
     this.#resizeCache();
@@ -466,16 +469,16 @@ export class LsmEngine {
   }
 
   /**
-   * Puts the settings from `#ownerState` into effect, once the state that they were read from is on
+   * Puts the settings from `#readOwnerState` into effect, once the state that they were read from is on
    * disk.
    */
   #applyOwnerState(durable: OwnerState): void {
-    this.#live.watermark = durable.watermark;
-    this.#live.mayEncrypt = durable.mayEncrypt;
+    this.#liveSegments.watermark = durable.watermark;
+    this.#liveSegments.mayEncrypt = durable.mayEncrypt;
   }
 
   #onCompacted(): void {
-    this.#version = this.#version.withLevels(this.#live.levels);
+    this.#superVersion = this.#superVersion.withLevels(this.#liveSegments.levels);
     if (this.#sealWanted) this.#sealWhenPossible();
     this.#settleWaiters();
   }
@@ -484,25 +487,25 @@ export class LsmEngine {
    * Reads the settings that follow from the owner's stored state: the watermark (the oldest
    * readable revision), the segment format, and whether encryption is allowed.
    */
-  #ownerState(): OwnerState {
-    const owner = ownerState(this.#options.keys, (key) => this.get(key));
+  #readOwnerState(): OwnerState {
+    const ownerSettings = ownerState(this.#options.keys, (key) => this.get(key));
     // Encryption needs segment format 2. Both are normally used only from a certain feature level
     // on, so that older releases can read the files until then. But a new cluster takes writes
     // before its level rises, and would store them unencrypted. So a store that was created with an
     // encryption key encrypts from the start: no older release has to read it. Such a store is
     // recognized by having no plaintext segment.
     const beganWithKey = this.#options.segments.encrypts && !this.live.segments.some(isPlain);
-    return beganWithKey ? { ...owner, format: 2, mayEncrypt: true } : owner;
+    return beganWithKey ? { ...ownerSettings, format: 2, mayEncrypt: true } : ownerSettings;
   }
 
-  #end(error: Error): void {
-    this.#endReason ??= error;
+  #terminate(error: Error): void {
+    this.#terminationReason ??= error;
     this.#largeValueBurst.stop();
     this.#garbage.stop();
     this.#settleWaiters();
   }
 
-  #wait(ready: () => boolean): Promise<void> {
+  #waitUntil(ready: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiters.push({ isReady: ready, resolve, reject });
       this.#settleWaiters();
@@ -514,7 +517,7 @@ export class LsmEngine {
     this.#waiters = [];
     for (const waiter of waiting) {
       if (waiter.isReady()) waiter.resolve();
-      else if (this.#endReason !== undefined) waiter.reject(this.#endReason);
+      else if (this.#terminationReason !== undefined) waiter.reject(this.#terminationReason);
       else this.#waiters.push(waiter);
     }
   }

@@ -60,14 +60,14 @@ export class LsmStore {
   #engine: LsmEngine;
   /** Verifies the checksums of the live files in the background. */
   #scrubber: Scrubber;
-  #damage: Error | undefined;
+  #distrustReason: Error | undefined;
   #replacing: Promise<void> | undefined;
   /** The last call of `fence` or `unfence`. These run one after another. */
-  #fenceUpdate: Promise<void> = Promise.resolve();
+  #fenceQueueTail: Promise<void> = Promise.resolve();
 
-  private constructor(options: LsmStoreOptions, open: OpenFiles, engine: LsmEngine) {
+  private constructor(options: LsmStoreOptions, openFiles: OpenFiles, engine: LsmEngine) {
     this.#options = options;
-    this.#openFiles = open;
+    this.#openFiles = openFiles;
     this.#engine = this.#forwardDurable(engine);
     this.#scrubber = this.#startScrubber();
   }
@@ -78,15 +78,18 @@ export class LsmStore {
     // does.
     const fatalHandler = { current: options.onFatal };
     const onFatal = (error: Error): void => fatalHandler.current(error);
-    const { open, engine, damage } = await openOrSetAside(options, onFatal).catch(
-      async (error: unknown) => {
-        await options.files.close();
-        throw error;
-      },
-    );
-    const store = new LsmStore(options, open, engine);
+    const {
+      open: openFiles,
+      engine,
+      damage,
+    } = await openOrSetAside(options, onFatal).catch(async (error: unknown) => {
+      await options.files.close();
+      throw error;
+    });
+    const store = new LsmStore(options, openFiles, engine);
     const { fenceReason } = options.files;
-    store.#damage = damage ?? (fenceReason === undefined ? undefined : new Error(fenceReason));
+    store.#distrustReason =
+      damage ?? (fenceReason === undefined ? undefined : new Error(fenceReason));
     fatalHandler.current = (error) => store.#onEngineFailure(engine, error);
     return store;
   }
@@ -96,7 +99,7 @@ export class LsmStore {
    * earlier process.
    */
   get damage(): Error | undefined {
-    return this.#damage;
+    return this.#distrustReason;
   }
 
   /** Whether the error means that stored data is corrupt, and must be rebuilt. */
@@ -202,8 +205,8 @@ export class LsmStore {
   async reseal(rewrap: Rewrap): Promise<boolean> {
     for (;;) {
       await this.#replacing;
-      if (this.#damage !== undefined) {
-        throw new Error(`the storage is being rebuilt: ${this.#damage.message}`);
+      if (this.#distrustReason !== undefined) {
+        throw new Error(`the storage is being rebuilt: ${this.#distrustReason.message}`);
       }
       const engine = this.#engine;
       try {
@@ -226,9 +229,9 @@ export class LsmStore {
   async close(): Promise<void> {
     await this.#replacing?.catch(() => undefined);
     this.#scrubber.stop();
-    await this.#fenceUpdate;
+    await this.#fenceQueueTail;
     try {
-      if (this.#damage === undefined) {
+      if (this.#distrustReason === undefined) {
         await this.#engine.close();
       } else {
         // Discard instead of closing: closing would flush, and data that must not be served need
@@ -257,8 +260,9 @@ export class LsmStore {
   }
 
   /**
-   * Prepares to receive the snapshot that `manifest` describes. Throws `DecodeError` if it is
-   * invalid. If its files cannot be decrypted here, it rejects before anything is changed.
+   * Prepares to receive a snapshot. `manifest` is the snapshot's encoded description. Throws
+   * `DecodeError` if that is invalid. If the snapshot's files cannot be decrypted here, the call
+   * rejects before anything is changed.
    */
   async receive(manifest: Uint8Array): Promise<ReceivedSnapshot> {
     const state = decodeSnapshotManifest(manifest);
@@ -275,19 +279,19 @@ export class LsmStore {
 
   /** Marks the data as not trusted. When this resolves, the fence survives a crash. */
   fence(reason: Error): Promise<void> {
-    this.#damage = reason;
+    this.#distrustReason = reason;
     return this.#queueFenceUpdate((files) => files.fence(reason.message));
   }
 
   /** Removes the fence: the data can be trusted. */
   unfence(): Promise<void> {
-    this.#damage = undefined;
+    this.#distrustReason = undefined;
     return this.#queueFenceUpdate((files) => files.unfence());
   }
 
   #queueFenceUpdate(step: (files: EngineFiles) => Promise<void>): Promise<void> {
-    const updated = this.#fenceUpdate.then(() => step(this.#options.files));
-    this.#fenceUpdate = updated.catch(() => undefined);
+    const updated = this.#fenceQueueTail.then(() => step(this.#options.files));
+    this.#fenceQueueTail = updated.catch(() => undefined);
     return updated;
   }
 
@@ -310,7 +314,7 @@ export class LsmStore {
     return this.#replace(async () => {
       const { manifest } = this.#openFiles;
       try {
-        if (this.#damage !== undefined) await this.#options.files.copyAside();
+        if (this.#distrustReason !== undefined) await this.#options.files.copyAside();
         const adopted = await this.#options.files.incoming.adopt(state.segments);
         await manifest.replace({ ...state, segments: adopted });
       } finally {
@@ -371,13 +375,13 @@ export class LsmStore {
     // The final error handler needs the engine, so it is swapped in once the engine exists.
     const fatalHandler = { current: this.#options.onFatal };
     const opened = await openOrSetAside(this.#options, (error) => fatalHandler.current(error));
-    const { open, engine, damage } = opened;
+    const { open: openFiles, engine, damage } = opened;
     fatalHandler.current = (error) => this.#onEngineFailure(engine, error);
-    this.#openFiles = open;
+    this.#openFiles = openFiles;
     this.#engine = this.#forwardDurable(engine);
     this.#scrubber = this.#startScrubber();
     if (damage === undefined) return;
-    this.#damage = damage;
+    this.#distrustReason = damage;
     throw damage;
   }
 
@@ -400,7 +404,7 @@ export class LsmStore {
     const isReplaced = engine !== this.#engine || this.#replacing !== undefined;
     // Ignore damage to data that was replaced or is not served. Any other error, such as a failed
     // fsync, is still fatal.
-    if ((isReplaced || this.#damage !== undefined) && isDamage(error)) return;
+    if ((isReplaced || this.#distrustReason !== undefined) && isDamage(error)) return;
     this.#options.onFatal(error);
   }
 }
@@ -434,14 +438,14 @@ async function openEngine(
   onFatal: (error: Error) => void,
 ): Promise<Pick<Opened, 'open' | 'engine'>> {
   let errorWhileOpening: Error | undefined;
-  // Until the engine is open, the handler only remembers the first error. Afterwards the handler is
-  // `onFatal`.
+  // `failure.current` is the error handler. Until the engine is open, it only remembers the first
+  // error. Afterwards the handler is `onFatal`.
   const failure = { current: (error: Error): void => void (errorWhileOpening ??= error) };
   const reportFailure = (error: Error): void => failure.current(error);
-  const open = await files.open(reportFailure);
+  const openFiles = await files.open(reportFailure);
   try {
     const engine = await LsmEngine.open({
-      ...open,
+      ...openFiles,
       config,
       timers,
       label,
@@ -454,9 +458,9 @@ async function openEngine(
       throw errorWhileOpening;
     }
     failure.current = onFatal;
-    return { open, engine };
+    return { open: openFiles, engine };
   } catch (error) {
-    await closeFiles(open);
+    await closeFiles(openFiles);
     throw error;
   }
 }

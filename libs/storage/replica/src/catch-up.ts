@@ -3,9 +3,9 @@
  *
  * Entries broadcast by the leader may get lost. If committed entries are missing and nothing was
  * applied for `PULL_DELAY_MS`, they are pulled. A round tries each source once: the consensus of
- * the local node, those of the other nodes, and the archive. After a full round without success
- * there is a pause. After two such rounds, if consensus says that its log begins above the needed
- * entry, a snapshot is requested.
+ * the local node, those of the other nodes, and the archive. After a full round without success,
+ * the next one waits for `RETRY_DELAY_MS`. After two such rounds, if consensus says that its log begins
+ * above the needed entry, a snapshot is requested.
  */
 import { Limits, type LogEntry } from '@kvstore/contract';
 import { logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -13,6 +13,7 @@ import type { ConsensusPulls } from './consensus-pulls.ts';
 import type { EntryArchive } from './entry-archive.ts';
 
 export interface CatchUpOptions {
+  /** The client that fetches entries from the consensus processes. */
   readonly pulls: Pick<ConsensusPulls, 'nodes' | 'pull'>;
   readonly archive: EntryArchive | undefined;
   readonly timers: Timers;
@@ -33,16 +34,16 @@ export interface CatchUpOptions {
 }
 
 const PULL_DELAY_MS = 5;
-const PAUSE_MS = 50;
+const RETRY_DELAY_MS = 50;
 /** Rounds without success before a snapshot is requested. */
 const ROUNDS_BEFORE_SNAPSHOT = 2;
 
 export class CatchUp {
   readonly #options: CatchUpOptions;
   #target: LogIndex = logIndex(0);
-  /** The applied index when the timer for `#check` was set. Undefined while no timer is pending. */
+  /** The applied index when the timer for `#pullIfStalled` was set. Undefined while no timer is pending. */
   #appliedWhenScheduled: LogIndex | undefined;
-  #pulling = false;
+  #isPulling = false;
   /**
    * The source to pull from, as a position in `pulls.nodes`. The position after the last node
    * stands for the archive.
@@ -55,7 +56,7 @@ export class CatchUp {
    * Epoch of the archive, from the leader's latest mark (commit announcement). 0: there is none.
    * Undefined: no mark has come yet.
    */
-  #epoch: number | undefined;
+  #archiveEpoch: number | undefined;
   archiveReads = 0;
 
   constructor(options: CatchUpOptions) {
@@ -67,13 +68,16 @@ export class CatchUp {
     return this.#target;
   }
 
-  /** Records that entries up to `index` are committed, and this replica has to apply them. */
+  /**
+   * Records that the entries up to `index` are committed. Any that are missing will be pulled,
+   * unless they arrive by themselves.
+   */
   need(index: LogIndex): void {
     if (index > this.#target) this.#target = index;
     if (
       this.#target <= this.#options.applied() ||
       this.#appliedWhenScheduled !== undefined ||
-      this.#pulling
+      this.#isPulling
     ) {
       return;
     }
@@ -82,7 +86,7 @@ export class CatchUp {
 
   /** Records the archive's newest epoch, as named by a mark. */
   recordEpoch(epoch: number): void {
-    this.#epoch = Math.max(epoch, this.#epoch ?? 0);
+    this.#archiveEpoch = Math.max(epoch, this.#archiveEpoch ?? 0);
   }
 
   /**
@@ -92,21 +96,22 @@ export class CatchUp {
    */
   async firstIndex(): Promise<LogIndex | undefined> {
     const { pulls, archive } = this.#options;
-    const start = logIndex(1);
-    let first: LogIndex | undefined;
+    const indexOne = logIndex(1);
+    let lowestLogStart: LogIndex | undefined;
     for (const node of pulls.nodes) {
-      const reply = await pulls.pull(node, start, 1);
+      const reply = await pulls.pull(node, indexOne, 1);
       if (reply === undefined) continue;
-      if (reply.entries[0]?.index === start) return start;
+      if (reply.entries[0]?.index === indexOne) return indexOne;
       // Ignore a log that claims to begin at index 1 but did not return that entry. Such a reply
       // comes from a member that has just joined, and has no entries yet.
       const { firstIndex } = reply;
-      if (firstIndex > start && (first === undefined || firstIndex < first)) first = firstIndex;
+      if (firstIndex > indexOne && (lowestLogStart === undefined || firstIndex < lowestLogStart))
+        lowestLogStart = firstIndex;
     }
-    if (archive === undefined || !this.#epoch) return first;
+    if (archive === undefined || !this.#archiveEpoch) return lowestLogStart;
     this.archiveReads += 1;
-    const [archived] = await archive.read(this.#epoch, start, 1);
-    return archived?.index === start ? start : first;
+    const [archived] = await archive.read(this.#archiveEpoch, indexOne, 1);
+    return archived?.index === indexOne ? indexOne : lowestLogStart;
   }
 
   stop(): void {
@@ -115,30 +120,31 @@ export class CatchUp {
 
   #scheduleCheck(delayMs: number): void {
     this.#appliedWhenScheduled = this.#options.applied();
-    this.#options.timers.after(delayMs, () => this.#check());
+    this.#options.timers.after(delayMs, () => this.#pullIfStalled());
   }
 
   /**
    * Starts pulling if entries are still missing and none was applied since the timer was set. If
    * entries are still arriving, or pulling is paused, checks again later.
    */
-  #check(): void {
+  #pullIfStalled(): void {
     const appliedWhenScheduled = this.#appliedWhenScheduled;
     this.#appliedWhenScheduled = undefined;
     const applied = this.#options.applied();
     if (this.#stopped || applied >= this.#target) return;
     if (applied !== appliedWhenScheduled || this.#options.isPaused()) {
-      this.#scheduleCheck(applied !== appliedWhenScheduled ? PULL_DELAY_MS : PAUSE_MS);
+      this.#scheduleCheck(applied !== appliedWhenScheduled ? PULL_DELAY_MS : RETRY_DELAY_MS);
       return;
     }
-    this.#pulling = true;
+    this.#isPulling = true;
     this.#pullAll()
       .catch((error: unknown) => {
         if (!this.#stopped) this.#options.onFatal(error);
       })
       .finally(() => {
-        this.#pulling = false;
-        if (!this.#stopped && this.#options.applied() < this.#target) this.#scheduleCheck(PAUSE_MS);
+        this.#isPulling = false;
+        if (!this.#stopped && this.#options.applied() < this.#target)
+          this.#scheduleCheck(RETRY_DELAY_MS);
       });
   }
 
@@ -150,15 +156,15 @@ export class CatchUp {
     let failedSources = 0;
     let lowestFirstIndex: LogIndex | undefined;
     while (!this.#stopped && !this.#options.isPaused() && this.#options.applied() < this.#target) {
-      const before = this.#options.applied();
-      const firstIndex = await this.#pullOnce(logIndex(before + 1));
-      if (this.#options.applied() !== before) {
+      const appliedBefore = this.#options.applied();
+      const firstIndex = await this.#pullOnce(logIndex(appliedBefore + 1));
+      if (this.#options.applied() !== appliedBefore) {
         failedSources = 0;
         lowestFirstIndex = undefined;
         this.#compactedRounds = 0;
         continue;
       }
-      const isCompacted = firstIndex !== undefined && firstIndex > before + 1;
+      const isCompacted = firstIndex !== undefined && firstIndex > appliedBefore + 1;
       if (isCompacted && (lowestFirstIndex === undefined || firstIndex < lowestFirstIndex))
         lowestFirstIndex = firstIndex;
       this.#currentSource = (this.#currentSource + 1) % this.#sourceCount;
@@ -176,7 +182,7 @@ export class CatchUp {
    * first mark, because the archive cannot be read without its epoch.
    */
   async #endRound(lowestFirstIndex: LogIndex | undefined): Promise<void> {
-    if (this.#options.archive !== undefined && this.#epoch === undefined) return;
+    if (this.#options.archive !== undefined && this.#archiveEpoch === undefined) return;
     this.#compactedRounds = lowestFirstIndex === undefined ? 0 : this.#compactedRounds + 1;
     if (lowestFirstIndex === undefined || this.#compactedRounds < ROUNDS_BEFORE_SNAPSHOT) return;
     this.#compactedRounds = 0;
@@ -186,7 +192,7 @@ export class CatchUp {
   /** The number of sources: the consensus nodes, then the archive. */
   get #sourceCount(): number {
     const { pulls, archive } = this.#options;
-    return pulls.nodes.length + (archive === undefined || !this.#epoch ? 0 : 1);
+    return pulls.nodes.length + (archive === undefined || !this.#archiveEpoch ? 0 : 1);
   }
 
   /** Pulls from the current source. Returns the first index in the source's log, if the source reports it. */
@@ -198,9 +204,12 @@ export class CatchUp {
       if (reply !== undefined) await applyEntries(reply.entries, node);
       return reply?.firstIndex;
     }
-    if (archive !== undefined && this.#epoch !== undefined) {
+    if (archive !== undefined && this.#archiveEpoch !== undefined) {
       this.archiveReads += 1;
-      await applyEntries(await archive.read(this.#epoch, from, Limits.entryBytesMax), undefined);
+      await applyEntries(
+        await archive.read(this.#archiveEpoch, from, Limits.entryBytesMax),
+        undefined,
+      );
     }
     return undefined;
   }

@@ -90,12 +90,12 @@ export const REST_MS = 30_000;
  * being applied.
  */
 const SLICE_PAUSE_MS = 100;
-const SLICE = { pairs: 10_000, bytes: 1024 * 1024 };
+const SLICE_LIMITS = { pairs: 10_000, bytes: 1024 * 1024 };
 /**
  * Part of the state keeps no history, so it cannot be read at a past revision. Every storage must
  * sum such a slice in one step, at exactly the same log index. That is why these slices are small.
  */
-const SLICE_WITHOUT_REVISION = { pairs: 250, bytes: 64 * 1024 };
+const NO_HISTORY_SLICE_LIMITS = { pairs: 250, bytes: 64 * 1024 };
 /**
  * The oldest part of the history is not compared: it could be dropped before the sum is complete.
  * That part is 1 / `SKIPPED_HISTORY_DIVISOR` of the history.
@@ -130,7 +130,7 @@ export class Comparison {
   /** When this storage found that there is no majority. */
   #noMajorityFoundAtMs = 0;
   /** Callbacks that end the current pauses early. */
-  readonly #pauses = new Set<() => void>();
+  readonly #endPauseCallbacks = new Set<() => void>();
   #stopped = false;
 
   constructor(options: ComparisonOptions) {
@@ -141,7 +141,7 @@ export class Comparison {
 
   stop(): void {
     this.#stopped = true;
-    for (const end of this.#pauses) end();
+    for (const end of this.#endPauseCallbacks) end();
   }
 
   /**
@@ -168,10 +168,10 @@ export class Comparison {
 
   async #serve(message: BusMessage, request: CompareRequest): Promise<void> {
     if (request.kind === 'look') await this.#recheck(request.from, request.revision);
-    else await this.#answer(message, request);
+    else await this.#answerSumRequest(message, request);
   }
 
-  async #answer(message: BusMessage, request: SumRequest): Promise<void> {
+  async #answerSumRequest(message: BusMessage, request: SumRequest): Promise<void> {
     const { frames, hasNoMajority, clock } = this.#options;
     const sum = await this.#sums.sumOf(request);
     let reply: CompareReply = { kind: 'unavailable' };
@@ -202,18 +202,18 @@ export class Comparison {
     }
   }
 
-  /** Returns whether every slice was compared. */
+  /** Returns whether every slice was confirmed by a majority. */
   async #runPass(): Promise<boolean> {
     let from: Uint8Array | undefined = STATE_START;
-    let isWhole = true;
+    let wereAllConfirmed = true;
     while (from !== undefined) {
       const result = await this.#compareWithRetries(from);
       if (result === undefined) return false;
       if (result.standing === 'majority') this.counters.slices += 1;
-      else isWhole = false;
+      else wereAllConfirmed = false;
       from = result.next;
     }
-    return isWhole;
+    return wereAllConfirmed;
   }
 
   /**
@@ -299,12 +299,12 @@ export class Comparison {
    */
   async #confirmedStanding(from: Uint8Array, atRevision: Revision): Promise<Standing> {
     let standing: Standing = 'undecided';
-    let seenAt = atRevision;
+    let comparedRevision = atRevision;
     for (let rechecks = 0; rechecks < RECHECKS; rechecks++) {
-      await this.#waitForRevisionAfter(seenAt);
+      await this.#waitForRevisionAfter(comparedRevision);
       const result = await this.#compareOnce(from);
       if (result === undefined || this.#stopped) return 'undecided';
-      ({ standing, revision: seenAt } = result);
+      ({ standing, revision: comparedRevision } = result);
       if (standing === 'majority' || standing === 'undecided') return standing;
     }
     return standing;
@@ -329,30 +329,30 @@ export class Comparison {
     if (request === undefined) return undefined;
     const startMs = clock.monotonicMs();
     const timeoutMs = PEER_TIMEOUT_MS + PEER_TIMEOUT_FACTOR * this.#localSumMs;
-    const asked = peers().map((node) => this.#ask(node, request, timeoutMs));
+    const pendingAnswers = peers().map((node) => this.#requestPeerSum(node, request, timeoutMs));
     const sum = await this.#sums.sumOf(request);
     this.#localSumMs = clock.monotonicMs() - startMs;
-    const answers = await Promise.all(asked);
+    const answers = await Promise.all(pendingAnswers);
     if (sum === undefined) return undefined;
-    const own = `${sum.pairs} ${sum.hash}`;
-    const others = answers.filter((answer) => answer !== undefined);
+    const ownSum = `${sum.pairs} ${sum.hash}`;
+    const peerSums = answers.filter((answer) => answer !== undefined);
     return {
       revision: request.revision,
-      standing: standingOf(own, others, memberCount()),
-      differs: others.some((other) => other !== own),
+      standing: standingOf(ownSum, peerSums, memberCount()),
+      differs: peerSums.some((other) => other !== ownSum),
       next: sum.next,
     };
   }
 
   async #pauseAndBuildRequest(from: Uint8Array): Promise<SumRequest | undefined> {
     const { served, clusterTag } = this.#options;
-    const { index: before } = served.appliedPosition();
+    const { index: indexBeforePause } = served.appliedPosition();
     await this.#pause(SLICE_PAUSE_MS);
     const tag = clusterTag();
     if (tag === undefined || !served.isServing()) return undefined;
     const { index } = served.appliedPosition();
-    const { revision: now, oldest } = served.stateMachine().retained;
-    const skippedRevisions = Math.ceil((now - oldest) / SKIPPED_HISTORY_DIVISOR);
+    const { revision: currentRevision, oldest } = served.stateMachine().retained;
+    const skippedRevisions = Math.ceil((currentRevision - oldest) / SKIPPED_HISTORY_DIVISOR);
     const needsExactIndex = hasNoRevision(from);
     return {
       kind: 'sum',
@@ -360,11 +360,11 @@ export class Comparison {
       // A slice without history can be summed only while a storage is exactly at `index`, so the
       // request must reach the peers before they move past that index. Choose an index in the near
       // future: add as many entries as were applied during the pause.
-      index: needsExactIndex ? logIndex(index + Math.max(0, index - before)) : index,
-      revision: now,
+      index: needsExactIndex ? logIndex(index + Math.max(0, index - indexBeforePause)) : index,
+      revision: currentRevision,
       oldest: revision(oldest + skippedRevisions),
       from,
-      ...(needsExactIndex ? SLICE_WITHOUT_REVISION : SLICE),
+      ...(needsExactIndex ? NO_HISTORY_SLICE_LIMITS : SLICE_LIMITS),
     };
   }
 
@@ -372,7 +372,11 @@ export class Comparison {
    * Asks the storage of `node` for its checksum, as text. Returns undefined if that storage does
    * not answer or cannot compute the checksum.
    */
-  async #ask(node: NodeId, request: SumRequest, timeoutMs: number): Promise<string | undefined> {
+  async #requestPeerSum(
+    node: NodeId,
+    request: SumRequest,
+    timeoutMs: number,
+  ): Promise<string | undefined> {
     const { bus, frames, subjects, clock } = this.#options;
     const frame = frames.seal(FrameKind.compareRequest, term(0), encodeCompareRequest(request));
     try {
@@ -386,9 +390,9 @@ export class Comparison {
       // storages, so a unique text stands in for its checksum. But if the peer stopped before this
       // storage started, the peer counts as silent: an operator has restarted this storage to keep
       // its data (invariant 3).
-      const isSinceOurStart =
+      const hasStoppedSinceOurStart =
         body.kind === 'no-majority' && clock.monotonicMs() - body.sinceMs > this.#startedAtMs;
-      return isSinceOurStart ? `none with ${node}` : undefined;
+      return hasStoppedSinceOurStart ? `none with ${node}` : undefined;
     } catch (error) {
       if (error instanceof BusError) return undefined;
       throw error;
@@ -401,11 +405,11 @@ export class Comparison {
     return new Promise((resolve) => {
       const end = (): void => {
         timer.cancel();
-        this.#pauses.delete(end);
+        this.#endPauseCallbacks.delete(end);
         resolve();
       };
       const timer = this.#options.timers.after(ms, end);
-      this.#pauses.add(end);
+      this.#endPauseCallbacks.add(end);
     });
   }
 }

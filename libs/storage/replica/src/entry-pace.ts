@@ -25,8 +25,8 @@ const SLOW_COMMAND_MS = 0.1;
  * After a slow entry, the keys of up to this many further entries are read ahead.
  *
  * Reading ahead wastes up to 25% of the time if the keys are already cached, so it ends sooner in
- * that case. An entry that needed no file read counts once for each of its commands: ten such
- * entries of 100 commands use up the whole number.
+ * that case. An entry that needed no file read lowers the countdown by its number of commands,
+ * instead of by 1. So reading ahead ends after ten such entries of 100 commands.
  */
 const READ_AHEAD_ENTRIES = 1_000;
 
@@ -34,9 +34,9 @@ const READ_AHEAD_ENTRIES = 1_000;
 const MANY_KEYS = 100;
 /** A smaller entry cannot have `MANY_KEYS` keys, so it is not decoded for sampling. */
 const MANY_KEYS_BYTES = 4_096;
-const PROBED_KEYS = 8;
-/** Reading `PROBED_KEYS` cached keys takes less than this. A single disk read may take more. */
-const SLOW_PROBE_MS = 0.4;
+const SAMPLED_KEYS = 8;
+/** Reading `SAMPLED_KEYS` cached keys takes less than this. A single disk read may take more. */
+const SLOW_SAMPLE_MS = 0.4;
 
 interface UserKey {
   readonly namespace: string;
@@ -46,15 +46,14 @@ interface UserKey {
 export class EntryPace {
   readonly #clock: Clock;
   readonly #store: Pick<ReplicaStore, 'fileReads'>;
-  readonly #turn: TurnTime;
-  /** How many more entries to read ahead. */
+  readonly #turnTime: TurnTime;
   #entriesToReadAhead = 0;
   #fileReadsAfterLastEntry = 0;
   /**
    * The entry that is being read ahead, identified by its chain hash, and its keys that were not
    * read yet.
    */
-  #reading: { readonly chain: Chain; readonly keys: UserKey[] } | undefined;
+  #pendingReadAhead: { readonly chain: Chain; readonly keys: UserKey[] } | undefined;
 
   /**
    * The decoded content of the next entry, kept so that applying need not decode it again. The
@@ -72,7 +71,7 @@ export class EntryPace {
   ) {
     this.#store = store;
     this.#clock = clock;
-    this.#turn = new TurnTime({ clock, timers, restingTurns: 1, onRenewed });
+    this.#turnTime = new TurnTime({ clock, timers, restingTurns: 1, onRenewed });
   }
 
   /**
@@ -80,9 +79,9 @@ export class EntryPace {
    * not, `onRenewed` will be called.
    */
   hasTimeFor(entry: LogEntry, machine: StateMachine): boolean {
-    if (this.#turn.isUsedUp) return false;
+    if (this.#turnTime.isUsedUp) return false;
     if (this.#entriesToReadAhead === 0 && entry.body.length < MANY_KEYS_BYTES) return true;
-    return this.#turn.runTimed((startMs) => this.#readAhead(entry, machine, startMs));
+    return this.#turnTime.runTimed((startMs) => this.#readAhead(entry, machine, startMs));
   }
 
   /**
@@ -91,9 +90,9 @@ export class EntryPace {
    */
   apply(entry: LogEntry, apply: (content?: EntryContent) => Applied): Applied {
     const content = this.#decoded?.entry === entry ? this.#decoded.content : undefined;
-    this.#reading = undefined;
+    this.#pendingReadAhead = undefined;
     this.#decoded = undefined;
-    return this.#turn.runTimed((startMs) => {
+    return this.#turnTime.runTimed((startMs) => {
       const { fileReads } = this.#store;
       const applied = apply(content);
       const tookMs = this.#clock.monotonicMs() - startMs;
@@ -120,14 +119,14 @@ export class EntryPace {
       const { chain } = entry;
       // Compare by chain, not by identity: the same entry may have arrived both by broadcast and by
       // a pull.
-      if (this.#reading?.chain !== chain) {
+      if (this.#pendingReadAhead?.chain !== chain) {
         const content = contentOf(entry);
         this.#decoded = { entry, content };
         const keys = keysOf(content);
         const shouldReadAhead = this.#entriesToReadAhead > 0 || this.#isSlowToRead(keys, machine);
-        this.#reading = { chain, keys: shouldReadAhead ? keys : [] };
+        this.#pendingReadAhead = { chain, keys: shouldReadAhead ? keys : [] };
       }
-      const { keys } = this.#reading;
+      const { keys } = this.#pendingReadAhead;
       const { fileReads } = this.#store;
       for (let next = keys.pop(); next !== undefined; next = keys.pop()) {
         machine.get(next.namespace, next.key);
@@ -149,17 +148,17 @@ export class EntryPace {
     if (keys.length < MANY_KEYS) return false;
     const { fileReads } = this.#store;
     const startMs = this.#clock.monotonicMs();
-    for (let probe = 0; probe < PROBED_KEYS; probe++) {
-      const { namespace, key } = keys[Math.floor((probe * keys.length) / PROBED_KEYS)] as UserKey;
+    for (let sample = 0; sample < SAMPLED_KEYS; sample++) {
+      const { namespace, key } = keys[Math.floor((sample * keys.length) / SAMPLED_KEYS)] as UserKey;
       machine.get(namespace, key);
-      if (this.#clock.monotonicMs() - startMs >= SLOW_PROBE_MS)
+      if (this.#clock.monotonicMs() - startMs >= SLOW_SAMPLE_MS)
         return this.#hasReadFilesSince(fileReads);
     }
     return false;
   }
 
-  #hasReadFilesSince(before: number): boolean {
-    return this.#store.fileReads !== before;
+  #hasReadFilesSince(fileReadsBefore: number): boolean {
+    return this.#store.fileReads !== fileReadsBefore;
   }
 }
 

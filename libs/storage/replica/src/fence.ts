@@ -3,7 +3,7 @@
  * it cannot (the store is "fenced"). `Recovery` carries out the steps. The replica only asks what
  * it may do.
  *
- * A state may allow three things:
+ * A state may allow three things, each of which has a getter:
  *   - Access (`takes`): the store may be read and written. So entries from _live_ are applied, the
  *     chain is compared with the leader's, and beacons report the next expiry.
  *   - Pull (`pulls`): missing entries are requested.
@@ -51,7 +51,7 @@ const SOUND: FenceState = { kind: 'sound' };
 
 export class Fence {
   #state: FenceState = SOUND;
-  /** The store is being replaced, and nothing else may use it. */
+  /** True while the store is being replaced. Nothing else may use the store then. */
   #isReplacing = false;
 
   get state(): FenceState {
@@ -82,9 +82,9 @@ export class Fence {
     return this.takes && this.#state.kind === 'sound';
   }
 
-  /** Records newly found damage. `keeps` is true if the store still holds the untrusted data. */
-  fence(why: Error, keeps: boolean): void {
-    this.#state = { kind: 'found', why, keeps };
+  /** Records newly found damage. */
+  fence(why: Error, keepsUntrustedData: boolean): void {
+    this.#state = { kind: 'found', why, keeps: keepsUntrustedData };
   }
 
   /** Starts handling the damage, by moving from `found` to `asking`. Returns the reason for the fence. */
@@ -121,12 +121,12 @@ export class Fence {
    * Called when the store's data was replaced by a snapshot, or by `nothing`, which means that the
    * store was emptied. Returns true if this lifts the fence.
    */
-  onReplaced(by: 'snapshot' | 'nothing'): boolean {
+  onReplaced(replacement: 'snapshot' | 'nothing'): boolean {
     const state = this.#state;
     if (state.kind === 'sound') return false;
     // In the state `found`, there is new damage that `attend` has not picked up yet. So the fence
     // stays, even after a snapshot (invariant 2).
-    if (by === 'snapshot' && state.kind !== 'found') {
+    if (replacement === 'snapshot' && state.kind !== 'found') {
       this.#state = SOUND;
       return true;
     }

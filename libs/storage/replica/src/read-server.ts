@@ -39,17 +39,17 @@ const EMPTY_BYTES = new Uint8Array(0);
 export class ReadServer {
   readonly #frames: FrameCodec;
   readonly #waiters: Waiters;
-  readonly #served: Served;
+  readonly #replica: Served;
   readonly #readers: QueryServerOptions['readers'];
   readonly #queries: QueryServer;
   readonly #clock: Clock;
   readonly #queue: AnswerQueue;
-  #reads = 0;
+  #keysReadCount = 0;
 
   constructor(options: QueryServerOptions) {
     this.#frames = options.frames;
     this.#waiters = options.waiters;
-    this.#served = options.served;
+    this.#replica = options.served;
     this.#readers = options.readers;
     this.#queries = new QueryServer(options);
     this.#clock = options.clock;
@@ -58,7 +58,7 @@ export class ReadServer {
 
   /** Keys read and queries answered. */
   get answeredCount(): number {
-    return this.#reads + this.#queries.answered;
+    return this.#keysReadCount + this.#queries.answered;
   }
 
   onRead(message: BusMessage): void {
@@ -71,7 +71,7 @@ export class ReadServer {
     const awaited = { index: batch.minIndex, revision: batch.minRevision };
     // Record the read: the leader sends entries sooner to a storage that has readers.
     this.#readers.read(awaited);
-    whenReached(this.#served, this.#waiters, awaited, batch.waitMs, (status) => {
+    whenReached(this.#replica, this.#waiters, awaited, batch.waitMs, (status) => {
       if (status !== ReadStatus.served) this.#refuseRead(message, status);
       else if (this.#queue.canRunNow)
         this.#queue.runNow((ms) => this.#answerRead(message, batch, ms));
@@ -82,34 +82,34 @@ export class ReadServer {
   #answerLater(message: BusMessage, batch: ReadBatch, awaited: Awaited): void {
     // After this time, the gateway asks another storage.
     const deadlineMs = this.#clock.monotonicMs() + batch.waitMs;
-    const takes = this.#queue.enqueue((startMs) => {
-      const canStillAnswer = startMs < deadlineMs && isReached(this.#served, awaited);
+    const wasQueued = this.#queue.enqueue((startMs) => {
+      const canStillAnswer = startMs < deadlineMs && isReached(this.#replica, awaited);
       if (canStillAnswer) this.#answerRead(message, batch, startMs);
       else this.#refuseRead(message, ReadStatus.behind);
     });
-    if (!takes) this.#refuseRead(message, ReadStatus.overloaded);
+    if (!wasQueued) this.#refuseRead(message, ReadStatus.overloaded);
   }
 
   #answerRead(message: BusMessage, batch: ReadBatch, startMs: number): void {
     const answers: ReadAnswer[] = [];
-    const time = new AnswerTime(this.#clock, startMs);
+    const timeBudget = new AnswerTime(this.#clock, startMs);
     let bytes = 0;
     try {
       for (const read of batch.reads) {
-        const answer = this.#readOrFail(read);
+        const answer = this.#readConfiningErrors(read);
         // 8 bytes are enough for the answer's kind and length prefix in the reply.
         bytes += answer.bytes.length + 8;
         if (answers.length > 0 && bytes > Limits.entryBytesMax) break;
         answers.push(answer);
-        if (answers.length === batch.reads.length || time.isUsedUp()) break;
+        if (answers.length === batch.reads.length || timeBudget.isUsedUp()) break;
       }
     } catch (error) {
       // The store cannot be read. 'behind' makes the gateway ask another storage at once.
       this.#refuseRead(message, ReadStatus.behind);
-      this.#served.onFailure(error);
+      this.#replica.onFailure(error);
       return;
     }
-    this.#reads += answers.length;
+    this.#keysReadCount += answers.length;
     this.#reply(message, ReadStatus.served, answers);
   }
 
@@ -117,21 +117,21 @@ export class ReadServer {
    * Performs one read. An error that concerns only this read (`tryConfineError` returns true) becomes a
    * `failed` answer. Other errors are rethrown.
    */
-  #readOrFail(read: ReadOperation): ReadAnswer {
+  #readConfiningErrors(read: ReadOperation): ReadAnswer {
     try {
-      return this.#read(read);
+      return this.#readKey(read);
     } catch (error) {
-      if (this.#served.tryConfineError(error))
+      if (this.#replica.tryConfineError(error))
         return { kind: AnswerKind.failed, bytes: EMPTY_BYTES };
       throw error;
     }
   }
 
-  #read(read: ReadOperation): ReadAnswer {
+  #readKey(read: ReadOperation): ReadAnswer {
     // On the wire, revision 0 means "latest". A gateway in this thread passes reads without
     // encoding them, so 0 is normalized here.
     const at = read.atRevision === 0 ? undefined : read.atRevision;
-    const found = this.#served.stateMachine().get(read.namespace, read.key, at);
+    const found = this.#replica.stateMachine().get(read.namespace, read.key, at);
     switch (found.kind) {
       case 'found':
         // Copy the record, because it is valid only until the next write, and a gateway in this
@@ -154,7 +154,7 @@ export class ReadServer {
   }
 
   #reply(message: BusMessage, status: ReadStatus, answers: readonly ReadAnswer[]): void {
-    const { revision: at, accessRevision } = this.#served.stateMachine();
+    const { revision: at, accessRevision } = this.#replica.stateMachine();
     message.respond(wrapReadReply(this.#frames, accessRevision, { status, revision: at, answers }));
   }
 
@@ -168,10 +168,10 @@ export class ReadServer {
     const awaited = { index: query.minIndex, revision: revision(0) };
     const answer = (startMs: number): void => {
       // Check again, because the query may have waited in the queue.
-      if (isReached(this.#served, awaited)) this.#answerOutcomes(message, query, startMs);
+      if (isReached(this.#replica, awaited)) this.#answerOutcomes(message, query, startMs);
       else this.#sendOutcomes(message, query, []);
     };
-    whenReached(this.#served, this.#waiters, awaited, OUTCOME_WAIT_MS, (status) => {
+    whenReached(this.#replica, this.#waiters, awaited, OUTCOME_WAIT_MS, (status) => {
       if (status !== ReadStatus.served) this.#sendOutcomes(message, query, []);
       else if (this.#queue.canRunNow) this.#queue.runNow(answer);
       else if (!this.#queue.enqueue(answer)) this.#sendOutcomes(message, query, []);
@@ -180,15 +180,15 @@ export class ReadServer {
 
   #answerOutcomes(message: BusMessage, query: OutcomesQuery, startMs: number): void {
     const found: BatchOutcomeBytes[] = [];
-    const time = new AnswerTime(this.#clock, startMs);
+    const timeBudget = new AnswerTime(this.#clock, startMs);
     try {
       for (const batchNo of query.batches) {
         found.push(this.#storedOutcome(query.session, batchNo));
-        if (found.length === query.batches.length || time.isUsedUp()) break;
+        if (found.length === query.batches.length || timeBudget.isUsedUp()) break;
       }
     } catch (error) {
       this.#sendOutcomes(message, query, []);
-      this.#served.onFailure(error);
+      this.#replica.onFailure(error);
       return;
     }
     this.#sendOutcomes(message, query, found);
@@ -203,16 +203,20 @@ export class ReadServer {
     query: OutcomesQuery,
     found: readonly BatchOutcomeBytes[],
   ): void {
-    const others = query.batches.slice(found.length);
+    const unansweredBatches = query.batches.slice(found.length);
     const batches = [
       ...found,
-      ...others.map((batchNo) => ({ batchNo, status: OutcomeStatus.behind, bytes: EMPTY_BYTES })),
+      ...unansweredBatches.map((batchNo) => ({
+        batchNo,
+        status: OutcomeStatus.behind,
+        bytes: EMPTY_BYTES,
+      })),
     ];
     message.respond(this.#frames.wrap(OUTCOMES, term(0), { session: query.session, batches }));
   }
 
   #storedOutcome(session: number, batchNo: number): BatchOutcomeBytes {
-    const stored = this.#served.stateMachine().storedOutcome(session, batchNo);
+    const stored = this.#replica.stateMachine().storedOutcome(session, batchNo);
     if (stored === 'not-applied')
       return { batchNo, status: OutcomeStatus.notApplied, bytes: EMPTY_BYTES };
     if (stored === 'unknown-session') {

@@ -55,9 +55,9 @@ export interface RecoveryOptions {
  * If a rebuild follows the previous one within this time, it first pauses for the same time. So a
  * failing disk does not cause rebuilds in a tight loop.
  */
-const FENCE_PAUSE_MS = 10_000;
+const REBUILD_PAUSE_MS = 10_000;
 /** Rounds in which a fenced storage asks for a snapshot before it pulls the log. */
-const FENCED_TRIES = 2;
+const SNAPSHOT_TRIES_BEFORE_LOG = 2;
 
 export class Recovery {
   readonly fence = new Fence();
@@ -65,14 +65,14 @@ export class Recovery {
   readonly #peers: StoragePeers;
   readonly #receiver: SnapshotReceiver;
   /** Runs the attempts to get a snapshot from one of `#peers`. `#receiver` carries out the transfer. */
-  readonly #rebuild: Rebuild;
+  readonly #snapshotAttempts: Rebuild;
   /** The master keys that were reported as missing since the last installed snapshot. */
   readonly #missingKeys = new Set<string>();
   #neededIndex: LogIndex | undefined;
   /** Whether files of an unfinished transfer may be left over, possibly from an earlier process. */
   #mayHaveLeftovers = true;
   #isHandlingFence = false;
-  #lastRecoveryAtMs: number | undefined;
+  #lastRebuildAtMs: number | undefined;
   #stopped = false;
 
   constructor(options: RecoveryOptions) {
@@ -85,14 +85,14 @@ export class Recovery {
       ...options,
       appliedIndex: applied,
       reportNeededIndex: (from) => this.#setNeededIndex(from),
-      replaceStore: (install) => this.#replace('snapshot', install),
+      replaceStore: (install) => this.#replaceStoreData('snapshot', install),
       onMissingKey: (source, { masterKey, message: reason, remedy }) => {
         if (this.#missingKeys.has(masterKey)) return;
         this.#missingKeys.add(masterKey);
         options.onNotice?.({ kind: 'missing-key', source, reason, remedy });
       },
     });
-    this.#rebuild = new Rebuild({
+    this.#snapshotAttempts = new Rebuild({
       ...options,
       applied,
       peers: this.#peers,
@@ -105,9 +105,9 @@ export class Recovery {
     });
   }
 
-  /** Snapshots that this storage asked others for. */
+  /** Statistics of the snapshots that this storage has asked others for. */
   get snapshotStats(): Pick<Rebuild, 'outcomes' | 'waits'> & { readonly bytes: number } {
-    const { outcomes, waits } = this.#rebuild;
+    const { outcomes, waits } = this.#snapshotAttempts;
     return { outcomes, waits, bytes: this.#receiver.bytes };
   }
 
@@ -131,7 +131,7 @@ export class Recovery {
 
   stop(): void {
     this.#stopped = true;
-    this.#rebuild.stop();
+    this.#snapshotAttempts.stop();
   }
 
   /**
@@ -139,22 +139,19 @@ export class Recovery {
    * `firstIndex`. Resolves after one attempt to get a snapshot.
    */
   async onOvertaken(firstIndex: LogIndex): Promise<void> {
-    await this.#rebuild.attempt(logIndex(firstIndex - 1));
+    await this.#snapshotAttempts.attempt(logIndex(firstIndex - 1));
   }
 
-  /**
-   * Fences data that is damaged or has diverged from the leader's. `keeps` says whether the store
-   * holds data.
-   */
-  fenceOff(why: Error, keeps: boolean): void {
+  /** Fences data that is damaged or has diverged from the leader's. */
+  fenceOff(why: Error, storeHasData: boolean): void {
     const { onNotice, onFatal, abortReadsAndTransfers, onBeaconChange } = this.#options;
-    this.fence.fence(why, keeps);
+    this.fence.fence(why, storeHasData);
     const canRebuild = !(why instanceof NoMajorityError);
     onNotice?.({ kind: canRebuild ? 'fenced' : 'no-majority', reason: why.message });
     abortReadsAndTransfers();
     onBeaconChange();
     // Cancel any snapshot attempt that began before this fence.
-    this.#rebuild.giveUp();
+    this.#snapshotAttempts.giveUp();
     // If no majority of the storages agrees on the data, only persist the fence. Storages that have
     // not noticed the disagreement may still offer snapshots, but their data is no more trustworthy
     // than ours.
@@ -165,7 +162,7 @@ export class Recovery {
   /** Called when the replica has applied all entries that it knows to be committed. */
   caughtUp(): void {
     // Ignore the call while the fence forbids pulling entries, or a snapshot attempt is running.
-    if (!this.fence.pulls || this.#rebuild.isRunning) return;
+    if (!this.fence.pulls || this.#snapshotAttempts.isRunning) return;
     // `onCaughtUp`, like `onReplaced` below, returns true if the event lifts the fence.
     if (this.fence.onCaughtUp()) this.#onRebuilt();
     this.#neededIndex = undefined;
@@ -188,9 +185,9 @@ export class Recovery {
         // requested.
         const why = this.fence.attend();
         await store.fence(why);
-        await this.#pauseBetweenRecoveries();
-        await this.#rebuild.whenIdle();
-        await this.#replaceAll(why);
+        await this.#pauseBetweenRebuilds();
+        await this.#snapshotAttempts.whenIdle();
+        await this.#replaceFencedData(why);
       }
     } finally {
       this.#isHandlingFence = false;
@@ -200,25 +197,26 @@ export class Recovery {
 
   /**
    * Asks for snapshots until the data is replaced. Falls back to pulling the log only after
-   * `FENCED_TRIES` rounds, because a storage that has just started has not yet heard the beacons of
+   * `SNAPSHOT_TRIES_BEFORE_LOG` rounds, because a storage that has just started has not yet heard the beacons of
    * possible sources.
    */
-  async #replaceAll(why: Error): Promise<void> {
+  async #replaceFencedData(why: Error): Promise<void> {
     const { store, firstIndex, onFailure } = this.#options;
     for (let tries = 0; this.#isAskingForSnapshot; tries++) {
-      const first = await firstIndex();
+      const logStart = await firstIndex();
       // Check again: the replica may have been fenced for new damage meanwhile, or an earlier
       // attempt may have succeeded.
       if (!this.#isAskingForSnapshot) return;
       // Pulling starts from an empty store. That is safe if the log is complete from entry 1, or if
       // there is no data to lose.
-      const shouldPullLog = tries >= FENCED_TRIES && (first === 1 || !this.fence.keeps);
+      const shouldPullLog =
+        tries >= SNAPSHOT_TRIES_BEFORE_LOG && (logStart === 1 || !this.fence.keeps);
       if (shouldPullLog) {
-        if (this.fence.keeps) await this.#replace('nothing', () => store.setAside(why));
+        if (this.fence.keeps) await this.#replaceStoreData('nothing', () => store.setAside(why));
         this.fence.startPulling();
         return;
       }
-      await this.#rebuild.attempt(this.#snapshotIndexMin(first)).catch(onFailure);
+      await this.#snapshotAttempts.attempt(this.#snapshotIndexMin(logStart)).catch(onFailure);
     }
   }
 
@@ -227,29 +225,32 @@ export class Recovery {
   }
 
   /**
-   * Returns the lowest index at which an acceptable snapshot may end. The log begins at `first`.
-   * The local data may be the only copy of earlier entries, so a snapshot that replaces it must
-   * reach `first - 1`. If `first` is unknown, a store with data accepts no snapshot, and an empty
-   * store accepts any.
+   * Returns the lowest index at which an acceptable snapshot may end. The local data may be the
+   * only copy of the entries before `logStart`, so a snapshot that replaces it must include them all.
+   * If `logStart` is unknown, a store with data accepts no snapshot, and an empty store accepts any.
    */
-  #snapshotIndexMin(first: LogIndex | undefined): LogIndex {
-    if (first !== undefined) return logIndex(first - 1);
+  #snapshotIndexMin(logStart: LogIndex | undefined): LogIndex {
+    if (logStart !== undefined) return logIndex(logStart - 1);
     return logIndex(this.fence.keeps ? Number.MAX_SAFE_INTEGER : 0);
   }
 
-  async #pauseBetweenRecoveries(): Promise<void> {
+  async #pauseBetweenRebuilds(): Promise<void> {
     const { clock, timers } = this.#options;
-    const before = this.#lastRecoveryAtMs;
-    this.#lastRecoveryAtMs = clock.monotonicMs();
-    if (before === undefined || this.#lastRecoveryAtMs - before > FENCE_PAUSE_MS) return;
-    await new Promise<void>((resolve) => void timers.after(FENCE_PAUSE_MS, resolve));
+    const previousAtMs = this.#lastRebuildAtMs;
+    this.#lastRebuildAtMs = clock.monotonicMs();
+    if (previousAtMs === undefined || this.#lastRebuildAtMs - previousAtMs > REBUILD_PAUSE_MS)
+      return;
+    await new Promise<void>((resolve) => void timers.after(REBUILD_PAUSE_MS, resolve));
   }
 
   /**
-   * Runs `step`, which replaces the store's data. `by` is `nothing` if the step only empties the
+   * Runs `step`, which replaces the store's data. `replacement` is `nothing` if the step only empties the
    * store.
    */
-  async #replace(by: 'snapshot' | 'nothing', step: () => Promise<void>): Promise<void> {
+  async #replaceStoreData(
+    replacement: 'snapshot' | 'nothing',
+    step: () => Promise<void>,
+  ): Promise<void> {
     const { abortReadsAndTransfers, onStoreReplaced, onBeaconChange, resumePulling } =
       this.#options;
     this.fence.beginReplacing();
@@ -261,7 +262,7 @@ export class Recovery {
       onStoreReplaced();
       this.fence.endReplacing();
     }
-    if (this.fence.onReplaced(by)) this.#onRebuilt();
+    if (this.fence.onReplaced(replacement)) this.#onRebuilt();
     onBeaconChange();
     resumePulling();
   }

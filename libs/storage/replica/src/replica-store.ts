@@ -46,9 +46,9 @@ export interface ReplicaStoreStatistics {
   };
   /** Whether writers wait for compactions. */
   readonly writeLimit: 'free' | 'slowed' | 'stopped';
-  /** The error of the last compaction while it is being retried. */
+  /** The error of a failed compaction that is being retried. */
   readonly compactionError: string | undefined;
-  /** The error of the last flush while it is being retried, for example a full disk. */
+  /** The error of a failed flush that is being retried, for example a full disk. */
   readonly flushError: string | undefined;
   /** The number of snapshots of this store that are open for other storages. */
   readonly snapshots: number;
@@ -72,7 +72,10 @@ export interface StoreSnapshot {
   release(): void;
 }
 
-/** A snapshot of another storage that is being received. When it is abandoned, the received pieces stay. */
+/**
+ * A snapshot that is being received from another storage. If the transfer is abandoned, the
+ * received pieces stay.
+ */
 export interface IncomingSnapshot {
   readonly position: LogPosition;
   /**

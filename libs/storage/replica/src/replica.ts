@@ -110,11 +110,11 @@ export class Replica {
   /** The consensus nodes that have sent an entry that does not continue this replica's chain. */
   readonly #mismatches = new Accusers();
   readonly #sessionNames = new SessionNames();
-  readonly #pulls: ConsensusPulls;
+  readonly #consensusPulls: ConsensusPulls;
   readonly #catchUp: CatchUp;
   /** The view of this replica that `ReadServer` and `Comparison` work with. */
-  readonly #served: Served;
-  readonly #reads: ReadServer;
+  readonly #servingView: Served;
+  readonly #readServer: ReadServer;
   /**
    * Tells the leader that this storage has readers, such as watches, so that the leader sends
    * entries promptly.
@@ -133,7 +133,7 @@ export class Replica {
   #clusterTag: number | undefined;
   /** When the last mark from this replica's cluster was received. */
   #lastMarkAtMs = Number.NEGATIVE_INFINITY;
-  #mark: Mark | undefined;
+  #lastMark: Mark | undefined;
   /**
    * True while another cluster lists this node as a member, and this storage's own cluster is
    * silent (invariant 4).
@@ -163,7 +163,7 @@ export class Replica {
     this.#stateMachine = new StateMachine(store, options.features);
     this.#applier = new Applier(store, this.#stateMachine, this.#options.entryMonitor);
     this.#waiters = new Waiters(clock, timers);
-    this.#pulls = new ConsensusPulls({
+    this.#consensusPulls = new ConsensusPulls({
       bus: lanes.data,
       frames: this.#frames,
       subjects: this.#subjects,
@@ -171,14 +171,14 @@ export class Replica {
       clusterTag: () => this.#clusterTag,
     });
     this.#readers = new Readers(clock, (leader) => {
-      if (leader !== options.node) this.#pulls.reportReaders(leader);
+      if (leader !== options.node) this.#consensusPulls.reportReaders(leader);
     });
     this.#catchUp = this.#createCatchUp();
-    this.#served = this.#createServed();
-    this.#reads = new ReadServer({
+    this.#servingView = this.#createServed();
+    this.#readServer = new ReadServer({
       frames: this.#frames,
       waiters: this.#waiters,
-      served: this.#served,
+      served: this.#servingView,
       readers: this.#readers,
       clock,
       timers,
@@ -195,7 +195,7 @@ export class Replica {
       clock,
       timers,
       servesCluster: (clusterTag) => this.#isServing && clusterTag === this.#clusterTag,
-      onFailure: (error) => this.#readFailed(error),
+      onFailure: (error) => this.#onReadError(error),
     });
     this.#recovery = this.#createRecovery();
     this.#fence = this.#recovery.fence;
@@ -208,7 +208,7 @@ export class Replica {
 
   /** The number of pull requests sent to consensus processes. */
   get pulls(): number {
-    return this.#pulls.sent;
+    return this.#consensusPulls.sent;
   }
 
   get archiveReads(): number {
@@ -220,7 +220,7 @@ export class Replica {
   }
 
   get readsServed(): number {
-    return this.#reads.answeredCount;
+    return this.#readServer.answeredCount;
   }
 
   /** Why this replica serves nothing until it is rebuilt; undefined when it is not fenced. */
@@ -249,14 +249,17 @@ export class Replica {
   start(): void {
     const { lanes, node, store } = this.#options;
     const { data, control } = lanes;
-    const own = (operation: StorageOperation): string => this.#subjects.storage(node, operation);
+    const ownSubject = (operation: StorageOperation): string =>
+      this.#subjects.storage(node, operation);
     this.#subscriptions.push(
       data.subscribe(this.#subjects.live, (m) => this.#onLive(m)),
       control.subscribe(this.#subjects.mark, (m) => this.#onMark(m)),
       control.subscribe(this.#subjects.beacon, (m) => this.#onBeacon(m)),
-      data.subscribe(own(StorageOperation.read), (m) => this.#reads.onRead(m)),
-      data.subscribe(own(StorageOperation.outcomes), (m) => this.#reads.onOutcomesQuery(m)),
-      data.subscribe(own(StorageOperation.snapshot), (m) => this.#onStorageRequest(m)),
+      data.subscribe(ownSubject(StorageOperation.read), (m) => this.#readServer.onRead(m)),
+      data.subscribe(ownSubject(StorageOperation.outcomes), (m) =>
+        this.#readServer.onOutcomesQuery(m),
+      ),
+      data.subscribe(ownSubject(StorageOperation.snapshot), (m) => this.#onStorageRequest(m)),
     );
     this.#beacons.start();
     this.#started = true;
@@ -295,8 +298,8 @@ export class Replica {
       return;
     }
     const isDamaged = store.isDamage(error) || error instanceof DivergedError;
-    if (isDamaged && this.#pulls.nodes.length > 1) this.#fenceOff(error as Error, true);
-    else this.#fail(error);
+    if (isDamaged && this.#consensusPulls.nodes.length > 1) this.#fenceOff(error as Error, true);
+    else this.#stopWithFatalError(error);
   }
 
   status(): StorageStatus {
@@ -365,7 +368,7 @@ export class Replica {
       const sessions = this.#stateMachine.liveSessionIds(SESSIONS_MAX);
       return { ...status, sessions: this.#sessionNames.of(sessions) };
     } catch (error) {
-      this.#readFailed(error);
+      this.#onReadError(error);
       return status;
     }
   }
@@ -374,12 +377,12 @@ export class Replica {
 
   #createCatchUp(): CatchUp {
     return new CatchUp({
-      pulls: this.#pulls,
+      pulls: this.#consensusPulls,
       archive: this.#options.archive,
       timers: this.#options.timers,
       applied: () => this.#options.store.applied.index,
       // `Fence.pulls` says whether the fence allows pulling.
-      isPaused: () => !(this.#takes && this.#fence.pulls),
+      isPaused: () => !(this.#acceptsEntries && this.#fence.pulls),
       applyEntries: (entries, node) => this.#applyPulled(entries, node),
       onOvertaken: (firstIndex) => this.#recovery.onOvertaken(firstIndex),
       onFatal: (error) => this.failed(error),
@@ -387,10 +390,10 @@ export class Replica {
   }
 
   #onLive(message: BusMessage): void {
-    if (!this.#takes) return;
+    if (!this.#acceptsEntries) return;
     const live = this.#frames.unwrap(message.payload, LIVE)?.body;
     if (live === undefined) return;
-    if (!this.#hasOwnTag(live.clusterTag)) return;
+    if (!this.#isFromOwnCluster(live.clusterTag)) return;
     const { applied } = this.#options.store;
     if (live.entry.index <= applied.index) {
       // The entry is applied already, perhaps because it was pulled before this live message
@@ -404,8 +407,8 @@ export class Replica {
       this.#apply(live);
       this.#applyBuffered();
     } else {
-      // The entry follows a gap, or cannot be applied right now. `need` has any missing entries
-      // pulled.
+      // The entry follows a gap, or cannot be applied right now. Buffer it, and ask `#catchUp` to
+      // pull any missing entries.
       this.#buffer.add(live);
       this.#applyBuffered();
       this.#catchUp.need(live.entry.index);
@@ -422,11 +425,11 @@ export class Replica {
     if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
     if (!this.#acceptsMark(mark, received.frame.sender.name)) return;
     const { applied } = this.#options.store;
-    this.#mark = mark;
+    this.#lastMark = mark;
     this.#catchUp.recordEpoch(mark.epoch);
-    this.#pulls.updateMembers(mark.members);
-    const differs = mark.commitIndex === applied.index && mark.chain !== applied.chain;
-    if (differs && this.#takes) {
+    this.#consensusPulls.updateMembers(mark.members);
+    const hasDiverged = mark.commitIndex === applied.index && mark.chain !== applied.chain;
+    if (hasDiverged && this.#acceptsEntries) {
       this.failed(new DivergedError(`the chain at ${applied.index} is not the leader's: rebuild`));
       return;
     }
@@ -443,7 +446,7 @@ export class Replica {
    * Whether a frame is from this cluster. Other frames are counted as foreign, unless this storage
    * is new and does not know its cluster yet.
    */
-  #hasOwnTag(clusterTag: number): boolean {
+  #isFromOwnCluster(clusterTag: number): boolean {
     if (clusterTag === this.#clusterTag) return true;
     if (this.#clusterTag !== undefined) this.#frames.recordRefusal(FrameRefusal.foreign);
     return false;
@@ -453,7 +456,7 @@ export class Replica {
     const received = this.#frames.receive(message.payload, FrameKind.beacon, decodeBeacon);
     const node = received?.frame.sender.name;
     if (received === undefined || node === undefined || !isNodeId(node)) return;
-    if (!this.#hasOwnTag(received.body.clusterTag)) return;
+    if (!this.#isFromOwnCluster(received.body.clusterTag)) return;
     this.#recovery.recordBeacon(node, received.body);
     // Another storage that is unhealthy is looking for a snapshot source, so answer it with a
     // beacon. This storage also receives its own beacons, and ignores them.
@@ -462,11 +465,11 @@ export class Replica {
   }
 
   /**
-   * Whether the replica takes entries, and may read its store. False while its cluster is unknown
+   * Whether the replica accepts entries, and may read its store. False while its cluster is unknown
    * or another cluster claims this node, while the store holds untrusted data or is being replaced,
    * and after a stop. Serving reads needs more: see `#isServing`.
    */
-  get #takes(): boolean {
+  get #acceptsEntries(): boolean {
     const isOurs = !this.#hasForeignData && this.#clusterTag !== undefined;
     return isOurs && !this.#stopped && this.#fence.takes;
   }
@@ -485,7 +488,7 @@ export class Replica {
   }
 
   get #isServing(): boolean {
-    return this.#takes && this.#fence.serves;
+    return this.#acceptsEntries && this.#fence.serves;
   }
 
   /**
@@ -538,7 +541,7 @@ export class Replica {
   }
 
   #isNext({ index }: LogEntry): boolean {
-    return this.#takes && index === this.#options.store.applied.index + 1;
+    return this.#acceptsEntries && index === this.#options.store.applied.index + 1;
   }
 
   /** Whether the next entry may be applied now. */
@@ -562,7 +565,7 @@ export class Replica {
    */
   #applyBuffered(): void {
     const { store } = this.#options;
-    while (this.#takes && !store.stalled) {
+    while (this.#acceptsEntries && !store.stalled) {
       const next = this.#buffer.takeAfter(store.applied.index);
       if (next === undefined) return;
       if (!this.#pace.hasTimeFor(next.entry, this.#stateMachine)) {
@@ -572,10 +575,10 @@ export class Replica {
       }
       this.#apply(next);
     }
-    // The loop has ended because the store is stalled, or because `#takes` is false. Wait for a
-    // stalled store, unless a wait is already pending. If `#takes` is false, there is no need to
+    // The loop has ended because the store is stalled, or because `#acceptsEntries` is false. Wait for a
+    // stalled store, unless a wait is already pending. If `#acceptsEntries` is false, there is no need to
     // wait: `Recovery` resumes applying.
-    if (this.#isWaitingForStore || !this.#takes) return;
+    if (this.#isWaitingForStore || !this.#acceptsEntries) return;
     this.#isWaitingForStore = true;
     store
       .whenWritable()
@@ -601,7 +604,7 @@ export class Replica {
       else this.failed(error);
       return undefined;
     }
-    this.#count(entry, applied, startMs);
+    this.#updateCounters(entry, applied, startMs);
     // The entry monitor detects entries whose work is so heavy that they crash the process. If the
     // process exits for any reason before a heavy entry is durable, the monitor blames that entry.
     // This entry was applied without a crash, so if it was heavy, make it durable at once.
@@ -610,7 +613,7 @@ export class Replica {
     }
     if (featureLevel < FEATURE_LEVEL) this.#reportFeatureLevel(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
-    this.#waiters.reached(this.#reached());
+    this.#waiters.reached(this.#appliedPosition());
     // More has expired than this entry could remove. A beacon prompts the leader to append another
     // entry.
     if (this.#stateMachine.isBehind) this.#beacons.onExpiryBehind();
@@ -618,7 +621,7 @@ export class Replica {
     return applied;
   }
 
-  #count({ index, body }: LogEntry, { batches }: Applied, startMs: number): void {
+  #updateCounters({ index, body }: LogEntry, { batches }: Applied, startMs: number): void {
     const { clock } = this.#options;
     this.times.put({ index, applyMs: clock.monotonicMs() - startMs });
     this.counters.entriesApplied += 1;
@@ -630,13 +633,17 @@ export class Replica {
 
   /**
    * Records which gateway owns each session of the entry, for `statusWithSessions`. Also sends a
-   * notice if the entry has raised the feature level above `before`. No longer called once the
+   * notice if the entry has raised the feature level above `previousLevel`. No longer called once the
    * state has the level of this build.
    */
-  #reportFeatureLevel(before: number, routes: readonly OutcomeRoute[], applied: Applied): void {
+  #reportFeatureLevel(
+    previousLevel: number,
+    routes: readonly OutcomeRoute[],
+    applied: Applied,
+  ): void {
     this.#sessionNames.recordEntry(routes, applied);
     const { featureLevel: level, revision } = this.#stateMachine;
-    if (level === before) return;
+    if (level === previousLevel) return;
     this.#options.onNotice?.({ kind: 'level-raised', level, isEmpty: revision === 0 });
   }
 
@@ -652,12 +659,13 @@ export class Replica {
     // The local data is at fault once two consensus nodes, or the only one, have sent a mismatching
     // entry.
     const isOurs =
-      node !== undefined && this.#mismatches.recordMismatch(node, chain, this.#pulls.nodes.length);
+      node !== undefined &&
+      this.#mismatches.recordMismatch(node, chain, this.#consensusPulls.nodes.length);
     if (isOurs) this.failed(why);
     else this.#catchUp.need(index);
   }
 
-  #reached(): Awaited {
+  #appliedPosition(): Awaited {
     return { index: this.#options.store.applied.index, revision: this.#stateMachine.revision };
   }
 
@@ -683,9 +691,9 @@ export class Replica {
       store,
       clock,
       timers,
-      pulls: this.#pulls,
+      pulls: this.#consensusPulls,
       clusterTag: () => this.#clusterTag,
-      marked: () => this.#mark,
+      marked: () => this.#lastMark,
       firstIndex: () => this.#catchUp.firstIndex(),
       abortReadsAndTransfers: () => {
         this.#waiters.close();
@@ -704,25 +712,25 @@ export class Replica {
       },
       onNotice,
       onFailure: (error) => this.failed(error),
-      onFatal: (error) => this.#fail(error),
+      onFatal: (error) => this.#stopWithFatalError(error),
     });
   }
 
   /**
-   * Fences the replica. `keeps` is true if the store still holds the untrusted data, and false if
+   * Fences the replica. `holdsUntrustedData` is true if the store still holds the untrusted data, and false if
    * it is empty.
    */
-  #fenceOff(why: Error, keeps: boolean): void {
+  #fenceOff(why: Error, holdsUntrustedData: boolean): void {
     if (this.#stopped) return;
     this.counters.fences += 1;
-    this.#recovery.fenceOff(why, keeps);
+    this.#recovery.fenceOff(why, holdsUntrustedData);
   }
 
   /** Called when this replica may have applied all that it knows to be committed. */
   #checkCaughtUp(): void {
     const { applied } = this.#options.store;
-    const isCaughtUp = this.#mark !== undefined && applied.index >= this.#mark.commitIndex;
-    if (isCaughtUp && this.#takes) this.#recovery.caughtUp();
+    const isCaughtUp = this.#lastMark !== undefined && applied.index >= this.#lastMark.commitIndex;
+    if (isCaughtUp && this.#acceptsEntries) this.#recovery.caughtUp();
   }
 
   // --- serving ----------------------------------------------------------------------------------
@@ -731,7 +739,7 @@ export class Replica {
     return {
       isServing: () => this.#isServing,
       stateMachine: () => this.#stateMachine,
-      appliedPosition: () => this.#reached(),
+      appliedPosition: () => this.#appliedPosition(),
       need: (index: LogIndex) => this.#catchUp.need(index),
       // Returns true if the error fails only one read, and the replica can go on serving.
       tryConfineError: (error: unknown) => {
@@ -740,7 +748,7 @@ export class Replica {
         onNotice?.({ kind: 'read-failed', error });
         return true;
       },
-      onFailure: (error: unknown) => this.#readFailed(error),
+      onFailure: (error: unknown) => this.#onReadError(error),
     };
   }
 
@@ -761,12 +769,12 @@ export class Replica {
       bus: lanes.data,
       frames: this.#frames,
       subjects: this.#subjects,
-      served: this.#served,
+      served: this.#servingView,
       waiters: this.#waiters,
       clock,
       timers,
       clusterTag: () => this.#clusterTag,
-      memberCount: () => this.#mark?.members.length ?? 0,
+      memberCount: () => this.#lastMark?.members.length ?? 0,
       peers: () => this.#comparedPeers,
       restMs: comparisonRestMs ?? REST_MS,
       hasNoMajority: () => this.#fence.reason instanceof NoMajorityError,
@@ -777,7 +785,7 @@ export class Replica {
 
   /** The other members whose storages sent a beacon recently. */
   get #comparedPeers(): readonly NodeId[] {
-    const members = this.#mark?.members ?? [];
+    const members = this.#lastMark?.members ?? [];
     return this.#recovery.peers.filter((node) => members.includes(node));
   }
 
@@ -801,8 +809,8 @@ export class Replica {
               needs: this.#recovery.needs,
             },
       // A store that is damaged or being replaced must not be read.
-      nextDue: () => (this.#takes ? this.#stateMachine.nextDue : undefined),
-      onError: (error) => this.#readFailed(error),
+      nextDue: () => (this.#acceptsEntries ? this.#stateMachine.nextDue : undefined),
+      onError: (error) => this.#onReadError(error),
     });
   }
 
@@ -811,11 +819,11 @@ export class Replica {
    * ignored, because the read has changed nothing and can be retried. Any other error counts as a
    * failure of the store.
    */
-  #readFailed(error: unknown): void {
+  #onReadError(error: unknown): void {
     if (!(error instanceof DiskError && error.retryable)) this.failed(error);
   }
 
-  #fail(error: unknown): void {
+  #stopWithFatalError(error: unknown): void {
     if (this.#stopped) return;
     this.#stopped = true;
     this.#waiters.close();

@@ -115,7 +115,7 @@ class AttemptAborted extends Error {
 type Opened = Extract<SnapshotReply, { kind: 'opened' }>;
 
 /** Reads a piece of a file of the transfer: at least one byte. */
-type Fetch = (file: number, offset: number, length: number) => Promise<Uint8Array>;
+type ReadPiece = (fileIndex: number, offset: number, length: number) => Promise<Uint8Array>;
 
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
@@ -137,28 +137,30 @@ export class SnapshotReceiver {
    * Makes one attempt. Each round of the attempt opens a transfer and fetches one snapshot. Another
    * round follows only if the log was compacted past that snapshot meanwhile (invariant 4).
    *
-   * The snapshot must reach `minIndex`, because the log begins after that index. Rejects when the
-   * process must stop.
+   * The snapshot must reach `minIndex`, because the log begins after that index. The promise
+   * rejects only on an error after which the process must stop.
    */
   async receive(source: NodeId, clusterTag: number, minIndex: LogIndex): Promise<ReceiveOutcome> {
     const generation = this.#generation;
-    let transfer: number | undefined;
+    let transferId: number | undefined;
     try {
       for (let round = 1, from = minIndex; ; round++) {
         // Opening a transfer also ends the one from the previous round.
-        const opened = await this.#open(source, clusterTag, from);
+        const opened = await this.#openTransfer(source, clusterTag, from);
         const { position } = opened;
-        transfer = opened.transfer;
+        transferId = opened.transfer;
         if (position.index < from) throw new AttemptAborted(ReceiveOutcome.behind);
         const incoming = await this.#fetchFiles(source, opened, generation);
         const mayFetchNewer = round < ROUNDS_MAX && this.#isLarge(incoming);
-        const base = mayFetchNewer ? await this.#logBaseAbove(position.index) : undefined;
+        const logBase = mayFetchNewer
+          ? await this.#logBaseIfCompactedPast(position.index)
+          : undefined;
         this.#abortIfObsolete(position, generation);
-        if (base === undefined) {
+        if (logBase === undefined) {
           await this.#options.replaceStore(() => incoming.install());
           return ReceiveOutcome.installed;
         }
-        from = base;
+        from = logBase;
       }
     } catch (error) {
       this.#options.reportNeededIndex(undefined);
@@ -166,11 +168,11 @@ export class SnapshotReceiver {
       const outcome = outcomeOf(error);
       return generation === this.#generation ? outcome : ReceiveOutcome.givenUp;
     } finally {
-      if (transfer !== undefined) this.#close(source, transfer);
+      if (transferId !== undefined) this.#closeTransfer(source, transferId);
     }
   }
 
-  async #open(source: NodeId, clusterTag: number, minIndex: LogIndex): Promise<Opened> {
+  async #openTransfer(source: NodeId, clusterTag: number, minIndex: LogIndex): Promise<Opened> {
     const reply = await this.#ask(source, { kind: 'open', clusterTag, minIndex }, OPEN_TIMEOUT_MS);
     if (reply.kind !== 'opened') throw new AttemptAborted(ReceiveOutcome.lost);
     return reply;
@@ -182,8 +184,8 @@ export class SnapshotReceiver {
   }
 
   #abortIfObsolete({ index }: LogPosition, generation: number): void {
-    const isUseless = index <= this.#options.appliedIndex();
-    if (isUseless || generation !== this.#generation)
+    const isAlreadyApplied = index <= this.#options.appliedIndex();
+    if (isAlreadyApplied || generation !== this.#generation)
       throw new AttemptAborted(ReceiveOutcome.givenUp);
   }
 
@@ -192,9 +194,9 @@ export class SnapshotReceiver {
    * are compacted past it, returns their lowest base, which a newer snapshot must reach. Returns
    * undefined if some log has the next entry, or none is known to be compacted past it.
    */
-  async #logBaseAbove(index: LogIndex): Promise<LogIndex | undefined> {
-    const { pulls, marked } = this.#options;
-    if (marked()?.commitIndex === index) return undefined;
+  async #logBaseIfCompactedPast(index: LogIndex): Promise<LogIndex | undefined> {
+    const { pulls, marked: latestMark } = this.#options;
+    if (latestMark()?.commitIndex === index) return undefined;
     const next = logIndex(index + 1);
     const bases: number[] = [];
     for (const node of pulls.nodes) {
@@ -207,12 +209,12 @@ export class SnapshotReceiver {
 
   async #fetchFiles(
     source: NodeId,
-    { position, transfer, manifestBytes }: Opened,
+    { position, transfer: transferId, manifestBytes }: Opened,
     generation: number,
   ): Promise<IncomingSnapshot> {
     const { store, reportNeededIndex } = this.#options;
-    const fetch: Fetch = async (file, offset, length) => {
-      const piece = await this.#fetchPiece(source, transfer, file, offset, length);
+    const readPiece: ReadPiece = async (fileIndex, offset, length) => {
+      const piece = await this.#fetchPiece(source, transferId, fileIndex, offset, length);
       this.#abortIfObsolete(position, generation);
       return piece;
     };
@@ -220,27 +222,32 @@ export class SnapshotReceiver {
     reportNeededIndex(logIndex(position.index + 1));
     await this.#confirmChain(position);
     if (manifestBytes > MANIFEST_BYTES_MAX) throw new AttemptAborted(ReceiveOutcome.damaged);
-    const incoming = await store.receive(await fetchManifest(manifestBytes, fetch));
+    const incoming = await store.receive(await fetchManifest(manifestBytes, readPiece));
     if (!isSamePosition(incoming.position, position))
       throw new AttemptAborted(ReceiveOutcome.damaged);
-    for (const file of incoming.files.keys()) await this.#receiveFile(incoming, file, fetch);
+    for (const fileIndex of incoming.files.keys())
+      await this.#receiveFile(incoming, fileIndex, readPiece);
     return incoming;
   }
 
-  async #receiveFile(incoming: IncomingSnapshot, file: number, fetch: Fetch): Promise<void> {
-    const { bytes, received } = incoming.files[file] as IncomingSnapshot['files'][number];
+  async #receiveFile(
+    incoming: IncomingSnapshot,
+    fileIndex: number,
+    readPiece: ReadPiece,
+  ): Promise<void> {
+    const { bytes, received } = incoming.files[fileIndex] as IncomingSnapshot['files'][number];
     // Resume after the bytes that an earlier attempt received. If the finished file then fails
     // verification, fetch it again from offset 0: a power failure may have damaged those earlier
     // bytes.
     for (const from of received > 0 ? [received, 0] : [0]) {
       for (let at = from; at < bytes;) {
         // Add 1, because file 0 of a request is the manifest.
-        const piece = await fetch(file + 1, at, bytes - at);
-        await incoming.write(file, at, piece);
+        const piece = await readPiece(fileIndex + 1, at, bytes - at);
+        await incoming.write(fileIndex, at, piece);
         at += piece.length;
         this.bytes += piece.length;
       }
-      if (await incoming.finish(file)) return;
+      if (await incoming.finish(fileIndex)) return;
     }
     throw new AttemptAborted(ReceiveOutcome.damaged);
   }
@@ -252,8 +259,8 @@ export class SnapshotReceiver {
    * for it.
    */
   async #confirmChain(position: LogPosition): Promise<void> {
-    const { pulls, marked } = this.#options;
-    const mark = marked();
+    const { pulls, marked: latestMark } = this.#options;
+    const mark = latestMark();
     if (mark?.commitIndex === position.index) {
       requireSameChain(mark.chain, position.chain);
       return;
@@ -275,23 +282,29 @@ export class SnapshotReceiver {
 
   async #fetchPiece(
     source: NodeId,
-    transfer: number,
-    file: number,
+    transferId: number,
+    fileIndex: number,
     offset: number,
     remainingBytes: number,
   ): Promise<Uint8Array> {
     const length = Math.min(remainingBytes, Limits.snapshotPieceBytesMax);
-    const request = { kind: 'read', transfer, file, offset, length } as const;
+    const request = {
+      kind: 'read',
+      transfer: transferId,
+      file: fileIndex,
+      offset,
+      length,
+    } as const;
     for (let tries = 1; ; tries++) {
       try {
         const reply = await this.#ask(source, request, PIECE_TIMEOUT_MS);
         const isWhole = reply.kind === 'piece' && reply.bytes.length === length;
-        // The file of the source is shorter than its manifest says.
+        // A short piece means that the source's file is shorter than its manifest says.
         if (!isWhole) throw new AttemptAborted(ReceiveOutcome.damaged);
         return reply.bytes;
       } catch (error) {
-        const isLost = error instanceof BusError && error.code === 'TIMEOUT';
-        if (!isLost || tries === PIECE_TRIES) throw error;
+        const isTimeout = error instanceof BusError && error.code === 'TIMEOUT';
+        if (!isTimeout || tries === PIECE_TRIES) throw error;
       }
     }
   }
@@ -309,18 +322,18 @@ export class SnapshotReceiver {
     return reply;
   }
 
-  #close(source: NodeId, transfer: number): void {
+  #closeTransfer(source: NodeId, transferId: number): void {
     const { bus, frames, subjects } = this.#options;
-    const body = encodeSnapshotRequest({ kind: 'close', transfer });
+    const body = encodeSnapshotRequest({ kind: 'close', transfer: transferId });
     const frame = frames.seal(FrameKind.snapshotRequest, term(0), body);
     bus.publish(subjects.storage(source, StorageOperation.snapshot), frame);
   }
 }
 
-async function fetchManifest(bytes: number, fetch: Fetch): Promise<Uint8Array> {
+async function fetchManifest(bytes: number, readPiece: ReadPiece): Promise<Uint8Array> {
   const manifest = new Uint8Array(bytes);
   for (let at = 0; at < bytes;) {
-    const piece = await fetch(0, at, bytes - at);
+    const piece = await readPiece(0, at, bytes - at);
     manifest.set(piece, at);
     at += piece.length;
   }

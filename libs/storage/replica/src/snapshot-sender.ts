@@ -92,7 +92,7 @@ export class SnapshotSender {
 
   /** Ends every transfer. */
   close(): void {
-    for (const id of this.#transfers.keys()) this.#end(id, 'expired');
+    for (const id of this.#transfers.keys()) this.#endTransfer(id, 'expired');
   }
 
   async #answer(receiver: string, request: SnapshotRequest): Promise<SnapshotReply | undefined> {
@@ -103,7 +103,7 @@ export class SnapshotSender {
         return this.#read(receiver, request);
       case 'close':
         if (this.#transfers.get(request.transfer)?.receiver === receiver) {
-          this.#end(request.transfer, 'closed');
+          this.#endTransfer(request.transfer, 'closed');
         }
         return undefined;
     }
@@ -113,7 +113,7 @@ export class SnapshotSender {
     const { store, servesCluster, incarnation, clock } = this.#options;
     for (const [id, each] of this.#transfers) {
       // A receiver that asks again has given up its last transfer, or was restarted.
-      if (each.receiver === receiver) this.#end(id, 'expired');
+      if (each.receiver === receiver) this.#endTransfer(id, 'expired');
     }
     if (!servesCluster(clusterTag)) return refused(SnapshotRefusal.unavailable);
     if (this.#transfers.size >= TRANSFERS_MAX) return refused(SnapshotRefusal.busy);
@@ -130,7 +130,7 @@ export class SnapshotSender {
     const transfer = incarnation * TRANSFERS_PER_INCARNATION + this.#lastTransferNumber;
     const now = clock.monotonicMs();
     this.#transfers.set(transfer, { receiver, snapshot, openedAtMs: now, usedAtMs: now });
-    this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#sweep());
+    this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#expireTransfers());
     this.counters.opened += 1;
     return { kind: 'opened', transfer, position, manifestBytes: manifest.length };
   }
@@ -183,18 +183,18 @@ export class SnapshotSender {
     return { kind: 'piece', bytes };
   }
 
-  #sweep(): void {
+  #expireTransfers(): void {
     const now = this.#options.clock.monotonicMs();
     for (const [id, { openedAtMs, usedAtMs, snapshot }] of this.#transfers) {
-      const isOver = now - usedAtMs > IDLE_MS_MAX || now - openedAtMs > HELD_MS_MAX;
-      if (isOver || snapshot.isReleased) this.#end(id, 'expired');
+      const hasExpired = now - usedAtMs > IDLE_MS_MAX || now - openedAtMs > HELD_MS_MAX;
+      if (hasExpired || snapshot.isReleased) this.#endTransfer(id, 'expired');
     }
   }
 
-  #end(id: number, how: 'closed' | 'expired'): void {
+  #endTransfer(id: number, counterName: 'closed' | 'expired'): void {
     this.#transfers.get(id)?.snapshot.release();
     this.#transfers.delete(id);
-    this.counters[how] += 1;
+    this.counters[counterName] += 1;
     if (this.#transfers.size > 0) return;
     this.#sweeper?.cancel();
     this.#sweeper = undefined;

@@ -49,21 +49,21 @@ export class EngineDirectory implements EngineFiles {
    * start and end often.
    */
   readonly #thread: SegmentThread;
-  readonly #keys: DataKeys;
+  readonly #dataKeys: DataKeys;
   #fence: Fence | undefined;
 
   constructor(options: EngineDirectoryOptions) {
     const { disk, root, directory } = options;
     this.#options = options;
     this.#thread = options.thread ?? new SegmentThread();
-    this.#keys = new DataKeys(options.keyring);
+    this.#dataKeys = new DataKeys(options.keyring);
     this.incoming = new IncomingDirectory({
       disk,
       root,
       directory: `${directory}/incoming`,
       segments: `${directory}/segments`,
       thread: this.#thread,
-      keys: this.#keys,
+      keys: this.#dataKeys,
     });
   }
 
@@ -75,14 +75,14 @@ export class EngineDirectory implements EngineFiles {
       `${directory}/segments`,
       this.#thread,
       openSegmentBytes,
-      this.#keys,
+      this.#dataKeys,
     );
     this.#fence = await withDiskErrors('opening the storage', () => readFence(this.#fenceFilePath));
     await disk.makeDirectory(directory);
     const manifest = await SqliteManifest.open({
       path: join(root, directory, MANIFEST_FILE),
       label,
-      keys: this.#keys,
+      keys: this.#dataKeys,
       hasSegments: (await segments.files()).length > 0,
     });
     try {
@@ -131,10 +131,10 @@ export class EngineDirectory implements EngineFiles {
 
   async #writeFence(why: string): Promise<void> {
     this.#fence ??= await readFence(this.#fenceFilePath);
-    const { aside = '' } = this.#fence ?? {};
+    const { aside: asideName = '' } = this.#fence ?? {};
     // If a name for the bad data is already reserved, the directory is fenced, and there is nothing
-    // to do. `aside` is empty if the file `g0.fenced` is missing or cannot be parsed.
-    if (aside !== '') return;
+    // to do. The name is empty if the file `g0.fenced` is missing or cannot be parsed.
+    if (asideName !== '') return;
     const fence = { aside: await this.#unusedAsideName(), why };
     await writeFence(this.#fenceFilePath, fence);
     await this.#syncParent();
@@ -146,10 +146,10 @@ export class EngineDirectory implements EngineFiles {
    * deleted.
    */
   async #unfence(): Promise<void> {
-    const asides = await this.#listSetAside();
-    const kept = this.#fence?.aside ?? '';
-    if (asides.includes(kept)) {
-      for (const name of asides) if (name !== kept) await this.#remove(name);
+    const asideNames = await this.#listAsideNames();
+    const currentAsideName = this.#fence?.aside ?? '';
+    if (asideNames.includes(currentAsideName)) {
+      for (const name of asideNames) if (name !== currentAsideName) await this.#removeSibling(name);
     }
     await rm(this.#fenceFilePath, { force: true });
     await this.#syncParent();
@@ -161,10 +161,11 @@ export class EngineDirectory implements EngineFiles {
    * copy is kept, and the current data is deleted instead.
    */
   async #setAside(): Promise<void> {
-    const { aside } = this.#fenceOrThrow;
+    const { aside: asideName } = this.#fenceOrThrow;
     const { root, directory } = this.#options;
-    if ((await this.#listSetAside()).includes(aside)) await this.#remove(basename(directory));
-    else await rename(join(root, directory), this.#siblingPath(aside));
+    if ((await this.#listAsideNames()).includes(asideName))
+      await this.#removeSibling(basename(directory));
+    else await rename(join(root, directory), this.#siblingPath(asideName));
     await this.#syncParent();
   }
 
@@ -173,21 +174,21 @@ export class EngineDirectory implements EngineFiles {
    * name and then renamed, so a crash never leaves a partial copy under the reserved name.
    */
   async #copyAside(): Promise<void> {
-    const { aside } = this.#fenceOrThrow;
+    const { aside: asideName } = this.#fenceOrThrow;
     const { disk, root, directory } = this.#options;
-    if ((await this.#listSetAside()).includes(aside)) return;
-    const copy = `${aside}.new`;
-    await this.#remove(copy);
+    if ((await this.#listAsideNames()).includes(asideName)) return;
+    const copy = `${asideName}.new`;
+    await this.#removeSibling(copy);
     const target = this.#siblingPath(copy);
     await mkdir(join(target, 'segments'), { recursive: true });
     await copyFile(join(root, directory, MANIFEST_FILE), join(target, MANIFEST_FILE));
     for (const name of await readdir(join(root, directory, 'segments'))) {
       await linkOrCopy(join(root, directory, 'segments', name), join(target, 'segments', name));
     }
-    const relative = join(dirname(directory), copy);
-    await disk.syncDirectory(join(relative, 'segments'));
-    await disk.syncDirectory(relative);
-    await rename(target, this.#siblingPath(aside));
+    const relativeTarget = join(dirname(directory), copy);
+    await disk.syncDirectory(join(relativeTarget, 'segments'));
+    await disk.syncDirectory(relativeTarget);
+    await rename(target, this.#siblingPath(asideName));
     await this.#syncParent();
   }
 
@@ -205,12 +206,12 @@ export class EngineDirectory implements EngineFiles {
     return join(root, dirname(directory), name);
   }
 
-  async #remove(name: string): Promise<void> {
+  async #removeSibling(name: string): Promise<void> {
     await rm(this.#siblingPath(name), { recursive: true, force: true });
   }
 
   /** Everything that was set aside, by any fence, and unfinished copies that a crash has left. */
-  async #listSetAside(): Promise<readonly string[]> {
+  async #listAsideNames(): Promise<readonly string[]> {
     const prefix = `${basename(this.#options.directory)}.aside-`;
     return (await readdir(this.#siblingPath(''))).filter((name) => name.startsWith(prefix));
   }
@@ -218,7 +219,7 @@ export class EngineDirectory implements EngineFiles {
   async #unusedAsideName(): Promise<string> {
     const { directory, clock } = this.#options;
     const time = new Date(clock.wallMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
-    const taken = await this.#listSetAside();
+    const taken = await this.#listAsideNames();
     for (let copy = 0; ; copy++) {
       const name = `${basename(directory)}.aside-${time}${copy === 0 ? '' : `-${copy}`}`;
       if (!taken.includes(name)) return name;
@@ -243,7 +244,7 @@ async function withDiskErrors<Result>(what: string, step: () => Promise<Result>)
   }
 }
 
-/** Not every file system has hard links. */
+/** Makes a hard link, or a copy if that fails, because not every file system has hard links. */
 async function linkOrCopy(from: string, to: string): Promise<void> {
   try {
     await link(from, to);

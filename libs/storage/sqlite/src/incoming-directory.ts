@@ -30,15 +30,16 @@ export interface IncomingDirectoryOptions {
 
 export class IncomingDirectory implements IncomingFiles {
   readonly #options: IncomingDirectoryOptions;
-  #adopted: ReadonlySet<string> = new Set();
+  #adoptedNames: ReadonlySet<string> = new Set();
 
   constructor(options: IncomingDirectoryOptions) {
     this.#options = options;
   }
 
   /**
-   * Removes the files that `segments` cannot use, and returns how many bytes of each segment have
-   * already arrived. Throws before any change if a segment's encryption key is unavailable.
+   * Removes the files that are of no use for the given segments, and returns how many bytes of each
+   * segment have already arrived. Throws before any change if a segment's encryption key is
+   * unavailable.
    */
   async prepare(segments: readonly SnapshotSegment[]): Promise<readonly number[]> {
     const { disk, directory, keys } = this.#options;
@@ -48,7 +49,7 @@ export class IncomingDirectory implements IncomingFiles {
     const receivedBytes = new Map<string, number>();
     for (const name of await disk.list(directory)) {
       const sha256 = name.slice(0, name.indexOf('.'));
-      const sizeOnDisk = (await this.#size(name)) ?? 0;
+      const sizeOnDisk = (await this.#fileSize(name)) ?? 0;
       // The size of the complete file, or 0 if the file is not part of this snapshot.
       const bytes = wanted.get(sha256)?.bytes ?? 0;
       const isUsable = name.endsWith(WHOLE) ? sizeOnDisk === bytes : sizeOnDisk <= bytes;
@@ -75,41 +76,41 @@ export class IncomingDirectory implements IncomingFiles {
    */
   async finish(segment: SnapshotSegment): Promise<boolean> {
     const { disk, directory } = this.#options;
-    const [partial, whole] = [segment.sha256 + PARTIAL, segment.sha256 + WHOLE];
-    if ((await this.#size(whole)) === segment.bytes) return true;
-    const file = await disk.open(this.#path(partial));
+    const [partialName, wholeName] = [segment.sha256 + PARTIAL, segment.sha256 + WHOLE];
+    if ((await this.#fileSize(wholeName)) === segment.bytes) return true;
+    const file = await disk.open(this.#path(partialName));
     try {
-      await runSync(partial, () => file.sync());
+      await runSync(partialName, () => file.sync());
     } catch (error) {
       // Delete the file after a failed sync. Its data may be only in the page cache, and a second
       // sync could report success without writing it.
-      await disk.unlink(this.#path(partial)).catch(() => undefined);
+      await disk.unlink(this.#path(partialName)).catch(() => undefined);
       throw error;
     } finally {
       await file.close();
     }
-    if (!(await this.#isIntact(partial, segment))) {
-      await disk.unlink(this.#path(partial));
+    if (!(await this.#isIntact(partialName, segment))) {
+      await disk.unlink(this.#path(partialName));
       return false;
     }
-    await disk.rename(this.#path(partial), this.#path(whole));
-    await runSync(whole, () => disk.syncDirectory(directory));
+    await disk.rename(this.#path(partialName), this.#path(wholeName));
+    await runSync(wholeName, () => disk.syncDirectory(directory));
     return true;
   }
 
   async adopt(segments: readonly SnapshotSegment[]): Promise<readonly SegmentMetadata[]> {
     const { disk, directory, segments: liveDirectory } = this.#options;
-    const taken = new Set(await disk.list(liveDirectory));
+    const takenNames = new Set(await disk.list(liveDirectory));
     const adopted: SegmentMetadata[] = [];
     for (const segment of segments) {
-      const file = unusedName(segment.id, taken);
-      taken.add(file);
+      const file = unusedName(segment.id, takenNames);
+      takenNames.add(file);
       await disk.rename(this.#path(segment.sha256 + WHOLE), `${liveDirectory}/${file}`);
       adopted.push({ ...segment, file });
     }
     await runSync(liveDirectory, () => disk.syncDirectory(liveDirectory));
     await runSync(directory, () => disk.syncDirectory(directory));
-    this.#adopted = new Set(adopted.map(({ file }) => file));
+    this.#adoptedNames = new Set(adopted.map(({ file }) => file));
     return adopted;
   }
 
@@ -118,8 +119,8 @@ export class IncomingDirectory implements IncomingFiles {
    * arrived.
    */
   takeAdopted(): ReadonlySet<string> {
-    const adopted = this.#adopted;
-    this.#adopted = new Set();
+    const adopted = this.#adoptedNames;
+    this.#adoptedNames = new Set();
     return adopted;
   }
 
@@ -129,13 +130,13 @@ export class IncomingDirectory implements IncomingFiles {
   }
 
   async #isIntact(name: string, { bytes, sha256 }: SnapshotSegment): Promise<boolean> {
-    if ((await this.#size(name)) !== bytes) return false;
+    if ((await this.#fileSize(name)) !== bytes) return false;
     const { root, directory } = this.#options;
     return (await this.#options.thread.hash(join(root, directory, name))) === sha256;
   }
 
   /** Undefined if the file does not exist. */
-  async #size(name: string): Promise<number | undefined> {
+  async #fileSize(name: string): Promise<number | undefined> {
     let file: DiskFile;
     try {
       file = await this.#options.disk.open(this.#path(name));
@@ -169,10 +170,11 @@ export class IncomingDirectory implements IncomingFiles {
  * Returns a file name for the segment. A numeric suffix is added if the store that is being
  * replaced already has a file with the usual name.
  */
-function unusedName(id: number, taken: ReadonlySet<string>): string {
+function unusedName(id: number, takenNames: ReadonlySet<string>): string {
   const name = segmentName(id);
-  for (let copy = 0; ; copy++) {
-    const file = copy === 0 ? name + SEGMENT_SUFFIX : `${name}-${copy}${SEGMENT_SUFFIX}`;
-    if (!taken.has(file)) return file;
+  for (let suffixNumber = 0; ; suffixNumber++) {
+    const file =
+      suffixNumber === 0 ? name + SEGMENT_SUFFIX : `${name}-${suffixNumber}${SEGMENT_SUFFIX}`;
+    if (!takenNames.has(file)) return file;
   }
 }

@@ -99,18 +99,14 @@ const STATE_COLUMNS = {
   checksum: text('checksum'),
 } as const;
 
-/**
- * The segment columns that format 3 adds. Like `STATE_WITH_LEVELS`, they are named after the
- * migration to that format, `LevelsInManifest`.
- */
-const LEVEL_COLUMNS = {
+const SEGMENT_COLUMNS_SINCE_FORMAT_3 = {
   historyBytes: integer('history_bytes'),
   rawBytes: integer('raw_bytes'),
   newestRevision: integer('newest_revision'),
   valueFiles: text('value_files'),
 } as const;
 
-const STATE_WITH_LEVELS = new EntitySchema<StateRow>({
+const STATE_SINCE_FORMAT_3 = new EntitySchema<StateRow>({
   name: 'state3',
   tableName: 'state',
   columns: { ...STATE_COLUMNS, historyFrom: integer('history_from') },
@@ -131,17 +127,17 @@ export const ENTITIES: Readonly<Record<TableFormat, ManifestEntities>> = {
     segment: new EntitySchema({
       name: 'segment3',
       tableName: 'segment',
-      columns: { ...SEGMENT_COLUMNS, ...LEVEL_COLUMNS },
+      columns: { ...SEGMENT_COLUMNS, ...SEGMENT_COLUMNS_SINCE_FORMAT_3 },
     }),
-    state: STATE_WITH_LEVELS,
+    state: STATE_SINCE_FORMAT_3,
   },
   4: {
     segment: new EntitySchema({
       name: 'segment4',
       tableName: 'segment',
-      columns: { ...SEGMENT_COLUMNS, ...LEVEL_COLUMNS, dataKey: text('data_key') },
+      columns: { ...SEGMENT_COLUMNS, ...SEGMENT_COLUMNS_SINCE_FORMAT_3, dataKey: text('data_key') },
     }),
-    state: STATE_WITH_LEVELS,
+    state: STATE_SINCE_FORMAT_3,
   },
 };
 

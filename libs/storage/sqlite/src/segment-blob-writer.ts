@@ -38,22 +38,21 @@ const PAGE_COUNT_AT = 28;
 
 export class SegmentBlobWriter implements SegmentSink {
   readonly #compression: Compression;
-  readonly #duty: DutyCycle;
+  readonly #dutyCycle: DutyCycle;
   readonly #cipher: SegmentCipher | undefined;
   readonly #pieces: FilePiece[] = [new Uint8Array(PIECE_BYTES)];
   /** The initial capacity is for 2,000 blocks. The writer grows if there are more. */
   readonly #directory = new ByteWriter(directoryBytes(2_000));
-  #blocks = 0;
+  #blockCount = 0;
   /** The number of pages started so far. */
-  #pages = HEAD_BYTES / PAGE_BYTES;
-  /** Used bytes of the last piece. */
-  #used = HEAD_BYTES;
+  #pageCount = HEAD_BYTES / PAGE_BYTES;
+  #usedInLastPiece = HEAD_BYTES;
   #storedBytes = 0;
 
   /** `duty` throttles the writer by pausing it between blocks. With `secret`, the file is encrypted. */
   constructor(compression: Compression, duty: DutyCycle, secret: Uint8Array | undefined) {
     this.#compression = compression;
-    this.#duty = duty;
+    this.#dutyCycle = duty;
     this.#cipher = secret && new SegmentCipher(secret);
   }
 
@@ -63,10 +62,10 @@ export class SegmentBlobWriter implements SegmentSink {
   }
 
   addBlock(number: number, bytes: Uint8Array, checksum: number): void {
-    assert(number === this.#blocks, 'blocks must be added in order');
-    this.#blocks += 1;
+    assert(number === this.#blockCount, 'blocks must be added in order');
+    this.#blockCount += 1;
     this.#add(number, compress(this.#compression, bytes) ?? bytes, bytes.length, checksum);
-    this.#duty.pauseIfDue();
+    this.#dutyCycle.pauseIfDue();
   }
 
   addPart(part: SegmentPart, bytes: Uint8Array, checksum: number): void {
@@ -75,27 +74,27 @@ export class SegmentBlobWriter implements SegmentSink {
 
   /** The whole file. Nothing can be added afterwards. */
   finish(): readonly FilePiece[] {
-    const plain = this.#directory.finish();
+    const plainDirectory = this.#directory.finish();
     assert(
-      plain.length === directoryBytes(this.#blocks),
+      plainDirectory.length === directoryBytes(this.#blockCount),
       'a segment must have three parts: index, filter and properties',
     );
-    const directory = this.#cipher?.encrypt(DIRECTORY_NUMBER, plain) ?? plain;
+    const directory = this.#cipher?.encrypt(DIRECTORY_NUMBER, plainDirectory) ?? plainDirectory;
     const header = encodeHeader({
       compression: this.#compression,
       salt: this.#cipher?.salt,
       directoryAt: this.#storedBytes,
-      blocks: this.#blocks,
+      blocks: this.#blockCount,
       directoryChecksum: crc32c(directory),
     });
     this.#append(directory);
-    const last = this.#pieces[this.#pieces.length - 1] as FilePiece;
-    const end = Math.ceil(this.#used / PAGE_BYTES) * PAGE_BYTES;
+    const lastPiece = this.#pieces[this.#pieces.length - 1] as FilePiece;
+    const end = Math.ceil(this.#usedInLastPiece / PAGE_BYTES) * PAGE_BYTES;
     // Each overflow page begins with a link, the number of the next page. A link of 0 marks the
     // last page.
-    viewOf(last).setUint32(end - PAGE_BYTES, 0);
-    this.#pieces[this.#pieces.length - 1] = last.subarray(0, end);
-    this.#writeHead(header);
+    viewOf(lastPiece).setUint32(end - PAGE_BYTES, 0);
+    this.#pieces[this.#pieces.length - 1] = lastPiece.subarray(0, end);
+    this.#writeFirstTwoPages(header);
     return this.#pieces;
   }
 
@@ -114,41 +113,41 @@ export class SegmentBlobWriter implements SegmentSink {
 
   #append(bytes: Uint8Array): void {
     for (let from = 0; from < bytes.length;) {
-      if (this.#used % PAGE_BYTES === 0) this.#beginPage();
-      const room = PAGE_BYTES - (this.#used % PAGE_BYTES);
+      if (this.#usedInLastPiece % PAGE_BYTES === 0) this.#beginPage();
+      const room = PAGE_BYTES - (this.#usedInLastPiece % PAGE_BYTES);
       const fitting =
         from === 0 && bytes.length <= room ? bytes : bytes.subarray(from, from + room);
-      (this.#pieces[this.#pieces.length - 1] as FilePiece).set(fitting, this.#used);
-      this.#used += fitting.length;
+      (this.#pieces[this.#pieces.length - 1] as FilePiece).set(fitting, this.#usedInLastPiece);
+      this.#usedInLastPiece += fitting.length;
       from += fitting.length;
     }
   }
 
   #beginPage(): void {
-    if (this.#used === PIECE_BYTES) {
+    if (this.#usedInLastPiece === PIECE_BYTES) {
       this.#pieces.push(new Uint8Array(PIECE_BYTES));
-      this.#used = 0;
+      this.#usedInLastPiece = 0;
     }
-    this.#pages += 1;
+    this.#pageCount += 1;
     const piece = this.#pieces[this.#pieces.length - 1] as FilePiece;
     // Link to the next page in advance. `finish` corrects the link of the last page.
-    viewOf(piece).setUint32(this.#used, this.#pages + 1);
-    this.#used += LINK_BYTES;
+    viewOf(piece).setUint32(this.#usedInLastPiece, this.#pageCount + 1);
+    this.#usedInLastPiece += LINK_BYTES;
   }
 
   /**
-   * Writes the first two pages, which hold the schema and the start of the row. `header` is the
-   * segment's own header, not one of SQLite's. That header goes at the end of page 2, just before
-   * the link to page 3.
+   * Writes the schema and the start of the row. `header` is the segment header, which goes at the
+   * end of page 2, just before the link to page 3.
    */
-  #writeHead(header: Uint8Array): void {
-    const first = this.#pieces[0] as FilePiece;
-    const view = viewOf(first);
-    first.set(emptyDatabase());
-    view.setUint32(PAGE_COUNT_AT, this.#pages);
-    const payload = LOCAL_BYTES + (this.#pages - HEAD_BYTES / PAGE_BYTES) * PAGE_DATA_BYTES;
+  #writeFirstTwoPages(header: Uint8Array): void {
+    const firstPiece = this.#pieces[0] as FilePiece;
+    const view = viewOf(firstPiece);
+    firstPiece.set(emptyDatabase());
+    view.setUint32(PAGE_COUNT_AT, this.#pageCount);
+    const payloadBytes =
+      LOCAL_BYTES + (this.#pageCount - HEAD_BYTES / PAGE_BYTES) * PAGE_DATA_BYTES;
     // A row begins with its payload size and its rowid, 1.
-    const rowPrefix = [...varint(payload), ...varint(1)];
+    const rowPrefix = [...varint(payloadBytes), ...varint(1)];
     const rowAt = PAGE_BYTES - rowPrefix.length - LOCAL_BYTES - LINK_BYTES;
     // Page 2 is a table leaf page. Its header is: u8 page type, u16 first free block, u16 row
     // count, u16 offset of the row area, u8 0, then a u16 offset for each row.
@@ -156,8 +155,8 @@ export class SegmentBlobWriter implements SegmentSink {
     view.setUint16(PAGE_BYTES + 3, 1);
     view.setUint16(PAGE_BYTES + 5, rowAt);
     view.setUint16(PAGE_BYTES + 8, rowAt);
-    first.set([...rowPrefix, ...recordHeader(payload)], PAGE_BYTES + rowAt);
-    first.set(header, HEADER_AT);
+    firstPiece.set([...rowPrefix, ...recordHeader(payloadBytes)], PAGE_BYTES + rowAt);
+    firstPiece.set(header, HEADER_AT);
     // The row continues in page 3, the first overflow page.
     view.setUint32(HEADER_AT + HEADER_BYTES, 3);
   }
@@ -189,16 +188,16 @@ function emptyDatabase(): Uint8Array {
 }
 
 /**
- * Returns the SQLite record header for a row of `payload` bytes. The header holds its own length,
+ * Returns the SQLite record header for a row of `payloadBytes` bytes. The header holds its own length,
  * then a type code for each column. The id has type 0 (NULL), because SQLite stores it as the rowid
  * instead. A blob of n bytes has type 2n + 12.
  *
  * The blob fills what the header leaves of the payload, but the header's length depends on the
  * blob's type code, a varint. So header lengths are tried until one fits.
  */
-export function recordHeader(payload: number): readonly number[] {
+export function recordHeader(payloadBytes: number): readonly number[] {
   for (let length = 3; ; length++) {
-    const header = [length, 0, ...varint(2 * (payload - length) + 12)];
+    const header = [length, 0, ...varint(2 * (payloadBytes - length) + 12)];
     if (header.length === length) return header;
     assert(length < 12, 'no record header length matches the payload size');
   }

@@ -32,7 +32,7 @@ const TEMPORARY_SUFFIX = `${SEGMENT_SUFFIX}.partial`;
  * such as those of the log.
  */
 const SYNC_BYTES = 4 * 1024 * 1024;
-const HASH_TRIES = 60;
+const HASH_TRIES_MAX = 60;
 const HASH_PAUSE_MS = 1_000;
 const OPEN_SEGMENTS_MAX = 512;
 
@@ -44,12 +44,12 @@ export class SegmentDirectory implements SegmentStore {
   /** Owned by the caller, and closed after this directory. */
   readonly #thread: SegmentThread;
   readonly #openSegments: OpenSegments;
-  readonly #keys: DataKeys;
+  readonly #dataKeys: DataKeys;
   /** Files that `verify` has yet to compare. */
   readonly #unverified = new Set<string>();
   readonly #merges = new Map<WorkControl, Promise<unknown>>();
   /** Files that `remove` could not delete. The deletion is retried before the next file is written. */
-  readonly #leftovers = new Set<string>();
+  readonly #pendingDeletions = new Set<string>();
   #closed = false;
 
   constructor(
@@ -60,7 +60,7 @@ export class SegmentDirectory implements SegmentStore {
     openSegmentBytes = Infinity,
     keys = new DataKeys(),
   ) {
-    this.#keys = keys;
+    this.#dataKeys = keys;
     this.#disk = disk;
     this.#root = root;
     this.#directory = directory;
@@ -69,7 +69,7 @@ export class SegmentDirectory implements SegmentStore {
   }
 
   get encrypts(): boolean {
-    return this.#keys.encrypts;
+    return this.#dataKeys.encrypts;
   }
 
   /** Names of segment files, including temporary ones. */
@@ -90,7 +90,7 @@ export class SegmentDirectory implements SegmentStore {
     if (missing !== undefined) throw segmentMissing(missing.file);
     for (const { file } of live) files.delete(file);
     const orphans = [...files];
-    for (const name of orphans) await this.#disk.unlink(this.#path(name));
+    for (const name of orphans) await this.#disk.unlink(this.#relativePath(name));
     if (orphans.length > 0) await this.#disk.syncDirectory(this.#directory);
   }
 
@@ -98,13 +98,16 @@ export class SegmentDirectory implements SegmentStore {
     memtable: SharedMemtable,
     options: SegmentOptions,
   ): Promise<readonly SegmentMetadata[]> {
-    const key = this.#keyFor(options);
-    return this.#publishAll(await this.#thread.build(memtable, options, key?.secret), key);
+    const encryptionKey = this.#encryptionKeyFor(options);
+    return this.#publishAll(
+      await this.#thread.build(memtable, options, encryptionKey?.secret),
+      encryptionKey,
+    );
   }
 
   async merge(task: MergeTask): Promise<MergeResult> {
     const control = new WorkControl();
-    const merged = this.#merge(task, control);
+    const merged = this.#runMerge(task, control);
     this.#merges.set(control, merged);
     try {
       return await merged;
@@ -122,14 +125,15 @@ export class SegmentDirectory implements SegmentStore {
     this.#openSegments.removed(files);
     for (const file of files) {
       this.#unverified.delete(file);
-      this.#leftovers.add(file);
+      this.#pendingDeletions.add(file);
     }
-    await this.#removeLeftovers();
+    await this.#deletePendingFiles();
   }
 
   /**
-   * The worker thread normally pauses now and then, to leave CPU time for requests. This turns the
-   * pauses off, because a caller is waiting for the worker's current task or for the next `write`.
+   * The worker thread normally pauses now and then, to leave CPU time for requests. This method
+   * turns the pauses off, because a caller is waiting for the worker's current task or for the next
+   * `write`.
    */
   skipPauses(): void {
     this.#thread.hurry();
@@ -147,8 +151,8 @@ export class SegmentDirectory implements SegmentStore {
       const detail = `has ${size} bytes, the manifest says ${bytes}`;
       throw new SegmentError('SEGMENT_CORRUPT', file, detail);
     }
-    const secret = this.#keys.secretOf(segment.dataKey);
-    return openSegment(this.#absolute(''), segment, secret, this.#openSegments);
+    const secret = this.#dataKeys.secretOf(segment.dataKey);
+    return openSegment(this.#absolutePath(''), segment, secret, this.#openSegments);
   }
 
   async read({ file }: SegmentMetadata, offset: number, length: number): Promise<Uint8Array> {
@@ -169,10 +173,14 @@ export class SegmentDirectory implements SegmentStore {
   async verify(segments: readonly SegmentMetadata[]): Promise<void> {
     for (const { file } of segments) this.#unverified.add(file);
     for (const { file, sha256 } of segments) {
-      if (!this.#isVerifying(file)) continue;
-      const found = await this.#hash(file);
-      if (this.#isVerifying(file) && found !== sha256) {
-        throw new SegmentError('SEGMENT_CORRUPT', file, `SHA-256 is ${found}, not ${sha256}`);
+      if (!this.#needsVerification(file)) continue;
+      const actualSha256 = await this.#hash(file);
+      if (this.#needsVerification(file) && actualSha256 !== sha256) {
+        throw new SegmentError(
+          'SEGMENT_CORRUPT',
+          file,
+          `SHA-256 is ${actualSha256}, not ${sha256}`,
+        );
       }
       this.#unverified.delete(file);
     }
@@ -185,46 +193,54 @@ export class SegmentDirectory implements SegmentStore {
     await Promise.allSettled(this.#merges.values());
   }
 
-  async #merge(task: MergeTask, control: WorkControl): Promise<MergeResult> {
-    const key = this.#keyFor(task.options);
+  async #runMerge(task: MergeTask, control: WorkControl): Promise<MergeResult> {
+    const encryptionKey = this.#encryptionKeyFor(task.options);
     // Large values are stored in separate value files. `worn` lists those that are mostly unused.
     // They are inputs too, because the merge copies their live values.
     const inputs = [...task.runs.flat(), ...task.worn].map(
-      ({ file, dataKey }) => [file, this.#keys.secretOf(dataKey)] as const,
+      ({ file, dataKey }) => [file, this.#dataKeys.secretOf(dataKey)] as const,
     );
-    const secrets = { inputs: new Map(inputs), output: key?.secret };
-    const { segments, next } = await this.#thread.merge(task, this.#absolute(''), control, secrets);
+    const secrets = { inputs: new Map(inputs), output: encryptionKey?.secret };
+    const { segments, next } = await this.#thread.merge(
+      task,
+      this.#absolutePath(''),
+      control,
+      secrets,
+    );
     // Publish nothing after `close`: the store may have been reopened, and may reuse the ids of
     // these segments.
     if (this.#closed) throw new SegmentThreadError('the directory was closed');
-    return { segments: await this.#publishAll(segments, key), next };
+    return { segments: await this.#publishAll(segments, encryptionKey), next };
   }
 
-  #keyFor({ mayEncrypt }: SegmentOptions): NewFileKey | undefined {
-    return mayEncrypt === true ? this.#keys.keyForNewFile() : undefined;
+  #encryptionKeyFor({ mayEncrypt }: SegmentOptions): NewFileKey | undefined {
+    return mayEncrypt === true ? this.#dataKeys.keyForNewFile() : undefined;
   }
 
   async #publishAll(
     built: readonly BuiltSegment[],
-    key: NewFileKey | undefined,
+    encryptionKey: NewFileKey | undefined,
   ): Promise<readonly SegmentMetadata[]> {
     const published: SegmentMetadata[] = [];
     try {
       for (const segment of built) {
-        published.push({ ...(await this.#publish(segment)), ...(key && { dataKey: key.dataKey }) });
+        published.push({
+          ...(await this.#publish(segment)),
+          ...(encryptionKey && { dataKey: encryptionKey.dataKey }),
+        });
       }
       return published;
     } catch (error) {
       // Delete the files published so far. On a full disk, they would take the space that the next
       // attempt needs.
       for (const { file } of published) {
-        await this.#unlinkIfExists(this.#path(file)).catch(() => undefined);
+        await this.#unlinkIfExists(this.#relativePath(file)).catch(() => undefined);
       }
       throw error;
     }
   }
 
-  #isVerifying(file: string): boolean {
+  #needsVerification(file: string): boolean {
     return !this.#closed && this.#unverified.has(file);
   }
 
@@ -235,14 +251,14 @@ export class SegmentDirectory implements SegmentStore {
   async #hash(file: string): Promise<string | undefined> {
     for (let tries = 1; ; tries++) {
       try {
-        return await this.#thread.hash(this.#absolute(file));
+        return await this.#thread.hash(this.#absolutePath(file));
       } catch (error) {
-        if (!this.#isVerifying(file)) return undefined;
+        if (!this.#needsVerification(file)) return undefined;
         if (error instanceof DiskError && isLost(error)) {
           throw new SegmentError('SEGMENT_CORRUPT', file, 'cannot be read', error);
         }
-        const isFinal = error instanceof DiskError && !error.retryable;
-        if (isFinal || tries === HASH_TRIES) throw error;
+        const isPermanent = error instanceof DiskError && !error.retryable;
+        if (isPermanent || tries === HASH_TRIES_MAX) throw error;
       }
       await new Promise<void>((resolve) => void setTimeout(resolve, HASH_PAUSE_MS).unref());
     }
@@ -251,28 +267,28 @@ export class SegmentDirectory implements SegmentStore {
   async #publish({ properties, pieces, sha256 }: BuiltSegment): Promise<SegmentMetadata> {
     const name = segmentName(properties.id);
     const file = name + SEGMENT_SUFFIX;
-    const path = this.#path(name + TEMPORARY_SUFFIX);
-    await this.#removeLeftovers().catch(() => undefined);
+    const path = this.#relativePath(name + TEMPORARY_SUFFIX);
+    await this.#deletePendingFiles().catch(() => undefined);
     await this.#unlinkIfExists(path);
     let pathToCleanUp = path;
     try {
       const handle = await this.#disk.create(path);
       let bytes = 0;
       try {
-        let synced = 0;
+        let syncedBytes = 0;
         for (const piece of pieces) {
           await handle.write(bytes, piece);
           bytes += piece.length;
-          if (bytes - synced < SYNC_BYTES) continue;
+          if (bytes - syncedBytes < SYNC_BYTES) continue;
           await runSync(file, () => handle.sync());
-          synced = bytes;
+          syncedBytes = bytes;
         }
-        if (synced < bytes) await runSync(file, () => handle.sync());
+        if (syncedBytes < bytes) await runSync(file, () => handle.sync());
       } finally {
         await handle.close();
       }
-      await this.#disk.rename(path, this.#path(file));
-      pathToCleanUp = this.#path(file);
+      await this.#disk.rename(path, this.#relativePath(file));
+      pathToCleanUp = this.#relativePath(file);
       await runSync(file, () => this.#disk.syncDirectory(this.#directory));
       return { ...properties, file, bytes, sha256 };
     } catch (error) {
@@ -283,13 +299,13 @@ export class SegmentDirectory implements SegmentStore {
     }
   }
 
-  /** Tries to delete every leftover file, then throws the first error. */
-  async #removeLeftovers(): Promise<void> {
+  /** Tries to delete every file in `#pendingDeletions`, then throws the first error. */
+  async #deletePendingFiles(): Promise<void> {
     const failures: unknown[] = [];
-    for (const file of this.#leftovers) {
+    for (const file of this.#pendingDeletions) {
       try {
-        await this.#unlinkIfExists(this.#path(file));
-        this.#leftovers.delete(file);
+        await this.#unlinkIfExists(this.#relativePath(file));
+        this.#pendingDeletions.delete(file);
       } catch (error) {
         failures.push(error);
       }
@@ -316,18 +332,18 @@ export class SegmentDirectory implements SegmentStore {
 
   async #openFile(file: string): Promise<DiskFile> {
     try {
-      return await this.#disk.open(this.#path(file));
+      return await this.#disk.open(this.#relativePath(file));
     } catch (error) {
       if (!(error instanceof DiskError && error.code === 'NOT_FOUND')) throw error;
       throw segmentMissing(file, error);
     }
   }
 
-  #path(name: string): string {
+  #relativePath(name: string): string {
     return `${this.#directory}/${name}`;
   }
 
-  #absolute(name: string): string {
+  #absolutePath(name: string): string {
     return join(this.#root, this.#directory, name);
   }
 }

@@ -20,8 +20,8 @@ import type { BuiltSegment } from './segment-files.ts';
 import type { BuiltMerge, MergeSecrets } from './segment-merger.ts';
 import type { SegmentTask, SegmentTaskResult } from './segment-worker.ts';
 
-const self = import.meta.url;
-const fromSource = self.endsWith('.ts');
+const moduleUrl = import.meta.url;
+const fromSource = moduleUrl.endsWith('.ts');
 
 /** The worker died, or its task failed. The task may be retried. */
 export class SegmentThreadError extends Error {
@@ -56,7 +56,7 @@ export class SegmentThread {
   readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
   /** The additional workers, keyed by compaction part number, starting at 1. */
-  readonly #helpers = new Map<number, SegmentThread>();
+  readonly #threadsByPart = new Map<number, SegmentThread>();
 
   /**
    * Builds the files for a memtable's flush. The worker pauses periodically, unless the method
@@ -79,7 +79,7 @@ export class SegmentThread {
    * `DiskError`.
    */
   async merge(
-    merge: MergeTask,
+    mergeTask: MergeTask,
     directory: string,
     mergeControl = new WorkControl(),
     secrets?: MergeSecrets,
@@ -88,8 +88,8 @@ export class SegmentThread {
     if (this.#buildControl.isUnthrottled) mergeControl.unthrottle();
     this.#mergeControls.add(mergeControl);
     const hurry = mergeControl.shared;
-    const task = { kind: 'merge', merge, directory, secrets, hurry } as const;
-    const thread = this.#threadOf(merge.part ?? 0);
+    const task = { kind: 'merge', merge: mergeTask, directory, secrets, hurry } as const;
+    const thread = this.#threadOf(mergeTask.part ?? 0);
     const result = await thread
       .#enqueue(task)
       .finally(() => this.#mergeControls.delete(mergeControl));
@@ -123,15 +123,17 @@ export class SegmentThread {
   async close(): Promise<void> {
     this.#buildControl.cancel();
     for (const mergeControl of this.#mergeControls) mergeControl.cancel();
-    await Promise.all([this, ...this.#helpers.values()].map((thread) => thread.#stopWorker()));
+    await Promise.all(
+      [this, ...this.#threadsByPart.values()].map((thread) => thread.#stopWorker()),
+    );
   }
 
   #threadOf(part: number): SegmentThread {
     // After `close`, start no new worker: the task goes to this thread, which rejects it.
     if (part === 0 || this.#closed) return this;
-    const helper = this.#helpers.get(part) ?? new SegmentThread();
-    this.#helpers.set(part, helper);
-    return helper;
+    const partThread = this.#threadsByPart.get(part) ?? new SegmentThread();
+    this.#threadsByPart.set(part, partThread);
+    return partThread;
   }
 
   async #stopWorker(): Promise<void> {
@@ -155,10 +157,10 @@ export class SegmentThread {
 
   async #drainQueues(): Promise<void> {
     this.#isBusy = true;
-    for (let next = this.#next(); next !== undefined; next = this.#next()) {
+    for (let next = this.#dequeue(); next !== undefined; next = this.#dequeue()) {
       const { task, resolve, reject } = next;
       try {
-        resolve(await this.#run(task));
+        resolve(await this.#runInWorker(task));
       } catch (error) {
         reject(error);
       }
@@ -169,15 +171,15 @@ export class SegmentThread {
     this.#isBusy = false;
   }
 
-  #next(): QueuedTask | undefined {
+  #dequeue(): QueuedTask | undefined {
     return Object.values(this.#queues)
       .find((queue) => queue.length > 0)
       ?.shift();
   }
 
-  #run(task: SegmentTask): Promise<SegmentTaskResult> {
+  #runInWorker(task: SegmentTask): Promise<SegmentTaskResult> {
     if (this.#closed) return Promise.reject(new SegmentThreadError('the thread is closed'));
-    const worker = (this.#worker ??= this.#start());
+    const worker = (this.#worker ??= this.#startWorker());
     return new Promise((resolve, reject) => {
       const detachListeners = (): void => {
         worker.off('message', onMessage).off('error', onError).off('exit', onExit);
@@ -200,12 +202,12 @@ export class SegmentThread {
     });
   }
 
-  #start(): Worker {
+  #startWorker(): Worker {
     const worker = new Worker(
-      new URL(fromSource ? './segment-worker.ts' : './segment-worker.js', self),
+      new URL(fromSource ? './segment-worker.ts' : './segment-worker.js', moduleUrl),
       { execArgv: fromSource ? ['--conditions=kvstore-source'] : [] },
     );
-    // An 'error' event without a listener would crash the process, and `#run` listens only during a
+    // An 'error' event without a listener would crash the process, and `#runInWorker` listens only during a
     // task.
     worker.on('error', () => undefined);
     worker.once('exit', () => {

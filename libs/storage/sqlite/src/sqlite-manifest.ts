@@ -62,15 +62,15 @@ type Options = Required<ManifestOptions>;
 
 export class SqliteManifest implements Manifest {
   readonly #options: Options;
-  #source: DataSource | undefined;
+  #dataSource: DataSource | undefined;
   #state: ManifestState;
   /** Whether the last write failed. The state that is read may then be only in the page cache. */
-  #isInDoubt = false;
+  #mayBeUnsynced = false;
   #queueTail: Promise<unknown> = Promise.resolve();
 
-  private constructor(options: Options, source: DataSource, state: ManifestState) {
+  private constructor(options: Options, dataSource: DataSource, state: ManifestState) {
     this.#options = options;
-    this.#source = source;
+    this.#dataSource = dataSource;
     this.#state = state;
   }
 
@@ -80,8 +80,8 @@ export class SqliteManifest implements Manifest {
    */
   static async open(given: ManifestOptions): Promise<SqliteManifest> {
     const options = { keys: new DataKeys(), ...given };
-    const { source, state } = await openChecked(options);
-    return new SqliteManifest(options, source, state);
+    const { source: dataSource, state } = await openChecked(options);
+    return new SqliteManifest(options, dataSource, state);
   }
 
   /** The state after the last commit. */
@@ -91,48 +91,54 @@ export class SqliteManifest implements Manifest {
 
   commit(edit: ManifestEdit): Promise<void> {
     return this.#enqueue(async () => {
-      const source = await this.#ensureConnected();
-      const next = applyEdit(this.#state, edit);
+      const dataSource = await this.#ensureConnected();
+      const nextState = applyEdit(this.#state, edit);
       // Also delete the rows of the added segments before inserting them. This may be the retry of
       // a commit that reported a failure but was written.
       const removed = [...edit.removed, ...edit.added.map(({ id }) => id)];
-      await this.#write(source, next, { removed, added: edit.added });
+      await this.#write(dataSource, nextState, { removed, added: edit.added });
     });
   }
 
   replace(state: ManifestState): Promise<void> {
     return this.#enqueue(async () => {
-      const source = await this.#ensureConnected();
-      await this.#write(source, state, { removed: 'all', added: state.segments });
+      const dataSource = await this.#ensureConnected();
+      await this.#write(dataSource, state, { removed: 'all', added: state.segments });
     });
   }
 
   vacuum(): Promise<void> {
     return this.#enqueue(async () => {
-      const source = await this.#ensureConnected();
-      await this.#guardWrite(source, () => source.query('VACUUM'));
+      const dataSource = await this.#ensureConnected();
+      await this.#writeOrDisconnect(dataSource, () => dataSource.query('VACUUM'));
     });
   }
 
   close(): Promise<void> {
     return this.#enqueue(async () => {
-      await this.#source?.destroy();
-      this.#source = undefined;
+      await this.#dataSource?.destroy();
+      this.#dataSource = undefined;
     });
   }
 
-  async #write(source: DataSource, next: ManifestState, change: SegmentChange): Promise<void> {
-    await this.#guardWrite(source, () => writeState(source, this.#options, next, change));
-    this.#state = next;
+  async #write(
+    dataSource: DataSource,
+    nextState: ManifestState,
+    change: SegmentChange,
+  ): Promise<void> {
+    await this.#writeOrDisconnect(dataSource, () =>
+      writeState(dataSource, this.#options, nextState, change),
+    );
+    this.#state = nextState;
   }
 
-  async #guardWrite(source: DataSource, step: () => Promise<unknown>): Promise<void> {
+  async #writeOrDisconnect(dataSource: DataSource, step: () => Promise<unknown>): Promise<void> {
     try {
       await step();
     } catch (error) {
-      this.#source = undefined;
-      this.#isInDoubt = true;
-      await source.destroy().catch(() => undefined);
+      this.#dataSource = undefined;
+      this.#mayBeUnsynced = true;
+      await dataSource.destroy().catch(() => undefined);
       const failure = manifestFailure(error, this.#options.path);
       if (failure instanceof DiskError && failure.retryable) throw failure;
       throw new ManifestError('COMMIT_FAILED', MANIFEST_FILE, 'a commit failed', error);
@@ -140,19 +146,19 @@ export class SqliteManifest implements Manifest {
   }
 
   async #ensureConnected(): Promise<DataSource> {
-    if (this.#source === undefined) {
-      const { source, state } = await openChecked(this.#options);
-      this.#source = source;
+    if (this.#dataSource === undefined) {
+      const { source: dataSource, state } = await openChecked(this.#options);
+      this.#dataSource = dataSource;
       this.#state = state;
     }
-    const source = this.#source;
-    if (this.#isInDoubt) {
+    const dataSource = this.#dataSource;
+    if (this.#mayBeUnsynced) {
       // Force the whole file to disk again. Rewriting the rows would not do that, because SQLite
       // skips pages whose bytes are unchanged.
-      await this.#guardWrite(source, () => source.query('VACUUM'));
-      this.#isInDoubt = false;
+      await this.#writeOrDisconnect(dataSource, () => dataSource.query('VACUUM'));
+      this.#mayBeUnsynced = false;
     }
-    return source;
+    return dataSource;
   }
 
   #enqueue<Result>(step: () => Promise<Result>): Promise<Result> {
@@ -171,20 +177,20 @@ interface SegmentChange {
 async function openChecked(
   options: Options,
 ): Promise<{ readonly source: DataSource; readonly state: ManifestState }> {
-  const source = await openManifestSource(options.path);
-  const { path, keys } = options;
+  const dataSource = await openManifestSource(options.path);
+  const { path, keys: dataKeys } = options;
   const throwClassified = (error: unknown): never => {
     throw manifestFailure(error, path);
   };
   try {
-    const rows = await readRows(source, options).catch(throwClassified);
-    if (rows === undefined) return { source, state: EMPTY_MANIFEST };
+    const rows = await readRows(dataSource, options).catch(throwClassified);
+    if (rows === undefined) return { source: dataSource, state: EMPTY_MANIFEST };
     // Keyring errors are not classified as manifest failures, because they say nothing about this
     // file.
-    await keys.open(rows.segments.map((row) => ({ ...dataKeyOf(row), bytes: row.bytes })));
-    return { source, state: checkedState(rows, options) };
+    await dataKeys.open(rows.segments.map((row) => ({ ...dataKeyOf(row), bytes: row.bytes })));
+    return { source: dataSource, state: checkedState(rows, options) };
   } catch (error) {
-    await source.destroy().catch(() => undefined);
+    await dataSource.destroy().catch(() => undefined);
     throw error;
   }
 }
@@ -194,21 +200,24 @@ interface Rows {
   readonly segments: readonly SegmentRow[];
 }
 
-/** Returns undefined if the manifest is new. It is then initialized with the empty state. */
-async function readRows(source: DataSource, options: Options): Promise<Rows | undefined> {
-  const { label, hasSegments, keys } = options;
+/**
+ * Reads and verifies all rows. If the manifest is new, writes the empty state instead, and returns
+ * undefined.
+ */
+async function readRows(dataSource: DataSource, options: Options): Promise<Rows | undefined> {
+  const { label, hasSegments, keys: dataKeys } = options;
   // Rows of unencrypted segments contain user keys in plain text. With encryption on, overwrite
   // deleted rows, so that those user keys do not remain in the file's free space.
-  if (keys.encrypts) await source.query('PRAGMA secure_delete = ON');
-  const entities = ENTITIES[await formatOf(source)];
-  const row = await source.getRepository(entities.state).findOneBy({ id: 1 });
-  const segments = await source.getRepository(entities.segment).find();
+  if (dataKeys.encrypts) await dataSource.query('PRAGMA secure_delete = ON');
+  const entities = ENTITIES[await formatOf(dataSource)];
+  const row = await dataSource.getRepository(entities.state).findOneBy({ id: 1 });
+  const segments = await dataSource.getRepository(entities.segment).find();
   if (row === null) {
     if (hasSegments || segments.length > 0) {
       const detail = 'there are segment files, but the manifest that listed them is gone';
       throw new ManifestError('MANIFEST_MISSING', MANIFEST_FILE, detail);
     }
-    await writeState(source, options, EMPTY_MANIFEST, { removed: [], added: [] });
+    await writeState(dataSource, options, EMPTY_MANIFEST, { removed: [], added: [] });
     return undefined;
   }
   if (row.checksum !== checksum(row, segments)) {
@@ -230,9 +239,9 @@ async function readRows(source: DataSource, options: Options): Promise<Rows | un
   return { row, segments };
 }
 
-function checkedState({ row, segments }: Rows, { path, keys }: Options): ManifestState {
+function checkedState({ row, segments }: Rows, { path, keys: dataKeys }: Options): ManifestState {
   try {
-    const state = stateOf(row, segments, keys);
+    const state = stateOf(row, segments, dataKeys);
     const fault = manifestFault(state);
     if (fault !== undefined) throw new ManifestError('MANIFEST_CORRUPT', MANIFEST_FILE, fault);
     return state;
@@ -242,21 +251,21 @@ function checkedState({ row, segments }: Rows, { path, keys }: Options): Manifes
 }
 
 async function writeState(
-  source: DataSource,
-  { label, keys }: Options,
+  dataSource: DataSource,
+  { label, keys: dataKeys }: Options,
   state: ManifestState,
   { removed, added }: SegmentChange,
 ): Promise<void> {
   const format = formatFor(state);
   const entities = ENTITIES[format];
-  await source.transaction(async (manager) => {
+  await dataSource.transaction(async (manager) => {
     await changeFormat(manager, format);
     if (removed === 'all') {
       await manager.createQueryBuilder().delete().from(entities.segment).execute();
     } else if (removed.length > 0) await manager.delete(entities.segment, [...removed]);
     for (const segment of added) {
-      await manager.insert(entities.segment, segmentRow(segment, label, format, keys));
+      await manager.insert(entities.segment, segmentRow(segment, label, format, dataKeys));
     }
-    await manager.upsert(entities.state, stateRow(label, state, keys), ['id']);
+    await manager.upsert(entities.state, stateRow(label, state, dataKeys), ['id']);
   });
 }

@@ -1,7 +1,7 @@
 /**
  * Runs one compaction after another, as long as the picking policy finds one. It runs concurrently
  * with the flusher; the manifest applies the edits of both to its current state. A large merge is
- * divided by key range into at most `compactors` parts, which run at the same time and are
+ * divided by key range into at most `config.compactors` parts, which run at the same time and are
  * committed together.
  *
  * Invariant: the inputs of a compaction stay live until one commit replaces them all by the
@@ -39,7 +39,7 @@ import { unreferencedFiles } from './value-wear.ts';
  * From this urgency on, a compaction runs without pauses, because writers may soon have to wait for
  * it. An urgency of 2 means that a level has twice the size at which its compaction is due.
  */
-const URGENT = 2;
+const URGENCY_WITHOUT_PAUSES = 2;
 
 /**
  * A merge limits the block index of each output segment, so that at least this many indexes fit in
@@ -56,7 +56,7 @@ export interface CompactorOptions {
   readonly config: LsmConfig;
   readonly keys: KeyRules;
   readonly label: string;
-  /** The id of the next segment. */
+  /** Allocates an id for a new segment or value file. */
   readonly nextId: () => number;
   /** The live segments. */
   readonly levels: () => Levels;
@@ -94,10 +94,10 @@ export class Compactor {
   #running: Promise<void> | undefined;
   #error: Error | undefined;
   #stopping = false;
-  #rewritesPlain = false;
+  #rewritesPlaintext = false;
   /** Rewrapped data keys to commit before the next compaction. */
-  readonly #rewrapped = new Set<RewrappedKeys>();
-  #compactions = 0;
+  readonly #pendingRewrappedKeys = new Set<RewrappedKeys>();
+  #compactionCount = 0;
   #readBytes = 0;
   #writtenBytes = 0;
 
@@ -115,7 +115,7 @@ export class Compactor {
   get statistics(): CompactionWork {
     return {
       isRunning: this.#running !== undefined,
-      count: this.#compactions,
+      count: this.#compactionCount,
       readBytes: this.#readBytes,
       writtenBytes: this.#writtenBytes,
     };
@@ -128,7 +128,7 @@ export class Compactor {
 
   /** From now on, files in plain text are rewritten. The segment store must encrypt new ones. */
   startRewritingPlaintext(): void {
-    this.#rewritesPlain = true;
+    this.#rewritesPlaintext = true;
     this.wake();
   }
 
@@ -139,7 +139,7 @@ export class Compactor {
    * that segment's data key.
    */
   queueRewrappedKeys(keys: RewrappedKeys): void {
-    this.#rewrapped.add(keys);
+    this.#pendingRewrappedKeys.add(keys);
     this.wake();
   }
 
@@ -156,25 +156,27 @@ export class Compactor {
     await Promise.resolve();
     while (!this.#stopping) {
       try {
-        for (const keys of this.#rewrapped) {
+        for (const keys of this.#pendingRewrappedKeys) {
           const live = [...this.#options.levels().all()].map(({ metadata }) => metadata);
           await this.#commitMetadata(keys.applyTo(live));
-          this.#rewrapped.delete(keys);
+          this.#pendingRewrappedKeys.delete(keys);
         }
-        const compaction = pickCompaction(this.#state(), this.#options.config);
+        const compaction = pickCompaction(this.#pickerState(), this.#options.config);
         if (compaction === undefined) break;
         await this.#compact(compaction);
         this.#error = undefined;
         this.#backoff.reset();
       } catch (error) {
-        await this.#failed(error instanceof Error ? error : new InvariantError(String(error)));
+        await this.#backOffOrStop(
+          error instanceof Error ? error : new InvariantError(String(error)),
+        );
       }
     }
     this.#running = undefined;
     this.#options.onIdle();
   }
 
-  async #failed(error: Error): Promise<void> {
+  async #backOffOrStop(error: Error): Promise<void> {
     if (this.#stopping) return;
     this.#error = error;
     if (mustStop(error)) {
@@ -185,31 +187,31 @@ export class Compactor {
     }
   }
 
-  #state(): PickerState {
+  #pickerState(): PickerState {
     const { levels, watermark, keys } = this.#options;
-    const present = levels();
+    const currentLevels = levels();
     const byLevel = Array.from({ length: LEVELS_MAX }, (): SegmentMetadata[] => []);
     // `?.` skips value files, whose pseudo-level lies beyond the real levels.
-    for (const { metadata } of present.all()) byLevel[metadata.level]?.push(metadata);
-    const valueFiles = present.valueFiles.map(({ metadata }) => metadata);
-    const [cursors, rewritesPlain] = [this.#cursors, this.#rewritesPlain];
+    for (const { metadata } of currentLevels.all()) byLevel[metadata.level]?.push(metadata);
+    const valueFiles = currentLevels.valueFiles.map(({ metadata }) => metadata);
+    const [cursors, rewritesPlain] = [this.#cursors, this.#rewritesPlaintext];
     return { levels: byLevel, valueFiles, watermark: watermark(), keys, cursors, rewritesPlain };
   }
 
   /**
-   * Runs and commits one compaction. A `move` puts the `upper` segments on level `to` unchanged, a
-   * `drop` deletes them, and a `merge` rewrites them together with the `lower` segments. `upper` is
-   * from level `from`, and `lower` from level `to`.
+   * Runs and commits one compaction. The `upper` segments are on the source level, and the `lower`
+   * segments on the target level. A `move` puts the `upper` segments on the target level unchanged,
+   * a `drop` deletes them, and a `merge` rewrites them together with the `lower` segments.
    *
    * If the commit throws, the outputs are closed but not removed, because the manifest may list
    * them.
    */
   async #compact(compaction: Compaction): Promise<void> {
-    const { kind, from, to, upper, lower } = compaction;
+    const { kind, from: sourceLevel, to: targetLevel, upper, lower } = compaction;
     const { watermark, onCompacted } = this.#options;
     const historyFrom = watermark();
     if (kind === 'move') {
-      await this.#commitMetadata(upper.map((segment) => ({ ...segment, level: to })));
+      await this.#commitMetadata(upper.map((segment) => ({ ...segment, level: targetLevel })));
     } else {
       const inputs = this.#readersOf([...upper, ...lower]);
       const outputs = kind === 'drop' ? [] : await this.#merge(compaction, historyFrom);
@@ -226,8 +228,8 @@ export class Compactor {
       if (kind === 'merge') this.#readBytes += sizeOf([...upper, ...lower]);
       onCompacted(replaced, outputs, edit);
     }
-    this.#compactions += 1;
-    this.#cursors[from] = upper.at(-1)?.lastKey;
+    this.#compactionCount += 1;
+    this.#cursors[sourceLevel] = upper.at(-1)?.lastKey;
   }
 
   /** Updates the manifest entries of live segments without changing their files. */
@@ -279,25 +281,36 @@ export class Compactor {
    * parts of the key range run concurrently, and share `outputs` and `failures`. Once a part fails,
    * the others stop early, and all outputs are discarded.
    *
-   * `worn` lists the value files whose live values are copied to new files.
+   * `compaction.worn` lists the value files whose live values are copied to new files.
    */
   async #merge(compaction: Compaction, watermark: number): Promise<readonly SegmentReader[]> {
     const { segments, keys, config, label, nextId, mayEncrypt } = this.#options;
-    const { from, to, upper, lower, worn, isLowest, urgency } = compaction;
+    const {
+      from: sourceLevel,
+      to: targetLevel,
+      upper,
+      lower,
+      worn: wornValueFiles,
+      isLowest,
+      urgency,
+    } = compaction;
     // A run is a sorted list of segments that do not overlap. Segments of level 0 may overlap, so
     // each is its own run.
-    const runs = [...(from === 0 ? upper.map((segment) => [segment]) : [upper]), lower].filter(
-      ({ length }) => length > 0,
-    );
+    const runs = [
+      ...(sourceLevel === 0 ? upper.map((segment) => [segment]) : [upper]),
+      lower,
+    ].filter(({ length }) => length > 0);
     // Output from level 0 is soon merged again, unless it goes to the deepest level. So it is not
     // worth compressing.
-    const isRewrittenSoon = from === 0 && to < LEVEL_MAX;
+    const isRewrittenSoon = sourceLevel === 0 && targetLevel < LEVEL_MAX;
     const outputs: SegmentReader[] = [];
     const failures: unknown[] = [];
-    const mergePart = async ({ from: begin, until }: MergePart, part: number): Promise<void> => {
-      // The key at which this part continues. Each `segments.merge` stops at a size limit, and
-      // returns the key to continue at.
-      let next = begin;
+    const runPart = async (
+      { from: firstKey, until }: MergePart,
+      partIndex: number,
+    ): Promise<void> => {
+      // Each `segments.merge` stops at a size limit, and returns the key to continue at.
+      let resumeKey = firstKey;
       do {
         // Two ids are taken: one for the segment, and one for the value file that may be written
         // with it.
@@ -306,7 +319,7 @@ export class Compactor {
           compression: isRewrittenSoon ? Compression.none : config.compression,
           id: nextId(),
           label,
-          level: to,
+          level: targetLevel,
           position: newestPosition([...upper, ...lower]),
           blockBytes: config.blockBytes,
           values: valueOptions(config, nextId(), sizeOf(upper)),
@@ -314,29 +327,36 @@ export class Compactor {
         };
         const { segmentBytes, valueFileBytes } = config;
         const indexBytes = Math.max(INDEX_BYTES_MIN, config.indexCacheBytes / CACHED_INDEXES_MIN);
-        const limits = { from: next, until, part, segmentBytes, indexBytes, valueFileBytes };
-        const task = { runs, worn, ...limits, keys, watermark, isLowest, options };
-        if (urgency >= URGENT) segments.skipPauses();
+        const limits = {
+          from: resumeKey,
+          until,
+          part: partIndex,
+          segmentBytes,
+          indexBytes,
+          valueFileBytes,
+        };
+        const task = { runs, worn: wornValueFiles, ...limits, keys, watermark, isLowest, options };
+        if (urgency >= URGENCY_WITHOUT_PAUSES) segments.skipPauses();
         const result = await segments.merge(task);
-        outputs.push(...(await this.#open(result.segments)));
-        next = result.next;
-        if (this.#stopping && next !== undefined) throw new Error('the engine is closing');
-      } while (next !== undefined && failures.length === 0);
+        outputs.push(...(await this.#openOutputs(result.segments)));
+        resumeKey = result.next;
+        if (this.#stopping && resumeKey !== undefined) throw new Error('the engine is closing');
+      } while (resumeKey !== undefined && failures.length === 0);
     };
     // Await all parts even after a failure: a part that kept running would leave files behind and
     // read removed ones.
     await Promise.all(
-      mergeParts(runs, keys, config.compactors).map((range, part) =>
-        mergePart(range, part).catch((error: unknown) => void failures.push(error)),
+      mergeParts(runs, keys, config.compactors).map((range, partIndex) =>
+        runPart(range, partIndex).catch((error: unknown) => void failures.push(error)),
       ),
     );
     if (failures.length === 0) return outputs;
-    await this.#giveUp(outputs);
+    await this.#discardOutputs(outputs);
     // Prefer a fatal error, so that a retryable one does not hide it.
     throw failures.find((error) => error instanceof Error && mustStop(error)) ?? failures[0];
   }
 
-  async #open(written: readonly SegmentMetadata[]): Promise<readonly SegmentReader[]> {
+  async #openOutputs(written: readonly SegmentMetadata[]): Promise<readonly SegmentReader[]> {
     const { segments, caches } = this.#options;
     try {
       return await openReaders(segments, written, caches);
@@ -348,7 +368,7 @@ export class Compactor {
   }
 
   /** Discards the outputs. Files that cannot be removed now are removed at the next open. */
-  async #giveUp(outputs: readonly SegmentReader[]): Promise<void> {
+  async #discardOutputs(outputs: readonly SegmentReader[]): Promise<void> {
     for (const output of outputs) output.close();
     await this.#options.segments
       .remove(outputs.map(({ metadata }) => metadata))

@@ -21,8 +21,8 @@ export const LOWEST_LEVEL = LEVEL_MAX;
 export type Segments = readonly SegmentMetadata[];
 
 /**
- * A snapshot of the levels. Methods that take a `level` see only its segments in `merged`, and
- * their indexes refer to that list.
+ * A snapshot of the levels. Methods that take a `level` see only the segments of that level that
+ * can be merged (the field `merged`), and their indexes refer to that list.
  */
 export class LevelMetadata {
   readonly all: readonly Segments[];
@@ -33,14 +33,14 @@ export class LevelMetadata {
    * overlap.
    */
   readonly merged: readonly Segments[];
-  readonly #keys: KeyRules;
+  readonly #keyRules: KeyRules;
 
-  constructor(all: readonly Segments[], keys: KeyRules) {
+  constructor(all: readonly Segments[], keyRules: KeyRules) {
     this.all = all;
     this.merged = all.map((segments) =>
-      segments.filter((segment) => !hasOnlyChanges(segment, keys)),
+      segments.filter((segment) => !hasOnlyChanges(segment, keyRules)),
     );
-    this.#keys = keys;
+    this.#keyRules = keyRules;
   }
 
   /**
@@ -63,27 +63,33 @@ export class LevelMetadata {
   /** The next deeper non-empty level, or else the lowest level. */
   nextLevelInUse(level: number): number {
     let next = level + 1;
-    while (next < LOWEST_LEVEL && this.#at(next).length === 0) next += 1;
+    while (next < LOWEST_LEVEL && this.#mergeableIn(next).length === 0) next += 1;
     return next;
   }
 
   /** Segments of `level` between the first and the last key of `segments`, up to a clean cut. */
   overlapped(level: number, segments: Segments): Segments {
-    const others = this.#at(level);
+    const levelSegments = this.#mergeableIn(level);
     const { first, last } = this.#stemRangeOf(segments);
-    const begin = countWhile(others, (other) => compareBytes(this.#stem(other.lastKey), first) < 0);
-    const end = countWhile(others, (other) => compareBytes(this.#stem(other.firstKey), last) <= 0);
-    return begin >= end ? [] : others.slice(begin, this.#cleanCut(others, end));
+    const begin = countWhile(
+      levelSegments,
+      (other) => compareBytes(this.#stem(other.lastKey), first) < 0,
+    );
+    const end = countWhile(
+      levelSegments,
+      (other) => compareBytes(this.#stem(other.firstKey), last) <= 0,
+    );
+    return begin >= end ? [] : levelSegments.slice(begin, this.#cleanCut(levelSegments, end));
   }
 
   /**
-   * Adjacent segments from `begin` that total at least `wanted` bytes if possible, extended to a
-   * clean cut.
+   * Adjacent segments from `begin` that total at least `wantedBytes` if possible, extended to a clean
+   * cut.
    */
-  runOfSize(level: number, begin: number, wanted: number): Segments {
-    const segments = this.#at(level);
+  runOfSize(level: number, begin: number, wantedBytes: number): Segments {
+    const segments = this.#mergeableIn(level);
     let end = begin;
-    for (let bytes = 0; end < segments.length && (end === begin || bytes < wanted); end++) {
+    for (let bytes = 0; end < segments.length && (end === begin || bytes < wantedBytes); end++) {
       bytes += this.bytesOf(segments.slice(end, end + 1));
     }
     return this.cleanRun(level, begin, end);
@@ -91,13 +97,13 @@ export class LevelMetadata {
 
   /** The segments from `begin` to `end`, and those after them up to a clean cut. */
   cleanRun(level: number, begin: number, end: number): Segments {
-    const segments = this.#at(level);
+    const segments = this.#mergeableIn(level);
     return segments.slice(begin, this.#cleanCut(segments, end));
   }
 
   /** The index of the first segment that begins after `key`. Wraps around to 0 if there is none. */
   indexAfter(level: number, key: Uint8Array | undefined): number {
-    const segments = this.#at(level);
+    const segments = this.#mergeableIn(level);
     if (key === undefined) return 0;
     const index = countWhile(segments, ({ firstKey }) => compareBytes(firstKey, key) <= 0);
     return index === segments.length ? 0 : index;
@@ -114,9 +120,9 @@ export class LevelMetadata {
   /** Whether the segments can be stored in `level` as they are. */
   canMoveUnchanged(level: number, segments: Segments): boolean {
     if (this.overlapped(level, segments).length > 0) return false;
-    // Below level 0, change records must be in segments of their own, and only a merge separates
-    // them.
-    if (segments.some((segment) => endsWithChanges(segment, this.#keys))) return false;
+    // In every level but 0, change records must be in segments of their own, and only a merge
+    // separates them.
+    if (segments.some((segment) => endsWithChanges(segment, this.#keyRules))) return false;
     // The segments must not overlap each other either, as those of level 0 may.
     const ranges = segments.map((segment) => this.#stemRangeOf([segment]));
     ranges.sort((a, b) => compareBytes(a.first, b.first));
@@ -128,7 +134,7 @@ export class LevelMetadata {
     return true;
   }
 
-  #at(level: number): Segments {
+  #mergeableIn(level: number): Segments {
     return this.merged[level] ?? [];
   }
 
@@ -153,7 +159,7 @@ export class LevelMetadata {
   }
 
   #stem(key: Uint8Array): Uint8Array {
-    return stemOf(key, this.#keys);
+    return stemOf(key, this.#keyRules);
   }
 }
 
@@ -166,8 +172,10 @@ export function stemOf(key: Uint8Array, { history }: KeyRules): Uint8Array {
   return key.subarray(0, Math.max(1, key.length - REVISION_BYTES));
 }
 
-export function hasOnlyChanges(segment: SegmentMetadata, keys: KeyRules): boolean {
-  return segment.firstKey[0] === keys.history?.changes.begins && endsWithChanges(segment, keys);
+export function hasOnlyChanges(segment: SegmentMetadata, keyRules: KeyRules): boolean {
+  return (
+    segment.firstKey[0] === keyRules.history?.changes.begins && endsWithChanges(segment, keyRules)
+  );
 }
 
 /** Change records sort after all other keys, so this also tells whether the segment has any. */
@@ -176,14 +184,14 @@ function endsWithChanges({ lastKey }: SegmentMetadata, { history }: KeyRules): b
 }
 
 /**
- * Counts the leading segments that satisfy `has`, by binary search. All segments that satisfy `has`
+ * Counts the leading segments that satisfy `predicate`, by binary search. All segments that satisfy `predicate`
  * must come before all that do not.
  */
-function countWhile(segments: Segments, has: (segment: SegmentMetadata) => boolean): number {
+function countWhile(segments: Segments, predicate: (segment: SegmentMetadata) => boolean): number {
   let [from, to] = [0, segments.length];
   while (from < to) {
     const middle = (from + to) >>> 1;
-    if (has(segments[middle] as SegmentMetadata)) from = middle + 1;
+    if (predicate(segments[middle] as SegmentMetadata)) from = middle + 1;
     else to = middle;
   }
   return from;

@@ -9,8 +9,8 @@
  *
  * Blocks are used only after their checksum was verified. If the layout is still invalid,
  * SEGMENT_CORRUPT is thrown: every length is checked, keys must ascend, and the restarts and the
- * first and last key of a segment must be where the writer puts them. Each step goes forward in its
- * block, so damage cannot cause an infinite loop.
+ * first and last key of a segment must be where the segment writer puts them. Each step goes
+ * forward in its block, so damage cannot cause an infinite loop.
  *
  * Keys are compared by offset-value codes (Graefe and Do 2023). An entry's code describes its key
  * relative to an earlier key: how many bytes they share, and the first byte that differs. If two
@@ -34,7 +34,7 @@ export const DUPLICATE = 0;
 /** The code of an exhausted run. */
 export const END = 0x3fff_ffff;
 const SHARED_MAX = KEY_BYTES_MAX + 1;
-/** A code stores the next byte plus 1, which ranges from 0 to 256. */
+/** The width of a code's low field, which holds the first differing byte plus 1 (0 to 256). */
 const NEXT_BYTE_BITS = 9;
 const EMPTY_BYTES = new Uint8Array(0);
 
@@ -65,21 +65,20 @@ export class MergeInput implements PlacedEntry {
   code = 0;
   readonly #segments: readonly SegmentMetadata[];
   readonly #sources: readonly SegmentSource[];
-  #segmentIndex = 0;
+  #segmentNumber = 0;
   /** Number of the block that is opened next. */
   #nextBlock = 0;
-  /** Offset of the next entry. */
-  #nextOffset = 0;
+  #nextEntryAt = 0;
   /**
    * The offset in the block at which the entries end and the trailer begins. The trailer (restart
    * offsets and their count) has at least eight bytes.
    */
   #restartsAt = 0;
   /** Position of the next element in the block's array of restart offsets. */
-  #nextRestart = 0;
+  #nextRestartSlotAt = 0;
   #entriesUntilRestart = 0;
   /** The block index of the current segment, loaded on first use. */
-  #index: BlockIndex | undefined;
+  #blockIndex: BlockIndex | undefined;
 
   /** Call `seek` to move to the first entry. */
   constructor(
@@ -113,7 +112,7 @@ export class MergeInput implements PlacedEntry {
 
   /** Moves to the next entry. Its code is relative to the one before. */
   next(): void {
-    if (this.#nextOffset === this.#restartsAt && !this.#openNextBlock()) {
+    if (this.#nextEntryAt === this.#restartsAt && !this.#openNextBlock()) {
       this.code = END;
       return;
     }
@@ -125,33 +124,34 @@ export class MergeInput implements PlacedEntry {
     // The three lengths are read without a bounds check. In a damaged block these reads may pass
     // the end of the entries, but they stay within the block's trailer. The check of `end` below
     // then throws.
-    let at = this.#nextOffset;
+    let at = this.#nextEntryAt;
     let shared = bytes[at++] as number;
     if (shared > 0x7f) {
       shared = this.#readVarint(at - 1);
-      at = this.#nextOffset;
+      at = this.#nextEntryAt;
     }
     let suffixLength = bytes[at++] as number;
     this.isSeparated = false;
     if (suffixLength > 0x7f) {
       suffixLength = this.#readVarint(at - 1);
-      at = this.#nextOffset;
+      at = this.#nextEntryAt;
       this.isSeparated = suffixLength >= SEPARATED;
       suffixLength %= SEPARATED;
     }
     // The third varint is the value's length plus 1, or 0 for a tombstone.
-    let value = bytes[at++] as number;
-    if (value > 0x7f) {
-      value = this.#readVarint(at - 1);
-      at = this.#nextOffset;
+    let varint = bytes[at++] as number;
+    if (varint > 0x7f) {
+      varint = this.#readVarint(at - 1);
+      at = this.#nextEntryAt;
     }
     const valueAt = at + suffixLength;
-    const end = value === 0 ? valueAt : valueAt + value - 1;
+    const end = varint === 0 ? valueAt : valueAt + varint - 1;
     if (end > this.#restartsAt) throw this.#corruptionError('entry');
-    this.#nextOffset = end;
+    this.#nextEntryAt = end;
     this.valueAt = valueAt;
-    this.valueLength = value - 1;
-    if (this.isSeparated && value - 1 !== REFERENCE_BYTES) throw this.#corruptionError('reference');
+    this.valueLength = varint - 1;
+    if (this.isSeparated && varint - 1 !== REFERENCE_BYTES)
+      throw this.#corruptionError('reference');
     this.#setKey(at, shared, shared + suffixLength, isRestart);
   }
 
@@ -183,18 +183,18 @@ export class MergeInput implements PlacedEntry {
     this.code = codeOf(common, byte);
   }
 
-  /** Reads the varint at `offset`, and sets `#nextOffset` to the offset after it. */
+  /** Reads the varint at `offset`, and sets `#nextEntryAt` to the offset after it. */
   #readVarint(offset: number): number {
     let at = offset;
-    let value = 0;
+    let varint = 0;
     for (let shift = 0; shift < 35 && at < this.#restartsAt; shift += 7) {
       const byte = this.bytes[at++] as number;
       // The fifth byte may add only three bits, so that the result fits in 31 bits.
       if (shift === 28 && byte > 7) break;
-      value |= (byte & 0x7f) << shift;
+      varint |= (byte & 0x7f) << shift;
       if (byte > 0x7f) continue;
-      this.#nextOffset = at;
-      return value;
+      this.#nextEntryAt = at;
+      return varint;
     }
     throw this.#corruptionError('varint');
   }
@@ -204,54 +204,54 @@ export class MergeInput implements PlacedEntry {
    * that offset.
    */
   #verifyRestart(): void {
-    if (this.#nextRestart === this.bytes.length - 4)
+    if (this.#nextRestartSlotAt === this.bytes.length - 4)
       throw this.#corruptionError('too few restarts');
-    if (readU32(this.bytes, this.#nextRestart) !== this.#nextOffset)
+    if (readU32(this.bytes, this.#nextRestartSlotAt) !== this.#nextEntryAt)
       throw this.#corruptionError('restart');
-    this.#nextRestart += 4;
+    this.#nextRestartSlotAt += 4;
     this.#entriesUntilRestart = RESTART_INTERVAL;
   }
 
   /** Opens the next block, which may be in the next segment. Returns false at the end of the run. */
   #openNextBlock(): boolean {
-    if (this.bytes.length > 0 && this.#nextRestart !== this.bytes.length - 4) {
+    if (this.bytes.length > 0 && this.#nextRestartSlotAt !== this.bytes.length - 4) {
       throw this.#corruptionError('too many restarts');
     }
     this.#leaveBlock();
-    let segment = this.#segments[this.#segmentIndex];
+    let segment = this.#segments[this.#segmentNumber];
     if (segment !== undefined && this.#nextBlock === segment.blocks) {
       if (!this.isAt(segment.lastKey))
         throw this.#corruptionError('not the last key of the segment');
-      this.#segmentIndex += 1;
-      this.#index = undefined;
+      this.#segmentNumber += 1;
+      this.#blockIndex = undefined;
       this.#nextBlock = 0;
-      segment = this.#segments[this.#segmentIndex];
+      segment = this.#segments[this.#segmentNumber];
     }
     if (segment === undefined) return false;
     const blockNumber = this.#nextBlock++;
-    const found = (this.#sources[this.#segmentIndex] as SegmentSource).block(blockNumber);
-    const bytes = verifiedBytes(segment, found, blockNumber, `block ${blockNumber}`);
-    const restarts = bytes.length < 8 ? 0 : readU32(bytes, bytes.length - 4);
-    const restartsAt = bytes.length - 4 - 4 * restarts;
-    if (restarts === 0 || restartsAt <= 0) throw this.#corruptionError('restarts');
+    const unverified = (this.#sources[this.#segmentNumber] as SegmentSource).block(blockNumber);
+    const bytes = verifiedBytes(segment, unverified, blockNumber, `block ${blockNumber}`);
+    const restartCount = bytes.length < 8 ? 0 : readU32(bytes, bytes.length - 4);
+    const restartsAt = bytes.length - 4 - 4 * restartCount;
+    if (restartCount === 0 || restartsAt <= 0) throw this.#corruptionError('restarts');
     this.bytes = bytes;
     this.#restartsAt = restartsAt;
-    this.#nextRestart = restartsAt;
+    this.#nextRestartSlotAt = restartsAt;
     return true;
   }
 
   /** Skips segments and blocks whose keys are all below `target`. */
   #skipTo(target: Uint8Array): void {
-    let segment = this.#segments[this.#segmentIndex];
+    let segment = this.#segments[this.#segmentNumber];
     while (segment !== undefined && compareBytes(segment.lastKey, target) < 0) {
-      segment = this.#segments[++this.#segmentIndex];
-      this.#index = undefined;
+      segment = this.#segments[++this.#segmentNumber];
+      this.#blockIndex = undefined;
       this.#nextBlock = 0;
       this.#leaveBlock();
     }
     if (segment === undefined || compareBytes(segment.firstKey, target) >= 0) return;
-    this.#index ??= this.#loadBlockIndex(segment);
-    const block = this.#index.blockAtOrAfter(target);
+    this.#blockIndex ??= this.#loadBlockIndex(segment);
+    const block = this.#blockIndex.blockAtOrAfter(target);
     // That block has already been opened, so continue from the current entry.
     if (block < this.#nextBlock) return;
     this.#nextBlock = block;
@@ -259,8 +259,10 @@ export class MergeInput implements PlacedEntry {
   }
 
   #loadBlockIndex(segment: SegmentMetadata): BlockIndex {
-    const found = (this.#sources[this.#segmentIndex] as SegmentSource).part(SegmentPart.index);
-    const bytes = verifiedBytes(segment, found, SegmentPart.index, 'index');
+    const unverified = (this.#sources[this.#segmentNumber] as SegmentSource).part(
+      SegmentPart.index,
+    );
+    const bytes = verifiedBytes(segment, unverified, SegmentPart.index, 'index');
     try {
       const index = new BlockIndex(bytes);
       if (index.blocks !== segment.blocks) throw new DecodeError('block count');
@@ -272,9 +274,9 @@ export class MergeInput implements PlacedEntry {
 
   #leaveBlock(): void {
     this.bytes = EMPTY_BYTES;
-    this.#nextOffset = 0;
+    this.#nextEntryAt = 0;
     this.#restartsAt = 0;
-    this.#nextRestart = 0;
+    this.#nextRestartSlotAt = 0;
     this.#entriesUntilRestart = 0;
   }
 
@@ -290,7 +292,7 @@ export class MergeInput implements PlacedEntry {
   /** The current segment, or the last one if the run is exhausted. */
   get segment(): SegmentMetadata {
     return this.#segments[
-      Math.min(this.#segmentIndex, this.#segments.length - 1)
+      Math.min(this.#segmentNumber, this.#segments.length - 1)
     ] as SegmentMetadata;
   }
 

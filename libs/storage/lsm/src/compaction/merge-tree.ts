@@ -33,7 +33,7 @@ export class MergeTree {
   /** There must be at least one run. Begins at the first entry at or after `from`. */
   constructor(runs: readonly MergeInput[], from: Uint8Array) {
     this.#runs = runs;
-    // The runs are only placeholders that give the array its length. `#play` fills in the losers.
+    // The runs are only placeholders that give the array its length. `#playSubtree` fills in the losers.
     this.#losers = [...runs];
     this.top = this.#seekAndPlay(from, EMPTY_BYTES);
   }
@@ -44,7 +44,7 @@ export class MergeTree {
     winner.next();
     for (let node = (winner.age + losers.length) >>> 1; node > 0; node >>>= 1) {
       const loser = losers[node] as MergeInput;
-      if (!isBefore(loser, winner)) continue;
+      if (!winsMatch(loser, winner)) continue;
       losers[node] = winner;
       winner = loser;
     }
@@ -62,16 +62,16 @@ export class MergeTree {
    */
   #seekAndPlay(target: Uint8Array, base: Uint8Array): MergeInput {
     for (const run of this.#runs) run.seek(target, base);
-    return this.#play(1);
+    return this.#playSubtree(1);
   }
 
   /** Plays all matches below a node and returns the winner. */
-  #play(node: number): MergeInput {
-    const leaves = this.#runs.length;
-    if (node >= leaves) return this.#runs[node - leaves] as MergeInput;
-    const left = this.#play(2 * node);
-    const right = this.#play(2 * node + 1);
-    const leftWins = isBefore(left, right);
+  #playSubtree(node: number): MergeInput {
+    const leafCount = this.#runs.length;
+    if (node >= leafCount) return this.#runs[node - leafCount] as MergeInput;
+    const left = this.#playSubtree(2 * node);
+    const right = this.#playSubtree(2 * node + 1);
+    const leftWins = winsMatch(left, right);
     this.#losers[node] = leftWins ? right : left;
     return leftWins ? left : right;
   }
@@ -81,7 +81,7 @@ export class MergeTree {
  * Returns whether `a` sorts before `b`. Both codes must be relative to the same key. As a side
  * effect, the loser's code becomes relative to the winner's key.
  */
-function isBefore(a: MergeInput, b: MergeInput): boolean {
+function winsMatch(a: MergeInput, b: MergeInput): boolean {
   const code = a.code;
   // If the codes differ, the loser's code needs no update: its key departs from the winner's at the
   // same byte as from the earlier key.
@@ -89,20 +89,20 @@ function isBefore(a: MergeInput, b: MergeInput): boolean {
   if (code === DUPLICATE || code === END) return a.age < b.age;
   const { key: left, keyLength: leftLength } = a;
   const { key: right, keyLength: rightLength } = b;
-  const common = Math.min(leftLength, rightLength);
+  const shorterLength = Math.min(leftLength, rightLength);
   // Equal codes mean that both keys have the same shared prefix and the same next byte, so compare
   // from the byte after that.
-  let at = sharedOf(code) + 1;
-  while (at < common && left[at] === right[at]) at++;
-  const leftByte = at < leftLength ? (left[at] as number) : -1;
-  const rightByte = at < rightLength ? (right[at] as number) : -1;
+  let offset = sharedOf(code) + 1;
+  while (offset < shorterLength && left[offset] === right[offset]) offset++;
+  const leftByte = offset < leftLength ? (left[offset] as number) : -1;
+  const rightByte = offset < rightLength ? (right[offset] as number) : -1;
   if (leftByte === rightByte) {
     const leftWins = a.age < b.age;
     (leftWins ? b : a).code = DUPLICATE;
     return leftWins;
   }
   const leftWins = leftByte < rightByte;
-  if (leftWins) b.code = codeOf(at, rightByte);
-  else a.code = codeOf(at, leftByte);
+  if (leftWins) b.code = codeOf(offset, rightByte);
+  else a.code = codeOf(offset, leftByte);
   return leftWins;
 }

@@ -60,14 +60,14 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
   if (runs.length === 0) return { properties: [], next: undefined };
   const tree = new MergeTree(runs, task.from ?? FIRST_KEY);
   const filterPrefixLength = filterPrefixLengthOf(task.keys);
-  const filter = new HistoryFilter(task);
+  const historyFilter = new HistoryFilter(task);
   const writer = new SegmentWriter(task.options, task.keys.history, sinks.segment);
-  const separator = new ValueSeparator(task.options, sinks);
-  const worn = new WornValues(task.worn, sources.worn);
-  const finish = (next: Uint8Array | undefined): MergedRuns => {
-    return { properties: [writer.finish(), ...separator.finish()], next };
+  const valueSeparator = new ValueSeparator(task.options, sinks);
+  const wornValues = new WornValues(task.worn, sources.worn);
+  const finish = (resumeKey: Uint8Array | undefined): MergedRuns => {
+    return { properties: [writer.finish(), ...valueSeparator.finish()], next: resumeKey };
   };
-  const { until, indexBytes = Infinity } = task;
+  const { until, indexBytes: indexBytesMax = Infinity } = task;
   let isOutputEmpty = true;
   let isOutputFull = false;
   // Whether the last entry that was written is a change-log record.
@@ -89,7 +89,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
     // Keys may have been dropped since the last write. As keys are sorted, the prefix shared with
     // the last written key is the shortest one that any two neighbours since then have shared.
     if (sharedWithPrevious < sharedWithLastWritten) sharedWithLastWritten = sharedWithPrevious;
-    const verdict = filter.classifyEntry(top, sharedWithPrevious);
+    const verdict = historyFilter.classifyEntry(top, sharedWithPrevious);
     if (verdict === 'keep') {
       const { key, keyLength } = top;
       // Change-log records get segments of their own, so the current segment ends before the first
@@ -99,25 +99,26 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
         return finish(key.slice(0, keyLength));
       }
       wasLastAChange = isChange;
-      const isOlder = writer.isOlderVersion(top, sharedWithLastWritten);
+      const isOlderVersion = writer.isOlderVersion(top, sharedWithLastWritten);
       // First read the value back if it is in a worn file. Then `separate` moves a large value to
       // the new value file. Older versions of a key have their own size threshold for that move.
-      const entry = separator.separate(worn.withInlinedValue(top), isOlder);
+      const entry = valueSeparator.separate(wornValues.withInlinedValue(top), isOlderVersion);
       const blockEnded = writer.append(
         entry,
         sharedWithLastWritten,
         filterPrefixLength(key, keyLength),
       );
       if (blockEnded)
-        isOutputFull = writer.storedBytes >= task.segmentBytes || writer.indexBytes >= indexBytes;
-      if (separator.storedBytes >= task.valueFileBytes) isOutputFull = true;
-      if (separator.values >= VALUES_MAX) isOutputFull = true;
+        isOutputFull =
+          writer.storedBytes >= task.segmentBytes || writer.indexBytes >= indexBytesMax;
+      if (valueSeparator.storedBytes >= task.valueFileBytes) isOutputFull = true;
+      if (valueSeparator.values >= VALUES_MAX) isOutputFull = true;
       isOutputEmpty = false;
       sharedWithLastWritten = keyLength;
     }
     // With 'drop changes', all change-log records before `firstChange` are obsolete, so skip them
     // unread.
-    if (verdict === 'drop changes') tree.seek(filter.firstChange);
+    if (verdict === 'drop changes') tree.seek(historyFilter.firstChange);
     else tree.next();
   }
   return isOutputEmpty ? { properties: [], next: undefined } : finish(undefined);

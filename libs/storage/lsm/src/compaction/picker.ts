@@ -1,11 +1,11 @@
 /**
  * Chooses what is compacted next, from the metadata of the live segments. Pure and deterministic.
  *
- * This is leveled compaction with dynamic level sizes, as in RocksDB. The lowest level is always 6,
- * and a small store uses only levels 0 and 6. When level 6 has grown much larger than level 0,
- * level 0 is merged into level 5 instead. When level 5 has grown as well, level 4 comes into use,
- * and so on. So data moves only downwards, and neighbouring levels differ in size by a constant
- * factor.
+ * This is leveled compaction with dynamic level sizes, as in RocksDB. The lowest (deepest) level is
+ * always 6, and a small store uses only levels 0 and 6. When level 6 has grown much larger than
+ * level 0, level 0 is merged into level 5 instead. When level 5 has grown as well, level 4 comes
+ * into use, and so on. So data moves only downwards, and neighbouring levels differ in size by a
+ * constant factor.
  *
  * A version is a key's value at one revision. Changes are the records of the change log; below
  * level 0 they have their own segments. `levels.merged` lists the segments that take part in
@@ -41,11 +41,10 @@ export interface PickerState {
 export interface Compaction {
   /**
    * The kind of compaction:
-   *
-   * - `merge`: `upper` and `lower` are replaced by their merged live entries. If `from` equals
-   *   `to`, segments are rewritten within their level to drop garbage.
-   * - `move`: `upper` moves to another level unchanged.
-   * - `drop`: `upper` is deleted, because nothing in it is needed any more.
+   *   - `merge`: `upper` and `lower` are replaced by their merged live entries. If `from` equals
+   *     `to`, segments are rewritten within their level to drop garbage.
+   *   - `move`: `upper` moves to another level unchanged.
+   *   - `drop`: `upper` is deleted, because nothing in it is needed any more.
    */
   readonly kind: 'merge' | 'move' | 'drop';
   readonly from: number;
@@ -75,13 +74,13 @@ export type WriteLimit = 'free' | 'slowed' | 'stopped';
  * size of small stores.
  */
 const LEVEL_ZERO_SHARE = 0.4;
-/** How much larger a level is than the one above it. */
-const LEVEL_RATIO = 5;
+/** A level's target size is that of the next level in use, divided by at most this factor. */
+const LEVEL_RATIO_MAX = 5;
 /** The maximum input that one compaction takes from a level, in full-size segments. */
 const LEVEL_ZERO_INPUTS_MAX = 64;
 const LEVEL_INPUTS_MAX = 8;
 /** A level smaller than this many full-size segments is not worth keeping. */
-const SMALL_LEVEL = 2;
+const SMALL_LEVEL_SEGMENTS = 2;
 /** Segments are rewritten if that removes at least this fraction of the bytes processed. */
 const WASTE_SHARE = 0.25;
 /** The level 0 sizes at which writes are slowed and stopped, in multiples of `levelZeroSegments`. */
@@ -99,7 +98,7 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
   const wear = new ValueWear(state.valueFiles, state.levels.flat());
   const choice =
     pickObsoleteChanges(state) ??
-    mostUrgent([levelZero(levels, config), ...oversizedLevels(levels, state, config)]) ??
+    mostUrgent([levelZero(levels, config), ...pickOversizedLevels(levels, state, config)]) ??
     pickUnencrypted(levels, state, config) ??
     pickObsoleteHistory(levels, state) ??
     pickHiddenByTombstones(levels, state, config) ??
@@ -174,7 +173,14 @@ function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: numbe
   let taken = segments.length;
   while (taken > 1 && exceedsInputLimit(taken)) taken -= 1;
   const upper = segments.slice(-taken);
-  return descend(levels, 0, levelBelowZero(levels, upper, config), upper, urgency, config);
+  return planMoveOrMerge(
+    levels,
+    0,
+    targetLevelForLevelZero(levels, upper, config),
+    upper,
+    urgency,
+    config,
+  );
 }
 
 /**
@@ -182,20 +188,24 @@ function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: numbe
  * level 0. If the input overlaps far more than its own size there, the unused level just above is
  * chosen instead.
  */
-function levelBelowZero(levels: LevelMetadata, upper: Segments, config: LsmConfig): number {
-  const first = levels.nextLevelInUse(0);
-  const overlapped = levels.bytesOf(levels.overlapped(first, upper));
+function targetLevelForLevelZero(
+  levels: LevelMetadata,
+  upper: Segments,
+  config: LsmConfig,
+): number {
+  const firstLevelInUse = levels.nextLevelInUse(0);
+  const overlapped = levels.bytesOf(levels.overlapped(firstLevelInUse, upper));
   const isOverlapLarge =
-    overlapped > ratioOf(config) * levels.bytesOf(upper) &&
-    overlapped > SMALL_LEVEL * config.segmentBytes;
-  return isOverlapLarge && first > 1 ? first - 1 : first;
+    overlapped > levelRatioOf(config) * levels.bytesOf(upper) &&
+    overlapped > SMALL_LEVEL_SEGMENTS * config.segmentBytes;
+  return isOverlapLarge && firstLevelInUse > 1 ? firstLevelInUse - 1 : firstLevelInUse;
 }
 
 /**
  * Yields a compaction for each level that exceeds its target size, which is a fixed fraction of the
  * next level in use.
  */
-function* oversizedLevels(
+function* pickOversizedLevels(
   levels: LevelMetadata,
   { cursors }: PickerState,
   config: LsmConfig,
@@ -203,26 +213,34 @@ function* oversizedLevels(
   for (let from = 1; from < LOWEST_LEVEL; from++) {
     const bytes = levels.bytesOf(levels.merged[from] ?? []);
     const to = levels.nextLevelInUse(from);
-    const targetBytes = levels.bytesOf(levels.merged[to] ?? []) / ratioOf(config);
+    const targetBytes = levels.bytesOf(levels.merged[to] ?? []) / levelRatioOf(config);
     if (bytes <= targetBytes) continue;
     // If the level's target size is this small, the level is not needed, so all of it counts as
     // excess.
-    const excess = targetBytes < SMALL_LEVEL * config.segmentBytes ? bytes : bytes - targetBytes;
-    const wanted = Math.min(excess, LEVEL_INPUTS_MAX * config.segmentBytes);
-    const upper = cheapestRun(levels, from, to, wanted, cursors[from]);
-    yield descend(levels, from, to, upper, targetBytes === 0 ? 1 : bytes / targetBytes, config);
+    const excess =
+      targetBytes < SMALL_LEVEL_SEGMENTS * config.segmentBytes ? bytes : bytes - targetBytes;
+    const wantedBytes = Math.min(excess, LEVEL_INPUTS_MAX * config.segmentBytes);
+    const upper = cheapestRun(levels, from, to, wantedBytes, cursors[from]);
+    yield planMoveOrMerge(
+      levels,
+      from,
+      to,
+      upper,
+      targetBytes === 0 ? 1 : bytes / targetBytes,
+      config,
+    );
   }
 }
 
 /**
- * Returns the run of about `wanted` bytes in level `from` that overlaps the fewest bytes of level
+ * Returns the run of about `wantedBytes` bytes in level `from` that overlaps the fewest bytes of level
  * `to`, relative to its own size. Ties go to the first run after the cursor.
  */
 function cheapestRun(
   levels: LevelMetadata,
   from: number,
   to: number,
-  wanted: number,
+  wantedBytes: number,
   cursor: Uint8Array | undefined,
 ): Segments {
   const count = (levels.merged[from] ?? []).length;
@@ -230,7 +248,7 @@ function cheapestRun(
   let chosen: Segments = [];
   let leastCost = Infinity;
   for (let n = 0; n < count; n++) {
-    const run = levels.runOfSize(from, (begin + n) % count, wanted);
+    const run = levels.runOfSize(from, (begin + n) % count, wantedBytes);
     const cost = levels.bytesOf(levels.overlapped(to, run)) / levels.bytesOf(run);
     if (cost >= leastCost) continue;
     chosen = run;
@@ -243,7 +261,7 @@ function cheapestRun(
  * Plans taking `upper` down to level `to`: as a move if the segments fit there unchanged, otherwise
  * as a merge.
  */
-function descend(
+function planMoveOrMerge(
   levels: LevelMetadata,
   from: number,
   to: number,
@@ -352,7 +370,7 @@ function pickHiddenByTombstones(
           sumOf(lower, ({ entries }) => entries),
         );
       if (hiddenBytes < WASTE_SHARE * (bytes + levels.bytesWithValuesOf(upper))) continue;
-      return descend(levels, from, to, upper, LOW_URGENCY, config);
+      return planMoveOrMerge(levels, from, to, upper, LOW_URGENCY, config);
     }
   }
   return undefined;
@@ -381,8 +399,8 @@ function sumOf(segments: Segments, numberOf: (segment: SegmentMetadata) => numbe
   return segments.reduce((sum, segment) => sum + numberOf(segment), 0);
 }
 
-function ratioOf({ levelSizeMultiplier }: LsmConfig): number {
-  return Math.min(LEVEL_RATIO, levelSizeMultiplier);
+function levelRatioOf({ levelSizeMultiplier }: LsmConfig): number {
+  return Math.min(LEVEL_RATIO_MAX, levelSizeMultiplier);
 }
 
 /** Returns false for a segment of format 1, whose metadata does not say how much history it holds. */

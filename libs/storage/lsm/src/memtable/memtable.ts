@@ -42,11 +42,11 @@ const FINGERS = 16;
 
 /**
  * The offsets of a node's fields, in words from its address. `OLDEST` links to the oldest version:
- * the last node with the same filter prefix at the time of insertion, or 0. `FILTER_PREFIX` holds
- * the length of the key's filter prefix. `PREVIOUS` links back on level 0.
+ * the last node with the same filter prefix at the time of insertion, or 0. `PREVIOUS` links back
+ * on level 0.
  */
 const OLDEST = -5;
-const FILTER_PREFIX = -4;
+const FILTER_PREFIX_LENGTH = -4;
 const VALUE_ADDRESS = -3;
 const VALUE_LENGTH = -2;
 const PREVIOUS = -1;
@@ -70,7 +70,7 @@ export interface SharedMemtable {
 export class Memtable implements Layer {
   readonly #nodes: Arena;
   readonly #values: Arena;
-  readonly #filterPrefixLength: FilterPrefixLength;
+  readonly #measureFilterPrefix: FilterPrefixLength;
   readonly #random = new SeededRandom(0x6d65_6d74);
   readonly #hashIndex = new PrefixIndex();
   readonly #fingers = new Int32Array(FINGERS * HEIGHT_MAX);
@@ -97,7 +97,7 @@ export class Memtable implements Layer {
     if (typeof from === 'function') {
       this.#nodes = new Arena();
       this.#values = new Arena();
-      this.#filterPrefixLength = from;
+      this.#measureFilterPrefix = from;
       // Allocate the node at `HEAD`.
       this.#nodes.allocate((COLD_WORDS + LINKS + HEIGHT_MAX) * 4);
       return;
@@ -105,7 +105,7 @@ export class Memtable implements Layer {
     this.#nodes = new Arena(from.nodes);
     this.#values = new Arena(from.values);
     // The hash index and the height are not shared. So bypass the index, and search all levels.
-    this.#filterPrefixLength = () => 0;
+    this.#measureFilterPrefix = () => 0;
     this.#entries = from.entries;
     this.#bytes = from.bytes;
     this.#height = HEIGHT_MAX;
@@ -156,7 +156,7 @@ export class Memtable implements Layer {
 
   find(key: Uint8Array): Stored | undefined {
     this.#setSearchKey(key);
-    const node = this.#firstAtOrAfter(this.#filterPrefixLength(key));
+    const node = this.#firstAtOrAfter(this.#measureFilterPrefix(key));
     return node !== END && this.#compare(node) === 0 ? this.valueOf(node) : undefined;
   }
 
@@ -164,13 +164,13 @@ export class Memtable implements Layer {
    * Returns the value of the first key at or after `from`, if that key starts with the first
    * `prefixLength` bytes of `from`.
    *
-   * `filterPrefix` is the length of the filter prefix of `from`, or 0 to bypass the hash index.
+   * `filterPrefixLen` is the length of the filter prefix of `from`, or 0 to bypass the hash index.
    * Pass 0 if the filter prefix is longer than `prefixLength`. A matching key may then have a
    * different filter prefix than `from`, and the hash index would miss that key.
    */
-  first(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
+  first(from: Uint8Array, prefixLength: number, filterPrefixLen: number): Stored | undefined {
     this.#setSearchKey(from);
-    const node = this.#firstAtOrAfter(filterPrefix);
+    const node = this.#firstAtOrAfter(filterPrefixLen);
     return node !== END && this.#sharesSearchPrefix(node, prefixLength)
       ? this.valueOf(node)
       : undefined;
@@ -184,10 +184,10 @@ export class Memtable implements Layer {
   descend(before: Uint8Array | undefined): Cursor {
     if (before === undefined) return new MemtableCursor(this, this.#lastNode(), true);
     this.#setSearchKey(before);
-    const after = this.#seekAtOrAfter();
+    const successor = this.#seekAtOrAfter();
     return new MemtableCursor(
       this,
-      after === END ? this.#lastNode() : this.previousOf(after),
+      successor === END ? this.#lastNode() : this.previousOf(successor),
       true,
     );
   }
@@ -240,19 +240,19 @@ export class Memtable implements Layer {
   }
 
   filterPrefixLengthOf(node: number): number {
-    return this.#word(node, FILTER_PREFIX);
+    return this.#word(node, FILTER_PREFIX_LENGTH);
   }
 
   // --- search and insertion -----------------------------------------------------------------------
 
   /**
-   * Returns the first node at or after the search key (see `#setSearchKey`). `filterPrefix` is the
+   * Returns the first node at or after the search key (see `#setSearchKey`). `filterPrefixLen` is the
    * length of that key's filter prefix, or 0 to bypass the hash index. With the index, the result
    * may be `END` if no node has that prefix.
    */
-  #firstAtOrAfter(filterPrefix: number): number {
-    if (filterPrefix === 0) return this.#seekAtOrAfter();
-    const first = this.#firstOfPrefix(this.#hashOf(filterPrefix), filterPrefix);
+  #firstAtOrAfter(filterPrefixLen: number): number {
+    if (filterPrefixLen === 0) return this.#seekAtOrAfter();
+    const first = this.#firstOfPrefix(this.#hashOf(filterPrefixLen), filterPrefixLen);
     // The hash index leaves out a prefix that has too many collisions. From then on the index is
     // incomplete, and a miss requires a search.
     if (first === END) return this.#hashIndex.isComplete ? END : this.#seekAtOrAfter();
@@ -261,14 +261,14 @@ export class Memtable implements Layer {
 
   #firstOfPrefix(hash: number, length: number): number {
     this.#searchPrefixLength = length;
-    return this.#hashIndex.find(hash, this.#hasPrefix);
+    return this.#hashIndex.find(hash, this.#hasSearchedFilterPrefix);
   }
 
   /**
    * Whether a node has the filter prefix that is being searched. Defined once, to avoid allocating
    * a closure per search.
    */
-  readonly #hasPrefix = (node: number): boolean =>
+  readonly #hasSearchedFilterPrefix = (node: number): boolean =>
     this.filterPrefixLengthOf(node) === this.#searchPrefixLength &&
     this.#sharesSearchPrefix(node, this.#searchPrefixLength);
 
@@ -280,51 +280,51 @@ export class Memtable implements Layer {
    */
   #findOrInsert(key: Uint8Array): number {
     this.#setSearchKey(key);
-    const filterPrefix = this.#filterPrefixLength(key);
+    const filterPrefixLen = this.#measureFilterPrefix(key);
     assert(
-      filterPrefix >= 0 && filterPrefix <= key.length,
+      filterPrefixLen >= 0 && filterPrefixLen <= key.length,
       'a filter prefix must lie within its key',
     );
-    if (filterPrefix === 0) return this.#findOrInsertByFinger(key, filterPrefix);
-    const hash = this.#hashOf(filterPrefix);
-    const first = this.#firstOfPrefix(hash, filterPrefix);
+    if (filterPrefixLen === 0) return this.#findOrInsertByFinger(key, filterPrefixLen);
+    const hash = this.#hashOf(filterPrefixLen);
+    const first = this.#firstOfPrefix(hash, filterPrefixLen);
     const order = first === END ? 1 : this.#compare(first);
     if (order === 0) return first;
     if (order < 0) {
-      const node = this.#insertBefore(first, key, filterPrefix);
+      const node = this.#insertBefore(first, key, filterPrefixLen);
       this.#hashIndex.replace(hash, first, node);
       return node;
     }
-    const entries = this.#entries;
-    const node = this.#findOrInsertByFinger(key, filterPrefix);
+    const entriesBefore = this.#entries;
+    const node = this.#findOrInsertByFinger(key, filterPrefixLen);
     // Index the prefix if the index lacks it and the node was inserted just now.
-    if (first === END && this.#entries > entries) this.#hashIndex.add(hash, node);
+    if (first === END && this.#entries > entriesBefore) this.#hashIndex.add(hash, node);
     return node;
   }
 
-  #findOrInsertByFinger(key: Uint8Array, filterPrefix: number): number {
+  #findOrInsertByFinger(key: Uint8Array, filterPrefixLen: number): number {
     const finger = fingerOf(key);
     const found = this.#seekByFinger(finger);
     if (found !== END && this.#compare(found) === 0) return found;
     const height = this.#randomHeight();
-    const node = this.#createNode(key, filterPrefix, height);
+    const node = this.#createNode(key, filterPrefixLen, height);
     this.#linkAtFinger(node, height, finger);
     return node;
   }
 
-  /** Inserts `key`, which must be the search key, right before `after`, the newest version so far. */
-  #insertBefore(after: number, key: Uint8Array, filterPrefix: number): number {
-    const before = this.#word(after, PREVIOUS);
+  /** Inserts `key`, which must be the search key, right before `successor`, the newest version so far. */
+  #insertBefore(successor: number, key: Uint8Array, filterPrefixLen: number): number {
+    const before = this.#word(successor, PREVIOUS);
     assert(
       before === HEAD || this.#compare(before) > 0,
       'a filter prefix must not lie within another one',
     );
     const height = this.#randomHeight();
-    const node = this.#createNode(key, filterPrefix, height);
-    this.#setWord(node, OLDEST, this.#word(after, OLDEST) || after);
-    this.#supersededValueBytes += Math.max(0, this.#word(after, VALUE_LENGTH));
+    const node = this.#createNode(key, filterPrefixLen, height);
+    this.#setWord(node, OLDEST, this.#word(successor, OLDEST) || successor);
+    this.#supersededValueBytes += Math.max(0, this.#word(successor, VALUE_LENGTH));
     if (height <= 2) {
-      this.#linkOnLevel0(node, before, after);
+      this.#linkOnLevel0(node, before, successor);
       if (height === 2) this.#linkOnLevel1(node, before);
     } else {
       const finger = fingerOf(key);
@@ -346,12 +346,12 @@ export class Memtable implements Layer {
   }
 
   /** `key` must be the current search key. The padding in its last word is undefined. */
-  #createNode(key: Uint8Array, filterPrefix: number, height: number): number {
+  #createNode(key: Uint8Array, filterPrefixLen: number, height: number): number {
     const node = COLD_WORDS + this.#nodes.allocate((COLD_WORDS + LINKS + height) * 4 + key.length);
     const words = this.#nodes.words[node >>> CHUNK_WORDS_LOG2] as Int32Array;
     const at = node & WORD_MASK;
     words[at + SHAPE] = (key.length << 4) | height;
-    words[at + FILTER_PREFIX] = filterPrefix;
+    words[at + FILTER_PREFIX_LENGTH] = filterPrefixLen;
     words[at + VALUE_LENGTH] = TOMBSTONE_LENGTH;
     // Avoids `set`: V8 copies into shared memory byte by byte unless both sides are 8-byte aligned.
     const search = this.#searchWords;
@@ -366,15 +366,15 @@ export class Memtable implements Layer {
     if (height > this.#height) this.#height = height;
     for (let level = 0; level < height; level++) {
       let before = this.#fingers[finger + level] as number;
-      let after = this.#nextOnLevel(before, level);
-      while (after !== END && this.#compare(after) > 0) {
-        before = after;
-        after = this.#nextOnLevel(before, level);
+      let successor = this.#nextOnLevel(before, level);
+      while (successor !== END && this.#compare(successor) > 0) {
+        before = successor;
+        successor = this.#nextOnLevel(before, level);
       }
       if (level === 0) {
-        this.#linkOnLevel0(node, before, after);
+        this.#linkOnLevel0(node, before, successor);
       } else {
-        this.#setWord(node, LINKS + level, after);
+        this.#setWord(node, LINKS + level, successor);
         this.#setWord(before, LINKS + level, node);
       }
       this.#fingers[finger + level] = node;
@@ -382,11 +382,11 @@ export class Memtable implements Layer {
   }
 
   /** Links `node` on level 0 between two neighbours. */
-  #linkOnLevel0(node: number, before: number, after: number): void {
-    this.#setWord(node, LINKS, after);
+  #linkOnLevel0(node: number, before: number, successor: number): void {
+    this.#setWord(node, LINKS, successor);
     this.#setWord(node, PREVIOUS, before);
     this.#setWord(before, LINKS, node);
-    if (after !== END) this.#setWord(after, PREVIOUS, node);
+    if (successor !== END) this.#setWord(successor, PREVIOUS, node);
   }
 
   #setValue(node: number, value: Stored): void {
@@ -416,8 +416,8 @@ export class Memtable implements Layer {
     const order = before === HEAD ? 1 : this.#compare(before);
     if (order === 0) return before;
     if (order > 0) {
-      const after = this.#nextOnLevel(before, 0);
-      if (after === END || this.#compare(after) <= 0) return after;
+      const successor = this.#nextOnLevel(before, 0);
+      if (successor === END || this.#compare(successor) <= 0) return successor;
     }
     return this.#searchFromTop(this.#fingers, finger);
   }
@@ -432,18 +432,18 @@ export class Memtable implements Layer {
    */
   #searchFromTop(path: Int32Array | undefined, offset: number): number {
     let before = HEAD;
-    let after = END;
+    let successor = END;
     for (let level = this.#height - 1; level >= 0; level--) {
-      const bound = after;
-      after = this.#nextOnLevel(before, level);
+      const bound = successor;
+      successor = this.#nextOnLevel(before, level);
       // The node that ended the search on the level above is not compared again.
-      while (after !== END && after !== bound && this.#compare(after) > 0) {
-        before = after;
-        after = this.#nextOnLevel(before, level);
+      while (successor !== END && successor !== bound && this.#compare(successor) > 0) {
+        before = successor;
+        successor = this.#nextOnLevel(before, level);
       }
       if (path !== undefined) path[offset + level] = before;
     }
-    return after;
+    return successor;
   }
 
   #lastNode(): number {
@@ -491,9 +491,9 @@ export class Memtable implements Layer {
     while (word < commonWords && search[word] === words[keyAt + word]) word++;
     const searchBytes = this.#searchBytes;
     const keyBytes = this.#nodes.bytes[chunk] as Uint8Array;
-    const keyByte = keyAt << 2;
+    const keyByteOffset = keyAt << 2;
     for (let i = word << 2; i < common; i++) {
-      const difference = (searchBytes[i] as number) - (keyBytes[keyByte + i] as number);
+      const difference = (searchBytes[i] as number) - (keyBytes[keyByteOffset + i] as number);
       if (difference !== 0) return difference;
     }
     return this.#searchLength - keyLength;
@@ -520,11 +520,11 @@ export class Memtable implements Layer {
     const words = this.#nodes.words[chunk] as Int32Array;
     const shape = words[(node & WORD_MASK) + SHAPE] as number;
     if (shape >>> 4 < length) return false;
-    const keyByte = ((node & WORD_MASK) + LINKS + (shape & 0xf)) << 2;
+    const keyByteOffset = ((node & WORD_MASK) + LINKS + (shape & 0xf)) << 2;
     const keyBytes = this.#nodes.bytes[chunk] as Uint8Array;
     const searchBytes = this.#searchBytes;
     for (let i = length - 1; i >= 0; i--) {
-      if (searchBytes[i] !== keyBytes[keyByte + i]) return false;
+      if (searchBytes[i] !== keyBytes[keyByteOffset + i]) return false;
     }
     return true;
   }

@@ -21,7 +21,7 @@ import { u32At } from './u32.ts';
 import { readReference, REFERENCE_BYTES } from './value-reference.ts';
 
 /** The offset that means "no such entry". */
-const NONE = -1;
+const NO_ENTRY = -1;
 /**
  * A cursor can skip all entries with a given key prefix, such as the remaining versions of a key.
  * It skips this many one by one, and then jumps ahead by restarts.
@@ -87,7 +87,7 @@ export class Block {
 
   /** The cursor writes each of its entries into `entry`. */
   ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
-    if (this.#seek(from) === this.#restartsAt) return new BlockCursor(this, entry, NONE, false);
+    if (this.#seek(from) === this.#restartsAt) return new BlockCursor(this, entry, NO_ENTRY, false);
     return new BlockCursor(this, this.#fillFoundEntry(from, entry), this.#nextOffset, false);
   }
 
@@ -98,27 +98,28 @@ export class Block {
 
   /**
    * Loads the next entry into `entry`. `end` is the offset at which the current entry ends. Returns
-   * the new entry's end offset, or `NONE`. If `sharing` is positive, keys with the same first
-   * `sharing` bytes as the current key are skipped.
+   * the new entry's end offset, or `NO_ENTRY`. If the given prefix length is positive, keys that share
+   * that many leading bytes with the current key are skipped.
    */
-  step(end: number, entry: CursorEntry, sharing: number): number {
+  step(end: number, entry: CursorEntry, skipPrefixLength: number): number {
     const shortcut = this.#shortcuts?.get(end);
-    const start = shortcut?.sharing === sharing ? shortcut.to : end;
+    const start = shortcut?.sharing === skipPrefixLength ? shortcut.to : end;
     // This call is needed even after a shortcut, because it decodes the entry for `#fillEntry`.
-    const offset = this.#skipPrefix(start, entry.key, sharing);
-    if (offset - start >= SHORTCUT_BYTES_MIN) this.#cacheShortcut(end, { sharing, to: offset });
-    if (offset === this.#restartsAt) return NONE;
+    const offset = this.#skipPrefix(start, entry.key, skipPrefixLength);
+    if (offset - start >= SHORTCUT_BYTES_MIN)
+      this.#cacheShortcut(end, { sharing: skipPrefixLength, to: offset });
+    if (offset === this.#restartsAt) return NO_ENTRY;
     this.#fillEntry(entry);
     return this.#nextOffset;
   }
 
   /**
-   * Loads the entry that ends at offset `end` into `entry`. Returns its start offset, or `NONE`.
+   * Loads the entry that ends at offset `end` into `entry`. Returns its start offset, or `NO_ENTRY`.
    * Entries can only be decoded forwards, so decoding starts at the preceding restart.
    */
   stepBack(end: number, entry: CursorEntry): number {
-    if (end === 0) return NONE;
-    const restart = this.#restartsBefore(end) - 1;
+    if (end === 0) return NO_ENTRY;
+    const restart = this.#countRestartsBefore(end) - 1;
     if (
       restart < 0 ||
       (restart > 0 && this.#restartOffset(restart - 1) >= this.#restartOffset(restart))
@@ -164,13 +165,13 @@ export class Block {
   }
 
   /**
-   * Returns the offset of the last restart from `start` on whose key begins with `key[0, length)`,
-   * or `start` if there is none.
+   * Among the restarts at or after `start`, finds the last one whose key begins with `key[0,
+   * length)`. Returns its offset, or `start` if there is none.
    */
   #lastRestartWithPrefix(start: number, key: Uint8Array, length: number): number {
     // The offset up to which all entries can be skipped.
     let skipped = start;
-    for (let restart = this.#restartsBefore(start); restart < this.#restartCount; restart++) {
+    for (let restart = this.#countRestartsBefore(start); restart < this.#restartCount; restart++) {
       const offset = this.#restartOffset(restart);
       if (offset < skipped) throw new DecodeError('block restarts do not ascend');
       this.#decode(offset);
@@ -182,7 +183,7 @@ export class Block {
   }
 
   /** The number of restarts before `offset`. */
-  #restartsBefore(offset: number): number {
+  #countRestartsBefore(offset: number): number {
     let low = 0;
     let high = this.#restartCount;
     while (low < high) {
@@ -197,7 +198,7 @@ export class Block {
    * Decodes the first entry at or after `key` and returns its offset, or the end of the entries.
    */
   #seek(key: Uint8Array): number {
-    const restart = this.#restartBelow(key);
+    const restart = this.#lastRestartBelowKey(key);
     let offset = this.#restartOffset(restart < 0 ? 0 : restart);
     // `matched` is the number of leading bytes that `key` shares with the previous entry, which
     // sorts below `key`. Bytes need comparing only if the current entry's `#sharedLength` equals
@@ -212,18 +213,23 @@ export class Block {
       if (this.#sharedLength < matched) return offset;
       if (this.#sharedLength === matched) {
         const limit = Math.min(this.#suffixLength, key.length - matched);
-        let same = 0;
-        while (same < limit && this.bytes[this.#suffixAt + same] === key[matched + same]) same++;
-        const keyEnds = matched + same === key.length;
+        let equalByteCount = 0;
+        while (
+          equalByteCount < limit &&
+          this.bytes[this.#suffixAt + equalByteCount] === key[matched + equalByteCount]
+        )
+          equalByteCount++;
+        const keyEnds = matched + equalByteCount === key.length;
         if (keyEnds) return offset;
-        const entryEnds = same === this.#suffixLength;
+        const entryEnds = equalByteCount === this.#suffixLength;
         if (
           !entryEnds &&
-          (this.bytes[this.#suffixAt + same] as number) > (key[matched + same] as number)
+          (this.bytes[this.#suffixAt + equalByteCount] as number) >
+            (key[matched + equalByteCount] as number)
         ) {
           return offset;
         }
-        matched += same;
+        matched += equalByteCount;
       }
       offset = this.#nextOffset;
     }
@@ -255,7 +261,7 @@ export class Block {
   }
 
   /** The index of the last restart whose key is below `key`, or -1. */
-  #restartBelow(key: Uint8Array): number {
+  #lastRestartBelowKey(key: Uint8Array): number {
     let low = 0;
     let high = this.#restartCount;
     while (low < high) {
@@ -351,12 +357,12 @@ class BlockCursor implements Cursor {
   }
 
   get done(): boolean {
-    return this.#offset === NONE;
+    return this.#offset === NO_ENTRY;
   }
 
-  next(sharing = 0): void {
+  next(skipPrefixLength = 0): void {
     this.#offset = this.#reverse
       ? this.#block.stepBack(this.#offset, this.entry)
-      : this.#block.step(this.#offset, this.entry, sharing);
+      : this.#block.step(this.#offset, this.entry, skipPrefixLength);
   }
 }

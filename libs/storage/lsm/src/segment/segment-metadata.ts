@@ -55,20 +55,18 @@ export interface SegmentProperties {
   readonly label: string;
   /** 0 for segments written by a flush, which may overlap. `VALUE_LEVEL` for value files. */
   readonly level: number;
-  /**
-   * The last Raft log entry whose writes are in this segment. Elsewhere in this file, an entry is a
-   * key-value pair of the segment.
-   */
+  /** The position in the Raft log of the last writes in this segment. */
   readonly position: LogPosition;
+  /** The number of key-value pairs in the segment. */
   readonly entries: number;
   readonly tombstones: number;
   readonly blocks: number;
   readonly firstKey: Uint8Array;
   readonly lastKey: Uint8Array;
   /**
-   * The size of the history entries: change-log records, and versions superseded within this
-   * segment. They can be dropped once the oldest readable revision has reached `newestRevision`. 0
-   * in format 1.
+   * The size of the entries that are kept only as history: change-log records, and versions
+   * superseded within this segment. They can be dropped once the oldest readable revision has
+   * reached `newestRevision`. 0 in format 1.
    */
   readonly historyBytes: number;
   /** The highest revision of a version or change in the segment. 0 in format 1. */
@@ -177,6 +175,6 @@ export type SegmentPart = (typeof SegmentPart)[keyof typeof SegmentPart];
  * CRC-32C over the segment's id, the number of the block (or `SegmentPart`) and the bytes. So it
  * also fails for an undamaged block in the wrong place.
  */
-export function segmentChecksum(segmentId: number, number: number, bytes: Uint8Array): number {
-  return crc32c(bytes, crc32c(new ByteWriter(12).u64(segmentId).u32(number).view()));
+export function segmentChecksum(segmentId: number, blockOrPart: number, bytes: Uint8Array): number {
+  return crc32c(bytes, crc32c(new ByteWriter(12).u64(segmentId).u32(blockOrPart).view()));
 }

@@ -32,7 +32,7 @@ const BLOCKS_MAX = 2 ** 22;
 const SEGMENTS_MAX = 2 ** 31;
 const PART_NAMES = { index: 'index', filter: 'filter', properties: 'properties' } as const;
 /** A scratch entry that every call of `SegmentReader.first` reuses. */
-const firstEntry = new CursorEntry();
+const scratchEntry = new CursorEntry();
 
 export interface SegmentCaches {
   readonly blocks: ByteBoundedCache<Block>;
@@ -105,7 +105,7 @@ export class SegmentReader implements Layer {
   }
 
   find(key: Uint8Array): Stored | undefined {
-    const block = this.#blockOf(key);
+    const block = this.#blockNumberOf(key);
     if (block === undefined) return undefined;
     try {
       const valueOrReference = this.block(block).find(key);
@@ -126,7 +126,7 @@ export class SegmentReader implements Layer {
     const block = index.blockAtOrAfter(from);
     if (block === index.blocks) return undefined;
     try {
-      const entry = this.block(block).first(from, prefixLength, firstEntry);
+      const entry = this.block(block).first(from, prefixLength, scratchEntry);
       if (entry === undefined) return undefined;
       // If the value is in a value file, `loadedValue` fetches it by calling
       // `entry.referrer.valueOf`.
@@ -148,7 +148,7 @@ export class SegmentReader implements Layer {
     return new SegmentCursor(this, entry, true, block, before);
   }
 
-  /** The first block that has a key at or after `key`. */
+  /** The number of the first block that has a key at or after `key`. */
   blockFrom(key: Uint8Array): number {
     return this.#indexAndFilter().index.blockAtOrAfter(key);
   }
@@ -171,31 +171,31 @@ export class SegmentReader implements Layer {
     throw new SegmentError('SEGMENT_CORRUPT', this.metadata.file, detail);
   }
 
-  block(number: number): Block {
-    const cacheKey = this.metadata.id * BLOCKS_MAX + number;
+  block(blockNumber: number): Block {
+    const cacheKey = this.metadata.id * BLOCKS_MAX + blockNumber;
     const cached = this.#caches.blocks.get(cacheKey);
     if (cached !== undefined) return cached;
     const bytes = verifiedBytes(
       this.metadata,
-      this.#source.block(number),
-      number,
-      `block ${number}`,
+      this.#source.block(blockNumber),
+      blockNumber,
+      `block ${blockNumber}`,
     );
-    const block = this.#decodeBlock(bytes, number);
+    const block = this.#decodeBlock(bytes, blockNumber);
     this.#caches.blocks.add(cacheKey, block, bytes.length);
     return block;
   }
 
-  #decodeBlock(bytes: Uint8Array, number: number): Block {
+  #decodeBlock(bytes: Uint8Array, blockNumber: number): Block {
     try {
       return new Block(bytes);
     } catch (error) {
-      throw this.toCorruptionError(error, `block ${number}`);
+      throw this.toCorruptionError(error, `block ${blockNumber}`);
     }
   }
 
-  /** The only block that may have `key`. */
-  #blockOf(key: Uint8Array): number | undefined {
+  /** The number of the only block that may have `key`. */
+  #blockNumberOf(key: Uint8Array): number | undefined {
     const cached = this.#getOrLoadIndex();
     if (cached instanceof BlockSeparators) return cached.blockOf(key);
     const { index } = cached;
@@ -257,13 +257,13 @@ export class SegmentReader implements Layer {
     }
   }
 
-  #readPart(part: SegmentPart, name: string): Uint8Array {
-    return verifiedBytes(this.metadata, this.#source.part(part), part, name);
+  #readPart(part: SegmentPart, partName: string): Uint8Array {
+    return verifiedBytes(this.metadata, this.#source.part(part), part, partName);
   }
 
   /** Turns a `DecodeError` into SEGMENT_CORRUPT. Returns other errors unchanged. */
-  toCorruptionError(error: unknown, name: string): unknown {
-    return corruptionOf(this.metadata, error, name);
+  toCorruptionError(error: unknown, partName: string): unknown {
+    return corruptionOf(this.metadata, error, partName);
   }
 }
 
@@ -273,13 +273,13 @@ class SegmentCursor implements Cursor {
   readonly #segment: SegmentReader;
   readonly #reverse: boolean;
   #blockNumber = 0;
-  #cursor: Cursor | undefined;
+  #blockCursor: Cursor | undefined;
 
   constructor(
     segment: SegmentReader,
     entry: CursorEntry,
     reverse: boolean,
-    first: number,
+    startBlock: number,
     bound: Uint8Array | undefined,
   ) {
     this.entry = entry;
@@ -287,14 +287,14 @@ class SegmentCursor implements Cursor {
     this.#reverse = reverse;
     entry.referrer = segment;
     try {
-      this.#open(first, bound);
+      this.#seekFromBlock(startBlock, bound);
     } catch (error) {
       throw segment.toCorruptionError(error, `block ${this.#blockNumber}`);
     }
   }
 
   get done(): boolean {
-    return this.#cursor === undefined;
+    return this.#blockCursor === undefined;
   }
 
   /**
@@ -302,12 +302,12 @@ class SegmentCursor implements Cursor {
    * current key.
    */
   next(skipPrefixLength = 0): void {
-    const cursor = this.#cursor as Cursor;
+    const blockCursor = this.#blockCursor as Cursor;
     try {
-      cursor.next(skipPrefixLength);
-      if (!cursor.done) return;
-      if (this.#reverse) this.#open(this.#blockNumber - 1, undefined);
-      else if (skipPrefixLength === 0) this.#open(this.#blockNumber + 1, undefined);
+      blockCursor.next(skipPrefixLength);
+      if (!blockCursor.done) return;
+      if (this.#reverse) this.#seekFromBlock(this.#blockNumber - 1, undefined);
+      else if (skipPrefixLength === 0) this.#seekFromBlock(this.#blockNumber + 1, undefined);
       else this.#skipPrefix(skipPrefixLength);
     } catch (error) {
       throw this.#segment.toCorruptionError(error, `block ${this.#blockNumber}`);
@@ -320,25 +320,29 @@ class SegmentCursor implements Cursor {
    */
   #skipPrefix(length: number): void {
     const end = prefixEnd(this.entry.key, length);
-    if (end === undefined) this.#cursor = undefined;
-    else this.#open(this.#segment.blockFrom(end), end);
+    if (end === undefined) this.#blockCursor = undefined;
+    else this.#seekFromBlock(this.#segment.blockFrom(end), end);
   }
 
   /**
    * Moves to the next entry in the cursor's direction, starting at block number `first`. If `bound`
    * is set, the entry's key must be at or after it when ascending, and before it when descending.
    */
-  #open(first: number, bound: Uint8Array | undefined): void {
+  #seekFromBlock(startBlock: number, bound: Uint8Array | undefined): void {
     const { blocks } = this.#segment.metadata;
-    this.#cursor = undefined;
-    for (let number = first; number >= 0 && number < blocks; number += this.#reverse ? -1 : 1) {
-      this.#blockNumber = number;
-      const block = this.#segment.block(number);
-      const cursor = this.#reverse
+    this.#blockCursor = undefined;
+    for (
+      let blockNumber = startBlock;
+      blockNumber >= 0 && blockNumber < blocks;
+      blockNumber += this.#reverse ? -1 : 1
+    ) {
+      this.#blockNumber = blockNumber;
+      const block = this.#segment.block(blockNumber);
+      const blockCursor = this.#reverse
         ? block.descend(bound, this.entry)
         : block.ascend(bound ?? NO_KEY, this.entry);
-      if (cursor.done) continue;
-      this.#cursor = cursor;
+      if (blockCursor.done) continue;
+      this.#blockCursor = blockCursor;
       return;
     }
   }

@@ -15,8 +15,8 @@ export interface ChecksummedBytes {
  */
 export interface SegmentSource {
   /**
-   * Undefined if the file has no such block. Throws `SegmentError` if it cannot be read, or
-   * SEGMENT_CLOSED if it was closed or removed.
+   * Reads a block. Returns undefined if the file has no such block. Throws `SegmentError` if the
+   * block cannot be read, with the code SEGMENT_CLOSED if the file was closed or removed.
    */
   block(number: number): ChecksummedBytes | undefined;
   /** Reads the segment's index, filter or properties. */
@@ -39,11 +39,11 @@ export interface SegmentStore {
    */
   write(memtable: SharedMemtable, options: SegmentOptions): Promise<readonly SegmentMetadata[]>;
   /**
-   * Merges runs into one segment in another thread. As with `write`, the new segment is durable,
-   * but survives a reopening of the store only if the manifest lists it. The inputs must not be
-   * removed until this resolves. A `write` takes priority over a merge that has not started. A
-   * compaction may be split by key range into tasks with different `MergeTask.part` numbers, which
-   * may be submitted concurrently.
+   * Merges the task's sorted runs into one segment, in another thread. As with `write`, the new
+   * segment is durable, but survives a reopening of the store only if the manifest lists it. The
+   * inputs must not be removed until this resolves. A `write` takes priority over a merge that has
+   * not started. A compaction may be split by key range into tasks with different `MergeTask.part`
+   * numbers, which may be submitted concurrently.
    *
    * Rejects with `SegmentError` if an input is damaged or the process must stop. After other errors
    * it may be called again.
@@ -69,8 +69,8 @@ export interface SegmentStore {
    */
   read(segment: SegmentMetadata, offset: number, length: number): Promise<Uint8Array>;
   /**
-   * Reads whole files and compares their SHA-256 with that of the segment. Rejects with
-   * SEGMENT_CORRUPT at the first difference. Skips files that are removed meanwhile.
+   * Reads whole files and compares their SHA-256 with the one in the segment's metadata. Rejects
+   * with SEGMENT_CORRUPT at the first difference. Skips files that are removed meanwhile.
    */
   verify(segments: readonly SegmentMetadata[]): Promise<void>;
   /** Stops this store's background work. The sources must be closed by the code that opened them. */

@@ -51,7 +51,7 @@ export interface SegmentOptions {
   readonly history?: HistoryRules | undefined;
   /** If undefined, all values are stored in the segment. Format 1 has no value files. */
   readonly values?: ValueOptions | undefined;
-  /** Allows a `SegmentStore` that has a key to encrypt the files. Format 1 is never encrypted. */
+  /** Allows a `SegmentStore` that has an encryption key to encrypt the files. Format 1 is never encrypted. */
   readonly mayEncrypt?: boolean;
 }
 
@@ -71,31 +71,30 @@ const SHORT_KEY_BYTES = 256;
 
 export class SegmentWriter {
   readonly #options: SegmentOptions;
-  readonly #history: HistoryRules | undefined;
+  readonly #historyRules: HistoryRules | undefined;
   readonly #sink: SegmentSink;
   readonly #blockWriter = new BlockWriter();
   readonly #filter = new BloomFilterBuilder();
   readonly #blocks: IndexedBlock[] = [];
   #finishedBlockBytes = 0;
   #indexedKeyBytes = 0;
-  #entries = 0;
-  #tombstones = 0;
+  #entryCount = 0;
+  #tombstoneCount = 0;
   #historyBytes = 0;
   #newestRevision = 0;
   /** The referenced bytes, by value file id. */
   readonly #bytesByValueFile = new Map<number, number>();
   #lastKeyLength = 0;
-  /** The length of the last prefix that was added to the filter. */
-  #lastPrefixLength = 0;
+  #lastFilterPrefixLength = 0;
   /**
    * How many leading bytes the last key has in common with the last prefix that was added to the
    * filter.
    */
-  #lastPrefixShared = 0;
+  #sharedWithLastFilterPrefix = 0;
 
   constructor(options: SegmentOptions, history: HistoryRules | undefined, sink: SegmentSink) {
     this.#options = options;
-    this.#history = options.formatVersion >= 2 ? history : undefined;
+    this.#historyRules = options.formatVersion >= 2 ? history : undefined;
     this.#sink = sink;
   }
 
@@ -106,10 +105,10 @@ export class SegmentWriter {
 
   /** About the size of the block index and the filter so far. The filter takes about a byte for each entry. */
   get indexBytes(): number {
-    return this.#indexedKeyBytes + this.#entries;
+    return this.#indexedKeyBytes + this.#entryCount;
   }
 
-  /** Length of the whole prefix that the key has in common with the last one. */
+  /** The number of leading bytes that the entry's key has in common with the last key appended. */
   sharedPrefixLength({ key, keyLength }: PlacedEntry): number {
     return this.#blockWriter.sharedPrefixLength(key, keyLength);
   }
@@ -120,33 +119,38 @@ export class SegmentWriter {
    * last `REVISION_BYTES`. Versions are adjacent, newest first. `versions.begins` is the first byte
    * of all version keys.
    */
-  isOlderVersion({ key, keyLength }: PlacedEntry, shared: number): boolean {
+  isOlderVersion({ key, keyLength }: PlacedEntry, sharedKeyBytes: number): boolean {
     return (
-      this.#history !== undefined &&
+      this.#historyRules !== undefined &&
       keyLength === this.#lastKeyLength &&
-      shared >= keyLength - REVISION_BYTES &&
-      key[0] === this.#history.versions.begins
+      sharedKeyBytes >= keyLength - REVISION_BYTES &&
+      key[0] === this.#historyRules.versions.begins
     );
   }
 
   /**
-   * Adds a copy of an entry. Keys must ascend. `shared` is what `sharedPrefixLength` returns for
-   * it. `filterPrefix` is how many leading key bytes go into the Bloom filter. Returns true if the
+   * Adds a copy of an entry. Keys must ascend. `sharedKeyBytes` is what `sharedPrefixLength` returns for
+   * it. `filterPrefixLength` is how many leading key bytes go into the Bloom filter. Returns true if the
    * entry completed a block.
    */
-  append(entry: PlacedEntry, shared: number, filterPrefix: number): boolean {
+  append(entry: PlacedEntry, sharedKeyBytes: number, filterPrefixLength: number): boolean {
     const writer = this.#blockWriter;
-    const before = writer.byteLength;
-    writer.append(entry, shared);
+    const bytesBefore = writer.byteLength;
+    writer.append(entry, sharedKeyBytes);
     const valueBytes = this.#countValue(entry);
-    this.#entries += 1;
+    this.#entryCount += 1;
     // A negative value length marks a tombstone.
-    if (entry.valueLength < 0) this.#tombstones += 1;
-    if (this.#history !== undefined) {
-      const bytes = writer.byteLength - before + valueBytes;
-      this.#trackHistory(this.#history, entry, this.isOlderVersion(entry, shared), bytes);
+    if (entry.valueLength < 0) this.#tombstoneCount += 1;
+    if (this.#historyRules !== undefined) {
+      const bytes = writer.byteLength - bytesBefore + valueBytes;
+      this.#trackHistory(
+        this.#historyRules,
+        entry,
+        this.isOlderVersion(entry, sharedKeyBytes),
+        bytes,
+      );
     }
-    this.#addToFilter(entry.key, shared, filterPrefix);
+    this.#addToFilter(entry.key, sharedKeyBytes, filterPrefixLength);
     this.#lastKeyLength = entry.keyLength;
     const blockSizeFactor = Math.max(1, entry.keyLength / SHORT_KEY_BYTES);
     if (writer.byteLength < blockSizeFactor * this.#options.blockBytes) return false;
@@ -166,8 +170,8 @@ export class SegmentWriter {
       label: options.label,
       level: options.level,
       position: options.position,
-      entries: this.#entries,
-      tombstones: this.#tombstones,
+      entries: this.#entryCount,
+      tombstones: this.#tombstoneCount,
       blocks: blocks.length,
       firstKey: (blocks[0] as IndexedBlock).firstKey,
       lastKey: (blocks[blocks.length - 1] as IndexedBlock).lastKey,
@@ -214,16 +218,18 @@ export class SegmentWriter {
    * prefix that was added last. The versions of a key follow each other, so their common prefix is
    * added only once.
    */
-  #addToFilter(key: Uint8Array, shared: number, prefixLength: number): void {
-    if (shared < this.#lastPrefixShared) this.#lastPrefixShared = shared;
+  #addToFilter(key: Uint8Array, sharedKeyBytes: number, prefixLength: number): void {
+    if (sharedKeyBytes < this.#sharedWithLastFilterPrefix)
+      this.#sharedWithLastFilterPrefix = sharedKeyBytes;
     if (
       prefixLength === 0 ||
-      (prefixLength === this.#lastPrefixLength && prefixLength <= this.#lastPrefixShared)
+      (prefixLength === this.#lastFilterPrefixLength &&
+        prefixLength <= this.#sharedWithLastFilterPrefix)
     )
       return;
     this.#filter.add(hashPrefix(key, prefixLength));
-    this.#lastPrefixLength = prefixLength;
-    this.#lastPrefixShared = prefixLength;
+    this.#lastFilterPrefixLength = prefixLength;
+    this.#sharedWithLastFilterPrefix = prefixLength;
   }
 
   #closeBlock(): void {

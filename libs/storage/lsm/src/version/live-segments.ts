@@ -42,26 +42,29 @@ export class LiveSegments {
   onIdle: () => void = () => undefined;
   /** The oldest revision that can be read in the durable state. The owner of the store sets it. */
   watermark = 0;
-  /** Whether the durable state allows encrypted segments. Set with `watermark`. */
+  /**
+   * Whether the durable state allows encrypted segments. The owner sets this field together with
+   * `watermark`.
+   */
   mayEncrypt = false;
   /** Called after obsolete files have been deleted. */
   onFilesRemoved: () => void = () => undefined;
   readonly #options: LiveSegmentsOptions;
   readonly #compactor: Compactor;
   readonly #holds: SegmentHolds;
-  #state: ManifestState;
+  #manifestState: ManifestState;
   #levels: Levels;
   #nextId: number;
   #writeLimit: WriteLimit = 'free';
   #flushedBytes = 0;
   /** Resolves when all obsolete files have been removed. */
-  #removing: Promise<void> = Promise.resolve();
-  readonly #beingRemoved = new Set<SegmentMetadata>();
+  #pendingRemovals: Promise<void> = Promise.resolve();
+  readonly #filesBeingRemoved = new Set<SegmentMetadata>();
 
   private constructor(options: LiveSegmentsOptions, readers: readonly SegmentReader[]) {
     const { segments, recovered } = options;
     this.#options = options;
-    this.#state = recovered;
+    this.#manifestState = recovered;
     this.#levels = new Levels(readers);
     this.#nextId = 1 + Math.max(0, ...readers.map(({ metadata }) => metadata.id));
     // The callback closes and deletes segments once the manifest no longer lists them and nothing
@@ -71,10 +74,10 @@ export class LiveSegments {
       const files = unheldSegments.map(({ metadata }) => metadata);
       // Files that cannot be removed now are removed at the next open.
       const removed = segments.remove(files).catch(() => undefined);
-      for (const file of files) this.#beingRemoved.add(file);
-      this.#removing = this.#removing.then(async () => {
+      for (const file of files) this.#filesBeingRemoved.add(file);
+      this.#pendingRemovals = this.#pendingRemovals.then(async () => {
         await removed;
-        for (const file of files) this.#beingRemoved.delete(file);
+        for (const file of files) this.#filesBeingRemoved.delete(file);
         this.onFilesRemoved();
       });
     });
@@ -98,7 +101,7 @@ export class LiveSegments {
   }
 
   get state(): ManifestState {
-    return this.#state;
+    return this.#manifestState;
   }
 
   get levels(): Levels {
@@ -107,7 +110,10 @@ export class LiveSegments {
 
   /** Files that the manifest no longer lists, and that are still on the disk. */
   get retiredFiles(): readonly SegmentMetadata[] {
-    return [...Array.from(this.#holds.retired, ({ metadata }) => metadata), ...this.#beingRemoved];
+    return [
+      ...Array.from(this.#holds.retired, ({ metadata }) => metadata),
+      ...this.#filesBeingRemoved,
+    ];
   }
 
   get compactor(): Pick<Compactor, 'startRewritingPlaintext' | 'queueRewrappedKeys'> {
@@ -166,7 +172,7 @@ export class LiveSegments {
   /** Ends compactions. Resolves when none runs any more, and their old files are removed. */
   async stop(): Promise<void> {
     await this.#compactor.stop();
-    await this.#removing;
+    await this.#pendingRemovals;
   }
 
   /** Closes all segments. Compactions must have ended. */
@@ -193,11 +199,11 @@ export class LiveSegments {
     removed: ReadonlySet<SegmentReader>,
     added: readonly SegmentReader[],
   ): void {
-    this.#state = applyEdit(this.#state, edit);
+    this.#manifestState = applyEdit(this.#manifestState, edit);
     if (removed.size + added.length > 0) this.#levels = this.#levels.change(removed, added);
     // Nothing is compacted while the manifest has format 2, because that format, from the first
     // release, supports only level 0.
-    if (this.#state.format === 2) return;
+    if (this.#manifestState.format === 2) return;
     const levelZero = this.#levels.zero.map(({ metadata }) => metadata);
     this.#writeLimit = writeLimit(levelZero, this.#options.config);
     this.#compactor.wake();
