@@ -41,12 +41,12 @@ export async function runCommandLine(
     const [option] = options;
     // The commands that run a service, and `completion`, have their own options. They do not take
     // the client options that may precede a command, such as `--endpoints`.
-    const own = [...serviceCommands.map(({ name }) => name), 'completion'].find(
+    const commandName = [...serviceCommands.map(({ name }) => name), 'completion'].find(
       (each) => each === words[0],
     );
-    if (option !== undefined && own !== undefined) {
+    if (option !== undefined && commandName !== undefined) {
       throw new UsageError(
-        `${option} is not an option of ${own}: kvstore ${own} --help lists its options`,
+        `${option} is not an option of ${commandName}: kvstore ${commandName} --help lists its options`,
       );
     }
     await dispatch(words, [...serviceCommands, ...groupAndCompletionCommands(serviceCommands)], {
@@ -130,10 +130,11 @@ function showGroup(
  */
 function wantsJson(argv: readonly string[]): boolean {
   const end = argv.indexOf('--');
-  const own = end === -1 ? argv : argv.slice(0, end);
-  return own.some(
+  const cliArgs = end === -1 ? argv : argv.slice(0, end);
+  return cliArgs.some(
     (word, i) =>
-      /^(-o|--output)=json$/.test(word) || (/^(-o|--output)$/.test(word) && own[i + 1] === 'json'),
+      /^(-o|--output)=json$/.test(word) ||
+      (/^(-o|--output)$/.test(word) && cliArgs[i + 1] === 'json'),
   );
 }
 

@@ -54,8 +54,8 @@ export async function runCommand(argv: readonly string[], env: Environment): Pro
   process.stderr.on('error', () => undefined);
   const flags = Object.keys(OPTIONS).map((name) => `--${name}`);
   // Warn about flags that npm took as its own, because `--` was missing before them.
-  const kept = keptByNpm(env, 'npm run cluster', flags);
-  if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
+  const npmWarning = keptByNpm(env, 'npm run cluster', flags);
+  if (npmWarning !== undefined) process.stderr.write(`kvstore: ${npmWarning}\n`);
   try {
     process.exit(await dispatch(argv, env));
   } catch (error) {
@@ -83,7 +83,7 @@ async function dispatch(argv: readonly string[], env: Environment): Promise<numb
       await upgrade(command);
       return 0;
     case 'members':
-      process.stdout.write(await listMembers(await admin(command.dataDir)));
+      process.stdout.write(await listMembers(await createAdminClient(command.dataDir)));
       return 0;
     case 'adopt': {
       const { adoptNode } = await import('./commands/adopt.ts');
@@ -212,7 +212,7 @@ async function runningCluster(dataDir: string): Promise<ClusterState | undefined
 async function changeMembers(command: MemberCommand): Promise<void> {
   const { dataDir } = command;
   const actions: MemberCommands = {
-    admin: await admin(dataDir),
+    admin: await createAdminClient(dataDir),
     addNode: async (name, replaces) => {
       const { node } = await sendControlRequest(dataDir, { kind: 'add-node', name, replaces });
       assert(node !== undefined, 'a node was added, and has no name');
@@ -272,7 +272,7 @@ async function changeGateways(command: GatewayCommand): Promise<void> {
   else await removeGateway(actions, command.name);
 }
 
-async function admin(dataDir: string): Promise<AdminClient> {
+async function createAdminClient(dataDir: string): Promise<AdminClient> {
   return new AdminClient((await requestState(dataDir, { kind: 'status' })).gateways);
 }
 
@@ -322,21 +322,21 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   // Runs a program under Linux's SCHED_BATCH policy, if available.
   const withBatchPolicy = (program: Program): Program => batchScheduled(program, env['PATH']);
   // The cluster runs from a private copy of the build, so that a later build or install does not
-  // affect it. `kept` is the current copy, once one has been made.
-  let kept: Build | undefined;
+  // affect it. `keptBuild` is the current copy, once one has been made.
+  let keptBuild: Build | undefined;
   // Copies the build, and returns the command line of each program. `newer` is the build that an
   // upgrade switches to.
   const preparePrograms = async ({ path }: ClusterDirectory, newer?: Build): Promise<Programs> => {
-    const build = await (newer && kept
-      ? keepNewerBuild(newer, kept, path)
+    const build = await (newer && keptBuild
+      ? keepNewerBuild(newer, keptBuild, path)
       : keepBuild(PACKAGE_ROOT, path, notice));
-    kept = build;
+    keptBuild = build;
     return {
-      consensus: withBatchPolicy(app('consensus', build)),
-      storage: withBatchPolicy(app('storage', build)),
-      gateway: withBatchPolicy(app('gateway', build)),
-      node: withBatchPolicy(app('node', build)),
-      backup: app('backup', build),
+      consensus: withBatchPolicy(appProgram('consensus', build)),
+      storage: withBatchPolicy(appProgram('storage', build)),
+      gateway: withBatchPolicy(appProgram('gateway', build)),
+      node: withBatchPolicy(appProgram('node', build)),
+      backup: appProgram('backup', build),
       nats: withBatchPolicy([natsServer]),
     };
   };
@@ -351,7 +351,7 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   return runCluster(configured.options, env, preparePrograms, terminal);
 }
 
-function app(name: string, { node, root }: Build): Program {
+function appProgram(name: string, { node, root }: Build): Program {
   return [node, join(root, 'dist', name, 'main.js')];
 }
 

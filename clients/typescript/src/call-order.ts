@@ -124,14 +124,14 @@ export class CallOrder {
     const call = this.run(claim, options, (leave) => {
       let holdsPosition = true;
       // Gives up only the position, so that later calls can start. This call continues.
-      const giveUp = (): void => {
+      const onHoldTimeout = (): void => {
         holdsPosition = false;
         leave();
       };
       return steps({
         hold: async (pending) => {
           if (!isThenable(pending)) return pending;
-          const timer = setTimeout(giveUp, Math.min(HOLD_MS, this.#transport.timeoutMs / 2));
+          const timer = setTimeout(onHoldTimeout, Math.min(HOLD_MS, this.#transport.timeoutMs / 2));
           try {
             return await pending;
           } finally {

@@ -57,8 +57,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
       ),
       inDisk(
         'log-recovery',
-        'if (this.#nextSequence <= this.#durableSequence) {\n      throw this.#corruptionError(segment.path',
-        'if (this.#offset < 0) {\n      throw this.#corruptionError(segment.path',
+        'if (this.#nextSequence <= this.#durableSequence) {\n      throw this.#corruptionError(\n        segment.path',
+        'if (this.#offset < 0) {\n      throw this.#corruptionError(\n        segment.path',
       ),
       inDisk(
         'log-recovery',

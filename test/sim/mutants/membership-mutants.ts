@@ -54,7 +54,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       // Both checks are removed, because either one alone prevents the bug.
       {
         file: 'libs/consensus/sequencer/src/members/member-requests.ts',
-        find: 'if (!(await this.#sequencer.confirm(deadlineMs - clock.monotonicMs()))) return this.#notLeaderReply;',
+        find: 'if (!(await this.#sequencer.confirm(deadlineMs - clock.monotonicMs())))\n        return this.#notLeaderReply;',
         replace: '',
       },
     ],

@@ -96,21 +96,24 @@ export async function planPorts(
     backups: hasBackupService = false,
   } = requirements;
   // The number of gateway, consensus and storage processes.
-  const services = gateways.length + 2 * nodeCount;
+  const serviceCount = gateways.length + 2 * nodeCount;
   const allSeries = {
     http: { base: httpPort, offsets: places.map((place) => place - 1) },
     grpc: { base: grpcPort, offsets: places.map((place) => place - 1) },
     etcd: etcdSeries(requirements, places),
     // The metrics ports form one series without gaps, in this order: gateways, consensus, storage,
     // backup.
-    metrics: { base: metricsPort, offsets: offsets(services + Number(hasBackupService)) },
-    client: { base: natsPort, offsets: offsets(nats) },
+    metrics: {
+      base: metricsPort,
+      offsets: consecutiveOffsets(serviceCount + Number(hasBackupService)),
+    },
+    client: { base: natsPort, offsets: consecutiveOffsets(nats) },
     // Link ports are planned only without NATS, because the nodes then cannot announce them to each
     // other.
-    link: { base: 0, offsets: nats === 0 ? offsets(gateways.length) : [] },
+    link: { base: 0, offsets: nats === 0 ? consecutiveOffsets(gateways.length) : [] },
     route: {
       base: natsPort === 0 ? 0 : natsPort + ROUTE_OFFSET,
-      offsets: offsets(nats > 1 ? nats : 0),
+      offsets: consecutiveOffsets(nats > 1 ? nats : 0),
     },
   };
   const freePortPool = await freePorts(Object.values(allSeries), random);
@@ -155,9 +158,9 @@ export async function planPorts(
       .slice(gateways.length, gateways.length + nodeCount)
       .map((port) => ({ metrics: port })),
     storage: metrics
-      .slice(gateways.length + nodeCount, services)
+      .slice(gateways.length + nodeCount, serviceCount)
       .map((port) => ({ metrics: port })),
-    backup: hasBackupService ? { metrics: metrics[services] as number } : undefined,
+    backup: hasBackupService ? { metrics: metrics[serviceCount] as number } : undefined,
     nats: natsClient.map((each, i) => ({ client: each, route: natsRoute[i] })),
   };
 }
@@ -187,7 +190,7 @@ export async function laterMetricsPorts(
 
 /** The ports stay reserved against other supervisors until this process exits. */
 export function anyFreePorts(count: number): Promise<readonly number[]> {
-  return freePorts([{ base: 0, offsets: offsets(count) }], randomInt);
+  return freePorts([{ base: 0, offsets: consecutiveOffsets(count) }], randomInt);
 }
 
 /**
@@ -293,7 +296,7 @@ function portsOfSeries({ base, offsets }: PortSeries, freePortPool: number[]): r
 }
 
 /** Returns 0 to `count - 1`. */
-function offsets(count: number): readonly number[] {
+function consecutiveOffsets(count: number): readonly number[] {
   return Array.from({ length: count }, (_, i) => i);
 }
 

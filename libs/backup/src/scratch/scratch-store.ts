@@ -309,22 +309,22 @@ export class ScratchStore {
    * Awaits a promise that depends on the store's flushes or compactions. Rejects if those keep
    * failing, instead of waiting forever.
    */
-  async #awaitStoreWork(step: Promise<void>): Promise<void> {
+  async #awaitStoreWork(work: Promise<void>): Promise<void> {
     const failure = (): string | undefined => {
       const { flushError, compactionError } = this.#store.statistics;
       return flushError ?? compactionError;
     };
-    await this.#runIfUsable(() => awaitUnlessFlushesFail(step, failure));
+    await this.#runIfUsable(() => awaitUnlessFlushesFail(work, failure));
   }
 
   /**
-   * Runs `step` unless the content is unusable, and converts its errors into messages for the
+   * Runs `action` unless the content is unusable, and converts its errors into messages for the
    * operator.
    */
-  async #runIfUsable(step: () => Promise<void> | void): Promise<void> {
+  async #runIfUsable(action: () => Promise<void> | void): Promise<void> {
     this.#throwIfFailed();
     try {
-      await step();
+      await action();
     } catch (error) {
       throw scratchFailure(this.#options.folder, error);
     }

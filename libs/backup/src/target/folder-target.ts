@@ -89,10 +89,10 @@ export class FolderTarget implements BackupTarget {
     checkPathPrefix(prefix);
     // Split the prefix after its last slash. For `logs/ab`, this method lists the names in `logs/`
     // that begin with `ab`.
-    const name = prefix.lastIndexOf('/') + 1;
-    const directory = prefix.slice(0, name);
+    const nameStart = prefix.lastIndexOf('/') + 1;
+    const directory = prefix.slice(0, nameStart);
     if (await this.#hasDirectory(directory))
-      yield* this.#listRecursively(directory, prefix.slice(name), after);
+      yield* this.#listRecursively(directory, prefix.slice(nameStart), after);
   }
 
   async remove(path: string): Promise<void> {

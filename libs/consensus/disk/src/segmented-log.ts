@@ -190,9 +190,11 @@ export class SegmentedLog implements LogStore {
     const activeBytesLeft =
       this.#active === undefined ? 0 : this.#active.segment.bytes - this.#active.offset;
     const next = this.#pendingSegmentBytes > 0 ? this.#pendingSegmentBytes : this.#spare.readyBytes;
-    const spare = Math.max(0, next - SEGMENT_HEADER_BYTES);
+    const spareBytes = Math.max(0, next - SEGMENT_HEADER_BYTES);
     const usable =
-      spare === 0 ? activeBytesLeft : spare + Math.max(0, activeBytesLeft - RECORD_BYTES_MAX);
+      spareBytes === 0
+        ? activeBytesLeft
+        : spareBytes + Math.max(0, activeBytesLeft - RECORD_BYTES_MAX);
     return Math.max(0, usable - this.#queue.bytes);
   }
 

@@ -160,8 +160,8 @@ export class Writer {
     this.#options = options;
     this.#sweeper = new Sweeper(options.timers, SWEEP_MS, IDLE_SWEEP_MS, () => this.#sweep());
     this.#registration = new Registration(options);
-    const queued = (): number => this.#queue.length;
-    this.#gathering = new Gathering(options.timers, queued, () => this.#flush());
+    const queueLength = (): number => this.#queue.length;
+    this.#gathering = new Gathering(options.timers, queueLength, () => this.#flush());
   }
 
   get session(): number | undefined {

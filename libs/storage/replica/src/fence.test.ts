@@ -6,8 +6,8 @@ const [why, more] = [new Error('a block has a wrong checksum'), new Error('anoth
 const STEPS: Readonly<Record<string, (fence: Fence) => unknown>> = {
   'fence, keeping': (fence) => fence.fence(why, true),
   'fence, empty': (fence) => fence.fence(why, false),
-  attend: (fence) => fence.state.kind === 'found' && fence.attend(),
-  'let pull': (fence) => !fence.keeps && fence.startPulling(),
+  startRecovery: (fence) => fence.state.kind === 'found' && fence.startRecovery(),
+  'let pull': (fence) => !fence.hasUntrustedData && fence.startPulling(),
   'caught up': (fence) => fence.onCaughtUp(),
   'begin replacing': (fence) => fence.beginReplacing(),
   'end replacing': (fence) => fence.endReplacing(),
@@ -15,12 +15,23 @@ const STEPS: Readonly<Record<string, (fence: Fence) => unknown>> = {
   'replaced by nothing': (fence) => fence.onReplaced('nothing'),
 };
 
-const may = ({ takes, pulls, serves }: Fence): string =>
-  [takes && 'takes', pulls && 'pulls', serves && 'serves'].filter(Boolean).join(' ');
+const may = ({ allowsAccess, allowsPulling, allowsServing }: Fence): string =>
+  [
+    allowsAccess && 'allowsAccess',
+    allowsPulling && 'allowsPulling',
+    allowsServing && 'allowsServing',
+  ]
+    .filter(Boolean)
+    .join(' ');
 
 test('on every path of five steps: serving implies pulling, pulling implies taking, and kept data is not touched', () => {
   const names = Object.keys(STEPS);
-  const allowed = new Set(['', 'takes', 'takes pulls', 'takes pulls serves']);
+  const allowed = new Set([
+    '',
+    'allowsAccess',
+    'allowsAccess allowsPulling',
+    'allowsAccess allowsPulling allowsServing',
+  ]);
   for (let way = 0; way < names.length ** 5; way++) {
     const fence = new Fence();
     for (let rest = way, step = 0; step < 5; step++, rest = Math.floor(rest / names.length)) {
@@ -30,8 +41,8 @@ test('on every path of five steps: serving implies pulling, pulling implies taki
       const after: string = fence.state.kind;
       const rights = may(fence);
       if (!allowed.has(rights)) throw new Error(`${after} may only: ${rights}`);
-      if (fence.keeps && rights !== '') throw new Error('what is kept is touched');
-      if (before === 'found' && after !== 'found' && name !== 'attend') {
+      if (fence.hasUntrustedData && rights !== '') throw new Error('what is kept is touched');
+      if (before === 'found' && after !== 'found' && name !== 'startRecovery') {
         throw new Error(`${name} leaves damage unattended`);
       }
       const became = before !== 'sound' && after === 'sound';
@@ -44,31 +55,31 @@ test('a snapshot makes a fenced replica sound', () => {
   const fence = new Fence();
   fence.fence(why, true);
   expect(may(fence)).toBe('');
-  expect(fence.attend()).toBe(why);
+  expect(fence.startRecovery()).toBe(why);
   fence.beginReplacing();
   fence.endReplacing();
   expect(fence.onReplaced('snapshot')).toBe(true);
-  expect(may(fence)).toBe('takes pulls serves');
+  expect(may(fence)).toBe('allowsAccess allowsPulling allowsServing');
 });
 
 test('without a snapshot the replica is emptied, pulls, and is sound when it has caught up', () => {
   const fence = new Fence();
   fence.fence(why, true);
-  fence.attend();
+  fence.startRecovery();
   expect(fence.onCaughtUp()).toBe(false);
   expect(fence.onReplaced('nothing')).toBe(false);
-  expect(may(fence)).toBe('takes');
+  expect(may(fence)).toBe('allowsAccess');
   fence.startPulling();
-  expect(may(fence)).toBe('takes pulls');
+  expect(may(fence)).toBe('allowsAccess allowsPulling');
   expect(fence.reason).toBe(why);
   expect(fence.onCaughtUp()).toBe(true);
-  expect(may(fence)).toBe('takes pulls serves');
+  expect(may(fence)).toBe('allowsAccess allowsPulling allowsServing');
 });
 
 test('the log is never applied to kept data', () => {
   const fence = new Fence();
   fence.fence(why, true);
-  fence.attend();
+  fence.startRecovery();
   expect(() => fence.startPulling()).toThrow(
     'the damaged data must be removed before the log is pulled',
   );
@@ -77,7 +88,7 @@ test('the log is never applied to kept data', () => {
 test('a replica that pulls becomes sound also by a snapshot that arrives first', () => {
   const fence = new Fence();
   fence.fence(why, false);
-  fence.attend();
+  fence.startRecovery();
   fence.startPulling();
   expect(fence.onReplaced('snapshot')).toBe(true);
 });
@@ -85,14 +96,14 @@ test('a replica that pulls becomes sound also by a snapshot that arrives first',
 test('damage found during a replacement is attributed to the old data, and is still handled', () => {
   const fence = new Fence();
   fence.fence(why, true);
-  fence.attend();
+  fence.startRecovery();
   fence.beginReplacing();
   fence.fence(more, true);
   fence.endReplacing();
   expect(fence.onReplaced('snapshot')).toBe(false);
-  expect(fence.state).toEqual({ kind: 'found', why: more, keeps: false });
-  expect(may(fence)).toBe('takes');
-  expect(fence.attend()).toBe(more);
+  expect(fence.state).toEqual({ kind: 'found', why: more, hasUntrustedData: false });
+  expect(may(fence)).toBe('allowsAccess');
+  expect(fence.startRecovery()).toBe(more);
 });
 
 test('while a sound store is replaced nothing may be done with it', () => {
@@ -100,5 +111,5 @@ test('while a sound store is replaced nothing may be done with it', () => {
   fence.beginReplacing();
   expect(may(fence)).toBe('');
   fence.endReplacing();
-  expect(may(fence)).toBe('takes pulls serves');
+  expect(may(fence)).toBe('allowsAccess allowsPulling allowsServing');
 });

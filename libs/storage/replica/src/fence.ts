@@ -4,24 +4,24 @@
  * it may do.
  *
  * A state may allow three things, each of which has a getter:
- *   - Access (`takes`): the store may be read and written. So entries from _live_ are applied, the
- *     chain is compared with the leader's, and beacons report the next expiry.
- *   - Pull (`pulls`): missing entries are requested.
- *   - Serve (`serves`): reads, outcome queries and snapshot requests are answered, and beacons say
- *     healthy.
+ *   - Access (`allowsAccess`): the store may be read and written. So entries from _live_ are
+ *     applied, the chain is compared with the leader's, and beacons report the next expiry.
+ *   - Pull (`allowsPulling`): missing entries are requested.
+ *   - Serve (`allowsServing`): reads, outcome queries and snapshot requests are answered, and
+ *     beacons say healthy.
  *
- * `keeps` is true while the store still holds the untrusted data.
+ * `hasUntrustedData` is true while the store still holds the untrusted data.
  *
- *   state     meaning                                          access          pull   serve
- *   sound     the data is trusted                              yes             yes    yes
- *   found     damage is known, and not handled yet             unless `keeps`  no     no
- *   asking    other storages are asked for a snapshot          unless `keeps`  no     no
- *   pulling   the store is filled from the start of the log    yes             yes    no
- *   any       while the store is being replaced                no              no     no
+ *   state     meaning                                        access                     pull   serve
+ *   sound     the data is trusted                            yes                        yes    yes
+ *   found     damage is known, and not handled yet           unless `hasUntrustedData`  no     no
+ *   asking    other storages are asked for a snapshot        unless `hasUntrustedData`  no     no
+ *   pulling   the store is filled from the start of the log  yes                        yes    no
+ *   any       while the store is being replaced              no                         no     no
  *
  * Transitions
  *   any              ─► found      `fence`
- *   found            ─► asking     `attend`
+ *   found            ─► asking     `startRecovery`
  *   asking           ─► pulling    `startPulling`, if there is no snapshot
  *   asking, pulling  ─► sound      `onReplaced`, when a snapshot is installed
  *   pulling          ─► sound      `onCaughtUp`
@@ -29,8 +29,8 @@
  * Invariants
  *   1. A replica that may serve may also pull, and one that may pull may also access the store.
  *      Untrusted data that is still in the store is not touched until it is replaced.
- *   2. Only `attend` leaves `found`. So damage that is found while earlier damage is being handled
- *      is handled as well.
+ *   2. Only `startRecovery` leaves `found`. So damage that is found while earlier damage is
+ *      being handled is handled as well.
  */
 import { assert } from '@kvstore/std';
 
@@ -43,7 +43,7 @@ export type FenceState =
        * True if the store still holds the damaged or diverged data. False if it is empty or has
        * been replaced.
        */
-      readonly keeps: boolean;
+      readonly hasUntrustedData: boolean;
     }
   | { readonly kind: 'pulling'; readonly why: Error };
 
@@ -64,31 +64,31 @@ export class Fence {
   }
 
   /** Whether the store still holds the untrusted data. */
-  get keeps(): boolean {
-    return 'keeps' in this.#state && this.#state.keeps;
+  get hasUntrustedData(): boolean {
+    return 'hasUntrustedData' in this.#state && this.#state.hasUntrustedData;
   }
 
   /** Whether the store may be read and written ("access" in the table above). */
-  get takes(): boolean {
-    return !this.#isReplacing && !this.keeps;
+  get allowsAccess(): boolean {
+    return !this.#isReplacing && !this.hasUntrustedData;
   }
 
-  get pulls(): boolean {
+  get allowsPulling(): boolean {
     const { kind } = this.#state;
-    return this.takes && (kind === 'sound' || kind === 'pulling');
+    return this.allowsAccess && (kind === 'sound' || kind === 'pulling');
   }
 
-  get serves(): boolean {
-    return this.takes && this.#state.kind === 'sound';
+  get allowsServing(): boolean {
+    return this.allowsAccess && this.#state.kind === 'sound';
   }
 
   /** Records newly found damage. */
-  fence(why: Error, keepsUntrustedData: boolean): void {
-    this.#state = { kind: 'found', why, keeps: keepsUntrustedData };
+  fence(why: Error, hasUntrustedData: boolean): void {
+    this.#state = { kind: 'found', why, hasUntrustedData };
   }
 
   /** Starts handling the damage, by moving from `found` to `asking`. Returns the reason for the fence. */
-  attend(): Error {
+  startRecovery(): Error {
     assert(this.#state.kind === 'found', 'damage must be found before it is handled');
     this.#state = { ...this.#state, kind: 'asking' };
     return this.#state.why;
@@ -97,7 +97,10 @@ export class Fence {
   /** Called when no snapshot is available. Switches to pulling the log, unless more damage was found. */
   startPulling(): void {
     if (this.#state.kind !== 'asking') return;
-    assert(!this.#state.keeps, 'the damaged data must be removed before the log is pulled');
+    assert(
+      !this.#state.hasUntrustedData,
+      'the damaged data must be removed before the log is pulled',
+    );
     this.#state = { kind: 'pulling', why: this.#state.why };
   }
 
@@ -124,15 +127,15 @@ export class Fence {
   onReplaced(replacement: 'snapshot' | 'nothing'): boolean {
     const state = this.#state;
     if (state.kind === 'sound') return false;
-    // In the state `found`, there is new damage that `attend` has not picked up yet. So the fence
-    // stays, even after a snapshot (invariant 2).
+    // In the state `found`, there is new damage that `startRecovery` has not picked up yet. So
+    // the fence stays, even after a snapshot (invariant 2).
     if (replacement === 'snapshot' && state.kind !== 'found') {
       this.#state = SOUND;
       return true;
     }
     // The fence stays, but the untrusted data is gone. `pulling` already implies that, and has no
-    // `keeps` field.
-    if (state.kind !== 'pulling') this.#state = { ...state, keeps: false };
+    // `hasUntrustedData` field.
+    if (state.kind !== 'pulling') this.#state = { ...state, hasUntrustedData: false };
     return false;
   }
 }

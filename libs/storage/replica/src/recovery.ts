@@ -6,7 +6,7 @@
  * storages are asked for a snapshot, which replaces the data. If there is none, and the log is
  * available from its first entry, the log is pulled instead. The old data stays in the store until
  * a snapshot or the log can replace it: it is mostly readable, and may be the only copy of some
- * entries. `fence.keeps` is true while that data is there.
+ * entries. `fence.hasUntrustedData` is true while that data is there.
  */
 import type { Beacon, Bus, FrameCodec, Mark, Subjects } from '@kvstore/contract';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -80,7 +80,8 @@ export class Recovery {
     this.#peers = new StoragePeers(options.node);
     const { store } = options;
     // Untrusted data counts as if no entry had been applied.
-    const applied = (): LogIndex => (this.fence.keeps ? logIndex(0) : store.applied.index);
+    const applied = (): LogIndex =>
+      this.fence.hasUntrustedData ? logIndex(0) : store.applied.index;
     this.#receiver = new SnapshotReceiver({
       ...options,
       appliedIndex: applied,
@@ -162,7 +163,7 @@ export class Recovery {
   /** Called when the replica has applied all entries that it knows to be committed. */
   caughtUp(): void {
     // Ignore the call while the fence forbids pulling entries, or a snapshot attempt is running.
-    if (!this.fence.pulls || this.#snapshotAttempts.isRunning) return;
+    if (!this.fence.allowsPulling || this.#snapshotAttempts.isRunning) return;
     // `onCaughtUp`, like `onReplaced` below, returns true if the event lifts the fence.
     if (this.fence.onCaughtUp()) this.#onRebuilt();
     this.#neededIndex = undefined;
@@ -181,9 +182,9 @@ export class Recovery {
     this.#isHandlingFence = true;
     try {
       while (this.fence.state.kind === 'found' && !this.#stopped) {
-        // `attend` moves the fence from `found` to `asking`, the state in which snapshots are
-        // requested.
-        const why = this.fence.attend();
+        // `startRecovery` moves the fence from `found` to `asking`, the state in which
+        // snapshots are requested.
+        const why = this.fence.startRecovery();
         await store.fence(why);
         await this.#pauseBetweenRebuilds();
         await this.#snapshotAttempts.whenIdle();
@@ -210,9 +211,10 @@ export class Recovery {
       // Pulling starts from an empty store. That is safe if the log is complete from entry 1, or if
       // there is no data to lose.
       const shouldPullLog =
-        tries >= SNAPSHOT_TRIES_BEFORE_LOG && (logStart === 1 || !this.fence.keeps);
+        tries >= SNAPSHOT_TRIES_BEFORE_LOG && (logStart === 1 || !this.fence.hasUntrustedData);
       if (shouldPullLog) {
-        if (this.fence.keeps) await this.#replaceStoreData('nothing', () => store.setAside(why));
+        if (this.fence.hasUntrustedData)
+          await this.#replaceStoreData('nothing', () => store.setAside(why));
         this.fence.startPulling();
         return;
       }
@@ -231,7 +233,7 @@ export class Recovery {
    */
   #snapshotIndexMin(logStart: LogIndex | undefined): LogIndex {
     if (logStart !== undefined) return logIndex(logStart - 1);
-    return logIndex(this.fence.keeps ? Number.MAX_SAFE_INTEGER : 0);
+    return logIndex(this.fence.hasUntrustedData ? Number.MAX_SAFE_INTEGER : 0);
   }
 
   async #pauseBetweenRebuilds(): Promise<void> {

@@ -381,8 +381,8 @@ export class Replica {
       archive: this.#options.archive,
       timers: this.#options.timers,
       applied: () => this.#options.store.applied.index,
-      // `Fence.pulls` says whether the fence allows pulling.
-      isPaused: () => !(this.#acceptsEntries && this.#fence.pulls),
+      // `Fence.allowsPulling` says whether the fence allows pulling.
+      isPaused: () => !(this.#acceptsEntries && this.#fence.allowsPulling),
       applyEntries: (entries, node) => this.#applyPulled(entries, node),
       onOvertaken: (firstIndex) => this.#recovery.onOvertaken(firstIndex),
       onFatal: (error) => this.failed(error),
@@ -470,8 +470,8 @@ export class Replica {
    * and after a stop. Serving reads needs more: see `#isServing`.
    */
   get #acceptsEntries(): boolean {
-    const isOurs = !this.#hasForeignData && this.#clusterTag !== undefined;
-    return isOurs && !this.#stopped && this.#fence.takes;
+    const belongsToCluster = !this.#hasForeignData && this.#clusterTag !== undefined;
+    return belongsToCluster && !this.#stopped && this.#fence.allowsAccess;
   }
 
   /** Makes entries up to `index` durable: a change of members waits for them. */
@@ -488,7 +488,7 @@ export class Replica {
   }
 
   get #isServing(): boolean {
-    return this.#acceptsEntries && this.#fence.serves;
+    return this.#acceptsEntries && this.#fence.allowsServing;
   }
 
   /**
@@ -658,10 +658,10 @@ export class Replica {
     const { chain } = this.#options.store.applied;
     // The local data is at fault once two consensus nodes, or the only one, have sent a mismatching
     // entry.
-    const isOurs =
+    const isLocalDataAtFault =
       node !== undefined &&
       this.#mismatches.recordMismatch(node, chain, this.#consensusPulls.nodes.length);
-    if (isOurs) this.failed(why);
+    if (isLocalDataAtFault) this.failed(why);
     else this.#catchUp.need(index);
   }
 

@@ -240,11 +240,11 @@ export class SnapshotReceiver {
     // verification, fetch it again from offset 0: a power failure may have damaged those earlier
     // bytes.
     for (const from of received > 0 ? [received, 0] : [0]) {
-      for (let at = from; at < bytes;) {
+      for (let offset = from; offset < bytes;) {
         // Add 1, because file 0 of a request is the manifest.
-        const piece = await readPiece(fileIndex + 1, at, bytes - at);
-        await incoming.write(fileIndex, at, piece);
-        at += piece.length;
+        const piece = await readPiece(fileIndex + 1, offset, bytes - offset);
+        await incoming.write(fileIndex, offset, piece);
+        offset += piece.length;
         this.bytes += piece.length;
       }
       if (await incoming.finish(fileIndex)) return;
@@ -266,9 +266,9 @@ export class SnapshotReceiver {
       return;
     }
     for (const node of pulls.nodes) {
-      const at = (await pulls.pull(node, position.index, 1))?.entries[0];
-      if (at?.index === position.index) {
-        requireSameChain(at.chain, position.chain);
+      const entry = (await pulls.pull(node, position.index, 1))?.entries[0];
+      if (entry?.index === position.index) {
+        requireSameChain(entry.chain, position.chain);
         return;
       }
       const next = (await pulls.pull(node, logIndex(position.index + 1), 1))?.entries[0];
@@ -332,10 +332,10 @@ export class SnapshotReceiver {
 
 async function fetchManifest(bytes: number, readPiece: ReadPiece): Promise<Uint8Array> {
   const manifest = new Uint8Array(bytes);
-  for (let at = 0; at < bytes;) {
-    const piece = await readPiece(0, at, bytes - at);
-    manifest.set(piece, at);
-    at += piece.length;
+  for (let offset = 0; offset < bytes;) {
+    const piece = await readPiece(0, offset, bytes - offset);
+    manifest.set(piece, offset);
+    offset += piece.length;
   }
   return manifest;
 }

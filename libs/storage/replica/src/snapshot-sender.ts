@@ -127,12 +127,12 @@ export class SnapshotSender {
     const { position, manifest } = snapshot;
     this.#lastTransferNumber += 1;
     // The id includes the incarnation, so that ids from before a restart are not reused.
-    const transfer = incarnation * TRANSFERS_PER_INCARNATION + this.#lastTransferNumber;
+    const transferId = incarnation * TRANSFERS_PER_INCARNATION + this.#lastTransferNumber;
     const now = clock.monotonicMs();
-    this.#transfers.set(transfer, { receiver, snapshot, openedAtMs: now, usedAtMs: now });
+    this.#transfers.set(transferId, { receiver, snapshot, openedAtMs: now, usedAtMs: now });
     this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#expireTransfers());
     this.counters.opened += 1;
-    return { kind: 'opened', transfer, position, manifestBytes: manifest.length };
+    return { kind: 'opened', transfer: transferId, position, manifestBytes: manifest.length };
   }
 
   /** Makes entries up to `minIndex` durable, if they are applied. Returns whether they are durable. */

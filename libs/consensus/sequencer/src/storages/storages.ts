@@ -57,9 +57,9 @@ export class Storages {
    * snapshot.
    */
   appliedIndexOf(node: NodeId, nowMs: number): LogIndex | undefined {
-    const heard = this.#lastBeacons.get(node);
-    if (heard === undefined || !isFresh(heard.atMs, nowMs)) return undefined;
-    const { healthy, needs, applied } = heard.beacon;
+    const lastBeacon = this.#lastBeacons.get(node);
+    if (lastBeacon === undefined || !isFresh(lastBeacon.atMs, nowMs)) return undefined;
+    const { healthy, needs, applied } = lastBeacon.beacon;
     return healthy && needs === undefined ? applied : undefined;
   }
 
@@ -178,14 +178,14 @@ export class Storages {
     lastClockEntry: LogIndex,
     nowMs: number,
   ): 'due' | 'unheard' | 'idle' {
-    let heard = false;
+    let hasHeardAny = false;
     for (const { beacon, atMs } of this.#lastBeacons.values()) {
       if (!isFresh(atMs, nowMs)) continue;
-      heard = true;
+      hasHeardAny = true;
       const due = beacon.nextDue !== undefined && beacon.nextDue <= logTime;
       if (due && beacon.applied >= lastClockEntry) return 'due';
     }
-    return heard ? 'idle' : 'unheard';
+    return hasHeardAny ? 'idle' : 'unheard';
   }
 
   /**

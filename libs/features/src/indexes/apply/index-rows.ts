@@ -75,10 +75,10 @@ export function termsOnlyIn(
   otherRows: Row | undefined,
 ): readonly Uint8Array[] {
   if (keyRows === undefined || otherRows === undefined) return keyRows?.terms ?? [];
-  let at = 0;
+  let otherIndex = 0;
   return keyRows.terms.filter((term) => {
-    for (; at < otherRows.terms.length; at++) {
-      const order = compareBytes(otherRows.terms[at] as Uint8Array, term);
+    for (; otherIndex < otherRows.terms.length; otherIndex++) {
+      const order = compareBytes(otherRows.terms[otherIndex] as Uint8Array, term);
       if (order >= 0) return order > 0;
     }
     return true;

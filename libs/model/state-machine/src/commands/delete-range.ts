@@ -87,10 +87,17 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     keyspace.atOnce(() => {
       // Remove each key from the list as it is deleted. A loaded key holds its terms for the
       // secondary indexes, which would otherwise stay in memory until the end.
-      for (let at = doomed.shift(); at !== undefined; at = doomed.shift()) keyspace.delete(at);
+      for (let loaded = doomed.shift(); loaded !== undefined; loaded = doomed.shift())
+        keyspace.delete(loaded);
     });
-    const { revision: at } = keyspace;
-    return { kind: 'range-deleted', revision: at, deleted, before: revisionBefore, next };
+    const { revision: revisionAfter } = keyspace;
+    return {
+      kind: 'range-deleted',
+      revision: revisionAfter,
+      deleted,
+      before: revisionBefore,
+      next,
+    };
   },
 };
 
@@ -119,17 +126,17 @@ function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteR
       return smallStep ?? { doomed, next: key };
     }
     if (!isLive || (notAfter !== undefined && modRevision > notAfter)) continue;
-    const at = keyspace.loadFromRecord(namespace, key, record);
+    const loaded = keyspace.loadFromRecord(namespace, key, record);
     // Older feature levels have no work limit. With `undefined` as the new content, `changeWork`
     // returns the work of deleting the key.
-    if (keyspace.work.isEnforced) work += changeWork(keyspace, at, undefined);
+    if (keyspace.work.isEnforced) work += changeWork(keyspace, loaded, undefined);
     // Remember where the small budget ran out, and go on in case the whole range fits `workMax`.
     // The first key is always taken, so that every command makes progress.
     if (work > STEP_WORK && doomed.length > 0) {
       smallStep ??= { doomed: doomed.slice(), next: key };
       if (work > workMax) return smallStep;
     }
-    doomed.push(at);
+    doomed.push(loaded);
   }
   return { doomed, next: undefined };
 }

@@ -163,8 +163,8 @@ export function runRange(
   if (namespaceCounts === undefined) {
     // If the query counts keys and no key has expired, drop the log time from the read point.
     // Counting then skips the expiry checks, on later pages too.
-    const counts = query.give === 'count' || query.countsRest === true;
-    const skipsExpiry = counts && query.at === undefined && !mayHaveExpired(source);
+    const isCounting = query.give === 'count' || query.countsRest === true;
+    const skipsExpiry = isCounting && query.at === undefined && !mayHaveExpired(source);
     const point = skipsExpiry ? { revision: at.revision, logTime: undefined } : at;
     new RangePage(query, writer, point).fill(source, new Slice(isTimeUp));
     return;

@@ -73,10 +73,10 @@ export class LiveSegments {
       for (const segment of unheldSegments) segment.close();
       const files = unheldSegments.map(({ metadata }) => metadata);
       // Files that cannot be removed now are removed at the next open.
-      const removed = segments.remove(files).catch(() => undefined);
+      const removal = segments.remove(files).catch(() => undefined);
       for (const file of files) this.#filesBeingRemoved.add(file);
       this.#pendingRemovals = this.#pendingRemovals.then(async () => {
-        await removed;
+        await removal;
         for (const file of files) this.#filesBeingRemoved.delete(file);
         this.onFilesRemoved();
       });
@@ -156,9 +156,9 @@ export class LiveSegments {
    * Called after the manifest has committed `edit`, which adds flushed segments or only advances
    * the durable position in the Raft log.
    */
-  recordFlush(segments: readonly SegmentReader[], edit: ManifestEdit): void {
-    for (const { metadata } of segments) this.#flushedBytes += metadata.bytes;
-    this.#applyChange(edit, new Set(), segments);
+  recordFlush(flushed: readonly SegmentReader[], edit: ManifestEdit): void {
+    for (const { metadata } of flushed) this.#flushedBytes += metadata.bytes;
+    this.#applyChange(edit, new Set(), flushed);
   }
 
   /**

@@ -38,9 +38,14 @@ export class Queue {
   /** The request that lists the candidates, oldest first. Its `key` is their prefix. */
   readonly #candidatesRequest: m.RangeRequest;
 
-  constructor(kv: KvService, keyspace: EtcdKeyspace, name: Uint8Array, context: OperationContext) {
+  constructor(
+    kvService: KvService,
+    keyspace: EtcdKeyspace,
+    name: Uint8Array,
+    context: OperationContext,
+  ) {
     if (name.length >= Limits.keyBytesMax) throw new FailureException(NAME_TOO_LONG);
-    this.#kvService = kv;
+    this.#kvService = kvService;
     this.#keyspace = keyspace;
     this.#context = context;
     this.#candidatesRequest = {
@@ -135,7 +140,7 @@ export class Queue {
   }
 
   async #grantLease(): Promise<bigint> {
-    const { kv, timeoutMs } = this.#context;
+    const { kv: client, timeoutMs } = this.#context;
     const grantFields = {
       ...this.#keyspace.commandFields(this.#context),
       ttlMs: DEFAULT_LEASE_TTL_MS,
@@ -143,7 +148,7 @@ export class Queue {
       wide: { id: 0n },
     };
     const { lease, wide } = orThrow(
-      await kv.write({ kind: 'lease-grant', ...grantFields }, timeoutMs),
+      await client.write({ kind: 'lease-grant', ...grantFields }, timeoutMs),
     );
     return wide?.id ?? BigInt(lease);
   }

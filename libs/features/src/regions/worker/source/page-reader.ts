@@ -79,18 +79,19 @@ export class PageReader {
    * current revision. Returns where the next page begins.
    */
   async read(from: Position, currentRevision: Revision): Promise<Position> {
-    let at = from;
+    let position = from;
     this.#lastReportedRevision = from.revision;
     const isCopy = from.place !== '';
-    const isDone = (): boolean => (isCopy ? at.place === END : at.revision >= currentRevision);
-    if (at.place === END) return at;
+    const isDone = (): boolean =>
+      isCopy ? position.place === END : position.revision >= currentRevision;
+    if (position.place === END) return position;
     // Reserve memory for the page only if there is something to read. A mirror that has caught up
     // merely waits for a change, and should hold no memory meanwhile.
     if (!isDone()) await this.#reservation.reserve(2 * STEP_BYTES);
-    do at = await (isCopy ? this.#readKeys(at) : this.#readChanges(at));
+    do position = await (isCopy ? this.#readKeys(position) : this.#readChanges(position));
     while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
     this.#reservation.finish(this.parts.bytes);
-    return at;
+    return position;
   }
 
   get #isFull(): boolean {
@@ -121,17 +122,23 @@ export class PageReader {
       // end in the middle of this revision, where no 'commit' item is added.
       if (taken === 0 && (this.#needsCommitItem || this.#isInRange(change)))
         this.#addCommitItem(lastComplete);
-      const next = this.#isInRange(change) ? await this.#addChange(change, chunk) : undefined;
-      // The page has filled up within a large value, and `next` is the chunk to continue at.
-      if (next !== undefined) return { revision: lastComplete, taken, chunk: next, place: '' };
+      const nextChunk = this.#isInRange(change) ? await this.#addChange(change, chunk) : undefined;
+      // The page has filled up within a large value, and `nextChunk` is the chunk to continue at.
+      if (nextChunk !== undefined)
+        return { revision: lastComplete, taken, chunk: nextChunk, place: '' };
       [taken, chunk] = [taken + 1, 0];
     }
     // `result.next` names the next revision to read, whereas a `Position` names the complete one
     // before it.
     const { next } = result;
-    const at = { revision: (next.revision - 1) as Revision, taken: next.taken, chunk, place: '' };
-    if (at.taken === 0) this.#addCommitItem(at.revision);
-    return at;
+    const position = {
+      revision: (next.revision - 1) as Revision,
+      taken: next.taken,
+      chunk,
+      place: '',
+    };
+    if (position.taken === 0) this.#addCommitItem(position.revision);
+    return position;
   }
 
   #addCommitItem(revision: Revision): void {
@@ -142,14 +149,14 @@ export class PageReader {
 
   /** Returns undefined if there are no new changes yet. */
   async #fetchChanges({ revision, taken }: Position): Promise<ChangesResult | undefined> {
-    const at = { revision: (revision + 1) as Revision, taken };
-    const next = await this.#client.nextChanges(at, WAIT_MS);
-    if (next.kind === 'changes') return next.result;
-    if (next.kind === 'none') return undefined;
+    const cursor = { revision: (revision + 1) as Revision, taken };
+    const response = await this.#client.nextChanges(cursor, WAIT_MS);
+    if (response.kind === 'changes') return response.result;
+    if (response.kind === 'none') return undefined;
     // `nextChanges` has failed without giving a reason. Repeat the read as a query, whose reply
     // does give one.
     const allKeys = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
-    return ask(this.#client, { kind: 'changes', ...allKeys, at });
+    return ask(this.#client, { kind: 'changes', ...allKeys, at: cursor });
   }
 
   #isInRange({ namespace, key }: Change): boolean {
@@ -167,7 +174,7 @@ export class PageReader {
    */
   async #readKeys(from: Position): Promise<Position> {
     // Read without a log time, so that expired keys are copied too, along with their expiry.
-    const at = { revision: from.revision, logTime: undefined };
+    const readPoint = { revision: from.revision, logTime: undefined };
     const recordProgress = (place: string, chunk = 0): Position => {
       this.parts.add({ kind: 'copied', place });
       return { ...from, place, chunk };
@@ -178,7 +185,7 @@ export class PageReader {
       // A copy of all namespaces has just begun, or has finished a namespace. Find the next
       // namespace.
       const resumeAt = namespace === '' ? undefined : { namespace, key };
-      const found = await ask(this.#client, { kind: 'namespaces', at, resumeAt });
+      const found = await ask(this.#client, { kind: 'namespaces', at: readPoint, resumeAt });
       // The query may stop before it has found a namespace with keys. Then continue where it
       // stopped.
       const nextNamespace = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
@@ -191,7 +198,7 @@ export class PageReader {
       prefix: this.#prefix,
       from: key,
       to: undefined,
-      at,
+      at: readPoint,
       give: 'entries',
       reverse: false,
       delimiter: undefined,
@@ -201,8 +208,8 @@ export class PageReader {
     let { chunk } = from;
     for (const { key, record } of entries) {
       if (record === undefined || record.lease !== undefined) continue;
-      const next = await this.#addChange({ namespace, key, record }, chunk);
-      if (next !== undefined) return recordProgress(placeOf(namespace, key), next);
+      const nextChunk = await this.#addChange({ namespace, key, record }, chunk);
+      if (nextChunk !== undefined) return recordProgress(placeOf(namespace, key), nextChunk);
       // A mirror buffers only one large value at a time. A 'copied' item makes the mirror write
       // this value before the next begins.
       if (record.chunks !== undefined) recordProgress(placeOf(namespace, key));
