@@ -411,7 +411,7 @@ export function endedChunksKey(at: Revision, upload: number): Uint8Array {
 export const ENDED_CHUNKS_END: Uint8Array = Uint8Array.of(Space.system, System.endedChunks + 1);
 
 /** Builds a system key: the byte 00, `kind` as a u8, `number` as a u64, and room for `extraBytes` bytes. */
-export function systemKey(kind: number, number, extraBytes = 0): Uint8Array {
+export function systemKey(kind: number, number: number, extraBytes = 0): Uint8Array {
   const bytes = new Uint8Array(10 + extraBytes);
   bytes[1] = kind;
   writeU64(bytes, 2, number);
