@@ -20,7 +20,7 @@ export function keepFormerSecret(dataDir: string, newClusterId: string): void {
   const copy = formerSecretPath(dataDir, newClusterId);
   rmSync(copy, { force: true });
   copyDurably(secret, copy);
-  copyOwnership(secret, copy, false);
+  copyOwnership(secret, copy, /* isRecursive */ false);
 }
 
 export function formerSecretPath(dataDir: string, newClusterId: string): string {

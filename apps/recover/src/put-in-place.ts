@@ -59,7 +59,7 @@ export async function finish(dataDir: string, move: Move = renameSync): Promise<
   await sync(dataDir);
   for (const name of oldStoreFiles(dataDir))
     moveOrThrow(move, join(dataDir, name), join(aside, name));
-  copyOwnership(ready, aside, false);
+  copyOwnership(ready, aside, /* isRecursive */ false);
   await sync(aside);
   await sync(dataDir);
   moveOrThrow(move, ready, join(dataDir, note.folder));

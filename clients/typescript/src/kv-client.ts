@@ -135,7 +135,9 @@ export class KvClient implements AsyncDisposable {
   ): Promise<Entry<Value> | undefined> {
     const item = readOf({ namespace: this.#namespace, key }, options);
     const { order, gets } = this.#connection;
-    const read = order.run(this.#claim(key, false), item.options, () => gets.run(item));
+    const read = order.run(this.#claim(key, /* writes */ false), item.options, () =>
+      gets.run(item),
+    );
     const entry = (await orAbsent(read)) as Entry<Value> | undefined;
     // The store omits a large value from its entry, so that value needs another request.
     return entry === undefined || entry.hasValue ? entry : this.#withLargeValue(entry, options);
@@ -263,21 +265,25 @@ export class KvClient implements AsyncDisposable {
     // sends a request without queueing again. `queuePosition.hold` keeps the place while `change` runs,
     // but only for a limited time: if `change` awaited another call on this key, the two would
     // deadlock.
-    return order.runSteps(this.#claim(key, true), read.options, async (queuePosition) => {
-      for (;;) {
-        const found = (await orAbsent(queuePosition.step(() => gets.run(read)))) as
-          Entry<Value> | undefined;
-        const entry = found && (await this.#withLargeValue(found, read.options));
-        const value = await queuePosition.hold(change(entry?.value, entry));
-        if (value === undefined) return undefined;
-        const item = putOf(namespacedKey, value, replacementOptions(entry, value, given));
-        try {
-          return (await queuePosition.step(() => this.#connection.write(item))) as Written;
-        } catch (thrown) {
-          if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
+    return order.runSteps(
+      this.#claim(key, /* writes */ true),
+      read.options,
+      async (queuePosition) => {
+        for (;;) {
+          const found = (await orAbsent(queuePosition.step(() => gets.run(read)))) as
+            Entry<Value> | undefined;
+          const entry = found && (await this.#withLargeValue(found, read.options));
+          const value = await queuePosition.hold(change(entry?.value, entry));
+          if (value === undefined) return undefined;
+          const item = putOf(namespacedKey, value, replacementOptions(entry, value, given));
+          try {
+            return (await queuePosition.step(() => this.#connection.write(item))) as Written;
+          } catch (thrown) {
+            if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
+          }
         }
-      }
-    });
+      },
+    );
   }
 
   /** Yields entries in key order, at one revision: `for await (const entry of kv.list('users/'))`. */
@@ -292,7 +298,12 @@ export class KvClient implements AsyncDisposable {
 
   /** Like `list`, but reads and yields only the keys. */
   async *keys(range: KeyRange = '', options: ListOptions = {}): AsyncGenerator<string, void> {
-    for await (const { entries } of pagesOf(this.#boundCall, rangeOf(range), options, true)) {
+    for await (const { entries } of pagesOf(
+      this.#boundCall,
+      rangeOf(range),
+      options,
+      /* keysOnly */ true,
+    )) {
       for (const { key } of entries) yield key;
     }
   }
@@ -323,7 +334,8 @@ export class KvClient implements AsyncDisposable {
   /** One page of `keys`. */
   keysPage(range: KeyRange = '', options: PageOptions = {}): Promise<Page<string>> {
     // The last argument asks for keys only.
-    const pages = (given: PageOptions) => pagesOf(this.#boundCall, rangeOf(range), given, true);
+    const pages = (given: PageOptions) =>
+      pagesOf(this.#boundCall, rangeOf(range), given, /* keysOnly */ true);
     return readPage(pages, options, ({ key }) => key);
   }
 
@@ -551,7 +563,9 @@ export class KvClient implements AsyncDisposable {
 
   #write(item: WriteItem): Promise<unknown> {
     const { order } = this.#connection;
-    return order.run(this.#claim(item.key, true), item.options, () => this.#connection.write(item));
+    return order.run(this.#claim(item.key, /* writes */ true), item.options, () =>
+      this.#connection.write(item),
+    );
   }
 
   /** Reserves a position in the call order now, and writes once the value has resolved. */
@@ -561,14 +575,18 @@ export class KvClient implements AsyncDisposable {
     checkOptions(options, PUT_RULES);
     const given = { ...options };
     const { order } = this.#connection;
-    return order.runSteps(this.#claim(key, true), callOptionsOf(given), async (queuePosition) => {
-      const item = putOf(
-        { namespace: this.#namespace, key },
-        await queuePosition.hold(value),
-        given,
-      );
-      return queuePosition.step(() => this.#connection.write(item)) as Promise<Written>;
-    });
+    return order.runSteps(
+      this.#claim(key, /* writes */ true),
+      callOptionsOf(given),
+      async (queuePosition) => {
+        const item = putOf(
+          { namespace: this.#namespace, key },
+          await queuePosition.hold(value),
+          given,
+        );
+        return queuePosition.step(() => this.#connection.write(item)) as Promise<Written>;
+      },
+    );
   }
 
   /** Returns a promise only for a large value, to save one promise per entry in listings. */

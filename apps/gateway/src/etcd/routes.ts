@@ -121,7 +121,7 @@ export class EtcdRoutes implements EtcdRegistry {
       signal: AbortSignal,
     ) => Promise<ResponseOf<Name> | Failure>,
   ): void {
-    const serve = this.#streamingRoute(name, true, async (request, stream) => {
+    const serve = this.#streamingRoute(name, /* hasRequest */ true, async (request, stream) => {
       const output = (await handler(
         request as RequestOf<Name>,
         stream.context,
@@ -140,7 +140,7 @@ export class EtcdRoutes implements EtcdRegistry {
       stream: EtcdStream<ResponseOf<Name>>,
     ) => Promise<void> | void,
   ): void {
-    const serve = this.#streamingRoute(name, true, async (request, stream) => {
+    const serve = this.#streamingRoute(name, /* hasRequest */ true, async (request, stream) => {
       const { call, client } = stream.context;
       // The pipeline audits only the opening of the stream. This second audit operation is recorded
       // only if the stream later ends because the caller has lost access.
@@ -162,7 +162,7 @@ export class EtcdRoutes implements EtcdRegistry {
     name: Name,
     onOpen: (stream: EtcdStream<ResponseOf<Name>>) => StreamReceiver<RequestOf<Name>>,
   ): void {
-    const serve = this.#streamingRoute(name, false, async (_, stream) => {
+    const serve = this.#streamingRoute(name, /* hasRequest */ false, async (_, stream) => {
       stream.deliverTo(onOpen(stream));
       return EMPTY_MESSAGE;
     });

@@ -67,6 +67,6 @@ function unknownParameter(name: string, table: ParameterTable): Failure {
 }
 
 function decode(text: string): string | undefined {
-  const bytes = percentDecode(text, true);
+  const bytes = percentDecode(text, /* plusIsSpace */ true);
   return bytes !== undefined && isUtf8(bytes) ? bytes.toString('utf8') : undefined;
 }

@@ -50,7 +50,7 @@ async function run(
 ): Promise<void> {
   // The argument `false` skips the check that an encrypted store has a backup key. That check is
   // for making backups.
-  const destination = destinationOf(config, false);
+  const destination = destinationOf(config, /* isEncrypted */ false);
   if (destination === undefined) {
     const remedy = 'Set backup_folder or backup_bucket to the value that the old cluster used.';
     throw new StartError('CONFIGURATION', 'no backup destination is configured', remedy);

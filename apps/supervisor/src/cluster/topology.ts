@@ -113,7 +113,8 @@ function certificatesOf(name: string, { options, tls }: PlanContext): Partial<Ga
   const userSettings = options.tls;
   // Prefer the user's certificate to a generated one. The argument `true` requests a certificate
   // for public ports, which names the gateway's hosts.
-  const certFile = userSettings?.certFile ?? tls?.serviceCertificate(name, true).certFile;
+  const certFile =
+    userSettings?.certFile ?? tls?.serviceCertificate(name, /* isGateway */ true).certFile;
   if (certFile === undefined) return {};
   const client =
     userSettings?.client ??
@@ -248,7 +249,7 @@ function publicTlsVariables(
   { options, tls }: PlanContext,
 ): Readonly<Record<string, string>> {
   if (tls === undefined) return {};
-  const { certFile, keyFile } = tls.serviceCertificate(name, true);
+  const { certFile, keyFile } = tls.serviceCertificate(name, /* isGateway */ true);
   return {
     ...(options.tls?.certFile === undefined && {
       KVSTORE_TLS_CERT_FILE: certFile,

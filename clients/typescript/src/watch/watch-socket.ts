@@ -233,7 +233,8 @@ export class WatchSocket {
   #resetIdleTimer(socket: WebSocket): void {
     clearTimeout(this.#idleOrReconnectTimer);
     this.#idleOrReconnectTimer = setTimeout(() => {
-      if (socket === this.#socket && this.#endpoint) this.#onDisconnected(this.#endpoint, true);
+      if (socket === this.#socket && this.#endpoint)
+        this.#onDisconnected(this.#endpoint, /* needsLongPause */ true);
     }, IDLE_TIMEOUT_MS);
     unref(this.#idleOrReconnectTimer);
   }
@@ -319,7 +320,7 @@ export class WatchSocket {
       // Every watch on the socket gets this error, but only the first one needs handling.
       if (socket === undefined || socket !== this.#socket) return;
       if (token !== this.#socketToken && this.#endpoint)
-        return this.#onDisconnected(this.#endpoint, false);
+        return this.#onDisconnected(this.#endpoint, /* needsLongPause */ false);
     } catch (thrown) {
       error = thrown;
     }

@@ -65,8 +65,16 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     expectNoWriteAfter(scratch, at);
     // The new cluster has no definitions yet. For `planDefinitions` and `planSettings`, `true`
     // selects a full restore.
-    const definitions = await planDefinitions(scratch, { definitions: async () => [] }, true);
-    const { outcome } = planSettings(settingsOf(scratch), EMPTY_CLUSTER_SETTINGS, true);
+    const definitions = await planDefinitions(
+      scratch,
+      { definitions: async () => [] },
+      /* isFullRestore */ true,
+    );
+    const { outcome } = planSettings(
+      settingsOf(scratch),
+      EMPTY_CLUSTER_SETTINGS,
+      /* isFullRestore */ true,
+    );
     const settings = { ...outcome, ...definitions };
     const pausedDefinitionWarnings = await pauseWarnings(
       definitionsIn(scratch),

@@ -69,7 +69,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
    * backups of other clusters.
    */
   const expectNoOtherSource = async (): Promise<void> => {
-    if (isRollback) await sourceOf(options, false);
+    if (isRollback) await sourceOf(options, /* prefersOwn */ false);
   };
   const scratch = await ScratchStore.open({ ...scratchOptions, backupKeys: options.keys });
   const warnings = [...(source.warnings ?? [])];

@@ -36,7 +36,7 @@ export class Candidate {
   /** Asks whether the others would vote for this node in the term after its own. */
   startPreVote(): VoteResult {
     requestPreVotes(this.#state, otherVotersOf(this.#state));
-    return this.recordVote(this.#state.config.id, true);
+    return this.recordVote(this.#state.config.id, /* granted */ true);
   }
 
   /** Called when the candidate's own vote is durable. The first call requests the votes of the others. */
@@ -49,7 +49,7 @@ export class Candidate {
       const head = { ...addressTo(this.#state, to), forced: this.#forced };
       outbox.send({ kind: 'vote-request', ...head, lastIndex, lastTerm });
     }
-    return this.recordVote(this.#state.config.id, true);
+    return this.recordVote(this.#state.config.id, /* granted */ true);
   }
 
   recordVote(voter: NodeId, granted: boolean): VoteResult {

@@ -151,7 +151,7 @@ export class Roles {
     const leadsWithoutTransfer =
       this.#role.kind === 'leader' && this.#role.transferringTo === undefined;
     if (!leadsWithoutTransfer || !this.#mayCampaign) return false;
-    this.#becomeCandidate(true);
+    this.#becomeCandidate(/* forced */ true);
     return true;
   }
 
@@ -258,7 +258,7 @@ export class Roles {
    */
   #campaign(): void {
     if (this.#role.kind === 'candidate' && !this.#state.hardState.isVoteDurable) return;
-    if (this.#isSoleVoter) this.#becomeCandidate(false);
+    if (this.#isSoleVoter) this.#becomeCandidate(/* forced */ false);
     else this.#becomePreCandidate();
   }
 
@@ -275,7 +275,7 @@ export class Roles {
   }
 
   #becomePreCandidate(): void {
-    const candidate = new Candidate(this.#state, 'pre-candidate', false);
+    const candidate = new Candidate(this.#state, 'pre-candidate', /* forced */ false);
     this.#setRole(candidate);
     this.#state.timer.reset();
     this.#applyVoteResult(candidate.startPreVote());
@@ -306,7 +306,7 @@ export class Roles {
   #applyVoteResult(result: VoteResult): void {
     if (result === 'lost') this.#becomeFollower(this.#term, undefined);
     if (result !== 'won') return;
-    if (this.#role.kind === 'pre-candidate') this.#becomeCandidate(false);
+    if (this.#role.kind === 'pre-candidate') this.#becomeCandidate(/* forced */ false);
     else this.#becomeLeader();
   }
 
@@ -353,7 +353,7 @@ export class Roles {
   }
 
   #onVoteRequest(request: VoteRequest): void {
-    if (request.term < this.#term) return this.#voter.answer(request.from, false);
+    if (request.term < this.#term) return this.#voter.answer(request.from, /* granted */ false);
     if (this.#ignoresVoteRequests && !request.forced) return;
     if (request.term > this.#term) this.#becomeFollower(request.term, undefined);
     this.#voter.vote(request, this.leader);
@@ -371,7 +371,7 @@ export class Roles {
   #onTimeoutNow({ from, term }: TimeoutNow): void {
     if (term !== this.#term || this.#role.kind !== 'follower') return;
     if (this.#role.leader !== from || !this.#mayCampaign) return;
-    this.#becomeCandidate(true);
+    this.#becomeCandidate(/* forced */ true);
   }
 
   /** Whether this replica leads or may still have a leader, which candidates must not disturb. */

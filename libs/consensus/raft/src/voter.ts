@@ -32,11 +32,11 @@ export class Voter {
 
   /** Handles a vote request, which must have this replica's term. */
   vote(request: VoteRequest, leader: NodeId | undefined): void {
-    if (!this.#couldVoteFor(request, leader)) return this.answer(request.from, false);
+    if (!this.#couldVoteFor(request, leader)) return this.answer(request.from, /* granted */ false);
     const { hardState, timer } = this.#state;
     hardState.castVote(request.from);
     timer.reset();
-    if (hardState.isVoteDurable) this.answer(request.from, true);
+    if (hardState.isVoteDurable) this.answer(request.from, /* granted */ true);
     else this.#pendingGrant = { to: request.from, term: hardState.term };
   }
 
@@ -48,7 +48,7 @@ export class Voter {
   sendPendingGrant(): void {
     const { pendingCandidate } = this;
     this.#pendingGrant = undefined;
-    if (pendingCandidate !== undefined) this.answer(pendingCandidate, true);
+    if (pendingCandidate !== undefined) this.answer(pendingCandidate, /* granted */ true);
   }
 
   /** The candidate whose grant of this term waits for the disk. */

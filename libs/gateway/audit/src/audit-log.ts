@@ -71,7 +71,10 @@ export class AuditLog {
 
   start(): void {
     // `true` marks the entry as important, so that it may use the queue's reserve space.
-    this.record({ event: 'audit', operation: 'start', events: [...this.events] }, true);
+    this.record(
+      { event: 'audit', operation: 'start', events: [...this.events] },
+      /* isImportant */ true,
+    );
     this.#scheduleAnchor(ANCHOR_RETRY_MS);
   }
 
@@ -124,7 +127,7 @@ export class AuditLog {
     this.#isClosed = true;
     clearTimeout(this.#anchorTimer);
     const all = this.#deliveries;
-    this.record({ event: 'audit', operation: 'stop' }, true);
+    this.record({ event: 'audit', operation: 'stop' }, /* isImportant */ true);
     await this.#withTimeout((signal) => Promise.allSettled(all.map((each) => each.flush(signal))));
     await this.#withTimeout(async () => {
       await this.#anchoring;

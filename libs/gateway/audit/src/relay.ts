@@ -90,7 +90,8 @@ export class AuditRelay implements AuditRecorder {
     }
     this.#unconfirmedBytes += encoded.length;
     // An important entry is sent at once. The pending entries are flushed first, to keep the order.
-    if (isImportant) Promise.all([this.#flush(), this.#send([encoded], true)]).catch(crash);
+    if (isImportant)
+      Promise.all([this.#flush(), this.#send([encoded], /* isImportant */ true)]).catch(crash);
     else this.#pending.push(encoded);
   }
 
@@ -108,7 +109,7 @@ export class AuditRelay implements AuditRecorder {
   #flush(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    return this.#send(this.#pending.splice(0), false);
+    return this.#send(this.#pending.splice(0), /* isImportant */ false);
   }
 
   async #send(entries: readonly string[], isImportant: boolean): Promise<void> {

@@ -22,7 +22,7 @@ export function certifiedOrigin(origin: string, certFile: string | undefined): C
   const host = address && certFile && certifiedHost(certFile, address.host);
   if (!host || host === address.host) return { origin, curlOption: '' };
   return {
-    origin: httpOrigin(host, address.port, true),
+    origin: httpOrigin(host, address.port, /* isSecure */ true),
     curlOption: `--connect-to ${shellWord(`::${hostPort(address.host, address.port)}`)} `,
   };
 }

@@ -80,7 +80,7 @@ export class SharedLookups {
     try {
       state.addresses = await this.#lookUp(name);
       state.result = undefined;
-      this.#setTimedOut(name, state, false);
+      this.#setTimedOut(name, state, /* hasTimedOut */ false);
     } catch (error) {
       const isNoSuchName = systemCodeOf(error) === 'ENOTFOUND';
       // Drop the cached addresses of a deleted name, because they may belong to another server by

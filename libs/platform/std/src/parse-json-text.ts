@@ -38,7 +38,9 @@ const INTEGER_NAME = /(?:"\d+|\\u003\d+)"\s*:/;
 
 export function parseJsonText(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  return text.includes('\\') && ESCAPED_NAME.test(text) ? buildValue(text, false) : value;
+  return text.includes('\\') && ESCAPED_NAME.test(text)
+    ? buildValue(text, /* isExact */ false)
+    : value;
 }
 
 /**

@@ -146,7 +146,7 @@ export class StorageReads {
       if (read.settled) continue;
       if (read.kind === 'query') {
         if (this.#needsRangeSlot(read)) this.#queuedRanges.push({ read, minIndex });
-        else this.#sendQuery(read, minIndex, false);
+        else this.#sendQuery(read, minIndex, /* isLimited */ false);
         continue;
       }
       if (read.minRevision > this.#newestSeenRevision) {
@@ -192,7 +192,7 @@ export class StorageReads {
       const next = this.#queuedRanges.shift();
       if (next === undefined) return;
       if (next.read.settled) continue;
-      this.#sendQuery(next.read, next.minIndex, true);
+      this.#sendQuery(next.read, next.minIndex, /* isLimited */ true);
     }
   }
 

@@ -298,7 +298,8 @@ export class Replica {
       return;
     }
     const isDamaged = store.isDamage(error) || error instanceof DivergedError;
-    if (isDamaged && this.#consensusPulls.nodes.length > 1) this.#fenceOff(error as Error, true);
+    if (isDamaged && this.#consensusPulls.nodes.length > 1)
+      this.#fenceOff(error as Error, /* holdsUntrustedData */ true);
     else this.#stopWithFatalError(error);
   }
 
@@ -778,7 +779,7 @@ export class Replica {
       peers: () => this.#comparedPeers,
       restMs: comparisonRestMs ?? REST_MS,
       hasNoMajority: () => this.#fence.reason instanceof NoMajorityError,
-      onUntrustedData: (why) => this.#fenceOff(why, true),
+      onUntrustedData: (why) => this.#fenceOff(why, /* holdsUntrustedData */ true),
       onNotice,
     });
   }

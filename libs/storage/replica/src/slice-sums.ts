@@ -93,10 +93,11 @@ export class SliceSums {
           reject(error instanceof Error ? error : new Error(String(error)));
         }
       };
-      if (index <= served.appliedPosition().index) done(true);
+      if (index <= served.appliedPosition().index) done(/* isReached */ true);
       // Only wait for the entry (revision 0 adds no condition). Do not ask the replica to pull it,
       // because it may not exist yet.
-      else if (!waiters.add({ index, revision: revision(0) }, WAIT_MS, done)) done(false);
+      else if (!waiters.add({ index, revision: revision(0) }, WAIT_MS, done))
+        done(/* isReached */ false);
     });
   }
 

@@ -48,18 +48,18 @@ export class Waiters {
     if (this.#waiting.length === 0) return;
     this.#settle(
       ({ awaited }) => awaited.index <= position.index && awaited.revision <= position.revision,
-      true,
+      /* reached */ true,
     );
   }
 
   /** Fails all waiting requests. Called when the replica stops or does not serve. */
   close(): void {
-    this.#settle(() => true, false);
+    this.#settle(() => true, /* reached */ false);
   }
 
   #sweep(): void {
     const now = this.#clock.monotonicMs();
-    this.#settle((waiter) => waiter.deadlineMs <= now, false);
+    this.#settle((waiter) => waiter.deadlineMs <= now, /* reached */ false);
   }
 
   #settle(ready: (waiter: Waiter) => boolean, reached: boolean): void {

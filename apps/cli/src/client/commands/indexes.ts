@@ -171,7 +171,7 @@ async function addAndAwaitBuild(
   settings: IndexOptions,
 ): Promise<ReplyOf<'IndexGet'>> {
   // With `false`, the progress is shown only on a terminal.
-  const progress = new Progress('keys indexed', false);
+  const progress = new Progress('keys indexed', /* isRequested */ false);
   try {
     await kv.addIndex(name, {
       ...settings,

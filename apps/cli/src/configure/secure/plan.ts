@@ -35,7 +35,7 @@ export function planOf(given: Arguments, cluster: string, previous?: SecurePlan)
 }
 
 export function endpointsOf({ hosts }: SecurePlan): readonly string[] {
-  return hosts.map((host) => httpOrigin(host, HTTP_PORT, true));
+  return hosts.map((host) => httpOrigin(host, HTTP_PORT, /* isSecure */ true));
 }
 
 /** Returns the known hosts, plus those on the command line, minus those named with `--without`. */

@@ -165,7 +165,7 @@ class DocumentMeasurer {
     // Check unused fragments too, because validation would follow a cycle in them.
     for (const name of this.#fragments.keys()) this.#measureFragment(name);
     return this.#operations.map((operation) => {
-      const measure = this.#measureSelections(operation.selectionSet, true);
+      const measure = this.#measureSelections(operation.selectionSet, /* isRoot */ true);
       const { depth, aliases } = measure;
       const name = operation.name === undefined ? 'operation' : `operation ${operation.name.value}`;
       const messageStart = `${name} has`;
@@ -199,7 +199,7 @@ class DocumentMeasurer {
 
   #measureField(field: FieldNode, isRoot: boolean): Measure {
     const children = field.selectionSet
-      ? this.#measureSelections(field.selectionSet, false)
+      ? this.#measureSelections(field.selectionSet, /* isRoot */ false)
       : EMPTY_MEASURE;
     const hasEntries = isRoot && children.fields > 0;
     return {

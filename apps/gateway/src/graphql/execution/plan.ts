@@ -152,7 +152,7 @@ export function planOf(
 
   const rootType = schema.getRootType(operation.operation);
   assert(isObjectType(rootType), 'the schema lacks a root type');
-  const root = objectOf(rootType, true, () =>
+  const root = objectOf(rootType, /* isNullable */ true, () =>
     collectFields(schema, fragments, variables, rootType, operation.selectionSet),
   );
   return { operation: operation.operation, root, size };

@@ -77,7 +77,9 @@ export async function renewStart(
 ): Promise<void> {
   await options.starts.advanceMark();
   const others = replicasOf(configuration).filter((member) => member !== options.node);
-  await Promise.all(others.map((member) => announceStart(options, member, false)));
+  await Promise.all(
+    others.map((member) => announceStart(options, member, /* hasBegunRepair */ false)),
+  );
 }
 
 /**

@@ -39,7 +39,10 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
     // block must not overwrite an equal block, and needs a unique salt. Deriving the salt from the
     // idempotency key makes a retry produce the same command. The argument `true` picks the salt
     // from the range that marks a block as `keep_others`.
-    const salt = uniqueSalt(`${principal} ${request.idempotency_key || randomUUID()}`, true);
+    const salt = uniqueSalt(
+      `${principal} ${request.idempotency_key || randomUUID()}`,
+      /* keepsOthers */ true,
+    );
     puts.push(...byHour(keeping).map((hour) => putOf(prefix, hour, retention, salt)));
   }
   const outcome = await kv.write(

@@ -176,7 +176,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
 }
 
 function refuseStream(stream: Http2Stream, answer: Buffer): StreamReceiver {
-  stream.sendHeaders(answer, true);
+  stream.sendHeaders(answer, /* endStream */ true);
   return IGNORING_RECEIVER;
 }
 

@@ -185,7 +185,7 @@ export class StreamCall implements StreamReceiver {
   /** Returns false if the writer must wait. */
   #send(prefix: Buffer, bytes: Uint8Array): boolean {
     const stream = this.#stream;
-    if (!this.#headersSent) stream.sendHeaders(this.#headers, false);
+    if (!this.#headersSent) stream.sendHeaders(this.#headers, /* endStream */ false);
     this.#headersSent = true;
     // If this fills the queue, setting `roomBelow` asks the stream for one call of `onSendRoom`.
     stream.sendMessage(prefix, bytes);
@@ -200,7 +200,7 @@ export class StreamCall implements StreamReceiver {
     if (this.#isEnded) return;
     this.#markEnded();
     const isOk = status.code === StatusCode.ok && status.metadata === undefined;
-    if (!this.#headersSent) this.#stream.sendHeaders(onlyTrailers(status), true);
+    if (!this.#headersSent) this.#stream.sendHeaders(onlyTrailers(status), /* endStream */ true);
     else this.#stream.sendTrailers(isOk ? OK_TRAILERS : trailers(status));
   }
 

@@ -128,7 +128,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   fail(status: Status): void {
     this.#markAnswered();
     const metadata = { ...status.metadata, ...this.trailing };
-    this.#stream.sendHeaders(onlyTrailers({ ...status, metadata }), true);
+    this.#stream.sendHeaders(onlyTrailers({ ...status, metadata }), /* endStream */ true);
   }
 
   /**

@@ -113,8 +113,8 @@ export class HeaderDecoder {
     }
     // The last two arguments are the prefix bits of the name's index, and whether the field is
     // added to the table.
-    if (octet >= 0x40) return this.#decodeLiteral(bytes, at, end, 6, true);
-    if (octet < 0x20) return this.#decodeLiteral(bytes, at, end, 4, false);
+    if (octet >= 0x40) return this.#decodeLiteral(bytes, at, end, 6, /* addsToTable */ true);
+    if (octet < 0x20) return this.#decodeLiteral(bytes, at, end, 4, /* addsToTable */ false);
     // The remaining kind, 001, is a table size update, which is allowed only before a block's first
     // field.
     if (this.#listBytes > 0) throw new HpackError('a table size update follows a field');

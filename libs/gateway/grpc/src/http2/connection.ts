@@ -292,7 +292,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       if (stream === undefined && !this.#endedEarly.has(id)) {
         throw new ConnectionError(ErrorCode.streamClosed, 'HEADERS on a closed stream');
       }
-      return this.#onFrameAfterEnd(id, stream, false);
+      return this.#onFrameAfterEnd(id, stream, /* hasBodyBytes */ false);
     }
     if (isValid && endsStream) this.#onRemoteEnd(stream);
     else this.#streamError(stream, ErrorCode.protocolError);

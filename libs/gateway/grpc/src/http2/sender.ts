@@ -99,7 +99,7 @@ export class Sender implements StreamSender {
     const length = prefix.length + message.length;
     const sendableBytes = Math.min(this.#connectionWindow, stream.sendWindow, FRAME_BYTES_MAX);
     if (length > sendableBytes || (length > UNQUEUED_BYTES_MAX && this.isBackedUp)) {
-      this.sendHeaders(stream, headers, false);
+      this.sendHeaders(stream, headers, /* endStream */ false);
       this.#enqueue(stream, prefix, message);
       this.sendTrailers(stream, trailers);
       return;

@@ -393,7 +393,8 @@ export class Identities {
     const { ldapSessions } = this.#verifiers;
     if (ldapSessions === undefined) return EXPIRED;
     const password = await ldapSessions.passwordOf(session);
-    if (password !== undefined) return this.#check({ kind: 'password', username, password }, true);
+    if (password !== undefined)
+      return this.#check({ kind: 'password', username, password }, /* wasAccepted */ true);
     const confirmation = await ldapSessions.isConfirmed(session);
     if (confirmation === false) return EXPIRED;
     // A result that is not a boolean is a `Failure`: the confirmation could not be checked.

@@ -89,8 +89,8 @@ async function openLdapSessions(
   // (`isMapped`). The last argument, `true`, marks a password that was correct before, which
   // bypasses the limit on failed attempts.
   const sessions = new LdapSessions(client, async ({ username, password, isMapped }) => {
-    if (isMapped) return ldapLogin.groupsOf(username, password, true);
-    const answer = await ldapLogin.check(username, password, true);
+    if (isMapped) return ldapLogin.groupsOf(username, password, /* wasRight */ true);
+    const answer = await ldapLogin.check(username, password, /* wasRight */ true);
     return answer === true ? [] : answer;
   });
   shutdown.add('LDAP sessions', async () => sessions.stop());

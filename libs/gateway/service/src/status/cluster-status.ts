@@ -154,7 +154,11 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
     progress?.isStuck,
   );
   // The second argument says whether the log is out of space, which does not apply to a storage.
-  const storageFault = faultOf(storage?.diskFault, false, progress?.isStorageStuck);
+  const storageFault = faultOf(
+    storage?.diskFault,
+    /* isLogDiskFull */ false,
+    progress?.isStorageStuck,
+  );
   return {
     node: node.node,
     role: progress === undefined || progress.votes ? 'voter' : 'learner',

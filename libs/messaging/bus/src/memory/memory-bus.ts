@@ -41,7 +41,7 @@ export class MemoryBus implements Bus {
    * subscribers. Messages sent through the new bus are not delivered to its own subscriptions.
    */
   withoutEcho(): MemoryBus {
-    return new MemoryBus(this.#delivery, this.#exchange, false);
+    return new MemoryBus(this.#delivery, this.#exchange, /* hearsItself */ false);
   }
 
   get status(): BusStatus {

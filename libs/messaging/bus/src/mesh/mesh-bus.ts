@@ -90,7 +90,7 @@ export class MeshBus implements Bus {
     listener.serve(
       lane,
       (message, from, address) => this.#onMessage(message, from, address),
-      false,
+      /* isSingle */ false,
       RECEIPT_DELAY_MS,
     );
     peers.onChange(() => this.#syncLinks());

@@ -45,7 +45,9 @@ export const leaseImport: WriteType<LeaseImportCommand> = {
   invalidReason({ lease, ttlMs, remainingMs }) {
     if (lease === 0n) return 'an imported lease needs an id';
     if (remainingMs > ttlMs) return 'the remaining time of a lease is at most its time to live';
-    return invalidLeaseTtl(ttlMs, true) ?? invalidLeaseTtl(remainingMs, true);
+    return (
+      invalidLeaseTtl(ttlMs, /* isWide */ true) ?? invalidLeaseTtl(remainingMs, /* isWide */ true)
+    );
   },
   apply(keyspace, { namespace, lease: id, ttlMs, remainingMs }) {
     const { leases, revision } = keyspace;
@@ -54,6 +56,10 @@ export const leaseImport: WriteType<LeaseImportCommand> = {
     if (lease.wideId === undefined) {
       return rejected(RejectCode.leaseExists, revision, `the lease ${id} belongs to another API`);
     }
-    return leasedOutcome(keyspace, leases.importTimes(lease, ttlMs, remainingMs), true);
+    return leasedOutcome(
+      keyspace,
+      leases.importTimes(lease, ttlMs, remainingMs),
+      /* isWide */ true,
+    );
   },
 };

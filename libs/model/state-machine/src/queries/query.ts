@@ -321,9 +321,9 @@ function readQuery(reader: ByteReader): Query {
       return readUsageQuery(reader);
     case QueryKind.lease:
       // The second argument says whether the lease id is wide.
-      return readLeaseQuery(reader, false);
+      return readLeaseQuery(reader, /* isWide */ false);
     case WIDE_LEASE:
-      return readLeaseQuery(reader, true);
+      return readLeaseQuery(reader, /* isWide */ true);
     case QueryKind.leases:
       return readLeasesQuery(reader);
     case QueryKind.changes:

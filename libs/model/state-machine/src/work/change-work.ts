@@ -29,7 +29,7 @@ export function changeWork(
 
 /** The work of a new version that keeps the value: the record is copied. */
 export function copyWork(keyspace: WithFeatures, keyState: LoadedKey): number {
-  return pairsWork(keyspace, keyState, true) + keyState.recordBytes;
+  return pairsWork(keyspace, keyState, /* getsExpiry */ true) + keyState.recordBytes;
 }
 
 /**

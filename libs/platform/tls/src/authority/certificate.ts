@@ -113,9 +113,13 @@ export function newCertificate(
     extensions: [
       extension(id_ce_basicConstraints, new BasicConstraints()),
       extension(id_ce_keyUsage, new KeyUsage(KeyUsageFlags.digitalSignature)),
-      extension(id_ce_extKeyUsage, new ExtendedKeyUsage(purposes), false),
-      extension(id_ce_authorityKeyIdentifier, new AuthorityKeyIdentifier({ keyIdentifier }), false),
-      ...(isServer ? [extension(id_ce_subjectAltName, names, false)] : []),
+      extension(id_ce_extKeyUsage, new ExtendedKeyUsage(purposes), /* critical */ false),
+      extension(
+        id_ce_authorityKeyIdentifier,
+        new AuthorityKeyIdentifier({ keyIdentifier }),
+        /* critical */ false,
+      ),
+      ...(isServer ? [extension(id_ce_subjectAltName, names, /* critical */ false)] : []),
     ],
   });
   return { cert, key: pem(privateKey) };
@@ -146,7 +150,7 @@ function signCertificate(key: KeyObject, content: Content): string {
     validity: new Validity({ notBefore: new Date(fromMs), notAfter: new Date(toMs) }),
     extensions: new Extensions([
       ...extensions,
-      extension(id_ce_subjectKeyIdentifier, keyId, false),
+      extension(id_ce_subjectKeyIdentifier, keyId, /* critical */ false),
     ]),
   });
   const signature = sign('sha256', new Uint8Array(AsnConvert.serialize(tbsCertificate)), key);

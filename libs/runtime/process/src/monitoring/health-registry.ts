@@ -102,12 +102,12 @@ export class HealthRegistry {
   }
 
   liveness(): readonly CheckResult[] {
-    return this.#live.map((check) => run(check, false));
+    return this.#live.map((check) => run(check, /* isNote */ false));
   }
 
   readiness(): readonly CheckResult[] {
-    const checks = [...this.#live, ...this.#ready].map((check) => run(check, false));
-    return [...checks, ...this.#notes.map((check) => run(check, true))];
+    const checks = [...this.#live, ...this.#ready].map((check) => run(check, /* isNote */ false));
+    return [...checks, ...this.#notes.map((check) => run(check, /* isNote */ true))];
   }
 }
 

@@ -178,17 +178,17 @@ export class Memtable implements Layer {
 
   ascend(from: Uint8Array): Cursor {
     this.#setSearchKey(from);
-    return new MemtableCursor(this, this.#seekAtOrAfter(), false);
+    return new MemtableCursor(this, this.#seekAtOrAfter(), /* reverse */ false);
   }
 
   descend(before: Uint8Array | undefined): Cursor {
-    if (before === undefined) return new MemtableCursor(this, this.#lastNode(), true);
+    if (before === undefined) return new MemtableCursor(this, this.#lastNode(), /* reverse */ true);
     this.#setSearchKey(before);
     const successor = this.#seekAtOrAfter();
     return new MemtableCursor(
       this,
       successor === END ? this.#lastNode() : this.previousOf(successor),
-      true,
+      /* reverse */ true,
     );
   }
 

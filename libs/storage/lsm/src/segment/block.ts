@@ -87,13 +87,19 @@ export class Block {
 
   /** The cursor writes each of its entries into `entry`. */
   ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
-    if (this.#seek(from) === this.#restartsAt) return new BlockCursor(this, entry, NO_ENTRY, false);
-    return new BlockCursor(this, this.#fillFoundEntry(from, entry), this.#nextOffset, false);
+    if (this.#seek(from) === this.#restartsAt)
+      return new BlockCursor(this, entry, NO_ENTRY, /* reverse */ false);
+    return new BlockCursor(
+      this,
+      this.#fillFoundEntry(from, entry),
+      this.#nextOffset,
+      /* reverse */ false,
+    );
   }
 
   descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
     const end = before === undefined ? this.#restartsAt : this.#seek(before);
-    return new BlockCursor(this, entry, this.stepBack(end, entry), true);
+    return new BlockCursor(this, entry, this.stepBack(end, entry), /* reverse */ true);
   }
 
   /**

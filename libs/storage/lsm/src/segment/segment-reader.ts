@@ -139,13 +139,13 @@ export class SegmentReader implements Layer {
 
   /** The cursor writes each of its entries into `entry`. */
   ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
-    return new SegmentCursor(this, entry, false, this.blockFrom(from), from);
+    return new SegmentCursor(this, entry, /* reverse */ false, this.blockFrom(from), from);
   }
 
   descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
     const { index } = this.#indexAndFilter();
     const block = before === undefined ? index.blocks - 1 : index.blockBelow(before);
-    return new SegmentCursor(this, entry, true, block, before);
+    return new SegmentCursor(this, entry, /* reverse */ true, block, before);
   }
 
   /** The number of the first block that has a key at or after `key`. */

@@ -207,8 +207,8 @@ export class TxnAnswer {
     const { rows: rowsBefore } = await this.#reads.scan(span, this.#decision.before, fullScan);
     const { rows: rowsAfter } = await this.#reads.scan(span, after, fullScan);
     const rows = [
-      ...filterBySpans(rowsBefore, earlierWrites, false),
-      ...filterBySpans(rowsAfter, earlierWrites, true),
+      ...filterBySpans(rowsBefore, earlierWrites, /* keepInside */ false),
+      ...filterBySpans(rowsAfter, earlierWrites, /* keepInside */ true),
     ].sort(byKey);
     if (scan.reverse) rows.reverse();
     return { rows: rows.slice(0, scan.limit), count: rows.length };

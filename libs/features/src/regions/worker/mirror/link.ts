@@ -61,7 +61,7 @@ export function openPeer(
 ): Peer {
   for (const url of urls) {
     // The argument `true` allows unencrypted connections to other machines.
-    const refusal = refusedAddress(url, ['https', 'http'], true);
+    const refusal = refusedAddress(url, ['https', 'http'], /* mayBePlain */ true);
     if (refusal !== undefined)
       refuse(`${option}: ${url} ${refusal}`, 'Specify gateways of the other store.');
   }

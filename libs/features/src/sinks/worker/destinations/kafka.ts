@@ -91,7 +91,10 @@ export const kafka: DestinationType = {
         try {
           // Check the brokers' hosts, without forcing an update of the metadata. The count is not
           // needed here.
-          await abortable(checkBrokersAndCountPartitions(false).catch(throwFailure), signal);
+          await abortable(
+            checkBrokersAndCountPartitions(/* forceUpdate */ false).catch(throwFailure),
+            signal,
+          );
         } catch (error) {
           await close();
           throw error;
