@@ -31,8 +31,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'voter',
-        'if (hardState.isVoteDurable) this.answer(request.from, true);',
-        'if (request.term > 0) this.answer(request.from, true);',
+        'if (hardState.isVoteDurable) this.answer(request.from, /* granted */ true);',
+        'if (request.term > 0) this.answer(request.from, /* granted */ true);',
       ),
     ],
   },
