@@ -19,7 +19,14 @@ import { assert, crash } from '@kvstore/std';
 import { destinationTrouble } from './backup-report.ts';
 import { GROUP, serveBackup } from './start-backup.ts';
 
-/** Resolves when the service is running. Throws `StartError`. */
+/**
+ * Starts the service in three steps:
+ *   1. This thread posts `opened` once the service accepts requests.
+ *   2. The main thread sends `begin`, which lets the service start its jobs.
+ *   3. This thread posts `serves`, and the returned promise resolves.
+ *
+ * Throws `StartError`.
+ */
 export async function serveInThread(): Promise<void> {
   assert(parentPort !== null, 'the backup service must be started in a worker thread');
   const main = parentPort;
@@ -66,8 +73,8 @@ export async function serveInThread(): Promise<void> {
     clusterId,
     clusterTag,
     dataPath,
-    opened: (opened) => {
-      service = opened;
+    opened: (openedService) => {
+      service = openedService;
       post({ kind: 'opened' });
       return beginSignal.promise;
     },

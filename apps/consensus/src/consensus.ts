@@ -135,9 +135,9 @@ export class Consensus {
   }
 
   /**
-   * Opens the files, or creates them. They are created before the directory is marked as
-   * established. From then on, a missing file counts as damage. Throws `StartError` or
-   * `KeyUnavailableError`.
+   * Opens the files, or creates them. Creating them is allowed only until the data directory is
+   * marked as set up (`context.established`). From then on, a missing file counts as damage. Throws
+   * `StartError` or `KeyUnavailableError`.
    */
   static async open(
     context: NodeContext,
@@ -164,8 +164,8 @@ export class Consensus {
   }
 
   /**
-   * Creates the sequencer, but does not start it. Called once, when the directory knows the
-   * founders.
+   * Creates the sequencer, but does not start it. Called once, after the founders have been stored
+   * in the data directory's identity file.
    */
   createSequencer(): Sequencer {
     assert(this.#sequencer === undefined, 'the sequencer must be created only once');
@@ -273,7 +273,8 @@ export function sequencerConfig(
 
 /**
  * The voters with which the log of this member begins: the founders if this disk is one of them,
- * and otherwise none. `founders` maps node names to disk names.
+ * and otherwise none. `founders` maps node names to disk names, so a node that has a founder's name
+ * but a new disk is not a founder.
  */
 export function foundersOf({ node, directory }: NodeContext): readonly NodeId[] {
   const { founders, disk } = directory.identity;
@@ -313,12 +314,13 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
       await context.directoryCheck?.pin(join(context.dataPath, directory, file));
     }
     const savedHold = await openBackupHold(disk, directory);
-    // The backup hold keeps log entries until a backup service has archived them. `wasHeld` is
-    // undefined if no hold state was ever saved, and the sequencer then assumes that a backup
-    // service may exist. That caution is needed only if the log has entries and a backup service is
-    // possible. Otherwise undefined is replaced with false.
-    //
-    // On a single node without NATS, a backup service would have created the `backup` folder.
+    // The backup hold keeps log entries until a backup service has archived them. If no hold state
+    // was ever saved, `wasHeld` is undefined, and the sequencer cautiously assumes that a backup
+    // service may exist. In two cases no service can be waiting for entries, so `wasHeld` defaults
+    // to false instead:
+    //   - The log is empty.
+    //   - This is a single node without NATS, and it has no `backup` folder, which a backup service
+    //     would have created.
     const mayHaveBackupService =
       !isAlone || context.hasNats === true || existsSync(`${context.dataPath}/backup`);
     const mayBeHeld = log.recovered.last.index > 0 && mayHaveBackupService;

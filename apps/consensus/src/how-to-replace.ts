@@ -4,10 +4,10 @@ import { isInCompose, isLaunchedByStart, type NodeId } from '@kvstore/std';
 /** The remedy if the node's name belongs to a disk that the node no longer has. */
 export function howToReplace(node: NodeId, env: NodeJS.ProcessEnv = process.env): string {
   // `isLaunchedByStart` is true if the node was launched by `kvstore start`.
-  const otherwise = isLaunchedByStart(env)
+  const generalRemedy = isLaunchedByStart(env)
     ? `start it with another --data-dir, --join and --replace-member ${node}`
     : `start it under a name that was never used: kvstore node with --replace-member ${node} then replaces the old member; for separate services, add the new member and remove the old one`;
-  return `give the member its own data directory back, or ${renameInCompose(node, env) ?? otherwise}`;
+  return `give the member its own data directory back, or ${renameInCompose(node, env) ?? generalRemedy}`;
 }
 
 /** The remedy if the node's name was removed from the cluster. */
@@ -24,6 +24,8 @@ export function howToReturn(node: NodeId, env: NodeJS.ProcessEnv = process.env):
  * outside Compose, or if no name is left.
  */
 function renameInCompose(node: NodeId, env: NodeJS.ProcessEnv): string | undefined {
+  // `letter` is empty for a node's first name. It is undefined if the name does not match, as with
+  // the last name, which ends in `d`.
   const [, number, letter] = /^node-([1-3])([bc]?)$/.exec(node) ?? [];
   if (!isInCompose(env) || letter === undefined) return undefined;
   const next = { '': 'b', b: 'c', c: 'd' }[letter];

@@ -40,6 +40,7 @@ export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<bo
   let isRemoved = false;
   const check = async (): Promise<boolean> => {
     const reporter = isRemoved ? undefined : await findRemovalReporter(options);
+    // Test `isRemoved` again, because a concurrent check may have logged the removal meanwhile.
     if (reporter === undefined || isRemoved) return isRemoved;
     isRemoved = true;
     clearInterval(timer);
@@ -60,6 +61,7 @@ export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<bo
   return check;
 }
 
+/** Asks the other members, and returns one that lists this node as removed, if any does. */
 async function findRemovalReporter(options: RemovalMonitorOptions): Promise<NodeId | undefined> {
   const { sequencer, node, nodes, bus, frames, subjects, self } = options;
   const { voters, outgoing } = sequencer.configuration;

@@ -44,9 +44,12 @@ const ROLE = 'consensus';
 const START_RENEWAL_MS = 10 * 60_000;
 
 export interface ConsensusOptions {
-  /** The connection to the other processes. */
+  /**
+   * The connection to the other processes. Its own `lanes` are the raw buses, on which `lanes`
+   * below is built.
+   */
   readonly connection: ClusterConnection & { readonly plainLinks?: PlainLinks };
-  /** Absent if the processes are connected without nats-servers. */
+  /** The NATS connections. Absent if the processes are connected without nats-servers. */
   readonly nats?: NatsLanes | undefined;
   /** The data and control buses, which also reach the other services in this process. */
   readonly lanes: Lanes;
@@ -80,6 +83,7 @@ export async function serveConsensus(
   }: ConsensusOptions,
 ): Promise<Sequencer> {
   const { config, memory, log, shutdown } = start;
+  // The founding members, from `initial_cluster`.
   const nodes = initialNodes(config);
   const name = nodeIdOf(config);
   const { secret, metrics, subjects } = connection;
@@ -131,13 +135,14 @@ export async function serveConsensus(
   const consensus = await Consensus.open(context, sequencerConfig(config, memory), log);
   const control = new ConsensusControl(consensus, context, linked.link);
   const services = { [ROLE]: { name, frames } };
-  const server = await serveControl(control, { bus, subjects, services, log });
+  const controlServer = await serveControl(control, { bus, subjects, services, log });
   shutdown.add('control', async () => {
     consensus.close();
-    await server.close();
+    await controlServer.close();
   });
   consensus.onFeatureLevel = (level) =>
     void plainLinks.recordFeatureLevel(level).catch(context.onFatal);
+  // Lists the connections of this process that are not encrypted.
   consensus.plainTraffic = () => [
     ...(nats === undefined ? [] : plainToNats(config.natsUrl, nats.data).map(({ what }) => what)),
     ...plainLinks.peers().map((peer) => `links with ${peer}, until it is upgraded`),
@@ -147,6 +152,7 @@ export async function serveConsensus(
   monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
   await onOpened?.();
 
+  // Make sure that no other running process uses this node's name.
   await claimName(connection.lanes.control, frames, subjects, self);
   const peerOptions = { bus, frames, subjects, self, log };
   const waitsForInit = config.waitForInit === 'true';
@@ -169,6 +175,8 @@ export async function serveConsensus(
   // A sole founder has no other founders to ask, and would found a cluster at once. So it first
   // listens for the marks of an existing cluster.
   if (heardNodes !== undefined && nodes.every((each) => each === name)) await pause(MARK_LISTEN_MS);
+  // All nodes that can be asked about the cluster: the founders, plus those heard on NATS or,
+  // without NATS, those in `peers`.
   const knownNodes = [
     ...new Set([...nodes, ...(nats ? (heardNodes?.nodes ?? []) : peerNodes(config))]),
   ];
@@ -186,7 +194,7 @@ export async function serveConsensus(
   const alarm = OtherStoreAlarm.of(metrics, log);
   consensus.alarm = alarm;
   const { log: logStore, hardStates, starts } = consensus.stores;
-  const startOptions = {
+  const startRecordOptions = {
     node: name,
     clusterId,
     starts,
@@ -198,7 +206,7 @@ export async function serveConsensus(
   // Announce this start, and wait until half of the other voters have answered. Their answers show
   // whether this data directory is an older copy (see `START_RENEWAL_MS`).
   await takePart({
-    ...startOptions,
+    ...startRecordOptions,
     configuration: lastConfigurationOf(logStore.recovered, foundersOf(context)),
     nodes,
     hardStates,
@@ -224,20 +232,21 @@ export async function serveConsensus(
   // this store was founded by mistake.
   let stopping: Promise<void> | undefined;
   const stopSequencer = (): Promise<void> => (stopping ??= sequencer.stop());
-  const otherStores = new OtherStoreMonitor({
+  const otherStoreMonitor = new OtherStoreMonitor({
     ...peerOptions,
     context,
     sequencer,
     stop: stopSequencer,
     alarm,
   });
-  consensus.onOtherStore = (sender) => otherStores.onForeignFrame(sender);
+  consensus.onOtherStore = (sender) => otherStoreMonitor.onForeignFrame(sender);
   await sequencer.start(clusterId);
   shutdown.add(ROLE, stopSequencer);
   const renewTimer = context.timers.every(START_RENEWAL_MS, () => {
-    renewStart(startOptions, sequencer.configuration).catch(context.onFatal);
+    renewStart(startRecordOptions, sequencer.configuration).catch(context.onFatal);
   });
   shutdown.add('starts', async () => renewTimer.cancel());
+  // Watch for the removal of this member from the cluster.
   consensus.isRemoved = monitorRemoval({
     ...peerOptions,
     sequencer,

@@ -37,6 +37,8 @@ export function firstRange(access: UserAccess): {
 /** The prefixes that the user's roles allow listing, sorted. None is a prefix of another. */
 export function listablePrefixes(access: UserAccess): readonly string[] {
   const userPrefix = access.namespace_prefix ?? '';
+  // Intersect each permitted prefix with `userPrefix`: keep the longer one if one starts with the
+  // other, and otherwise drop the permitted prefix.
   const prefixes = keyPatternsFor(access, 'kvstore:list')
     .flatMap((keys) => (keys.endsWith('*') ? keys.slice(0, -1) : []))
     .map((prefix) => (userPrefix.startsWith(prefix) ? userPrefix : prefix))
@@ -56,6 +58,7 @@ function keyPatternsFor({ permissions = [] }: UserAccess, needed: string): reado
     const [service, verb, ...keys] = permission.split(':');
     const isNeeded =
       verb === '*' ? needed.startsWith(`${service}:`) : needed === `${service}:${verb}`;
+    // Rejoin the pattern, which may itself contain colons.
     return isNeeded ? keys.join(':') || '*' : [];
   });
 }

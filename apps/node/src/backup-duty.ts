@@ -78,7 +78,7 @@ export class BackupDuty {
   #service: RunningService | undefined;
   /** The other node that was last seen to run the service. */
   #lastRunner: string | undefined;
-  /** The time since which no node has run the service. */
+  /** The time since which no node has run the service, although this node was eligible to run it. */
   #vacantSinceMs: number | undefined;
   #retryAtMs = -Infinity;
   #blockedSinceMs: number | undefined;
@@ -93,7 +93,7 @@ export class BackupDuty {
     return this.#service?.hasEnded === false;
   }
 
-  /** To be called every few seconds, one call at a time. */
+  /** Starts or stops this node's service as needed. Call it every few seconds, one call at a time. */
   async review(): Promise<void> {
     const others = await this.#options.fetchOtherNodes();
     if (this.#isStopped) return;
@@ -174,6 +174,12 @@ export class BackupDuty {
     return (standby.length > 0 ? RETRY_MS : 0) + rank * STAGGER_MS;
   }
 
+  /**
+   * Whether this node should start the service now. Also updates `#lastRunner` and
+   * `#vacantSinceMs`. The node must be a member of a ready cluster, in which no other node runs the
+   * service or is designated for it. This state must have lasted for the node's start delay, plus
+   * `RESTART_GRACE_MS` if the last runner is still a member.
+   */
   #shouldStart(others: BackupDuties): boolean {
     const { node: otherRunner, isRunning: isRunningElsewhere } = others;
     const { node, named: designatedNode, cluster, clock, log } = this.#options;

@@ -18,8 +18,8 @@ export async function becomeMember(
   node: NodeId,
   log: EventLog,
 ): Promise<Membership> {
-  let isJoining = false;
-  let logged: string | undefined;
+  let wasSeenAsNonVoter = false;
+  let lastLoggedDetail: string | undefined;
   const beganMs = performance.now();
   for (;;) {
     const list = await client.members({ kind: 'list' }, REQUEST_TIMEOUT_MS);
@@ -30,9 +30,9 @@ export async function becomeMember(
     // its id, but takes no part in Raft. The consensus service logs that case.
     if (role === 'voter' && (await isParticipating(client, node))) {
       log.event('info', `${node} is a member of the cluster, and votes`);
-      return isJoining ? 'joined' : 'member';
+      return wasSeenAsNonVoter ? 'joined' : 'member';
     }
-    isJoining ||= !isFailure(list) && role !== 'voter';
+    wasSeenAsNonVoter ||= !isFailure(list) && role !== 'voter';
     if (!isFailure(list) && role === undefined) {
       const added = await client.members({ kind: 'add', node }, REQUEST_TIMEOUT_MS);
       if (isFailure(added)) {
@@ -40,9 +40,9 @@ export async function becomeMember(
         const isFinal = added.code === 'INVALID_ARGUMENT';
         // Failures are expected while the node's services are still starting.
         const isEarly = performance.now() - beganMs < STARTUP_GRACE_MS;
-        if (added.detail !== logged && (isFinal || !isEarly)) {
+        if (added.detail !== lastLoggedDetail && (isFinal || !isEarly)) {
           logRefusal(log, node, added.detail, isFinal);
-          logged = added.detail;
+          lastLoggedDetail = added.detail;
         }
         if (isFinal) return 'refused';
       }
@@ -51,6 +51,10 @@ export async function becomeMember(
   }
 }
 
+/**
+ * Whether the node's consensus service reports a cluster id, which it has only once its disk
+ * belongs to the cluster.
+ */
 async function isParticipating(
   client: Pick<ClusterClient, 'status'>,
   node: NodeId,

@@ -4,6 +4,10 @@
  *
  * On a separate thread, heartbeats are not delayed by slow requests or by garbage collection on the
  * main thread.
+ *
+ * Messages travel in two lanes, `data` and `control`, and a `Lanes` object has one bus for each.
+ * The network lanes reach only other nodes. Consensus and the main thread each use them combined
+ * with an in-process bus, and so reach local and remote services alike.
  */
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -42,29 +46,39 @@ await runMain(async () => {
   // `pauseAboveBytes` stays undefined to turn off the low-memory mode, whose garbage collections
   // would pause the heartbeats.
   limitGarbage({ garbageBytes: start.memory.garbageBytes, pauseAboveBytes: undefined });
+  // Each `PortServer` offers one lane to the main thread over a message port. The list is filled
+  // below, once the network lanes exist.
   const portServers: PortServer[] = [];
-  const onStatus = (): void => {
+  const publishBusStatus = (): void => {
     for (const each of portServers) each.publishStatus();
   };
-  const { connection, lanes, nats, followMembership, knownNodes, moved } = await joinNodes(start, {
+  const {
+    connection,
+    lanes: networkLanes,
+    nats,
+    followMembership,
+    knownNodes,
+    moved: addNodeAddress,
+  } = await joinNodes(start, {
     group: GROUP,
     localTag,
-    onStatus,
+    onStatus: publishBusStatus,
   });
   const { subjects, metrics } = connection;
   observeThread(metrics, { thread: THREAD });
   monitorCertificates(metrics, log);
-  // The bus within this process. `joinLanes` combines it with the lanes to the other nodes.
-  const near = new MemoryBus();
-  // A subject is shared if several processes subscribe to it.
+  // The bus between the services of this process.
+  const inProcessBus = new MemoryBus();
+  // A subject is shared if several processes subscribe to it. A `JoinedBus` sends a message over
+  // the network only if its subject is shared, or has no local subscriber.
   const isShared = (subject: string): boolean => subjects.isShared(subject);
-  const joinLanes = (localBus: MemoryBus): Lanes => ({
-    data: new JoinedBus(localBus, lanes.data, isShared),
-    control: new JoinedBus(localBus, lanes.control, isShared),
+  const combineWithNetwork = (localBus: MemoryBus): Lanes => ({
+    data: new JoinedBus(localBus, networkLanes.data, isShared),
+    control: new JoinedBus(localBus, networkLanes.control, isShared),
   });
   // The lanes that the main thread uses through its message ports. `withoutEcho` keeps the main
   // thread from receiving the messages that it has published itself.
-  const mainThreadLanes = joinLanes(near.withoutEcho());
+  const mainThreadLanes = combineWithNetwork(inProcessBus.withoutEcho());
   portServers.push(
     new PortServer(ports.data, mainThreadLanes.data),
     new PortServer(ports.control, mainThreadLanes.control),
@@ -109,7 +123,7 @@ await runMain(async () => {
         post({ kind: 'answer', id: message.id, result: knownNodes() });
         return;
       case 'moved':
-        moved(message.node, message.endpoint);
+        addNodeAddress(message.node, message.endpoint);
         return;
       case 'archive': {
         const { epoch, from, maxBytes } = message.read;
@@ -120,12 +134,13 @@ await runMain(async () => {
   });
   post({ kind: 'joined', nats: nats === undefined ? null : natsState(nats) });
   const leaseBoard = new LeaseBoard(sharedClock, leases);
-  // `near` reaches the storage of this process, and `far` the storages of other processes.
-  const storageLanes = { near, far: lanes.data, gateway: config.gatewayName };
+  // The routes from consensus to the storages: `near` reaches the storage of this process, and
+  // `far` those of other processes.
+  const storageLanes = { near: inProcessBus, far: networkLanes.data, gateway: config.gatewayName };
   const options = {
     connection: { ...connection, localTag },
     nats,
-    lanes: joinLanes(near),
+    lanes: combineWithNetwork(inProcessBus),
     leaseBoard,
     storageLanes,
     serveControl,

@@ -23,7 +23,10 @@ const RETRY = { pauseMsMin: 500, pauseMsMax: 10_000 };
 const LOG_LINES_MAX = 50;
 const REMEDY = 'specify a running node of this cluster with --join, or the addresses with --peers';
 
-/** Resolves when all nodes are reachable. */
+/**
+ * Resolves when all nodes are reachable. `gateways` are the URLs of the `join` option, which are
+ * asked in turn.
+ */
 export async function findMovedNodes(
   config: Config,
   gateways: readonly string[],
@@ -48,14 +51,14 @@ export async function findMovedNodes(
       );
     const join = gateways[attempts % gateways.length] as string;
     const endpoints = await fetchEndpoints(config, join);
-    const question = `asked ${join} where to find ${unreached.join(', ')}`;
+    const logText = `asked ${join} where to find ${unreached.join(', ')}`;
     if (typeof endpoints === 'string') {
-      logOnce('warn', `${question}: ${endpoints}`);
+      logOnce('warn', `${logText}: ${endpoints}`);
       continue;
     }
     for (const [node, endpoint] of endpoints)
       if (unreached.includes(node)) consensus.moved(node, endpoint);
-    logOnce('info', question);
+    logOnce('info', logText);
   }
 }
 

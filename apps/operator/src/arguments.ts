@@ -44,6 +44,7 @@ export function parseOptions(
   env: NodeJS.ProcessEnv,
 ): OperatorOptions | 'help' {
   const given = readArguments(line, OPTIONS);
+  // The empty usage string allows no positional arguments.
   checkWords('', given.words);
   if (given.has('help')) return 'help';
   const required = (flag: string): string => given.text(flag) ?? refuse(`--${flag} is missing`);

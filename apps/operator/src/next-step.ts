@@ -42,7 +42,11 @@ export type Action =
 
 export type Step = Action | Waiting | { readonly kind: 'done' };
 
-/** Everything known about one pod ordinal. */
+/**
+ * Everything known about one pod ordinal. `claim` is the volume claim that exists now, whereas
+ * `slot.claim` is the uid that the roster has recorded. `member` is undefined if the slot's node is
+ * not in the cluster.
+ */
 interface Replica {
   readonly ordinal: number;
   readonly slot: Slot;
@@ -71,6 +75,7 @@ export function nextStep({ spec, roster, workload, store: membership }: Observat
   // If the cluster's membership is not available, the observation holds a `wait` step in its place.
   if (membership.kind === 'wait') return membership;
   const { clusterId, leader, members } = membership;
+  // A roster without a cluster id accepts any cluster. The id is recorded below.
   if (clusterId !== (roster.clusterId ?? clusterId)) {
     return waiting(
       'OtherCluster',
@@ -157,6 +162,11 @@ function join(cluster: Cluster, replica: Replica): Step {
   return waitForPod(cluster, replica, 'catch up');
 }
 
+/**
+ * Handles a slot with no change in progress. Keeps the recorded claim up to date, and makes the
+ * node leave if it is no longer a member, or is both down and unwanted. An unwanted node that still
+ * runs is left to `beginChange`.
+ */
 function repair(cluster: Cluster, replica: Replica): Step | undefined {
   const { slot, claim, member } = replica;
   // Record the pod's claim if none is recorded yet. Also accept a different claim if the member is
@@ -294,6 +304,8 @@ function beforeDisruption(cluster: Cluster, replica: Replica): Step | undefined 
   const firstLeaving = replicas.find(({ slot }) => slot.phase === 'leaving') ?? replica;
   if (firstLeaving !== replica && isHealthy(replica))
     return waitForPod(cluster, firstLeaving, 'leave');
+  // Any other replica can take over the leadership, because `waitForOthers` has found all of them
+  // healthy.
   const successor = replicas.find((other) => other !== replica);
   if (replica.slot.node !== leader || successor === undefined) return undefined;
   return { kind: 'transfer', node: successor.slot.node };

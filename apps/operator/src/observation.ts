@@ -8,6 +8,7 @@ export interface Observation {
   readonly spec: Spec;
   readonly roster: Roster;
   readonly workload: Workload;
+  /** The members of the KVStore cluster, or the reason why they are not known. */
   readonly store: Membership | Waiting;
 }
 

@@ -32,14 +32,17 @@ interface Status {
  * `members`) or the reason why that could not be read (kind `wait`).
  */
 export function statusOf(
-  { metadata, spec, status: before }: KvStoreCluster,
+  { metadata, spec, status: previousStatus }: KvStoreCluster,
   { step, seen }: Round,
   now: Date,
 ): Status {
   const observedGeneration = metadata.generation;
   const condition = (type: string, status: string, reason: string, message: string): Condition => {
-    const same = before?.conditions.find((each) => each.type === type && each.status === status);
-    const lastTransitionTime = same?.lastTransitionTime ?? now.toISOString().replace(/\.\d+/, '');
+    const unchangedCondition = previousStatus?.conditions.find(
+      (each) => each.type === type && each.status === status,
+    );
+    const lastTransitionTime =
+      unchangedCondition?.lastTransitionTime ?? now.toISOString().replace(/\.\d+/, '');
     return { type, status, reason, message, observedGeneration, lastTransitionTime };
   };
   const store = seen?.store.kind === 'members' ? seen.store : undefined;
@@ -54,9 +57,10 @@ export function statusOf(
   }));
   return {
     observedGeneration,
-    replicas: store?.members.filter(({ isVoter }) => isVoter).length ?? before?.replicas ?? 0,
+    replicas:
+      store?.members.filter(({ isVoter }) => isVoter).length ?? previousStatus?.replicas ?? 0,
     leader: store?.leader ?? '',
-    members: members ?? before?.members ?? [],
+    members: members ?? previousStatus?.members ?? [],
     conditions: [
       step.kind === 'done'
         ? condition('Ready', 'True', 'Reconciled', message)

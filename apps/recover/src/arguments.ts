@@ -38,6 +38,7 @@ export function parseOptions(
   env: NodeJS.ProcessEnv,
 ): (RecoverOptions & { readonly keyFlags: readonly string[] }) | 'help' {
   const given = readArguments(line, OPTIONS);
+  // The empty usage rejects all positional arguments.
   checkWords('', given.words);
   if (given.has('help')) return 'help';
   return {

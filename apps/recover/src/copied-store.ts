@@ -38,8 +38,10 @@ export async function withCopiedStore<Result>(
   { root, label, folder, keyring }: StoreCopy,
   use: (store: LsmStore) => Promise<Result>,
 ): Promise<Result> {
+  // Background errors call `fail`, which rejects `failure`, and so ends the `Promise.race` below.
   let fail: (error: Error) => void = () => undefined;
   const failure = new Promise<never>((_, reject) => (fail = reject));
+  // Prevent an unhandled rejection if `fail` is called outside of that race.
   failure.catch(() => undefined);
   const store = await openLsmStore({
     disk: new NodeDisk(root),

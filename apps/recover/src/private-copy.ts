@@ -31,6 +31,7 @@ export function copyStorage(from: string, to: string): void {
   // needs its journal.
   const manifest = namesIn(join(from, STORAGE)).filter((name) => name.startsWith('manifest.db'));
   for (const name of manifest) copyDurably(join(from, STORAGE, name), join(to, STORAGE, name));
+  // The `.fenced` file marks data that must not be served, so the copy needs it too.
   if (existsSync(join(from, `${STORAGE}.fenced`))) {
     copyDurably(join(from, `${STORAGE}.fenced`), join(to, `${STORAGE}.fenced`));
   }

@@ -33,7 +33,10 @@ export interface RecoveryNote {
 
 export type Move = (from: string, to: string) => void;
 
-/** `recovery.new` must be complete and durable. */
+/**
+ * Writes the note into `recovery.new`, renames that folder to `recovery.ready` (`RECOVERED`), and
+ * runs the remaining steps. `recovery.new` must be complete and durable.
+ */
 export async function putInPlace(
   dataDir: string,
   note: Omit<RecoveryNote, 'aside'>,
@@ -42,6 +45,8 @@ export async function putInPlace(
   const unfinished = join(dataDir, UNFINISHED);
   const text = JSON.stringify({ ...note, aside: unusedAsideName(dataDir) } satisfies RecoveryNote);
   writeFileSync(join(unfinished, NOTE), `${text}\n`, { mode: 0o600, flush: true });
+  // Give everything in the folder the same owner as the folder itself, because this command often
+  // runs as root, and the service does not.
   copyOwnership(unfinished, unfinished);
   await sync(unfinished);
   move(unfinished, join(dataDir, RECOVERED));

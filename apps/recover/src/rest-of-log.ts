@@ -18,7 +18,7 @@ import { idBaseAfter, type StateMachine } from '@kvstore/state-machine';
 import { logIndex, nextChain, revision } from '@kvstore/std';
 
 const READ_BYTES = 1024 * 1024;
-const NO_ENTRY = new Uint8Array(0);
+const EMPTY_BODY = new Uint8Array(0);
 
 export interface Applied {
   readonly entries: number;
@@ -68,8 +68,11 @@ export async function applyRemainingLog(
  */
 export function skipLostRevisions(store: LsmStore, machine: StateMachine): void {
   const { term, chain } = store.applied;
-  const first = revision(firstRevisionAfter(machine.revision));
-  machine.skipLostEntries(first, idBaseAfter(machine.lastId, randomInt));
+  const firstNewRevision = revision(firstRevisionAfter(machine.revision));
+  machine.skipLostEntries(firstNewRevision, idBaseAfter(machine.lastId, randomInt));
+  // `skipLostEntries` has advanced the applied index to that of the synthetic entry.
   const index = machine.appliedIndex;
-  store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, NO_ENTRY) }, 0);
+  // The first 0 is the entry's kind (`EntryKind.opening`, Raft's no-op), and the second is the size
+  // of its body.
+  store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, EMPTY_BODY) }, 0);
 }

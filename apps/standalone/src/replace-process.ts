@@ -36,6 +36,7 @@ export function execApp(app: string, variables: Variables, options: readonly str
   }
   const program = fileURLToPath(new URL(`../../../dist/${app}/main.js`, import.meta.url));
   const args = [process.execPath, ...process.execArgv, program, ...options];
+  // `GROW_VARIABLE` applies to one restart only, so the next program does not inherit it.
   const { [GROW_VARIABLE]: _, ...inherited } = process.env;
   return process.execve(process.execPath, args, { ...inherited, ...variables });
 }

@@ -23,12 +23,13 @@ if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
 await runService(FEATURE_OPTIONS, 'start', ['gateway', 'consensus', 'storage'], async (given) => {
   const start = await withStoredName(given);
   // For a cluster member, `runMember` replaces this process. It returns only for a standalone node.
-  const alone = await runMember(start);
+  const standaloneStart = await runMember(start);
   refuseClusterFlags(process.argv);
   const unused = standaloneFlagWarning(process.argv);
   if (unused !== undefined) start.log.event('warn', unused);
-  const addresses = await startStandalone(start, alone);
+  const addresses = await startStandalone(start, standaloneStart);
   process.stdout.write(startBanner(addresses, start.config));
-  // Why: Node writes the cache only on a normal exit, and this process may be killed instead.
+  // Write the compile cache now. Node writes it only on a normal exit, and this process may be
+  // killed instead.
   flushCompileCache();
 });

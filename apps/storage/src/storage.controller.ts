@@ -54,19 +54,21 @@ export class StorageController {
   @MessagePattern(controlPattern('storage', 'status'))
   status(@Payload() { timesOf, encryption }: StatusRequest): StorageStatus {
     const replica = this.#replica;
+    // A request about encryption or timings gets only the basic status, plus what it asked for. Any
+    // other request gets the full status.
     if (encryption !== undefined) {
       return { ...replica.status(), encryption: this.#encryption.handleRequest(encryption) };
     }
     // For tracing, `timesOf` lists the log entries whose timings are requested.
     if (timesOf !== undefined) return { ...replica.status(), times: replica.times.of(timesOf) };
     const monitor = this.#monitor;
-    const own = replica.statusWithSessions();
+    const replicaStatus = replica.statusWithSessions();
     const diskFault = this.#diskFault();
     const status: StorageStatus = {
-      ...own,
+      ...replicaStatus,
       // Include the disk fault in `healthy`, because gateways of earlier versions read only that
       // field.
-      healthy: own.healthy && diskFault === undefined,
+      healthy: replicaStatus.healthy && diskFault === undefined,
       diskFault,
       host: hostname(),
       usage: monitor.usage(),

@@ -8,6 +8,8 @@ export function logClockNotice(log: EventLog, notice: ClockNotice): void {
     case 'clocks-ahead':
       log.event('warn', `the clock jumped ahead by ${roughDuration(notice.aheadMs)}`, {
         cause: 'the machine slept or was paused, or its clock was set',
+        // `isFollowed` means that log time has jumped ahead too. After too many jumps, it catches
+        // up slowly instead.
         consequence: notice.isFollowed
           ? 'whatever was due in between has expired; new TTLs count from now'
           : 'the clock keeps jumping: keys may expire early until it stops',

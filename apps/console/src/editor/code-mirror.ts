@@ -59,6 +59,7 @@ const TYPE_OVER_SELECTION = EditorView.domEventHandlers({
 /** `onInput` is called for the user's edits, not for `show`. */
 export function createEditor(host: HTMLElement, onInput: (text: string) => void): Editor {
   const root = host.attachShadow({ mode: 'open' });
+  // Holds the extensions that `show` can replace: the language and the read-only flag.
   const mode = new Compartment();
   let shown: EditorContent | undefined;
   let isUpdatingFromCode = false;
@@ -82,7 +83,7 @@ export function createEditor(host: HTMLElement, onInput: (text: string) => void)
   const show = (content: EditorContent): void => {
     const { text, language, readOnly } = content;
     isUpdatingFromCode = true;
-    // Start with a fresh state, so that undo cannot go back to the empty document.
+    // The first call starts with a fresh state, so that undo cannot go back to the empty document.
     if (shown === undefined) view.setState(EditorState.create({ doc: text, extensions }));
     else if (text !== view.state.doc.toString()) {
       view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text } });

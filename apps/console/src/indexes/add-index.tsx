@@ -32,6 +32,8 @@ export function AddIndex({
   // `standing` is the user's access. The form starts with the user's first namespace, and the
   // shortest prefix that the user may list.
   const defaultRange = firstRange(standing);
+  // One number for each field in the form. `VALUE_NAMES.length` is the most fields that an index
+  // can have.
   const [fieldNumbers, setFieldNumbers] = useState([1]);
   const action = useAction();
   const add = async (form: Fields): Promise<void> => {

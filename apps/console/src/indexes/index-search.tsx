@@ -73,6 +73,8 @@ function Matches({ kv, search }: { kv: KvClient; search: Search }) {
     [],
   );
   if (page.error !== undefined) return <Problem of={page.error} />;
+  // `next` equals `cursor` if the user has moved on but the old page is still shown. "Next page"
+  // ignores clicks in that state.
   const { entries, next_cursor: next } = page.value ?? {};
   const total = counted.value?.count;
   return (

@@ -20,6 +20,10 @@ export function addressOf(query: string, home: Pick<Address, 'namespace' | 'pref
   return { namespace: fields.get('namespace') || 'default', prefix, separator, key };
 }
 
+/**
+ * The inverse of `addressOf`. Leaves out the fields that have their default value. A link without a
+ * key always includes the prefix, because an empty query would lead to `home`.
+ */
 export function linkTo(address: Pick<Address, 'namespace'> & Partial<Address>): string {
   const { namespace, key, separator = '/', prefix = folderOf(key ?? '', separator) } = address;
   const fields = new URLSearchParams({
@@ -28,6 +32,7 @@ export function linkTo(address: Pick<Address, 'namespace'> & Partial<Address>): 
     ...((key === undefined || prefix !== folderOf(key, separator)) && { prefix }),
     ...(key !== undefined && { key }),
   });
+  // Keep `/` and `:` unescaped, so that the link is readable.
   return `#keys?${fields.toString().replaceAll(/%2F|%3A/g, decodeURIComponent)}`;
 }
 

@@ -22,8 +22,8 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
   if (from === to) return <p class="faint">No differences.</p>;
   return (
     <pre class="difference" tabIndex={0}>
-      {changes.map(({ added, removed, value }, at) => {
-        const [Lines, sign] = added
+      {changes.map(({ added, removed, value }, index) => {
+        const [Tag, sign] = added
           ? (['ins', '+'] as const)
           : removed
             ? (['del', '−'] as const)
@@ -33,8 +33,10 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
           .split('\n')
           .map((line) => `${sign} ${line}`);
         const shown =
-          added || removed ? lines : collapseUnchanged(lines, at > 0, at < changes.length - 1);
-        return <Lines>{shown.join('\n')}</Lines>;
+          added || removed
+            ? lines
+            : collapseUnchanged(lines, index > 0, index < changes.length - 1);
+        return <Tag>{shown.join('\n')}</Tag>;
       })}
     </pre>
   );

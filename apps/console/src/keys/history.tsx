@@ -23,12 +23,13 @@ interface HistoryProps {
  */
 export function History({ session, place, onRestore }: HistoryProps) {
   const firstPage = useLoaded(() => fetchVersions(session, place), []);
-  const [allLoaded, setAllLoaded] = useState<Versions>();
+  const [mergedPages, setMergedPages] = useState<Versions>();
   const [chosen, setChosen] = useState<{ from?: Entry; to?: Entry }>({});
   const action = useAction();
-  const { entries, cursor } = allLoaded ?? firstPage.value ?? {};
+  const { entries, cursor } = mergedPages ?? firstPage.value ?? {};
+  // Versions come newest first, so the default compares the last two.
   const { from = entries?.[1], to = entries?.[0] } = chosen;
-  const choice = (side: 'from' | 'to', entry: Entry) => (
+  const radioButton = (side: 'from' | 'to', entry: Entry) => (
     <input
       type="radio"
       name={side}
@@ -39,7 +40,7 @@ export function History({ session, place, onRestore }: HistoryProps) {
   );
   const showOlder = async (): Promise<void> => {
     const page = await fetchVersions(session, place, cursor);
-    setAllLoaded({ ...page, entries: [...(entries ?? []), ...page.entries] });
+    setMergedPages({ ...page, entries: [...(entries ?? []), ...page.entries] });
   };
   return (
     <>
@@ -49,8 +50,8 @@ export function History({ session, place, onRestore }: HistoryProps) {
         idOf={({ revision }) => revision}
         empty="No versions are retained."
         columns={[
-          ['From', (entry) => choice('from', entry)],
-          ['To', (entry) => choice('to', entry)],
+          ['From', (entry) => radioButton('from', entry)],
+          ['To', (entry) => radioButton('to', entry)],
           ['#Revision', ({ revision }) => revision],
           ['Change', ({ removed, version }) => (removed ? `${removed}d` : `version ${version}`)],
           ['Time', ({ updatedAt }) => time(updatedAt)],

@@ -16,6 +16,8 @@ export function KeysView({ session, query }: { session: Session; query: string }
   // `standing` is the reply to `WhoAmI`: the user's roles and permissions.
   const { kv, standing } = session;
   const listable = listablePrefixes(standing);
+  // By default, open the prefix that the user may list. If there are several, open the root, which
+  // shows them as subfolders.
   const defaultRange = { ...firstRange(standing), ...(listable.length > 1 && { prefix: '' }) };
   const requested = addressOf(query, defaultRange);
   /**
@@ -33,17 +35,18 @@ export function KeysView({ session, query }: { session: Session; query: string }
   const [changeCount, setChangeCount] = useState(0);
   const onChanged = (): void => setChangeCount((it) => it + 1);
   const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
-  const folder = linkTo({ namespace, prefix, separator });
-  const list = (fields: Readonly<Record<string, string>>): void => {
+  const folderLink = linkTo({ namespace, prefix, separator });
+  const openFolder = (fields: Readonly<Record<string, string>>): void => {
     const link = linkTo({ ...fields, namespace: fields['namespace'] || 'default' });
-    if (link === folder) onChanged();
+    // The URL may stay the same, so reload the listing explicitly.
+    if (link === folderLink) onChanged();
     location.hash = link;
   };
   return (
     <div class={key === undefined ? 'browser' : 'browser open'}>
       <Path address={address} />
-      <section aria-label="Keys" key={folder}>
-        <Form onSubmit={list}>
+      <section aria-label="Keys" key={folderLink}>
+        <Form onSubmit={openFolder}>
           <Field
             label="Namespace"
             name="namespace"
@@ -81,6 +84,10 @@ export function KeysView({ session, query }: { session: Session; query: string }
   );
 }
 
+/**
+ * Breadcrumbs. Each link shows what its folder adds to the parent's prefix, and the root shows the
+ * namespace.
+ */
 function Path({ address }: { address: Address }) {
   const folders = ['', ...foldersOf(address)];
   return (

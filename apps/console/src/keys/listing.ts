@@ -14,7 +14,7 @@ export interface Page {
   readonly next: string | undefined;
 }
 
-const PAGE = 100;
+const PAGE_SIZE = 100;
 /**
  * The most requests spent on finding where the next page starts. After many deletes, the store may
  * return several empty pages first.
@@ -23,14 +23,14 @@ const EMPTY_PAGES_MAX = 20;
 
 export async function pageOf(kv: KvClient, address: Address, start: string): Promise<Page> {
   const { namespace, prefix, separator: delimiter } = address;
-  const request = { namespace, prefix, delimiter, start, limit: PAGE };
+  const request = { namespace, prefix, delimiter, start, limit: PAGE_SIZE };
   let hasDetails = true;
   const page = await kv.call('List', request).catch((error: unknown) => {
     if (!KvError.is(error, 'PERMISSION_DENIED')) throw error;
     hasDetails = false;
     return kv.call('List', { ...request, keys_only: true });
   });
-  const nameAt = async (cursor: string | undefined): Promise<string | undefined> => {
+  const firstNameAtCursor = async (cursor: string | undefined): Promise<string | undefined> => {
     for (let pages = 0; cursor !== undefined; pages++) {
       if (pages === EMPTY_PAGES_MAX)
         throw new Error('Listing the keys took too long. Use a longer prefix.');
@@ -46,6 +46,6 @@ export async function pageOf(kv: KvClient, address: Address, start: string): Pro
     folders: page.prefixes ?? [],
     entries: (page.entries ?? []).map(({ key = '', ...json }) => new Entry({ ...json, key })),
     hasDetails,
-    next: await nameAt(page.next_cursor),
+    next: await firstNameAtCursor(page.next_cursor),
   };
 }

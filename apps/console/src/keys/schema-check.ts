@@ -13,19 +13,25 @@ export interface SchemaCheck {
 const UNKNOWN: SchemaCheck = { hasSchema: false, violation: undefined };
 const TYPING_PAUSE_MS = 300;
 
-/** Without `text` nothing is checked. A key without a schema causes only one request. */
+/**
+ * Runs in two phases:
+ *   1. While `check` is undefined, an immediate request asks only whether the key has a schema.
+ *   2. The reply sets `check`, which reruns the effect. If there is a schema, the text is validated
+ *      after each pause in typing. Otherwise no more requests are sent.
+ *
+ * Without `text` nothing is checked.
+ */
 export function useSchemaCheck(
   { session, place }: KeyProps,
   text: string | undefined,
 ): SchemaCheck {
   const [check, setCheck] = useState<SchemaCheck>();
-  const latest = useRef(text);
-  latest.current = text;
+  const latestText = useRef(text);
+  latestText.current = text;
   useEffect(() => {
     if (text === undefined || check?.hasSchema === false) return undefined;
     const validate = async (): Promise<void> => {
-      // `check` is undefined before the first reply. The first request only asks whether the key
-      // has a schema, and sends an empty value. The text is sent only if there is a schema.
+      // Phase 1 sends an empty value instead of the text.
       const request = {
         namespace: place.namespace,
         key: place.key,
@@ -36,7 +42,7 @@ export function useSchemaCheck(
       const reply = await session.kv.call('SchemaValidate', request).catch(() => undefined);
       if (check === undefined)
         return setCheck(reply && { ...UNKNOWN, hasSchema: reply.has_schema === true });
-      if (latest.current !== text) return;
+      if (latestText.current !== text) return;
       const { prefix = '', detail } = reply?.violation ?? {};
       const violation = detail && `Does not match the schema of "${prefix}": ${detail}`;
       setCheck({ hasSchema: reply?.has_schema ?? true, violation });

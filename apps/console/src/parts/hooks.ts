@@ -23,19 +23,19 @@ export function useLoaded<Value>(
 ): Loaded<Value> {
   const [state, setState] = useState<{ value?: Value | undefined; error?: unknown }>({});
   const [reloadCount, setReloadCount] = useState(0);
-  const hasAnswered = useRef(false);
+  const hasEverLoaded = useRef(false);
   useEffect(() => {
-    let isCurrent = true;
+    let isEffectActive = true;
     let timer: number | undefined;
     const poll = async (): Promise<void> => {
       const next = await load().then(
         (value) => ({ value, error: undefined }),
         (error: unknown) => ({ error }),
       );
-      if (!isCurrent) return;
+      if (!isEffectActive) return;
       setState((before) => ({ ...before, ...next }));
-      hasAnswered.current ||= next.error === undefined;
-      if (hasAnswered.current || isFinal?.(next.error) !== true) schedulePoll();
+      hasEverLoaded.current ||= next.error === undefined;
+      if (hasEverLoaded.current || isFinal?.(next.error) !== true) schedulePoll();
     };
     const schedulePoll = (): void => {
       if (everyMs === undefined) return;
@@ -46,7 +46,7 @@ export function useLoaded<Value>(
     };
     poll().catch(reportError);
     return () => {
-      isCurrent = false;
+      isEffectActive = false;
       clearTimeout(timer);
     };
   }, [...inputs, reloadCount]);

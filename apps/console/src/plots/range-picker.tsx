@@ -11,6 +11,10 @@ interface RangePickerProps {
 }
 
 const toLocal = (text: string): string => time(text)?.replace(' ', 'T') ?? '';
+/**
+ * Converts a field's local time to UTC. Empty or invalid text is returned unchanged, because
+ * `toJSON` gives null for it.
+ */
 const toUtc = (text = ''): string => new Date(text).toJSON() ?? text;
 
 export function RangePicker({ range, secondsMax = Infinity, onRange }: RangePickerProps) {
@@ -31,6 +35,8 @@ export function RangePicker({ range, secondsMax = Infinity, onRange }: RangePick
     const shift = direction * (until - from);
     onRange(rangeOf([from + shift, until + shift]));
   };
+  // The `key` includes the time, so that a new range recreates the field with its new
+  // `defaultValue`.
   const timeField = (label: string, name: 'from' | 'until') => (
     <Field
       key={name + range[name]}

@@ -24,6 +24,7 @@ export function SchemasView({ session, query }: { session: Session; query: strin
   );
 }
 
+/** The table of schemas. A `#` before a column's title marks the column as numeric. */
 function SchemaList({
   session: { kv, standing },
   namespace,

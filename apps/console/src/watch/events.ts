@@ -36,6 +36,9 @@ export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Ev
     const { signal } = controller;
     const range = { only_namespace: watched.namespace, prefix: watched.prefix };
     let timer: number | undefined;
+    // Reads one page of changes, and schedules the next read with `readLater(delayMs,
+    // waitSeconds)`. `waitSeconds` is how long the server may wait for a change (a long poll). With
+    // 0, it answers at once.
     const read = async (waitSeconds: number): Promise<void> => {
       try {
         const request = { ...range, after: cursor.current, wait_seconds: waitSeconds };
@@ -48,7 +51,7 @@ export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Ev
           rows: [...added, ...rows].slice(0, ROWS_MAX),
           total: total + changes.length,
         }));
-        // A hidden page does not long-poll, because all tabs of a browser share only six
+        // A hidden browser tab does not long-poll, because all tabs of a browser share only six
         // connections to a server.
         if (more) readLater(0, 0);
         else if (document.hidden) readLater(RETRY_MS, 0);

@@ -52,6 +52,7 @@ export function WatchView({
   );
 }
 
+/** The live table of changes. A `#` before a column's name makes `Table` style that column as numeric. */
 function Changes({ kv, watched }: { kv: KvClient; watched: Watched }) {
   const [isPaused, setPaused] = useState(false);
   const { rows, total, error } = useEvents(kv, watched, isPaused);

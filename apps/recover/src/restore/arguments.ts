@@ -50,6 +50,7 @@ export function parseOptions(
   line: readonly string[],
 ): { readonly point: RestorePoint; readonly nodeFlags: readonly string[] } | 'help' {
   const given = readArguments(line, OPTIONS);
+  // The empty usage rejects all positional arguments.
   checkWords('', given.words);
   if (given.has('help')) return 'help';
   const [time, backup] = [given.text('time'), given.text('backup')];
@@ -63,6 +64,7 @@ export function parseOptions(
   }
   const flags = NODE_FLAGS.filter((name) => given.has(name));
   return {
+    // The 1 is the lowest revision allowed.
     point: { time, revision: given.number('revision', 1), backup, from: given.text('from') },
     nodeFlags: flags.map((name) => `--${name}=${given.text(name)}`),
   };

@@ -43,44 +43,48 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
   const created = mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   if (created !== undefined) await sync(dirname(created));
   expectEmpty(dataDir);
-  const unfinished = join(dataDir, RESTORING);
-  // No node starts while `restore.new` (`RESTORING`) exists. A restore that fails normally removes
-  // that folder. But if an earlier, interrupted restore left the folder behind, it must stay until
-  // a restore succeeds. Otherwise a node could start with an empty store in place of the restored
+  const workFolder = join(dataDir, RESTORING);
+  // No node starts while `restore.new` (`RESTORING`) exists. A failed restore usually removes that
+  // folder. But if an earlier, interrupted restore left the folder behind, it must stay until a
+  // restore succeeds. Otherwise a node could start with an empty store in place of the restored
   // data.
-  let mayRemove = !existsSync(unfinished);
-  const root = join(unfinished, STANDALONE);
-  const lock = acquireDirectoryLock(unfinished);
+  let mayRemoveWorkFolder = !existsSync(workFolder);
+  const newNodeFolder = join(workFolder, STANDALONE);
+  const lock = acquireDirectoryLock(workFolder);
   try {
     await sync(dataDir);
-    rmSync(root, { recursive: true, force: true });
-    const restored = await build(root, options);
+    rmSync(newNodeFolder, { recursive: true, force: true });
+    const restored = await build(newNodeFolder, options);
     // Check again, because a node may have started just before `restore.new` was created.
     expectEmpty(dataDir);
-    renameSync(root, join(dataDir, STANDALONE));
+    renameSync(newNodeFolder, join(dataDir, STANDALONE));
     await sync(dataDir);
-    mayRemove = true;
+    mayRemoveWorkFolder = true;
     return restored;
   } finally {
-    rmSync(mayRemove ? unfinished : root, { recursive: true, force: true });
+    rmSync(mayRemoveWorkFolder ? workFolder : newNodeFolder, { recursive: true, force: true });
     lock.release();
   }
 }
 
-async function build(root: string, options: RestoreOptions): Promise<RestoredFiles> {
+async function build(newNodeFolder: string, options: RestoreOptions): Promise<RestoredFiles> {
   const { dataDir, cluster, node, keyring } = options;
   const storage = { directory: 'storage/g0', label: `${cluster}/g0/${node}`, keyring };
   const store = {
-    folder: root,
+    folder: newNodeFolder,
     storage,
     features: APPLY_FEATURES,
     timers: systemTimers,
     clock: systemClock,
   };
   const restored = await restoreFiles({ ...options, store });
-  await foundCluster(root, { cluster, node }, { ...restored, epoch: 0 }, keyring);
-  copyOwnership(dataDir, root);
-  await sync(...['storage/g0', 'storage', 'consensus', ''].map((folder) => join(root, folder)));
+  // Create the new cluster's identity and Raft state. `epoch` numbers the log's archive streams,
+  // and starts again at 0.
+  await foundCluster(newNodeFolder, { cluster, node }, { ...restored, epoch: 0 }, keyring);
+  copyOwnership(dataDir, newNodeFolder);
+  await sync(
+    ...['storage/g0', 'storage', 'consensus', ''].map((folder) => join(newNodeFolder, folder)),
+  );
   return restored;
 }
 

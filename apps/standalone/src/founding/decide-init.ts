@@ -12,7 +12,10 @@ import { holdersOfData, type NodeSurvey } from './survey.ts';
 export interface InitFacts {
   /** The random id of this process, by which it recognizes itself in `nodes`. */
   readonly process: string;
-  /** The state of each node in the `join` list. */
+  /**
+   * The state of each node in the `join` list: 'store' if it has a store, 'waiting' if it runs
+   * without one, or 'silent' if it gave no usable answer.
+   */
   readonly nodes: readonly NodeSurvey[];
   /**
    * Whether members of an existing cluster are dialing this address, which means that they expect
@@ -35,11 +38,11 @@ export interface InitFacts {
 export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
   const { process, nodes, isCalled, isListening, lateData } = facts;
   if (isCalled || nodes.some(({ kind }) => kind === 'store')) return 'exists';
-  const data = lateData ?? dataElsewhere(nodes);
-  if (data !== undefined) {
+  const existingDataReason = lateData ?? dataElsewhere(nodes);
+  if (existingDataReason !== undefined) {
     return failure(
       'CONDITION_FAILED',
-      `No store was created: ${data.cause}. Remedy: ${data.remedy}.`,
+      `No store was created: ${existingDataReason.cause}. Remedy: ${existingDataReason.remedy}.`,
     );
   }
   const silent = nodes.flatMap((each) =>
@@ -50,10 +53,10 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
       `No store can be created while ${silent.join(', ')} may hold an existing store. Start every node listed in join, then retry.`,
     );
   }
-  const others = nodes.flatMap((each) =>
+  const otherWaitingNodes = nodes.flatMap((each) =>
     each.kind === 'waiting' && each.node.process !== process ? each.node : [],
   );
-  if (others.some(({ founding }) => founding)) {
+  if (otherWaitingNodes.some(({ founding }) => founding)) {
     return retryLater('Another node is running kvstore init. Try again.');
   }
   if (isListening) {

@@ -3,7 +3,10 @@ import type { Config } from '@kvstore/config';
 import { askGateway } from '@kvstore/gateway';
 import { refusedWith } from '../accept-invitation.ts';
 
-/** A node without a store answers every request with a problem document that includes these fields. */
+/**
+ * A node without a store answers every request with a server error (5xx). The problem document has
+ * these fields in its member `waiting_node`.
+ */
 export type WaitingNode = {
   /**
    * A random id of the answering process. The `join` option may list the asking node itself, which

@@ -58,11 +58,12 @@ export class UsageHistory {
    */
   record(now: Day): void {
     const dayOf = ({ atMs }: Day): number => Math.floor(atMs / DAY_MS);
-    const same = this.#days.find((each) => dayOf(each) === dayOf(now));
-    const before = this.#days.filter((each) => dayOf(each) < dayOf(now));
-    const later = this.#days.filter((each) => dayOf(each) > dayOf(now)).slice(0, DAYS_MAX);
-    const peakRate = Math.max(now.peakRate, same?.peakRate ?? 0);
-    this.#days = [...before.slice(1 - DAYS_MAX), { ...now, peakRate }, ...later];
+    const sameDay = this.#days.find((each) => dayOf(each) === dayOf(now));
+    const earlierDays = this.#days.filter((each) => dayOf(each) < dayOf(now));
+    const laterDays = this.#days.filter((each) => dayOf(each) > dayOf(now)).slice(0, DAYS_MAX);
+    const peakRate = Math.max(now.peakRate, sameDay?.peakRate ?? 0);
+    // Keep the last `DAYS_MAX - 1` earlier days, which makes `DAYS_MAX` with today.
+    this.#days = [...earlierDays.slice(1 - DAYS_MAX), { ...now, peakRate }, ...laterDays];
   }
 
   async save(): Promise<void> {
@@ -78,12 +79,12 @@ export class UsageHistory {
 function parseDays(text: string): readonly Day[] {
   const { format, days } = JSON.parse(text) as Readonly<Record<string, unknown>>;
   if (format !== FORMAT || !Array.isArray(days)) throw new Error(`it is not in format ${FORMAT}`);
-  let beforeMs = -DAY_MS;
+  let previousAtMs = -DAY_MS;
   // Up to `DAYS_MAX` past days, and as many later ones from before the clock was set back.
   return days.slice(-2 * DAYS_MAX).map((day: Readonly<Record<string, unknown>>) => {
     const atMs = amountOf(day['at_ms']);
-    if (atMs <= beforeMs) throw new Error('its days are not in order');
-    beforeMs = atMs;
+    if (atMs <= previousAtMs) throw new Error('its days are not in order');
+    previousAtMs = atMs;
     return { atMs, diskBytes: amountOf(day['disk_bytes']), peakRate: amountOf(day['peak_rate']) };
   });
 }
