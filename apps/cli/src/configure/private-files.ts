@@ -21,7 +21,10 @@ export function openAuthority(folder: string, cluster: string): Authority {
   }
 }
 
-/** Certificates are reissued on every run, which makes them valid for another year. */
+/**
+ * Issues a node's certificate, and returns its TLS files as pairs of file name and content.
+ * Certificates are reissued on every run, which makes them valid for another year.
+ */
 export function issueCertificates(
   name: string,
   address: string,

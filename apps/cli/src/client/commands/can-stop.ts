@@ -51,6 +51,7 @@ async function pollUntilCanStop(
     }
     await pause(RETRY_MS);
   }
+  // The last attempt, or the only one without `--wait`. Its verdict or error is final.
   return ask();
 }
 

@@ -10,6 +10,11 @@ import { lacksField } from './earlier-release.ts';
 
 type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
 
+/**
+ * Yields the changes from revision `from` on. As its cursor (`after`), the feed accepts a revision,
+ * the id of a change, or a page's `next`. The cursor advances with each change, so that `withValue`
+ * can read that one change again.
+ */
 export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<Row, void> {
   for (let after = String(from - 1), more = true; more;) {
     const page = await kv.call('Changes', { after }).catch(explainCompaction);

@@ -83,6 +83,10 @@ export function namespaceArgument(
   return namespace;
 }
 
+/**
+ * Formats a quota for a table. `keys` and `bytes` are its limits. `counting` means that the store
+ * is still counting the keys that existed before the quota was set.
+ */
 export function quotaRow(quota: Quota): Row {
   const { namespace, keys, bytes, used_keys = 0, used_bytes = 0, upload_bytes = 0 } = quota;
   const formatUsage = (

@@ -73,7 +73,7 @@ export class Column {
   #firstNullMarker: Example | undefined;
   /** The first number that may stand for a missing value, such as -999. */
   #firstSentinel: Example | undefined;
-  #firstRoundedId: Example | undefined;
+  #firstRoundedCode: Example | undefined;
   #firstWithComma: Example | undefined;
   #firstNeedlesslyQuoted: Example | undefined;
 
@@ -97,6 +97,7 @@ export class Column {
     const rawCell = this.#cellOf(row);
     if (rawCell === '') return;
     this.#unit ??= this.#options.units?.find((unit) => withoutUnit(rawCell, unit) !== rawCell);
+    // Below, `cell === rawCell` means that the cell had no unit.
     const cell = withoutUnit(rawCell, this.#unit);
     this.decimals.observeCell(cell, line);
     if (!isQuoted) this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
@@ -106,10 +107,9 @@ export class Column {
     if (this.#isTypeGiven) return;
     if (cell === rawCell && cell.includes(',')) this.#firstWithComma ??= { cell, line };
     if (isUnmarkedSentinel(cell, this.#options.missing)) this.#firstSentinel ??= { cell, line };
-    if (isRoundedCode(cell)) this.#firstRoundedId ??= { cell, line };
+    if (isRoundedCode(cell)) this.#firstRoundedCode ??= { cell, line };
     if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNullMarker ??= { cell, line };
-    // `cell` differs from `rawCell` only if a unit was stripped, and such a cell counts as a
-    // number.
+    // A cell from which a unit was stripped counts as a number.
     const type = cell === rawCell ? typeOf(cell) : 'number';
     // The first cell sets the type. A later cell of another type makes the column text.
     this.#type = (this.#type ?? type) === type ? type : 'text';
@@ -129,6 +129,10 @@ export class Column {
     return `the column ${quoted(this.name)} is stored as text, because of ${describeCell(this.#firstNonNumber)}: ${remedy}, or confirm text with ${formatOption('text-columns', this.reference)}`;
   }
 
+  /**
+   * A warning that a marker such as `NULL` is stored as text. A column with numbers gets
+   * `textWarning` instead.
+   */
   get nullWarning(): string | undefined {
     if (this.#firstNullMarker === undefined || this.#hasNumbers) return undefined;
     return `${describeCell(this.#firstNullMarker)} is stored as text: ${this.#remedyFor(this.#firstNullMarker.cell)}, or confirm text with ${formatOption('text-columns', this.reference)}`;
@@ -140,8 +144,8 @@ export class Column {
   }
 
   get roundingWarning(): string | undefined {
-    if (this.#firstRoundedId === undefined) return undefined;
-    return `${describeCell(this.#firstRoundedId)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.reference)}`;
+    if (this.#firstRoundedCode === undefined) return undefined;
+    return `${describeCell(this.#firstRoundedCode)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.reference)}`;
   }
 
   get decimalWarning(): string | undefined {
@@ -151,7 +155,7 @@ export class Column {
   /**
    * Warns about quotes and backslashes in tab-separated text. Many programs write that format
    * without quoting, so `\n` may be a line break, and the quotes in `"Heroes"` may be part of the
-   * value.
+   * value. There is no warning if `--quote` was given, or if all text in the column is quoted.
    */
   get quoteWarning(): string | undefined {
     const { separator, quote } = this.#options;

@@ -17,10 +17,11 @@ const OTHER_FILES = [
 
 /** Reads the whole file. Throws `Unreadable` unless all of it is valid in the detected encoding. */
 export async function encodingOf(source: Source, { encoding, warn }: CsvOptions): Promise<string> {
-  const start = await firstBytes(source);
+  const start = await firstBytesInHex(source);
   const other = OTHER_FILES.find(([pattern]) => pattern.test(start));
   if (other !== undefined) throw new Unreadable('line 1', other[1]);
   const expected = encoding ?? unicodeOf(start);
+  // Count the lines while decoding, to report where the first invalid byte is.
   let line = 1;
   let cause: string;
   try {
@@ -30,6 +31,8 @@ export async function encodingOf(source: Source, { encoding, warn }: CsvOptions)
     if (!(error instanceof InvalidTextError)) throw error;
     cause = error.message;
   }
+  // The file is invalid in the expected encoding. Try Windows-1252, but only if UTF-8 was a guess
+  // and not the user's choice.
   const word = encoding === undefined && expected === 'utf-8' && (await westernWord(source));
   if (!word) {
     throw new Unreadable(
@@ -43,7 +46,7 @@ export async function encodingOf(source: Source, { encoding, warn }: CsvOptions)
   return WESTERN;
 }
 
-async function firstBytes(source: Source): Promise<string> {
+async function firstBytesInHex(source: Source): Promise<string> {
   let start = Buffer.alloc(0);
   for await (const chunk of source()) {
     start = Buffer.concat([start, chunk]);

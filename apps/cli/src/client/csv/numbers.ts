@@ -11,6 +11,7 @@ import type { Decimal } from './options.ts';
  * The pattern captures the sign, the whole part, the fraction and the exponent.
  */
 function numberPattern(decimalMark: string, thousandsSeparator: string): RegExp {
+  // The whole part: either plain digits, or groups of three digits with separators.
   const whole = String.raw`\d*|[1-9]\d{0,2}(?:[${thousandsSeparator} '’\u00a0\u202f]\d{3})+`;
   return new RegExp(
     String.raw`^([+−-]?)(?=[${decimalMark}]?\d)(${whole})(?:[${decimalMark}](\d*))?(e[+-]?\d+)?$`,
@@ -45,8 +46,8 @@ export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
 const SENTINEL = /^-9{3,5}(?:[.,](?:0+|9{1,2}))?$/;
 
 /**
- * Whether the cell looks like a sentinel that the user has not declared. `missingValues` are the texts
- * declared as missing values with `--missing`.
+ * Whether the cell looks like a sentinel that the user has not marked as a missing value.
+ * `missingValues` are the texts marked with `--missing`.
  */
 export function isUnmarkedSentinel(
   cell: string,
@@ -58,7 +59,10 @@ export function isUnmarkedSentinel(
   );
 }
 
-/** Whether the cell numerically equals one of the declared missing values, as `-999.0` equals `-999`. */
+/**
+ * Whether the cell numerically equals one of the declared missing values, as `-999.0` equals
+ * `-999`. A declared value may be written with a decimal point even if the column uses commas.
+ */
 export function isMarkedNumber(
   cell: string,
   decimal: Decimal,
@@ -92,8 +96,8 @@ const UNIT = /^[−-]?(\p{Sc})|\d\s?([\p{L}\p{Sc}°%‰℃℉][\p{L}/²³]{0,9})
 export function unitOf(cell: string): string | undefined {
   const [, before, after] = UNIT.exec(cell) ?? [];
   const unit = before ?? after;
-  // The match counts as a unit only if the rest of the cell is a number. Only then does
-  // `withoutUnit` change the cell.
+  // The match counts as a unit only if the rest of the cell is a number. `withoutUnit` tests that:
+  // it returns any other cell unchanged.
   return unit !== undefined && withoutUnit(cell, unit) !== cell ? unit : undefined;
 }
 
@@ -115,9 +119,9 @@ export function numberForm(decimal: Decimal): string {
 
 /**
  * Detects the decimal mark of one column. A cell such as `1.5` or `1,5` settles the mark, whereas
- * `1.234` and `1,234` are ambiguous. If no cell settles it, the point is assumed. But the user must
- * choose if an ambiguous cell has a comma, or has a point in a file that seems to use decimal
- * commas.
+ * `1.234` and `1,234` are ambiguous. If there are only ambiguous cells:
+ *   - The user must choose if one of them has a comma, or if the file seems to use decimal commas.
+ *   - Otherwise the point is assumed, with a warning unless other columns use points.
  */
 export class DecimalMarkDetector {
   /**

@@ -13,10 +13,17 @@ const NO_QUOTED_CELLS = new Uint8Array();
 export class QuoteTracker {
   readonly #separator: string;
   readonly #options: CsvOptions;
-  /** Complete rows that the parser has not reported yet. */
+  /**
+   * Complete rows that the parser has not reported yet. A row is an array of flags: 1 for each cell
+   * in quotes. Cells beyond the end of the array are not quoted.
+   */
   readonly #rows: Uint8Array[] = [];
   #currentRowFlags = NO_QUOTED_CELLS;
   #column = 0;
+  /**
+   * `escaped` is the state after a backslash within quotes. A doubled quote needs no state: it
+   * leaves `quoted`, and enters it again.
+   */
   #state: 'plain' | 'quoted' | 'escaped' = 'plain';
   #previous = '';
 

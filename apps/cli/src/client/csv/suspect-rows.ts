@@ -38,6 +38,7 @@ export class SuspectRows {
     }
     const texts = cells.map(foldCase);
     if (!texts.includes(this.#keyName)) return;
+    // With only one column name, a match is too weak a sign of a header to refuse the row.
     if (this.#names.length > 1 && this.#names.every((name) => texts.includes(name))) {
       throw new Unreadable(
         `line ${line}`,

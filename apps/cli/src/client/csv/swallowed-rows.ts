@@ -29,14 +29,15 @@ export class SwallowedRows {
     if (!cells.some((cell) => /[\r\n]/.test(cell))) return;
     const widthMax = Math.max(this.#widthMax, cells.length);
     // Split the row again as if it had no quotes. A line as wide as the first row looks like a row.
-    const rows = cells
+    const rowLikeLines = cells
       .join(this.#separator)
       .split(/[\r\n]+/, LINES_EXAMINED_MAX)
       .filter((text) => {
         const { length } = text.split(this.#separator, widthMax + 1);
         return length >= this.#widthMin && length <= widthMax;
       });
-    if (rows.length < 2) return;
+    // One such line may be the row itself. A second one suggests a swallowed row.
+    if (rowLikeLines.length < 2) return;
     this.warning = `a quote in line ${line} encloses lines that look like rows, and they are read as one cell: --quote none reads them as rows, and --quote double confirms the cell`;
   }
 }

@@ -16,7 +16,8 @@ const DETAILS =
   'With --from-etcd, the command copies the keys and leases of a running etcd, compares both sides, and says when to switch. In this mode, --endpoints names the etcd ports of this store, and --timeout is 1m by default. See kvstore docs etcd-migration.';
 
 export function withEtcdSource(fromFile: ClientCommand): ClientCommand {
-  const fileOptions = Object.keys(fromFile.options ?? {}).filter((name) => name !== 'progress');
+  // `--progress` is the only option of a file import that also applies to an import from etcd.
+  const fileOnlyOptions = Object.keys(fromFile.options ?? {}).filter((name) => name !== 'progress');
   return {
     ...fromFile,
     usage: '[FILE]',
@@ -26,12 +27,13 @@ export function withEtcdSource(fromFile: ClientCommand): ClientCommand {
       'from-etcd': {
         value: 'URL,…',
         text: 'reads from these members of an etcd cluster, in place of FILE',
-        excludes: [...fileOptions, 'namespace'],
+        excludes: [...fileOnlyOptions, 'namespace'],
       },
       ...OPTIONS,
     },
     async run(session, given) {
       if (given.has('from-etcd')) {
+        // The empty usage rejects all positional arguments.
         checkWords('', given.words);
         const { importFromEtcd } = await import('./import-from-etcd.ts');
         return importFromEtcd(session.output, given);

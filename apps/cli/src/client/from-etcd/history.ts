@@ -29,11 +29,11 @@ export async function replayChanges(source: Connection, replay: Replay): Promise
   if (currentRevision <= replay.after) return currentRevision;
   // The first revision that has not been replayed completely. After a reconnect, the watch starts
   // there.
-  let next = replay.after + 1;
+  let nextRevision = replay.after + 1;
   const request = () => ({
     create_request: {
       ...ALL_KEYS,
-      start_revision: next,
+      start_revision: nextRevision,
       fragment: true,
       prev_kv: replay.withPrevious,
     },
@@ -42,15 +42,15 @@ export async function replayChanges(source: Connection, replay: Replay): Promise
     for (const { type, kv, prev_kv: previous } of events) {
       if (kv === undefined) continue;
       if (kv.mod_revision > currentRevision) return 'done';
-      next = kv.mod_revision;
+      nextRevision = kv.mod_revision;
       const entry = entryOf(kv);
       const change = { key: entry.key, entry: type === EventType.DELETE ? undefined : entry };
       await replay.onChange(change, previous?.lease ?? 0n);
     }
     // etcd splits a large response into fragments. Unless more fragments follow, the revision is
     // complete.
-    if (events.length > 0 && !fragment) next++;
-    return next > currentRevision ? 'done' : 'more';
+    if (events.length > 0 && !fragment) nextRevision++;
+    return nextRevision > currentRevision ? 'done' : 'more';
   });
   return currentRevision;
 }
@@ -63,18 +63,21 @@ export async function findWrittenKey(
   source: Connection,
   after: number,
 ): Promise<string | undefined> {
-  let written: string | undefined;
+  let writtenKey: string | undefined;
+  // Saves a request for each further key of the same lease.
   let lastGoneLease: bigint | undefined;
+  // The id 0 means no lease. `timesOf` returns undefined for a lease that has expired or was
+  // revoked.
   const isLeaseGone = async (lease: bigint): Promise<boolean> =>
     lease === lastGoneLease || (lease !== 0n && (await timesOf(source, lease)) === undefined);
   await replayChanges(source, {
     after,
     withPrevious: true,
     async onChange({ key, entry }, lease) {
-      if (written !== undefined) return;
+      if (writtenKey !== undefined) return;
       if (entry === undefined && (await isLeaseGone(lease))) lastGoneLease = lease;
-      else written = key;
+      else writtenKey = key;
     },
   });
-  return written;
+  return writtenKey;
 }

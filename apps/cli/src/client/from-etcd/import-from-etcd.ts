@@ -45,6 +45,8 @@ async function followUntilEnter(migration: Migration, report: Report): Promise<v
     if (hasPrompted && !enterPressed.signal.aborted) report.printNotice(NO_INPUT);
   });
   try {
+    // `follow` calls back when the copy is complete. It then keeps copying changes until the
+    // returned signal aborts and etcd is quiet.
     await migration.follow((state) => {
       hasPrompted = true;
       report.printNotice(`${state}. ${process.stdin.readableEnded ? NO_INPUT : PROMPT}`);

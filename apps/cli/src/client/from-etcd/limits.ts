@@ -23,7 +23,7 @@ export async function checkLimits(
   const size = { keys: 1, bytes: MARKER_BYTES_MAX };
   const keysByLease = new Map<bigint, number>();
   let problems = 0;
-  const add = (problem: string | undefined): void => {
+  const reportIfProblem = (problem: string | undefined): void => {
     if (problem === undefined) return;
     report.printNotice(problem);
     problems++;
@@ -31,7 +31,7 @@ export async function checkLimits(
   report.beginPhase('keys checked');
   for await (const group of inGroups(source.list())) {
     for await (const entry of source.read(group)) {
-      add(limitProblem(entry));
+      reportIfProblem(limitProblem(entry));
       if (entry.lease !== 0n) keysByLease.set(entry.lease, (keysByLease.get(entry.lease) ?? 0) + 1);
       size.keys++;
       size.bytes += entry.key.length + entry.value.length;
@@ -40,7 +40,9 @@ export async function checkLimits(
   }
   for (const [lease, keys] of keysByLease) {
     if (keys > LEASE_KEYS_MAX)
-      add(`the lease ${lease.toString(16)} has ${keys} keys, and the limit is ${LEASE_KEYS_MAX}`);
+      reportIfProblem(
+        `the lease ${lease.toString(16)} has ${keys} keys, and the limit is ${LEASE_KEYS_MAX}`,
+      );
   }
   if (problems > 0)
     throw limitExceededError(

@@ -13,6 +13,7 @@ const UINT64_MAX = 2n ** 64n - 1n;
 export class Fields<Name extends string> {
   /** The object's location in the input, for error messages. */
   readonly place: string;
+  /** The source of each member: its value as unparsed JSON text. */
   readonly #sources = new Map<Name, string>();
 
   constructor(members: Iterable<Member>, names: readonly Name[], place: string) {

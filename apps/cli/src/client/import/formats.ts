@@ -1,7 +1,8 @@
 /**
  * The formats that `kvstore import` reads, and how it detects them. `export` is KVStore's own
- * format, with one JSON record per line. `object` is one JSON object, of which each member becomes
- * a key. Every key of the file is yielded, in file order. A file that is incomplete, or matches two
+ * format, with one JSON record per line. `consul` and `etcd` are the JSON dumps of those stores,
+ * and `env` is a `.env` file. `object` is one JSON object, of which each member becomes a key.
+ * Every key of the file is yielded, in file order. A file that is incomplete, or matches two
  * formats, is rejected with the line number and the cause.
  */
 import { Limits } from '@kvstore/contract';
@@ -54,10 +55,13 @@ export class ImportFile {
   }
 
   /**
-   * Yields the file's keys. Unless a format is given, the first character decides: `[` begins an
-   * array of records, `{` begins an export, an etcd dump or an object of keys, and anything else is
-   * a `.env` file. A JSON format that is given must match that character. For `peek` and `expect`,
-   * the empty string means the end of the file.
+   * Yields the file's keys. Unless a format is given, the first character decides:
+   *   - `[` begins an array of records (`consul` or `export`).
+   *   - `{` begins an `export`, an `etcd` dump or an `object` of keys.
+   *   - Anything else is a `.env` file.
+   *
+   * If a JSON format is given, the file must begin with a character listed for that format. For
+   * `peek` and `expect`, the empty string means the end of the file.
    */
   async *records(): AsyncGenerator<Imported, void> {
     const { format } = this.#options;
@@ -147,7 +151,11 @@ export class ImportFile {
       if (member.source === undefined) break;
       chars += member.source.length;
     }
+    // Put the members that were read ahead back in front, so that the chosen reader sees the whole
+    // object.
     const allMembers = concatenate(leadingMembers, remainingMembers);
+    // The leading members as name-value pairs, for detecting the format. `[]` stands in for the
+    // unread `kvs`.
     const members = leadingMembers.map(({ name, source = '[]' }): Member => [name, source]);
     const hasKvs = leadingMembers.some(({ source }) => source === undefined);
     if (format === 'etcd' || (format === undefined && (hasKvs || isEmptyEtcd(members)))) {
@@ -161,6 +169,10 @@ export class ImportFile {
     yield* objectRecords(allMembers);
   }
 
+  /**
+   * Yields the members of the outermost object. At etcd's `kvs` array, the input stops before the
+   * `[`, and the consumer must read the array before it asks for the next member.
+   */
   async *#topMembers(): AsyncGenerator<TopMember, void> {
     const input = this.#input;
     for await (const _ of input.elements(OBJECT_BRACES)) {
@@ -205,6 +217,11 @@ export class ImportFile {
     );
   }
 
+  /**
+   * Yields the keys of an etcd dump. Afterwards, rejects the dump if it is partial: if `more` is
+   * true, or if `count`, the number of keys in the dumped range, exceeds the number of keys in the
+   * file.
+   */
   async *#readEtcdDump(
     allMembers: AsyncIterable<TopMember>,
     line: number,
@@ -244,6 +261,7 @@ export class ImportFile {
   async *#etcdRecords(): AsyncGenerator<Imported, number> {
     const buffered: Imported[] = [];
     let [count, hasValues] = [0, this.#options.format === 'etcd'];
+    // `elements` yields the item numbers from 1, so `count` ends as the number of records.
     for await (count of this.#input.elements(ARRAY_BRACKETS)) {
       const place = `line ${this.#input.line}, item ${count} of kvs`;
       const record = etcdRecord(await this.#readRecord(place), place);

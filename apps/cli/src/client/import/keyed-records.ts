@@ -20,20 +20,25 @@ import {
 import { Repeats } from './repeats.ts';
 import type { Source } from './source.ts';
 
+/** Recognizes the JSON text of a string or a number by its first character. */
 const STRING_OR_NUMBER = /^["\d-]/;
 
-/** Throws `Unreadable`. Iterating over the returned records can throw it too. */
+/**
+ * Reads the file in a first pass, which records the key hashes in `repeats`. Returns a function
+ * that reads the file again on each call, and yields the records. Both passes can throw
+ * `Unreadable`, the second one also for an empty or duplicate key.
+ */
 export async function keyedRecords(source: Source, options: RecordOptions): Promise<Records> {
   const repeats = new Repeats<string>();
   const scan = (await isJson(source)) ? scanJson : scanCsv;
-  const records = await scan(source, options, repeats);
+  const readRecords = await scan(source, options, repeats);
   // A suspect is a key hash that the first pass saw more than once. If there are too many suspects
   // to hold in memory, this step rereads the keys to narrow them down.
   await repeats.narrowSuspects(async function* () {
-    for await (const { key } of records()) yield key;
+    for await (const { key } of readRecords()) yield key;
   });
   return async function* () {
-    for await (const record of records()) {
+    for await (const record of readRecords()) {
       const { key, place } = record;
       if (key === '')
         throw new Unreadable(
@@ -43,11 +48,11 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
       // `place` is the record's position in the file. If the caller iterates a second time, a
       // record can find itself as the earlier occurrence of its key. Only an occurrence at another
       // place is a duplicate.
-      const earlier = repeats.findEarlier(key, place) ?? place;
-      if (earlier !== place) {
+      const firstPlace = repeats.findEarlier(key, place) ?? place;
+      if (firstPlace !== place) {
         throw new Unreadable(
           place,
-          `the key ${quoted(key)} is also used in ${earlier}: remove one, or choose another --key-column`,
+          `the key ${quoted(key)} is also used in ${firstPlace}: remove one, or choose another --key-column`,
         );
       }
       yield record;

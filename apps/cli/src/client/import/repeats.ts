@@ -20,16 +20,16 @@ const HASHES = 2 ** 27;
 const SUSPECTS_MAX = 400_000;
 
 export class Repeats<Place> {
-  readonly #hashes: number;
+  readonly #hashCount: number;
   readonly #suspectsMax: number;
   readonly #seen: HashSet;
   readonly #seenTwice: HashSet;
   readonly #places = new Map<string, Place>();
-  #suspects = new Set<number>();
+  #suspectBatch = new Set<number>();
 
   /** `hashes` is the number of possible hash values, and must be a multiple of 8. */
   constructor(hashes = HASHES, suspectsMax = SUSPECTS_MAX) {
-    this.#hashes = hashes;
+    this.#hashCount = hashes;
     this.#suspectsMax = suspectsMax;
     this.#seen = new HashSet(hashes);
     this.#seenTwice = new HashSet(hashes);
@@ -43,23 +43,24 @@ export class Repeats<Place> {
   }
 
   /**
-   * Limits the suspects of the last pass to one batch, which fits in memory. Rereads the file for
-   * one batch after another, and keeps the first batch that contains a real duplicate. The final
-   * batch is kept unchecked, because the last pass checks it.
+   * Chooses the suspects of the last pass: one batch, which fits in memory. Must be called even if
+   * there are few suspects. If there are several batches, rereads the file for one after another,
+   * and keeps the first that contains a real duplicate. The final batch is kept unchecked, because
+   * the last pass checks it.
    */
   async narrowSuspects(readTexts: () => AsyncIterable<string>): Promise<void> {
     for (const hash of this.#seenTwice) {
-      if (this.#suspects.size === this.#suspectsMax) {
+      if (this.#suspectBatch.size === this.#suspectsMax) {
         if (await this.#hasRepeat(readTexts())) return;
-        this.#suspects = new Set();
+        this.#suspectBatch = new Set();
       }
-      this.#suspects.add(hash);
+      this.#suspectBatch.add(hash);
     }
   }
 
   /** Returns the position of an earlier occurrence of the text. Call it in the last pass, after `narrowSuspects`. */
   findEarlier(text: string, place: Place): Place | undefined {
-    if (!this.#suspects.has(this.#hashOf(text))) return undefined;
+    if (!this.#suspectBatch.has(this.#hashOf(text))) return undefined;
     const earlier = this.#places.get(text);
     // Copy the string, because in V8 a substring keeps its whole parent string in memory.
     this.#places.set(structuredClone(text), place);
@@ -69,7 +70,7 @@ export class Repeats<Place> {
   async #hasRepeat(texts: AsyncIterable<string>): Promise<boolean> {
     const seen = new Set<string>();
     for await (const text of texts) {
-      if (!this.#suspects.has(this.#hashOf(text))) continue;
+      if (!this.#suspectBatch.has(this.#hashOf(text))) continue;
       if (seen.has(text)) return true;
       seen.add(structuredClone(text));
     }
@@ -77,6 +78,6 @@ export class Repeats<Place> {
   }
 
   #hashOf(text: string): number {
-    return crc32(text) % this.#hashes;
+    return crc32(text) % this.#hashCount;
   }
 }

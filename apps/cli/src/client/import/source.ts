@@ -33,24 +33,24 @@ export async function withSource(
   use: (source: Source) => Promise<void>,
 ): Promise<void> {
   if (await isRegularFile(path)) return use(() => bytesOf(path));
-  const start: Uint8Array[] = [];
+  const chunksInMemory: Uint8Array[] = [];
   let bytes = 0;
-  let rest: FileHandle | undefined;
+  let overflowFile: FileHandle | undefined;
   try {
     for await (const chunk of bytesOf(path)) {
       bytes += chunk.length;
-      if (bytes <= MEMORY_BYTES_MAX) start.push(chunk);
+      if (bytes <= MEMORY_BYTES_MAX) chunksInMemory.push(chunk);
       else {
-        rest ??= await unnamedFile().catch(cannotSpool);
-        await rest.appendFile(chunk).catch(cannotSpool);
+        overflowFile ??= await unnamedFile().catch(cannotSpool);
+        await overflowFile.appendFile(chunk).catch(cannotSpool);
       }
     }
     await use(async function* () {
-      yield* start;
-      if (rest !== undefined) yield* chunksOf(rest);
+      yield* chunksInMemory;
+      if (overflowFile !== undefined) yield* chunksOf(overflowFile);
     });
   } finally {
-    await rest?.close();
+    await overflowFile?.close();
   }
 }
 

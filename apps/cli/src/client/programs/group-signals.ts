@@ -26,9 +26,10 @@ while interrupted=; read -r line && echo || [ -n "$interrupted" ]; do :; done
 
 export class GroupSignals {
   static #shared: GroupSignals | undefined;
-  readonly #input: Socket;
-  readonly #output: Socket;
-  readonly #seen = new Set<string>();
+  readonly #shellInput: Socket;
+  readonly #shellOutput: Socket;
+  readonly #reportedSignals = new Set<string>();
+  /** The pending `#catchUp` calls, oldest first. Each empty line from the shell resolves one. */
   readonly #waiting: (() => void)[] = [];
   #hasEnded = false;
 
@@ -40,7 +41,7 @@ export class GroupSignals {
     if (!hasTerminal()) return undefined;
     const signals = (this.#shared ??= new GroupSignals());
     await signals.#catchUp();
-    signals.#seen.clear();
+    signals.#reportedSignals.clear();
     return signals;
   }
 
@@ -49,16 +50,18 @@ export class GroupSignals {
       env: {},
       stdio: ['pipe', 'pipe', 'ignore'],
     });
-    this.#input = shell.stdin as Socket;
-    this.#output = shell.stdout as Socket;
+    this.#shellInput = shell.stdin as Socket;
+    this.#shellOutput = shell.stdout as Socket;
     const end = (): void => {
       this.#hasEnded = true;
       for (const resolve of this.#waiting.splice(0)) resolve();
     };
     shell.on('error', end).unref();
-    this.#input.on('error', end).unref();
-    createInterface(this.#output)
-      .on('line', (line) => (line === '' ? this.#waiting.shift()?.() : this.#seen.add(line)))
+    this.#shellInput.on('error', end).unref();
+    createInterface(this.#shellOutput)
+      .on('line', (line) =>
+        line === '' ? this.#waiting.shift()?.() : this.#reportedSignals.add(line),
+      )
       .on('close', end);
   }
 
@@ -66,7 +69,7 @@ export class GroupSignals {
   async wasSentToGroup(signal: NodeJS.Signals): Promise<boolean> {
     if (!TERMINAL_SIGNALS.includes(signal.slice('SIG'.length))) return false;
     await this.#catchUp();
-    return this.#seen.delete(signal);
+    return this.#reportedSignals.delete(signal);
   }
 
   /**
@@ -75,12 +78,13 @@ export class GroupSignals {
    */
   async #catchUp(): Promise<void> {
     if (this.#hasEnded) return;
-    this.#output.ref();
+    // The shell's output keeps this process alive only while an answer is awaited.
+    this.#shellOutput.ref();
     await new Promise<void>((resolve) => {
       this.#waiting.push(resolve);
-      this.#input.write('\n');
+      this.#shellInput.write('\n');
     });
-    if (this.#waiting.length === 0) this.#output.unref();
+    if (this.#waiting.length === 0) this.#shellOutput.unref();
   }
 }
 

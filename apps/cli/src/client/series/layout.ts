@@ -65,7 +65,7 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
     previews.at(-1);
   const table =
     preview &&
-    tableOf(preview.rows.filter((row) => !isBorder(row)).map(splitTimeAndValue), options);
+    findTable(preview.rows.filter((row) => !isBorder(row)).map(splitTimeAndValue), options);
   if (preview === undefined || table === undefined) return undefined;
   const { first, hasHeader } = table;
   warnOfTitle(preview, first, options);
@@ -97,6 +97,8 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
   if (timeIndexes.includes(valueIndex))
     throw new Unreadable(`line ${first.line}`, '--value-column names the column of the times');
   checkTimeParts(table, timeIndexes, valueIndex, options);
+  // Warn if the value column was guessed from several remaining columns. `widthOf` counts a row's
+  // cells, without empty ones at the end.
   if (userChoice === undefined && widthOf(first) > timeIndexes.length + takenColumns.length + 1) {
     options.warn(
       `of ${formatCells(first)}, column ${valueIndex + 1} is read as the values: --value-column chooses another`,
@@ -169,7 +171,7 @@ function isSample({ cells }: Row): boolean {
  * user gave, or else one of the rows above that sample. Without a header, the table begins at the
  * first row that may be a sample, even a malformed one.
  */
-function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefined {
+function findTable(rows: readonly Row[], options: LayoutOptions): Table | undefined {
   const names = [options.timeColumn, options.valueColumn].flatMap((name) =>
     name === undefined || POSITION.test(name) ? [] : name,
   );
@@ -255,11 +257,17 @@ function resolveColumn({ first, hasHeader }: Table, name: string | undefined): n
 }
 
 /**
- * Guesses the column of the times, from the first non-empty list of candidates. A cell that starts
- * with eight digits may be a Unix time or a date such as 20261227.
+ * Guesses the column of the times. The candidates, from best to worst, are the columns that:
+ *   1. have both dates and a name such as `time`
+ *   2. have dates
+ *   3. have a name such as `time`
+ *   4. have a cell that starts with eight digits, like a Unix time or 20261227 (without a header:
+ *      the first column)
+ *   5. have dates after `normalizeTimestamp`
+ *   6. are not named `value`
  */
 function guessTimeColumn(table: Table, valueIndex: number | undefined): number {
-  const all = columnsOf(table).filter((column) => column !== valueIndex);
+  const all = candidateColumns(table).filter((column) => column !== valueIndex);
   const columnsWithCell = (holds: (cell: string) => boolean) =>
     all.filter((column) => cellsOf(table, column).some(holds));
   const named = all.filter((column) => TIME_NAME.test(nameOf(table, column)));
@@ -276,7 +284,7 @@ function guessTimeColumn(table: Table, valueIndex: number | undefined): number {
 }
 
 function guessValueColumn(table: Table, takenColumns: readonly number[]): number {
-  const all = columnsOf(table).filter((column) => !takenColumns.includes(column));
+  const all = candidateColumns(table).filter((column) => !takenColumns.includes(column));
   // Whether the cell is a word or a unit: text that starts with a letter, `°` or `%`, except
   // markers of a missing value.
   const isWordOrUnit = (cell: string): boolean => /^(?!nan$|n\/?a$|null$)[\p{L}°%]/iu.test(cell);
@@ -306,10 +314,11 @@ function onlyColumn(
 }
 
 /**
- * Returns the columns that may hold the time or the value. Under a header, an unnamed column counts
- * only if it holds dates, because pandas writes row numbers in such a column.
+ * Returns the columns that may hold the time or the value. If there are only two, both count.
+ * Otherwise, without a header, every non-empty column counts. Under a header, an unnamed column
+ * counts only if it holds dates, because pandas writes row numbers in such a column.
  */
-function columnsOf(table: Table): readonly number[] {
+function candidateColumns(table: Table): readonly number[] {
   const all = Array.from({ length: Math.max(widthOf(table.first), 2) }, (_, column) => column);
   if (all.length === 2) return all;
   const isUsed = (cell: string): boolean => (table.hasHeader ? isDate(cell) : cell !== '');

@@ -8,10 +8,12 @@ const ONLY_DIGITS = /^[\d\s:.+TZ-]*$/;
 const WEEKDAY = /^(?:mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?|sun)(?:day)?(?:,\s*|\s+|$)/i;
 /** `Dec 27 12:00:00 UTC 2026`, as `date`, git and Java print it after the weekday. */
 const YEAR_LAST = /^([a-z]{3}) +(\d\d?) (\d\d:\d\d:\d\d(?: [AP]M)?(?: \S+)?) (\d{4})\b/i;
+/** `[27/Dec/2026:12:00:00 +0100]`, as in a web server's access log. */
 const ACCESS_LOG = /^\[?(\d\d)\/([a-z]{3})\/(\d{4}):([\d:]{8} [+-]\d{4})\]?$/i;
 /** The name of a zone adds nothing to an offset: `+0100 (CET)`, `+0100 CET`, `+01:00[Europe/Berlin]`. */
 const NAME_AFTER_OFFSET =
   /(:\d\d(?:\.\d{1,9})? ?(?:GMT)?[+-]\d\d:?\d\d)(?: \([^()]{1,60}\)| [A-Z]{3,5}|\[[\w/+-]{1,60}\])$/;
+/** `Sun, 27 Dec 2026 12:00:00 EST`: an email or HTTP date that ends in the name of a zone. */
 const RFC_2822_WITH_NAME = /^([A-Z][a-z]{2}, +\d\d? [A-Z][a-z]{2} \d{4} [\d:]{5,8}) ([A-Z]{2,3})$/;
 /** RFC 2822, section 4.3. In other formats these names are ambiguous. */
 const RFC_2822_ZONES: Readonly<Record<string, string>> = {
@@ -26,6 +28,7 @@ const RFC_2822_ZONES: Readonly<Record<string, string>> = {
   PST: '-0800',
 };
 
+/** Rewrites the formats above to the form `27 Dec 2026 12:00:00 +0100`. A numeric date keeps its form. */
 export function normalizeTimestamp(time: string): string {
   if (ONLY_DIGITS.test(time)) return time;
   return time

@@ -16,10 +16,10 @@ export const ADMIN = 'admin';
 export function nodeOptions(host: string, plan: SecurePlan, passwordHash: string): string {
   // Bind to `host` only if it is an IP address or a loopback name. Many systems resolve their own
   // host name to a loopback address, which other machines could not reach.
-  const isBound = isIP(host) !== 0 || isLoopback(host);
+  const bindsToHost = isIP(host) !== 0 || isLoopback(host);
   return yamlOf({
     cluster: plan.cluster,
-    ...(isBound ? { host } : { host: '0.0.0.0', link_address: host }),
+    ...(bindsToHost ? { host } : { host: '0.0.0.0', link_address: host }),
     join: endpointsOf(plan),
     wait_for_init: true,
     replace_member: 'auto',
@@ -40,7 +40,8 @@ export function nodeOptions(host: string, plan: SecurePlan, passwordHash: string
  * dynamic user, could neither read the secrets nor share a backup folder.
  */
 export function serviceDropIn({ storage: { folder } }: SecurePlan): string {
-  // The leading `-` lets the node start while the folder is missing.
+  // For systemd, the leading `-` lets the node start while the folder is missing, and `%%` is a
+  // literal `%`.
   const writable = folder && JSON.stringify(`-${folder.replaceAll('%', '%%')}`);
   return [
     '[Unit]',
