@@ -36,6 +36,7 @@ export async function askGateway(
     body: document && JSON.stringify(document),
   };
   const ca = tlsCaFile ? readFileSync(resolve(tlsCaFile)) : undefined;
+  // With `allowsPinning`, the CA file may hold the gateway's own certificate instead of a CA.
   const target = {
     ...urlToHttpOptions(url),
     ...tlsOptions({ ca, allowsPinning: ca !== undefined }),

@@ -60,7 +60,8 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
 
 /**
  * Returns the number that selects the gateway's home (preferred) storage, so that gateways spread
- * over the storages. Uses the name's numeric suffix, or else the sum of its bytes.
+ * over the storages. The number is the name's numeric suffix minus 1, so `gateway-1` gets the first
+ * storage. A name without such a suffix uses the sum of its bytes.
  */
 function homeIndexOf(gateway: string): number {
   const number = /(\d{1,9})$/.exec(gateway)?.[1];

@@ -19,30 +19,33 @@ export function addWarningChecks(
   config: Config & FeatureConfig,
   log: EventLog,
 ): void {
-  const add = (topic: ProcessWarning['topic'], textOf: (text: string) => string): void =>
+  // Adds a check that lists the cluster's warnings on `topic`. `publicTextOf` converts a warning's text
+  // to what the page shows.
+  const addCheck = (topic: ProcessWarning['topic'], publicTextOf: (text: string) => string): void =>
     health.addAsyncNote(topic, async () => {
       const nodes = await kv.status(STATUS_TIMEOUT_MS);
       const warnings = clusterWarnings(identity, isFailure(nodes) ? [] : nodes);
       const lines = warnings
         .filter((each) => each.topic === topic)
-        .map(({ names, text }) => `${names}: ${textOf(text)}`);
+        .map(({ names, text }) => `${names}: ${publicTextOf(text)}`);
       return lines.join('; ') || undefined;
     });
   // The page may be readable without credentials, so hide the warning's text, which names the
   // master key's location.
-  if (hasEncryption(config)) add('master-key', () => 'unavailable, see kvstore status');
+  if (hasEncryption(config)) addCheck('master-key', () => 'unavailable, see kvstore status');
   if (hasBackups(config) && identity.backups !== undefined) {
     health.addAsyncNote('backups', async () => {
       const nodes = (await identity.backups?.())?.troubles?.map(({ node }) => node) ?? [];
       return nodes.length === 0 ? undefined : `failing on ${nodes.join(', ')}, see kvstore status`;
     });
   }
-  if (config.natsUrl.length > 1) add('nats-servers', (text) => text);
+  if (config.natsUrl.length > 1) addCheck('nats-servers', (text) => text);
   // Add the `tls` check if any certificate is used. `CertificatesInUse` knows only the files that
   // this thread has loaded so far, so also look in the configuration for files that are loaded
   // later or by another thread.
   const { natsTlsCaFile, mirrorCaFile, mirrorCertFile, failoverCaFile, failoverCertFile } = config;
   const otherCertFile =
     natsTlsCaFile ?? mirrorCaFile ?? mirrorCertFile ?? failoverCaFile ?? failoverCertFile;
-  if (otherCertFile !== undefined || !CertificatesInUse.of(log).isEmpty) add('tls', (text) => text);
+  if (otherCertFile !== undefined || !CertificatesInUse.of(log).isEmpty)
+    addCheck('tls', (text) => text);
 }

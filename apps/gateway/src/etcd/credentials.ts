@@ -37,6 +37,10 @@ export function credentialsOf(
   return token ? messageCredentials(exchange, tokens.authorizationOf(token)) : credentials;
 }
 
+/**
+ * Converts an authentication failure to the error that an etcd client should see. Other failures
+ * are returned unchanged.
+ */
 export function refusalOf(name: MethodName, { credentials }: Exchange, why: Failure): Failure {
   if (why.code !== 'UNAUTHENTICATED') return why;
   if (name === 'Authenticate') return EtcdErrors.loginFailed;
@@ -48,6 +52,7 @@ export function refusalOf(name: MethodName, { credentials }: Exchange, why: Fail
   return isOpaqueToken ? UNKNOWN_TOKEN : why;
 }
 
+/** Turns the user name and password in the body of an `Authenticate` request into Basic credentials. */
 function loginOf(exchange: Exchange): Credentials {
   try {
     const login = exchange.request(layoutOf(methods.Authenticate.request));

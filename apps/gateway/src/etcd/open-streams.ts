@@ -44,6 +44,7 @@ export class OpenStreams {
   add(stream: OpenStream): void {
     const refusal = this.#isStopped ? STOPPING : this.#regionRefusal();
     if (refusal !== undefined) stream.end(refusal);
+    // The signal is aborted if the stream has ended, whether just above or earlier.
     if (stream.signal.aborted) return;
     this.#open.add(stream);
     this.#ticker ??= setInterval(() => this.#tick(), TICK_MS).unref();

@@ -42,6 +42,7 @@ export async function servePage(
     const body = { health: String(reason === undefined), reason: reason ?? '' };
     return answerJson(response, reason === undefined ? 200 : 503, JSON.stringify(body));
   }
+  // A path such as `/readyz` selects all checks of the probe, and `/readyz/NAME` selects one.
   const [, probe = ''] = path.split('/');
   const named = CHECKS.get(probe)?.filter((name) =>
     [`/${probe}`, `/${probe}/${name}`].includes(path),
@@ -49,12 +50,17 @@ export async function servePage(
   if (!named?.length)
     return answerError(response, { code: GrpcStatus.notFound, message: 'Not Found' });
   const checks = named.filter((name) => !query.getAll('exclude').includes(name));
+  // `livez` always passes. Its check is listed, but never run.
   const reason = probe === 'livez' ? undefined : await whyNotReady(checks, sources);
   const passed = query.has('verbose') ? checks.map((name) => `[+]${name} ok\n`).join('') : '';
   response.writeHead(reason === undefined ? 200 : 503, { 'content-type': 'text/plain' });
   response.end(reason === undefined ? `${passed}ok\n` : `${reason}\n`);
 }
 
+/**
+ * Runs only the strictest of the selected checks. The gateway's readiness stands in for
+ * `linearizable_read`.
+ */
 async function whyNotReady(
   checks: readonly string[],
   sources: PageSources,

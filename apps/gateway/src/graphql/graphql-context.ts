@@ -34,13 +34,14 @@ export class Endpoints {
 }
 
 export class GraphqlContext {
+  /** Builds the JSON text of the answer within its memory budget. */
   readonly text: AnswerText;
   readonly #endpoints: Endpoints;
   readonly #documentCall: Call;
   readonly #deadlineMs: number;
   readonly #valueBudget = new ValueRoom();
   readonly #memory: AnswerMemory;
-  readonly #running = new Semaphore(RUNNING_MAX);
+  readonly #concurrencyLimit = new Semaphore(RUNNING_MAX);
 
   constructor(endpoints: Endpoints, document: Call, deadlineMs: number, memory: AnswerMemory) {
     this.text = new AnswerText(memory, deadlineMs);
@@ -66,7 +67,7 @@ export class GraphqlContext {
     // Waiting for a lock can take long, so give up that right first, if this answer has it.
     // Otherwise the other answers would have to wait too.
     if (name === 'LockAcquire') this.#memory.finishGrowing();
-    const answer = await this.#running.run(() => {
+    const answer = await this.#concurrencyLimit.run(() => {
       const { credentials, requestId, socket, forwardedFor } = this.#documentCall;
       const timeoutMs = Math.floor(this.#deadlineMs - performance.now());
       return this.#endpoints.of(name)({
@@ -93,6 +94,10 @@ export class GraphqlContext {
     return this.#valueBudget.bytes;
   }
 
+  /**
+   * Counts a value that is added to the answer. Throws `FailureException` if the values exceed the
+   * limit for one answer.
+   */
   countValue(bytes: number): void {
     this.#valueBudget.countValue(bytes);
   }

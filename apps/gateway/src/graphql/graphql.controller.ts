@@ -1,6 +1,6 @@
 /**
- * `/graphql`. The code that answers it is loaded with the first request, which saves memory in
- * processes that never serve GraphQL.
+ * The controller of `/graphql`. The code that answers the requests, `GraphqlEdge`, is loaded with
+ * the first request, which saves memory in processes that never serve GraphQL.
  */
 import type { MetricRegistry } from '@kvstore/metrics';
 import { Service } from '@kvstore/service';
@@ -21,16 +21,16 @@ const NO_BODY = new Uint8Array(0);
 export class GraphqlController implements OnModuleDestroy {
   readonly #service: Service;
   readonly #options: GraphqlOptions;
-  readonly #threads: TextChannel | undefined;
-  #edge: Promise<GraphqlEdge> | undefined;
-  #loaded: GraphqlEdge | undefined;
+  readonly #persistedQueryChannel: TextChannel | undefined;
+  #edgePromise: Promise<GraphqlEdge> | undefined;
+  #loadedEdge: GraphqlEdge | undefined;
 
   constructor(@Inject(Service) service: Service, @Inject(GRAPHQL_OPTIONS) options: GraphqlOptions) {
     this.#service = service;
     this.#options = options;
     // Lets the gateway's threads ask each other for the text of a persisted query, by its hash.
-    this.#threads = service.thread?.channel('persisted queries', (sha256: string) =>
-      this.#loaded?.persisted.find(sha256),
+    this.#persistedQueryChannel = service.thread?.channel('persisted queries', (sha256: string) =>
+      this.#loadedEdge?.persisted.find(sha256),
     );
   }
 
@@ -53,12 +53,12 @@ export class GraphqlController implements OnModuleDestroy {
     metrics.additiveGauge(
       'kvstore_graphql_cache_bytes',
       'Estimated memory of the compiled GraphQL documents.',
-      () => this.#loaded?.documents.bytes ?? 0,
+      () => this.#loadedEdge?.documents.bytes ?? 0,
     );
     metrics.observedCounter(
       'kvstore_graphql_cache_misses_total',
       'GraphQL documents that had to be parsed. Grows with every request if clients do not use variables.',
-      () => this.#loaded?.documents.misses ?? 0,
+      () => this.#loadedEdge?.documents.misses ?? 0,
     );
   }
 
@@ -68,7 +68,7 @@ export class GraphqlController implements OnModuleDestroy {
   }
 
   async onModuleDestroy(): Promise<void> {
-    await (await this.#edge?.catch(() => undefined))?.close();
+    await (await this.#edgePromise?.catch(() => undefined))?.close();
   }
 
   async #answer(request: HttpRequest, reply: HttpReply): Promise<void> {
@@ -84,16 +84,16 @@ export class GraphqlController implements OnModuleDestroy {
    * fails, the next request tries again.
    */
   loadEdge(): Promise<GraphqlEdge> {
-    this.#edge ??= import('./edge.ts')
+    this.#edgePromise ??= import('./edge.ts')
       .then(async ({ startEdge }) => {
-        const edge = await startEdge(this.#service, this.#options, this.#threads);
-        this.#loaded = edge;
+        const edge = await startEdge(this.#service, this.#options, this.#persistedQueryChannel);
+        this.#loadedEdge = edge;
         return edge;
       })
       .catch((error: unknown) => {
-        this.#edge = undefined;
+        this.#edgePromise = undefined;
         throw error;
       });
-    return this.#edge;
+    return this.#edgePromise;
   }
 }

@@ -37,6 +37,9 @@ export function withGraphqlRoute(
 
   return {
     ...otherRoutes,
+    // The fast path considers only paths that begin with their method's prefix. Widen the prefix of
+    // GET and POST, so that it covers `/graphql` as well as the other routes. `serves` then
+    // decides.
     methods: {
       ...otherRoutes.methods,
       GET: { body: false, prefix: '/' },

@@ -7,9 +7,9 @@ import type { KeyExchange } from '../http/keys/key-exchange.ts';
 import { sendJson } from '../http/send-answer.ts';
 import type { AnswerText } from './answer-text.ts';
 
-const ANSWER_LINES =
+const JSON_HEADER_LINES =
   'cache-control: no-store\r\nx-content-type-options: nosniff\r\nvary: Accept\r\n';
-const EVENT_LINES = `content-type: ${EVENT_STREAM}\r\ncache-control: no-store, no-transform\r\n`;
+const EVENT_STREAM_HEADER_LINES = `content-type: ${EVENT_STREAM}\r\ncache-control: no-store, no-transform\r\n`;
 
 interface Result {
   readonly status: number;
@@ -31,14 +31,16 @@ export function respond(
   { status, json, text }: Result,
   memory: AnswerMemory,
 ): Promise<void> | void {
-  const isEvent = type === EVENT_STREAM;
-  let fields = isEvent ? EVENT_LINES : `content-type: ${type}; charset=utf-8\r\n${ANSWER_LINES}`;
-  fields += `${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
-  if (status === 405) fields += 'allow: POST\r\n';
-  const body = isEvent ? `event: next\ndata: ${json}\n\nevent: complete\ndata:\n\n` : json;
-  const shownStatus = isEvent ? 200 : status;
-  if (text === undefined) return exchange.respond(shownStatus, fields, Buffer.from(body));
+  const isEventStream = type === EVENT_STREAM;
+  let headerLines = isEventStream
+    ? EVENT_STREAM_HEADER_LINES
+    : `content-type: ${type}; charset=utf-8\r\n${JSON_HEADER_LINES}`;
+  headerLines += `${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
+  if (status === 405) headerLines += 'allow: POST\r\n';
+  const body = isEventStream ? `event: next\ndata: ${json}\n\nevent: complete\ndata:\n\n` : json;
+  const httpStatus = isEventStream ? 200 : status;
+  if (text === undefined) return exchange.respond(httpStatus, headerLines, Buffer.from(body));
   const pieces = () => piecesOf(text.parts(body));
-  const answer = { status: shownStatus, fields, pieces, isWrite: text.isWrite };
+  const answer = { status: httpStatus, fields: headerLines, pieces, isWrite: text.isWrite };
   return sendJson(exchange, answer, { memory, timeoutMs: exchange.timeoutMs });
 }

@@ -32,11 +32,13 @@ const LABEL_NAME = /^[\w.-]{1,128}$/;
  * if one is not in `table`.
  */
 export function urlParameters(target: string, table: ParameterTable): Query {
-  let labels = 0;
+  let unknownCount = 0;
   const parts = queryOf(target).split('&');
   const kept = parts.filter((part) => {
     const [name = ''] = part.split('=', 1);
-    return Object.hasOwn(table, name) || ++labels > LABELS_MAX || !isLabel(name);
+    // Keep the known parameters. Also keep an unknown one that is over the limit or is not a label,
+    // so that `parseQuery` rejects it.
+    return Object.hasOwn(table, name) || ++unknownCount > LABELS_MAX || !isLabel(name);
   });
   return orThrow(parseQuery(kept.join('&'), table));
 }

@@ -35,6 +35,8 @@ export function encodeFound(name: KeyName, found: Found): Buffer {
  * it.
  */
 export function encodeFoundHead(name: KeyName, found: Found, valueBytes: number): Buffer {
+  // A streamed value is stored in chunks, so `entry.value` is empty, and `writeFound` omits field
+  // 3.
   return writeFound(name, found).bytesHeader(3, valueBytes).finish();
 }
 
@@ -57,17 +59,17 @@ export function encodeDeleted({ revision, existed }: DeletedOutcome): Buffer {
 }
 
 /** Writes created_at, updated_at and expires_at, which have consecutive field numbers. */
-function writeTimes(writer: ProtoWriter, field: number, times: Times): ProtoWriter {
-  writeTimestamp(writer, field, times.createdAt);
-  writeTimestamp(writer, field + 1, times.updatedAt);
-  if (times.expiresAt !== undefined) writeTimestamp(writer, field + 2, times.expiresAt);
+function writeTimes(writer: ProtoWriter, fieldNumber: number, times: Times): ProtoWriter {
+  writeTimestamp(writer, fieldNumber, times.createdAt);
+  writeTimestamp(writer, fieldNumber + 1, times.updatedAt);
+  if (times.expiresAt !== undefined) writeTimestamp(writer, fieldNumber + 2, times.expiresAt);
   return writer;
 }
 
 /** Writes a `google.protobuf.Timestamp`. */
-function writeTimestamp(writer: ProtoWriter, field: number, time: LogTimeMs): void {
+function writeTimestamp(writer: ProtoWriter, fieldNumber: number, time: LogTimeMs): void {
   const millis = time % 1_000;
-  writer.message(field, (inner) =>
+  writer.message(fieldNumber, (inner) =>
     inner.uint(1, (time - millis) / 1_000).uint(2, millis * 1_000_000),
   );
 }

@@ -34,10 +34,16 @@ function shortened(text: string): string {
 
 const sharedWriter = new ProtoWriter();
 
-/** Field numbers are those of google/rpc/status.proto and error_details.proto. */
+/**
+ * Encodes a `google.rpc.Status`. The field numbers are those of google/rpc/status.proto and
+ * error_details.proto:
+ *   Status     1 code, 2 message, 3 details (each an Any: 1 type URL, 2 value)
+ *   ErrorInfo  1 reason, 2 domain, 3 metadata (each entry: 1 key, 2 value)
+ *   RetryInfo  1 delay (a Duration: 1 seconds, 2 nanoseconds)
+ */
 function statusBytes(failure: Failure, requestId: string): Buffer {
   const status = sharedWriter.clear().uint(1, errorRow(failure.code).grpc).text(2, failure.detail);
-  detail(status, 'ErrorInfo', (info) => {
+  appendStatusDetail(status, 'ErrorInfo', (info) => {
     info.text(1, failure.code).text(2, DOMAIN);
     for (const [name, value] of Object.entries({ request_id: requestId, ...failure.extra })) {
       info.message(3, (entry) =>
@@ -50,7 +56,7 @@ function statusBytes(failure: Failure, requestId: string): Buffer {
   const { retryAfterMs } = failure;
   if (retryAfterMs !== undefined) {
     const millis = retryAfterMs % 1_000;
-    detail(status, 'RetryInfo', (info) =>
+    appendStatusDetail(status, 'RetryInfo', (info) =>
       info.message(1, (delay) =>
         delay.uint(1, (retryAfterMs - millis) / 1_000).uint(2, Math.round(millis * 1_000_000)),
       ),
@@ -60,6 +66,10 @@ function statusBytes(failure: Failure, requestId: string): Buffer {
 }
 
 /** Appends one google.protobuf.Any to `Status.details`. */
-function detail(status: ProtoWriter, type: string, write: (value: ProtoWriter) => void): void {
+function appendStatusDetail(
+  status: ProtoWriter,
+  type: string,
+  write: (value: ProtoWriter) => void,
+): void {
   status.message(3, (any) => any.text(1, TYPE_PREFIX + type).message(2, write));
 }

@@ -1,6 +1,7 @@
 /**
- * The unary gRPC methods. Put, Get, Delete, List and Transaction have dedicated codecs. All other
- * methods use the generic codec derived from the API declaration.
+ * The unary gRPC methods. Put, Get and Delete have dedicated codecs. List and Transaction have a
+ * dedicated encoder only for the reply. Everything else uses the generic codec derived from the API
+ * declaration.
  */
 import {
   type Consistency,
@@ -57,7 +58,7 @@ export function unaryMethod(calls: Calls, name: OperationName): Endpoint<GrpcCal
       fail,
     });
   }
-  if (name !== 'Get') return declaredMethod(calls, name);
+  if (name !== 'Get') return methodWithGenericCodec(calls, name);
   return calls.endpoint('grpc', name, {
     decode: decodeGet,
     encode: (call, found, input, context) =>
@@ -68,7 +69,10 @@ export function unaryMethod(calls: Calls, name: OperationName): Endpoint<GrpcCal
   });
 }
 
-function declaredMethod<Name extends DeclaredName>(calls: Calls, name: Name): Endpoint<GrpcCall> {
+function methodWithGenericCodec<Name extends DeclaredName>(
+  calls: Calls,
+  name: Name,
+): Endpoint<GrpcCall> {
   const { request, reply } = operationOf(name);
   const decode = (message: Buffer) => decodeMessage(request, message) as InputOf<Name>;
   return calls.endpoint('grpc', name, {
@@ -78,6 +82,7 @@ function declaredMethod<Name extends DeclaredName>(calls: Calls, name: Name): En
   });
 }
 
+/** The name of each consistency level, indexed by its protobuf enum number. */
 const CONSISTENCIES: readonly (Consistency | undefined)[] = Object.assign([], {
   [ConsistencyNumber.unspecified]: 'CONSISTENCY_UNSPECIFIED',
   [ConsistencyNumber.linearizable]: 'LINEARIZABLE',

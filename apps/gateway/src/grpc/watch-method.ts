@@ -26,8 +26,9 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
     const sender = { ...originOfCall(call), requestId: output.requestId, socket: call.socket };
     const caller = await calls.authenticateWatcher(sender.credentials);
     if (call.isEnded) return;
-    // Only an outage is handled here. `watches.watch` reports and audits all other authentication
-    // failures.
+    // `caller` is not passed on, because `watches.watch` checks the credentials again, and reports
+    // and audits any authentication failure. The call above does the asynchronous work first, such
+    // as reading the access rules. Only an outage during that work is handled here.
     if (isFailure(caller) && isOutage(caller)) return output.end(caller, undefined);
     const watching = watches.watch('grpc', sender, decodeMessage(requestSchema, message), output);
     call.onDrain = () => watching.resume();

@@ -48,23 +48,25 @@ export async function refusalBeforeRoute(
   const origin = originOfRequest(request);
   const caller = await calls.authenticate(origin.credentials);
   // An authenticated caller may proceed, because each route's operation checks the permissions. The
-  // exception is `/readyz?verbose`, which lists the members without running an operation. For that
-  // route, `refusalOfStatus` below checks that the caller may read the cluster's status.
+  // exception is `/readyz?verbose`, which lists the members without running an operation. (Plain
+  // `/readyz` is public, and was let through above.) For that request, `refusalOfStatus` below
+  // checks that the caller may read the cluster's status.
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
-  const why = isFailure(caller) ? caller : stores.of(caller).client.refusalOfStatus;
-  if (why === undefined) return undefined;
+  const refusal = isFailure(caller) ? caller : stores.of(caller).client.refusalOfStatus;
+  if (refusal === undefined) return undefined;
   // An EventSource stops reconnecting after an HTTP error. So during an outage, let the request
   // through: the route authenticates again, and can report the outage as an event.
-  if (route === EVENT_STREAM_ROUTE && isOutage(why)) return undefined;
+  if (route === EVENT_STREAM_ROUTE && isOutage(refusal)) return undefined;
   const { method = '', url: target, socket } = request;
   const protocol = route === '/graphql' ? 'graphql' : 'rest';
-  audit?.recordRefusal(protocol, method, { ...origin, requestId, socket, target }, why, caller);
-  return why;
+  audit?.recordRefusal(protocol, method, { ...origin, requestId, socket, target }, refusal, caller);
+  return refusal;
 }
 
 function isPublic({ method, url = '', headers }: IncomingMessage): boolean {
   if (method !== 'GET' && method !== 'HEAD') return false;
   const path = url.replace(/\?.*$/s, '');
+  // This path serves both a page and the API. Only the page is public.
   if (path === '/graphql') return wantsPage(headers.accept);
   if (path === BACKUPS_PATH) return /[?&]restore_ticket=[^&]/.test(url);
   return HEALTH_TARGETS.has(url) || PAGES.has(path);

@@ -10,10 +10,10 @@ import { HotExchange } from './keys/key-exchange.ts';
 import { answerProblem } from './keys/key-replies.ts';
 
 /**
- * A page cannot add a header to a WebSocket, so it offers a subprotocol: this prefix, and ids
- * separated by dots.
+ * A browser cannot add a header to a WebSocket request, so it offers a subprotocol instead: this
+ * prefix, followed by the ids. The ids are separated by dots there, and by commas in the header.
  */
-const PROTOCOL = 'kvstore.store.';
+const SUBPROTOCOL_PREFIX = 'kvstore.store.';
 
 export function withStoreCheck(routes: HotRoutes, store: StoreIdentity): HotRoutes {
   return {
@@ -39,7 +39,9 @@ export function storeRefusalOfSocket(
   store: StoreIdentity,
 ): Failure | undefined {
   const offered = request.headers['sec-websocket-protocol']?.split(',').map((name) => name.trim());
-  const expected = offered?.find((name) => name.startsWith(PROTOCOL))?.slice(PROTOCOL.length);
+  const expected = offered
+    ?.find((name) => name.startsWith(SUBPROTOCOL_PREFIX))
+    ?.slice(SUBPROTOCOL_PREFIX.length);
   return storeRefusalOf(request, store) ?? store.refusalOf(expected?.replaceAll('.', ','));
 }
 

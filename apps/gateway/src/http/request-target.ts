@@ -47,6 +47,10 @@ export function parseKeyTarget(
   return inQuery ?? { kind: 'target', key, query };
 }
 
+/**
+ * If the query parameter `field` is `.` or `..`, returns that key, and the query without the
+ * parameter.
+ */
 function dotKeyIn(query: string, field: string): KeyTarget | undefined {
   const parts = query.split('&');
   const at = parts.findIndex((part) => part.startsWith(`${field}=`));

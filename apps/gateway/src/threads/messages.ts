@@ -78,5 +78,7 @@ export function linkClient(
 ): void {
   const levels = thread.channel(Topic.featureLevel, (level: number) => client.learnLevel(level));
   client.onSession = (session) => board.setOwnSession(session);
+  // `askOthers` serves as a broadcast here: each other thread calls `learnLevel`, and the replies
+  // are ignored.
   client.onLevel = (level) => void levels.askOthers(level).catch(crash);
 }

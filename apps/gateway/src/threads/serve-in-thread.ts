@@ -51,29 +51,34 @@ await runMain(async () => {
   const board = new ClusterBoard(thread);
   const metrics = new MetricRegistry();
   observeThread(metrics, { thread: `gateway-thread-${thread.index}` });
-  let nats: NatsAnswer | null = null;
+  let natsStatus: NatsAnswer | null = null;
   const { gateway, client, health } = await openGateway(
     { ...start, thread },
     {
       cluster: clusterOptions(data, board, log),
-      identity: { ...identityCalls(data, thread), nats: () => nats },
+      identity: { ...identityCalls(data, thread), nats: () => natsStatus },
       metrics,
     },
   );
   linkClient(client, thread, board);
-  const checks = thread.channel<HealthQuery, readonly CheckResult[]>(Topic.health);
-  health.delegateTo((question) => checks.ask(MAIN_THREAD_INDEX, question));
+  const healthChannel = thread.channel<HealthQuery, readonly CheckResult[]>(Topic.health);
+  health.delegateTo((question) => healthChannel.ask(MAIN_THREAD_INDEX, question));
   const connections = new ThreadConnections(thread, await gateway.createAcceptors());
   shutdown.add('client', async () => client.stop());
+  // `undefined` selects the default grace period for requests in flight.
   shutdown.add('gateway', () => gateway.close(undefined, connections.untilDrained()));
 
+  // Register the handlers for the main thread's requests. The empty reply to a ping shows that this
+  // thread is running.
   thread.channel(Topic.connect, () => client.start());
   thread.channel(Topic.serve, () => gateway.startWithoutListening());
   thread.channel(Topic.ping, () => undefined);
   thread.start();
+  // 'leave' makes the gateway report that it is not ready, ahead of the shutdown that 'stop'
+  // begins.
   parentPort.on('message', (message: ToGatewayThread | { readonly kind: 'stop' }) => {
     if (message.kind === 'connection') connections.serve(message.port, message.socket);
-    else if (message.kind === 'nats') nats = message.nats;
+    else if (message.kind === 'nats') natsStatus = message.nats;
     else if (message.kind === 'leave') gateway.leave();
     else shutdown.run('the node is stopping', 0).catch(crash);
   });

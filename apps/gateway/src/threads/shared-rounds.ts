@@ -64,12 +64,14 @@ export class SharedRounds {
   #send(group: readonly HeldRequest[]): void {
     // After an election, threads may ask different leaders.
     for (const subject of new Set(group.map((request) => request.subject))) {
-      const same = group.filter((request) => request.subject === subject);
+      const requestsToLeader = group.filter((request) => request.subject === subject);
       // Forward one request for the group. Prefer a busy one, so that the leader sees this gateway
       // as busy.
-      const sent = same.reduce((chosen, request) => (request.isBusy ? request : chosen));
-      const reply = this.#bus.request(subject, sent.payload, sent.timeoutMs);
-      for (const { resolve } of same) resolve(reply);
+      const representative = requestsToLeader.reduce((chosen, request) =>
+        request.isBusy ? request : chosen,
+      );
+      const reply = this.#bus.request(subject, representative.payload, representative.timeoutMs);
+      for (const { resolve } of requestsToLeader) resolve(reply);
     }
   }
 }

@@ -28,6 +28,10 @@ interface CallWithCredentials {
 /** Who has sent a request, and from where. */
 export type Origin = Required<Pick<Sender, 'credentials' | 'forwardedFor'>>;
 
+/**
+ * The credentials of each connection that has a client certificate. `certificateOf` builds such a
+ * credentials string from a username.
+ */
 const certificateCredentials = new WeakMap<Duplex, string>();
 
 export function recordCertificate(
@@ -38,6 +42,12 @@ export function recordCertificate(
   certificateCredentials.set(connection, certificateOf(usernameOf(certificate)));
 }
 
+/**
+ * Returns the credentials from the first case that applies:
+ *   1. There is an `Authorization`. A password in it is tied to the client's address.
+ *   2. A proxy is trusted to identify clients. Only its SPIFFE ID counts, if it sends one.
+ *   3. Otherwise the connection's own certificate counts, if it has one.
+ */
 export function connectionCredentials(
   connection: Duplex,
   authorization: string | undefined,

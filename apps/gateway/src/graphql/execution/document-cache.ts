@@ -49,8 +49,9 @@ export class DocumentCache {
     const { bytes } = document;
     const prepared = document.prepare(operationName, variables);
     if (document.bytes > bytes) {
-      // `prepare` has added a plan, as it always does for a new document. Reinsert the document,
-      // because the cache measures an entry only on insertion.
+      // The document has grown, because `prepare` has added a plan. A new document always grows, so
+      // this is also where it first enters the cache. A cached one must be reinserted, because the
+      // cache measures an entry only on insertion.
       this.#documents.delete(text);
       this.#documents.set(text, document);
     }

@@ -39,15 +39,16 @@ function collect({ fieldNodes, fragments }: FieldInfo): SelectedFields {
     fields.filter((each) => each.name.value === name).flatMap(fieldsOf);
   const fieldsOf = ({ selectionSet }: FieldNode): readonly FieldNode[] =>
     fieldsIn(selectionSet, fragments);
-  const page = fieldNodes.flatMap(fieldsOf);
-  const entries = [
-    ...subfieldsOf(page, 'nodes'),
-    ...subfieldsOf(subfieldsOf(page, 'edges'), 'node'),
+  const ownFields = fieldNodes.flatMap(fieldsOf);
+  // A page offers its entries in two forms: `nodes { … }` and `edges { node { … } }`.
+  const entryFields = [
+    ...subfieldsOf(ownFields, 'nodes'),
+    ...subfieldsOf(subfieldsOf(ownFields, 'edges'), 'node'),
   ];
   const namesOf = (fields: readonly FieldNode[]) => [
     ...new Set(fields.map(({ name }) => name.value)),
   ];
-  return { own: namesOf(page), ofEntries: namesOf(entries) };
+  return { own: namesOf(ownFields), ofEntries: namesOf(entryFields) };
 }
 
 function fieldsIn(set: SelectionSetNode | undefined, fragments: Fragments): readonly FieldNode[] {

@@ -1,4 +1,7 @@
-/** Resolves the fields of leases and locks. */
+/**
+ * Resolves the fields of leases and locks. The `find…` queries return null where the plain ones
+ * fail because nothing is found. For a lock that failure is KEY_NOT_FOUND, the default of `orNull`.
+ */
 import type { ReplyOf } from '@kvstore/api';
 import { Args, Context, Mutation, Query, Resolver } from '@nestjs/graphql';
 import { orNull } from './or-null.ts';

@@ -1,4 +1,7 @@
-/** The value of an input, which is given as text, as JSON or as bytes. A null field counts as absent. */
+/**
+ * The value of an input, which is given as text, as JSON or as bytes. A null field counts as
+ * absent, except that `json: null` without another value is refused.
+ */
 import { JSON_CONTENT_TYPE } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
 import { checkedText } from '../messages.ts';

@@ -16,10 +16,13 @@ const CREDENTIAL_NAME =
  * `headers.authorization`, count only if the handshake had none.
  */
 export function withCredentials(sender: Sender, parameters: ConnectionParams): Sender {
-  const given = sender.credentials === undefined ? valuesNamed(/^authorization$/i, parameters) : [];
-  const authorization = [parameters['Authorization'], parameters['authorization'], ...given].find(
-    (value) => typeof value === 'string',
-  );
+  const fallbacks =
+    sender.credentials === undefined ? valuesNamed(/^authorization$/i, parameters) : [];
+  const authorization = [
+    parameters['Authorization'],
+    parameters['authorization'],
+    ...fallbacks,
+  ].find((value) => typeof value === 'string');
   if (authorization === undefined) return sender;
   return { ...sender, credentials: messageCredentials(sender, authorization) };
 }
@@ -32,6 +35,7 @@ export function hasCredentialParameter(parameters: ConnectionParams): boolean {
   return valuesNamed(CREDENTIAL_NAME, parameters).some(Boolean);
 }
 
+/** Returns the values whose names match, from the top level of the payload and then from its `headers`. */
 function valuesNamed(pattern: RegExp, parameters: ConnectionParams): unknown[] {
   const { headers } = parameters;
   const hasHeaders = typeof headers === 'object' && headers !== null && !Array.isArray(headers);

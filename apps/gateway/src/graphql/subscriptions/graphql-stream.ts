@@ -16,22 +16,25 @@ const NEXT = Buffer.from('event: next\ndata: ');
 const EVENT_END = Buffer.from('\n\n');
 
 export class GraphqlStream implements Subscriber {
+  /** The client's HTTP call, which opened this stream. */
   readonly sender: HttpCall;
   readonly outbox: Outbox;
-  readonly #parts: SubscriptionParts;
+  readonly #dependencies: SubscriptionParts;
   readonly #response: EventResponse;
 
   constructor(call: HttpCall, parts: SubscriptionParts) {
     this.sender = call;
-    this.#parts = parts;
+    this.#dependencies = parts;
     this.#response = new EventResponse(call.request, call.reply);
     this.outbox = new Outbox(this.#response);
   }
 
   /** Throws only before anything is sent. */
   async subscribe(prepared: Prepared, extensions: unknown): Promise<void> {
-    const subscription = new Subscription(this.#parts, prepared, this);
-    const caller = await this.#parts.service.calls.authenticateWatcher(this.sender.credentials);
+    const subscription = new Subscription(this.#dependencies, prepared, this);
+    const caller = await this.#dependencies.service.calls.authenticateWatcher(
+      this.sender.credentials,
+    );
     // Write an SSE comment to flush the headers now, because the watch may have to wait for the
     // store.
     this.#response.write(':\n\n');
@@ -64,16 +67,21 @@ export class GraphqlStream implements Subscriber {
     await finished(this.sender.reply.raw).catch(() => undefined);
   }
 
+  /** Sends the error as the last result, and completes the stream. */
   fail(cause: unknown): void {
     this.complete(
-      resultJson(refusalErrors(cause, this.#parts.service.calls, this.sender.requestId)),
+      resultJson(refusalErrors(cause, this.#dependencies.service.calls, this.sender.requestId)),
     ).catch((error: unknown) => {
       // `failureOf` is called only to log an unexpected error.
-      this.#parts.service.calls.failureOf(error, this.sender.requestId);
+      this.#dependencies.service.calls.failureOf(error, this.sender.requestId);
       this.#response.disconnect();
     });
   }
 
+  /**
+   * Ends the stream without `complete`, so that the client reconnects. The reason is sent as an SSE
+   * comment.
+   */
   askToReconnect({ code }: Failure): void {
     this.#response.write(`: ${code}: connect again\n\n`);
     this.#response.end();

@@ -21,12 +21,12 @@ export function declaredRoute<Name extends DeclaredName | 'List' | 'Transaction'
 ): Endpoint<HttpCall> {
   const { request: schema } = operationOf(name);
   const send = replySender(name, route);
-  const decode = requestDecoder<InputOf<Name>>(schema, route);
+  const decodeRequest = requestDecoder<InputOf<Name>>(schema, route);
   const fail = (call: HttpCall, why: Failure): void => answerProblem(call, why, route);
   return calls.endpoint('rest', name, {
     decode(call: HttpCall) {
       requireJson(call.field('accept'));
-      return decode(call);
+      return decodeRequest(call);
     },
     encode: ({ request, reply, valueForm }, output, _input, context) =>
       send(new NodeExchange(request, reply), output, context, valueForm),
@@ -40,7 +40,9 @@ export function declaredRoute<Name extends DeclaredName | 'List' | 'Transaction'
  */
 export function answerProblem(call: HttpCall, why: Failure, { path, method }: Route): void {
   const { raw } = call.reply;
+  // Once the response has begun, only a broken connection can signal the failure.
   if (raw.headersSent) return void raw.destroy();
+  // Take the response over from Fastify, to write it directly.
   call.reply.hijack();
   // A failed precondition has the default status 412. If `why.http` sets another status, the
   // failure is not about a precondition.

@@ -31,10 +31,13 @@ export async function streamEntries(
   });
   response.flushHeaders();
   for await (const lines of method === 'HEAD' ? [] : parts(valueForm)) {
-    const isFull = response.destroyed || (lines.length > 0 && !response.write(lines));
-    if (isFull && !(await waitForDrain(response, STALL_MS_MAX))) {
+    // A destroyed response counts as blocked too: `waitForDrain` then returns false, which ends the
+    // listing.
+    const isBlocked = response.destroyed || (lines.length > 0 && !response.write(lines));
+    if (isBlocked && !(await waitForDrain(response, STALL_MS_MAX))) {
       throw new FailureException(failure('REQUEST_TIMEOUT', 'The client stopped reading.'));
     }
+    // Let other requests run between the parts.
     await setImmediate();
   }
   response.end();

@@ -30,12 +30,14 @@ export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
   const postRoutes = new Map(
     OPERATIONS.map((name) => [(operationOf(name).routes[0] as Route).path, hotRoute(calls, name)]),
   );
-  const list = hotRoute(calls, 'List');
-  const index = hotRoute(calls, 'IndexQuery', (target) => ({
+  const listEndpoint = hotRoute(calls, 'List');
+  const indexEndpoint = hotRoute(calls, 'IndexQuery', (target) => ({
     name: INDEX_TARGET.exec(target)?.[1],
   }));
   return {
     ...others,
+    // A method's own prefix overrides `others.prefix`. The prefix is only a first filter, after
+    // which `serves` decides.
     methods: {
       ...others.methods,
       GET: { body: false, prefix: '/api/v1/' },
@@ -47,13 +49,16 @@ export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
       if (INDEX_TARGET.test(target)) return true;
       return pathOf(target) === LIST.path && !wantsStream(head.field('accept'));
     },
+    // Gets only the requests that `serves` has accepted, so the last case is the listing.
     handler: (request) => {
       const { method, target } = request;
-      const post = method === 'POST' ? postRoutes.get(pathOf(target)) : undefined;
-      if (post !== undefined) calls.serve(post, new HotExchange(request, pathOf(target)));
+      const postEndpoint = method === 'POST' ? postRoutes.get(pathOf(target)) : undefined;
+      if (postEndpoint !== undefined)
+        calls.serve(postEndpoint, new HotExchange(request, pathOf(target)));
       else if (target.startsWith(others.prefix)) others.handler(request);
-      else if (INDEX_TARGET.test(target)) calls.serve(index, new HotExchange(request, INDEX_ROUTE));
-      else calls.serve(list, new HotExchange(request, LIST.path));
+      else if (INDEX_TARGET.test(target))
+        calls.serve(indexEndpoint, new HotExchange(request, INDEX_ROUTE));
+      else calls.serve(listEndpoint, new HotExchange(request, LIST.path));
     },
   };
 }

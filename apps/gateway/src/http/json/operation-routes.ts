@@ -24,12 +24,14 @@ export function operationRoutes(calls: Calls): Type {
     for (const [i, route] of operationOf(name).routes.entries()) {
       const serve = endpointOf(calls, name, route);
       const value = (request: HttpRequest, reply: HttpReply) => serve(new HttpCall(request, reply));
-      const [{ prototype }, key] = [Routes, `${name}${i}`];
-      // Add the handler as a controller method, and apply Nest's decorators to it by hand.
-      Object.defineProperty(prototype, key, { value });
-      METHODS[route.method](routerPath(route.path))(prototype, key, { value });
-      Req()(prototype, key, 0);
-      Res()(prototype, key, 1);
+      const [{ prototype }, methodName] = [Routes, `${name}${i}`];
+      // Add the handler as a controller method, and apply Nest's decorators to it by hand. The
+      // result equals `@Get(path) method(@Req() request, @Res() reply)`, or the same for another
+      // HTTP method.
+      Object.defineProperty(prototype, methodName, { value });
+      METHODS[route.method](routerPath(route.path))(prototype, methodName, { value });
+      Req()(prototype, methodName, 0);
+      Res()(prototype, methodName, 1);
     }
   }
   return Routes;
@@ -43,9 +45,9 @@ function endpointOf(
   if (name === 'List') return listRoute(calls, route);
   const serve = declaredRoute(calls, name, route);
   if (name !== 'Patch') return serve;
-  const shared = operationOf('SetTtl').routes.find(({ path }) => path === route.path);
-  if (shared === undefined) return serve;
-  const setTtl = declaredRoute(calls, 'SetTtl', shared);
+  const setTtlRoute = operationOf('SetTtl').routes.find(({ path }) => path === route.path);
+  if (setTtlRoute === undefined) return serve;
+  const setTtl = declaredRoute(calls, 'SetTtl', setTtlRoute);
   // A PATCH request that carries a patch changes the value. Without a patch, it changes only the
   // time to live.
   return (call) => (hasPatch(call) ? serve(call) : setTtl(call));

@@ -14,7 +14,7 @@ const UNCHECKED_BYTES_MAX = 64 * 1024;
 /** Numbers inside members named `exactMember` keep their full precision (see `parseJson`). */
 export function readJson(bytes: Uint8Array, exactMember?: string): unknown {
   if (bytes.length > UNCHECKED_BYTES_MAX) {
-    const levels = levelsIn(decodeAscii(bytes));
+    const levels = levelsIn(decodeForDepthCheck(bytes));
     if (levels > NESTING_MAX) {
       throw new FieldError(
         `The body has ${levels} levels of nesting, the limit is ${NESTING_MAX}.`,
@@ -29,7 +29,7 @@ export function readJson(bytes: Uint8Array, exactMember?: string): unknown {
  * Latin-1. Latin-1 garbles the non-ASCII characters of UTF-8. That is harmless, because the
  * brackets and quotes of JSON are ASCII.
  */
-function decodeAscii(bytes: Uint8Array): string {
+function decodeForDepthCheck(bytes: Uint8Array): string {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return new TextDecoder('utf-16le').decode(bytes);
   if (first === 0xfe && second === 0xff) return new TextDecoder('utf-16be').decode(bytes);

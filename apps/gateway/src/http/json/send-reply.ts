@@ -39,6 +39,7 @@ export function replySender(name: OperationName, route: Route): SendReply {
     const fields = `${JSON_HEADER_LINES}${revisionLines(reply, route)}${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
     const pieces = () => piecesOfReply(schema, reply, route, form);
     const sending = sendJson(exchange, { status: 200, fields, pieces, isWrite }, context);
+    // A `ListPage` holds buffers, which are released once it has been sent.
     if (!(reply instanceof ListPage)) return sending;
     return sending instanceof Promise ? sending.then(() => reply.release()) : reply.release();
   };
@@ -60,6 +61,10 @@ function piecesOfReply(
   );
 }
 
+/**
+ * Returns the header lines for a reply that has a revision: `kv-revision`, and for a single key
+ * also `etag`. The ETag is the key's `mod_revision`, or else the reply's `revision`.
+ */
 function revisionLines(reply: object, { path }: Route): string {
   const { revision, mod_revision: modRevision = revision } = reply as {
     readonly revision?: unknown;

@@ -43,6 +43,10 @@ function checkNamespaces(body: Fields): void {
   }
 }
 
+/**
+ * Replaces a symbol in `op` by its name. Moves a numeric or boolean `value` to the declared field
+ * `number` (a boolean as 0 or 1), unless that field is given too.
+ */
 function normalizeComparison(body: unknown, index: number): unknown {
   if (!isObject(body)) return body;
   const { op, value, ...others } = body;

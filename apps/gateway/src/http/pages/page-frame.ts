@@ -16,7 +16,10 @@ import { answerBytes } from '../json-answer.ts';
 
 export interface FramedPage {
   readonly path: keyof typeof TITLES;
-  /** File names, served under `docs/`. */
+  /**
+   * The names of the page's stylesheet and script files, which are served under `docs/`. In
+   * contrast, the fields `style` and `script` below hold inline CSS and JavaScript.
+   */
   readonly files: { readonly style: string; readonly script: string };
   readonly style: string;
   readonly script: string;
@@ -43,6 +46,8 @@ export async function answerFramedPage(
   { cluster, version }: GatewayIdentity,
   { path, files, style, script, body }: FramedPage,
 ): Promise<void> {
+  // Take only the `:root` rule from the console's stylesheet. That rule defines the colour
+  // variables.
   const [colours = ''] =
     /:root\{[^}]*\}/.exec(await readFile(new URL('console.css', ASSETS_DIR), 'utf8')) ?? [];
   const nonce = randomBytes(16).toString('base64');

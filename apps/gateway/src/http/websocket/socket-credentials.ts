@@ -10,6 +10,10 @@ import { type Origin, originOfRequest } from '../../tls/client-certificate.ts';
 
 const SECRET = /^kvstore\.(bearer|basic)\./;
 
+/**
+ * Returns the sender's credentials and forwarded address. The result has nothing to do with the
+ * `Origin` header.
+ */
 export function originOfSocket(request: IncomingMessage): Origin {
   return originOfRequest(request, authorizationOf(request));
 }

@@ -13,6 +13,10 @@ export const GRAPHQL_PROTOCOL = 'graphql-transport-ws';
 
 /** Large enough for a GraphQL document of 64 Ki characters. */
 const MESSAGE_BYTES_MAX = 256 * 1024;
+/**
+ * The interval at which each socket pings its peer, or closes if it has been silent or idle for too
+ * long.
+ */
 const TICK_MS = 20_000;
 const GOING_AWAY = 1001;
 
@@ -20,7 +24,7 @@ const GOING_AWAY = 1001;
 export type SocketHandlerFactory = (socket: OpenSocket) => SocketHandler;
 
 export class WebSockets {
-  readonly #open = new Set<OpenSocket>();
+  readonly #sockets = new Set<OpenSocket>();
   readonly #onError: (error: unknown) => void;
   readonly #tickMs: number;
   #server: Promise<WebSocketServer> | undefined;
@@ -34,7 +38,7 @@ export class WebSockets {
   }
 
   get size(): number {
-    return this.#open.size;
+    return this.#sockets.size;
   }
 
   /** Upgrades an HTTP request to a WebSocket, and attaches a handler from `handlerFactory`. */
@@ -48,15 +52,24 @@ export class WebSockets {
     // process.
     connection.on('error', () => connection.destroy());
     try {
-      const [server, create] = await Promise.all([(this.#server ??= newServer()), handlerFactory]);
+      const [server, createHandler] = await Promise.all([
+        (this.#server ??= newServer()),
+        handlerFactory,
+      ]);
       server.handleUpgrade(request, connection, head, (socket) => {
-        const given = request.headers[REQUEST_ID_HEADER];
-        const id = requestIdOf(typeof given === 'string' ? given : undefined);
-        const open = new OpenSocket(socket, connection, id, originOfSocket(request), this.#onError);
-        this.#add(open);
-        connection.on('close', () => this.#remove(open));
-        open.setHandler(create(open));
-        if (this.#isStopped) open.close(GOING_AWAY, STOPPING);
+        const givenRequestId = request.headers[REQUEST_ID_HEADER];
+        const id = requestIdOf(typeof givenRequestId === 'string' ? givenRequestId : undefined);
+        const openSocket = new OpenSocket(
+          socket,
+          connection,
+          id,
+          originOfSocket(request),
+          this.#onError,
+        );
+        this.#add(openSocket);
+        connection.on('close', () => this.#remove(openSocket));
+        openSocket.setHandler(createHandler(openSocket));
+        if (this.#isStopped) openSocket.close(GOING_AWAY, STOPPING);
       });
     } catch (error) {
       connection.destroy();
@@ -70,22 +83,22 @@ export class WebSockets {
    */
   stop(graceMs: number): void {
     this.#isStopped = true;
-    for (const socket of this.#open) socket.close(GOING_AWAY, STOPPING);
+    for (const socket of this.#sockets) socket.close(GOING_AWAY, STOPPING);
     setTimeout(() => {
-      for (const socket of this.#open) socket.disconnect();
+      for (const socket of this.#sockets) socket.disconnect();
     }, graceMs).unref();
   }
 
   #add(socket: OpenSocket): void {
-    this.#open.add(socket);
+    this.#sockets.add(socket);
     this.#ticker ??= setInterval(() => {
-      for (const each of this.#open) each.tick();
+      for (const each of this.#sockets) each.tick();
     }, this.#tickMs).unref();
   }
 
   #remove(socket: OpenSocket): void {
-    this.#open.delete(socket);
-    if (this.#open.size > 0) return;
+    this.#sockets.delete(socket);
+    if (this.#sockets.size > 0) return;
     clearInterval(this.#ticker);
     this.#ticker = undefined;
   }

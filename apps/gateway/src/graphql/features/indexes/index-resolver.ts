@@ -29,6 +29,8 @@ export class IndexResolver {
     const { own: pageFields, ofEntries } = askedFields(info);
     const countAt = (revision: unknown) =>
       context.run('IndexQuery', { ...args, revision, countOnly: true });
+    // Skip reading the page if only its count is needed. With a cursor (`after`), the page is still
+    // read, because it determines the revision at which to count.
     if (pageFields.includes('totalCount') && needsOnlyCount(pageFields) && !args['after']) {
       const { count, revision } = await countAt(args['revision']);
       return { totalCount: count, revision };
@@ -52,6 +54,8 @@ export class IndexResolver {
     return {
       ...connection,
       revision,
+      // `endCursor` is a function. GraphQL calls it, like `totalCount`, only if the field is
+      // selected.
       nextCursor: next && connection.pageInfo.endCursor,
       totalCount: async () => (await countAt(revision)).count,
     };
