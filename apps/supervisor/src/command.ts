@@ -160,25 +160,26 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   const { processes, gateways } = state;
   const services = processes.filter(({ app }) => app !== App.nats);
   const admin = new AdminClient(gateways);
-  // True if the running supervisor is from the first release. That supervisor lacks the requests
-  // `take-build` (copy a new build) and `renew` (restart processes with it), but a plain stop and
-  // start picks up whatever is built in its checkout.
+  // Set by `adoptBuild` below, and read by `renew`. True if the running supervisor is from the
+  // first release. That supervisor lacks the requests `take-build` (copy a new build) and `renew`
+  // (restart processes with it), but a plain stop and start picks up whatever is built in its
+  // checkout.
   let isLegacySupervisor = false;
   await upgradeCluster({
     processes: services,
     timeoutMs,
     async adoptBuild() {
-      // On `take-build`, the running supervisor copies the new package into `cluster/`. An older
-      // supervisor (commit 540eda48) leaves the native addons out of that copy. So put the addons
-      // in `cluster/node_modules`, where Node.js finds them when it searches the copy's parent
-      // folders.
+      // On `take-build`, the running supervisor copies the new package into `cluster/`. A
+      // supervisor built from commit 540eda48 understands the request, but leaves the native addons
+      // out of that copy. So put the addons in `cluster/node_modules`, where Node.js finds them
+      // when it searches the copy's parent folders.
       copyAddons(join(PACKAGE_ROOT, 'package.json'), join(dataDir, 'cluster'));
       const request = { kind: 'take-build', node: process.execPath, root: PACKAGE_ROOT } as const;
       const reply = await askSupervisor(join(dataDir, 'cluster'), request);
       if (reply?.kind === 'done') return reply.outdated as Outdated;
       isLegacySupervisor = reply?.reason === NOT_UNDERSTOOD.reason;
-      // Treat every service as outdated (`older`), and none as restarted by an earlier upgrade
-      // (`last`).
+      // A legacy supervisor cannot say which processes are outdated. So list every service as
+      // outdated (`older`), and none as restarted by an earlier upgrade (`last`).
       if (isLegacySupervisor) return { older: services.map(({ name }) => name), last: [] };
       throw new CommandError(reply?.reason ?? 'the cluster has stopped');
     },

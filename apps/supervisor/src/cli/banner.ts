@@ -15,24 +15,27 @@ export function banner(
   seconds: number,
 ): string {
   const { processes, gateways, nats, dataDir } = plan;
-  const [first] = gateways;
-  const { origin, curlOption } = certifiedOrigin(first?.http ?? '', first?.cert_file);
-  const nodes = processes.filter(({ app }) => app === App.consensus || app === App.node).length;
+  const [firstGateway] = gateways;
+  // The console link and the curl example use the first gateway, under a host name that its
+  // certificate covers.
+  const { origin, curlOption } = certifiedOrigin(firstGateway?.http ?? '', firstGateway?.cert_file);
+  const nodeCount = processes.filter(({ app }) => app === App.consensus || app === App.node).length;
   const metricsOf = new Map(processes.map(({ name, metrics }) => [name, metrics]));
-  const count = `${counted(nodes, 'node')}, ${counted(gateways.length, 'gateway')}`;
-  const addGateway = layout === 'services' ? 'add gateway, ' : '';
+  const count = `${counted(nodeCount, 'node')}, ${counted(gateways.length, 'gateway')}`;
+  const addGatewayHint = layout === 'services' ? 'add gateway, ' : '';
   return [
     `kvstore cluster ${cluster} is ready after ${seconds.toFixed(1)} s: ${count}, ` +
       `${nats.length === 0 ? '' : `${counted(nats.length, 'nats-server')}, `}data in ${dataDir}`,
+    // A gateway that is part of a node's process is listed under the node's name.
     ...gateways.map(
       ({ name, node = name, http, grpc, etcd }) =>
         `  ${node}  REST ${http}  gRPC ${grpc}${etcd ? `  etcd ${etcd}` : ''}  metrics ${metricsOf.get(node) ?? '-'}`,
     ),
     ...nats.map(({ name, url }) => `  ${name}     ${url}`),
     `  console    ${origin}/`,
-    `  try        curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${curlOption}${certificateOption(first?.ca_file ?? first?.cert_file)}${clientOption(first?.client)}${tokenOption(first?.auth_token_file)}${shellWord(`${origin}/api/v1/keys/greeting`)}`,
+    `  try        curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${curlOption}${certificateOption(firstGateway?.ca_file ?? firstGateway?.cert_file)}${clientOption(firstGateway?.client)}${tokenOption(firstGateway?.auth_token_file)}${shellWord(`${origin}/api/v1/keys/greeting`)}`,
     ...(hasBackupDestination ? [] : [NO_BACKUPS]),
-    `  processes  ${clusterCommand(dataDir, 'status')} (also: start NAME, stop NAME, members, add, remove NODE, ${addGateway}replace NODE, transfer NODE, priority NODE N)`,
+    `  processes  ${clusterCommand(dataDir, 'status')} (also: start NAME, stop NAME, members, add, remove NODE, ${addGatewayHint}replace NODE, transfer NODE, priority NODE N)`,
     '  stop       Ctrl-C',
     '',
   ].join('\n');

@@ -29,6 +29,7 @@ export interface GatewayCommands {
 const POLL_MS = 100;
 const READY_MS_MAX = 60_000;
 
+/** Has the supervisor start a gateway, and polls that gateway until it is ready. */
 export async function addGateway(
   commands: GatewayCommands,
   requestedName: string | undefined,
@@ -36,16 +37,16 @@ export async function addGateway(
 ): Promise<void> {
   const { name, state } = await commands.addGateway(requestedName);
   const gateway = state.gateways.find((each) => each.name === name);
-  const process = state.processes.find((each) => each.name === name);
+  const gatewayProcess = state.processes.find((each) => each.name === name);
   if (gateway === undefined) throw new CommandError(`${name} was removed meanwhile`);
   commands.progress(`${name} runs`);
   const deadline = performance.now() + timeoutMs;
   for (;;) {
-    const why = await notReady(gateway);
-    if (why === undefined) break;
+    const whyNotReady = await notReady(gateway);
+    if (whyNotReady === undefined) break;
     if (performance.now() > deadline) {
       throw new CommandError(
-        `${name} is not ready after ${timeoutMs / 1_000} s: ${why}. Its log: ${process?.log}`,
+        `${name} is not ready after ${timeoutMs / 1_000} s: ${whyNotReady}. Its log: ${gatewayProcess?.log}`,
       );
     }
     await pause(POLL_MS);
@@ -53,12 +54,13 @@ export async function addGateway(
   await commands.notifyGatewayAdded(name);
   const { http, grpc, etcd } = gateway;
   commands.progress(
-    `${name} is ready  REST ${http}  gRPC ${grpc}${etcd ? `  etcd ${etcd}` : ''}  metrics ${process?.metrics}`,
+    `${name} is ready  REST ${http}  gRPC ${grpc}${etcd ? `  etcd ${etcd}` : ''}  metrics ${gatewayProcess?.metrics}`,
   );
 }
 
 export async function removeGateway(commands: GatewayCommands, name: string): Promise<void> {
   const names = await commands.gateways();
+  // Announce the stop only if it will happen: the supervisor refuses to remove the only gateway.
   if (names.includes(name) && names.length > 1) {
     commands.progress(`${name} answers 503 to /readyz, and stops in a few seconds`);
   }

@@ -21,7 +21,7 @@ export interface GatewayAnswer {
 
 export type GatewayTarget = Omit<GatewayEntry, 'name' | 'grpc'>;
 
-/** Returns undefined if there is no answer within the timeout. */
+/** Returns undefined if the request fails, or there is no answer within the timeout. */
 export async function askGateway(
   gateway: GatewayTarget,
   { method, path, body, timeoutMs }: GatewayRequest,
@@ -56,6 +56,7 @@ function tlsOptions(certFile: string, client: GatewayEntry['client']): RequestOp
     protocol: 'https:',
     // Fall back to an empty list, because undefined would trust all default authorities of Node.js.
     ca: tryRead(() => new X509Certificate(readFileSync(certFile)).toString()) ?? [],
+    // Lets the gateway's certificate be the trust anchor, although it may not be self-signed.
     allowPartialTrustChain: true,
     checkServerIdentity: () => undefined,
     ...(client && {

@@ -92,6 +92,7 @@ export function writeClusterFile(dataDir: string, state: ClusterState): void {
   }
 }
 
+/** Overwrites the file without emptying it first, so that its preallocated space is reused. */
 function writeInPlace(path: string, bytes: Uint8Array): void {
   const file = openSync(path, constants.O_RDWR | constants.O_CREAT);
   try {

@@ -58,7 +58,11 @@ export class ClusterTls {
   }
 }
 
-/** The names and addresses by which others can reach a server that listens on `host`. */
+/**
+ * The names and addresses by which others can reach a server that listens on `host`. An IPv6 zone
+ * such as `%eth0` is removed from `host`. For a wildcard host, loopback addresses and link-local
+ * IPv6 addresses (which have a `scopeid`) are left out.
+ */
 function namesOf(host: string): readonly string[] {
   if (!ALL_ADDRESSES.includes(host)) return [host.replace(/%.*/, '')];
   const addresses = Object.values(networkInterfaces()).flatMap((each) => each ?? []);

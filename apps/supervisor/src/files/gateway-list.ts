@@ -26,6 +26,7 @@ export function gatewayName(number: number): string {
 /** Throws `CommandError` if `name` is not the name of a gateway. */
 export function gatewayNumber(name: string): number {
   const number = Number(GATEWAY_NAME.exec(name)?.[1]);
+  // A name that does not match gives NaN, which fails this test.
   if (number <= GATEWAYS_MAX) return number;
   throw new CommandError(
     `"${name}" is not a gateway: gateways are called gateway-1 to gateway-${GATEWAYS_MAX}`,

@@ -40,7 +40,8 @@ export function copyBuild({ node, root }: Build, to: string): void {
   }
   copyAddons(join(root, 'package.json'), to);
   try {
-    // Link Node.js too, because `npm ci` deletes a checkout's Node.js before reinstalling it.
+    // In a checkout, Node.js is outside the package. Link it too, because `npm ci` deletes it
+    // before reinstalling it.
     if (isInCheckout(root)) linkSync(node, join(to, 'node'));
   } catch {
     // Linking fails for the system's Node.js, or across disks. The build then uses the original
@@ -65,6 +66,8 @@ export function copyAddons(importer: string, to: string, names: readonly string[
     const { optionalDependencies = {} } = JSON.parse(readFileSync(manifest, 'utf8')) as {
       optionalDependencies?: object;
     };
+    // An addon's platform binaries are its optional dependencies. Those that are not installed are
+    // skipped.
     copyAddons(realpathSync(manifest), to, Object.keys(optionalDependencies));
   }
 }

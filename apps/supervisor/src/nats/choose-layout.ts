@@ -10,11 +10,14 @@ import { findNatsServer, HOW_TO_INSTALL_NATS, type NatsSearch } from './nats-bin
 
 export interface ChosenLayout {
   readonly options: ClusterOptions;
-  /** Absent if the cluster runs no nats-server. */
+  /** The path of the nats-server binary. Absent if the cluster runs no nats-server. */
   readonly natsServer?: string;
 }
 
-/** Throws `CommandError`. */
+/**
+ * `options.nats` is the number of nats-servers to run. `isLayoutGiven` is true if the user passed
+ * `--layout`, `--nats` or `--gateways`. Throws `CommandError`.
+ */
 export function chooseLayout(
   { options, isLayoutGiven }: RunCommand,
   search: NatsSearch,

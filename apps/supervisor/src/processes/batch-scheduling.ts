@@ -10,7 +10,8 @@ import type { Program } from './supervised-process.ts';
 
 /**
  * Prefixes the program with `chrt`, which is looked up in `path` (the value of PATH). `chrt`
- * replaces itself with the program, so the pid stays the same.
+ * replaces itself with the program, so the pid stays the same. The argument 0 is the static
+ * priority, which must be 0 for SCHED_BATCH.
  */
 export function batchScheduled(program: Program, path: string | undefined): Program {
   const chrt = isLinux() ? findExecutable('chrt', directoriesOf(path)) : undefined;

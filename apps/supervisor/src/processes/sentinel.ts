@@ -32,7 +32,7 @@ export class Sentinel {
     this.#shell?.stdin?.write(`${groups.join(' ')}\n`);
   }
 
-  /** Lets the sentinel exit without killing anything. */
+  /** Lets the sentinel exit without killing anything: sends an empty list, then closes the pipe. */
   release(): void {
     this.#released = true;
     this.#shell?.stdin?.end('\n');
@@ -41,6 +41,7 @@ export class Sentinel {
   #spawn(): void {
     this.#shell = undefined;
     if (this.#released) return;
+    // The first argument after the script becomes the shell's `$0`, so it is not among the groups.
     const name = 'kvstore-cluster-sentinel';
     let shell: ChildProcess;
     try {
