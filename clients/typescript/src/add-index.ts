@@ -55,15 +55,15 @@ export async function addIndex(
   checkName(name, 'the name of the index');
   checkOptions(options, INDEX_RULES);
   const { fields, prefix = '', unique = false, onProgress, signal } = options;
-  const given = callOptionsOf(options);
-  let { index = {} } = await call('IndexAdd', { name, fields, prefix, unique }, given);
-  const settings = (): string => JSON.stringify([index.fields, index.prefix, index.unique]);
-  const added = settings();
+  const callOptions = callOptionsOf(options);
+  let { index = {} } = await call('IndexAdd', { name, fields, prefix, unique }, callOptions);
+  const currentSettings = (): string => JSON.stringify([index.fields, index.prefix, index.unique]);
+  const addedSettings = currentSettings();
   while (index.state === 'building') {
     onProgress?.(index.keys ?? 0);
     await sleep(POLL_MS, signal);
-    ({ index = {} } = await call('IndexGet', { name }, given));
-    if (settings() !== added) {
+    ({ index = {} } = await call('IndexGet', { name }, callOptions));
+    if (currentSettings() !== addedSettings) {
       throw new KvError(
         'CONDITION_FAILED',
         `Another client has replaced the index ${name} during its build.`,

@@ -1,5 +1,6 @@
 /**
- * Calls on one key take effect in the order in which they were made.
+ * Makes the calls on one key take effect in the order in which they were made. Each call declares
+ * its keys in a `Claim`, and waits in a queue for each of them.
  *
  * Invariants
  *   1. a write starts when all earlier calls on its keys have ended, a read when all earlier writes
@@ -34,8 +35,8 @@ export interface Claim {
  */
 export interface Position {
   /**
-   * Awaits a user callback while keeping the position. A callback that awaits another call on the
-   * same key would deadlock, so the position is given up after at most `HOLD_MS`.
+   * Awaits the result of a user callback while keeping the position. A callback that awaits another
+   * call on the same key would deadlock, so the position is given up after at most `HOLD_MS`.
    */
   hold<Result>(pending: Result | PromiseLike<Result>): Promise<Result>;
   /** Runs `job` at once if the position is still held. Otherwise `job` goes to the back of the queue. */
@@ -65,7 +66,10 @@ interface NamespaceQueues {
 export class CallOrder {
   readonly #transport: Transport;
   readonly #pendingByNamespace = new Map<string, NamespaceQueues>();
-  /** Multi-step calls, which may continue after giving up their position. */
+  /**
+   * The unfinished multi-step calls. `settled` cannot find them all in the queues, because such a
+   * call may continue after giving up its position.
+   */
   readonly #multiStepCalls = new PendingCalls();
 
   constructor(transport: Transport) {
@@ -131,6 +135,7 @@ export class CallOrder {
       return steps({
         hold: async (pending) => {
           if (!isThenable(pending)) return pending;
+          // Give up the position before the calls that wait behind it reach the client's timeout.
           const timer = setTimeout(onHoldTimeout, Math.min(HOLD_MS, this.#transport.timeoutMs / 2));
           try {
             return await pending;
@@ -176,6 +181,7 @@ export class CallOrder {
     this.#pendingByNamespace.set(namespace, pending);
     const { promise: completion, resolve } = deferred<void>();
     const earlier: Completion[] = [];
+    // Adds the conflicting calls of one key to `earlier`.
     const waitBehind = ({ write, reads }: Queue): void => {
       // A call that names a key twice must not wait for its own completion.
       if (write !== undefined && write !== completion) earlier.push(write);

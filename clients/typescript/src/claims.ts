@@ -42,6 +42,8 @@ export function claimOf(
   }
   const writes = WRITES.has(name);
   if (!writes && !READS.has(name)) return undefined;
+  // Each item is a key, or an object with a `key`. The request itself is the first item, because a
+  // single-key request has its `key` at the top level.
   const items = [fields, ...LISTS.flatMap((list) => fields[list] ?? [])];
   const keys = items.map((item) =>
     typeof item === 'object' ? (item as Fields | null)?.['key'] : item,

@@ -29,6 +29,7 @@ const QUERY = `query ($key: String!, $namespace: String, $revision: BigInt) {
 
 export class LargeValues {
   readonly #transport: Transport;
+  /** Limits how many values are read into memory at once. */
   readonly #concurrencySlots: Slots;
 
   constructor(transport: Transport, slots: Slots) {
@@ -42,14 +43,14 @@ export class LargeValues {
     options: ReadOptions & { readonly revision?: number | undefined } = {},
   ): Promise<Entry> {
     if (entry.hasValue) return entry;
-    const json = entry.toJSON();
+    const entryJson = entry.toJSON();
     const call = callOptionsOf(options);
-    const parts = () => this.#readParts(json, call, options.revision);
-    if (options.omitLarge === true) return new Entry(json, { parts });
+    const parts = () => this.#readParts(entryJson, call, options.revision);
+    if (options.omitLarge === true) return new Entry(entryJson, { parts });
     return this.#concurrencySlots.run(async () => {
       const all: Uint8Array[] = [];
       for await (const part of parts()) all.push(part);
-      return new Entry(json, { bytes: joined(all, entry.size) });
+      return new Entry(entryJson, { bytes: joined(all, entry.size) });
     });
   }
 
@@ -58,17 +59,17 @@ export class LargeValues {
    * continues. `readRevision` is the revision at which the caller read the entry, if it named one.
    */
   async *#readParts(
-    json: JsonEntry,
+    entryJson: JsonEntry,
     options: CallOptions,
     readRevision?: number,
   ): AsyncGenerator<Uint8Array, void> {
-    const { key, omitted_bytes: bytes = 0 } = json;
+    const { key, omitted_bytes: bytes = 0 } = entryJson;
     let receivedBytes = 0;
     let triesWithoutProgress = 0;
     while (receivedBytes < bytes) {
       const { reader } =
-        (await this.#openAtReadRevision(json, readRevision, options)) ??
-        (await this.#openExactVersion(json, options));
+        (await this.#openAtReadRevision(entryJson, readRevision, options)) ??
+        (await this.#openExactVersion(entryJson, options));
       // The byte offset within the value that this attempt has reached.
       let at = 0;
       let cause: unknown;
@@ -114,17 +115,17 @@ export class LargeValues {
    * serves only past revisions.
    */
   async #openAtReadRevision(
-    json: JsonEntry,
+    entryJson: JsonEntry,
     at: number | undefined,
     options: CallOptions,
   ): Promise<OpenedVersion | undefined> {
     if (at === undefined) return undefined;
-    const found = await this.#open(json, at, options).catch((thrown: unknown) => {
+    const found = await this.#open(entryJson, at, options).catch((thrown: unknown) => {
       if (KvError.is(thrown, 'KEY_NOT_FOUND') || KvError.is(thrown, 'REVISION_COMPACTED'))
         return undefined;
       throw thrown;
     });
-    if (found === undefined || found.revision === json.mod_revision) return found;
+    if (found === undefined || found.revision === entryJson.mod_revision) return found;
     discard(found.reader);
     return undefined;
   }
@@ -133,17 +134,18 @@ export class LargeValues {
    * Opens exactly the entry's version, even if the key was written since. Tries the current
    * revision, then the revision that wrote the version, then the oldest retained revision.
    */
-  async #openExactVersion(json: JsonEntry, options: CallOptions): Promise<OpenedVersion> {
-    const { key, mod_revision: revision = 0 } = json;
+  async #openExactVersion(entryJson: JsonEntry, options: CallOptions): Promise<OpenedVersion> {
+    const { key, mod_revision: revision = 0 } = entryJson;
     // The revision to try. Undefined stands for the current revision. That revision is tried first,
     // because an unchanged key can be read there even if the revision that wrote the key has been
     // compacted.
     let at: number | undefined;
     for (;;) {
-      const found = await this.#open(json, at, options).catch((thrown: unknown) => {
+      const found = await this.#open(entryJson, at, options).catch((thrown: unknown) => {
         if (KvError.is(thrown, 'KEY_NOT_FOUND')) return undefined;
         if (at !== revision || !KvError.is(thrown, 'REVISION_COMPACTED')) throw thrown;
-        // The version may still be readable at the oldest retained revision.
+        // The revision that wrote the version is compacted. The version may still be readable at
+        // the oldest retained revision, so return that revision as the next one to try.
         const { oldest } = thrown.details;
         if (typeof oldest !== 'number') throw thrown;
         return oldest;
@@ -166,20 +168,29 @@ export class LargeValues {
     }
   }
 
-  #open(json: JsonEntry, at: number | undefined, options: CallOptions): Promise<OpenedVersion> {
-    const { key, namespace = '', content_encoding: coding = '', mod_revision = 0 } = json;
-    const place = { namespace, key, ...(at !== undefined && { revision: at }) };
+  /**
+   * Opens whichever version the key had at revision `at`, or has now if `at` is undefined. The
+   * caller must check that this is the wanted version.
+   */
+  #open(
+    entryJson: JsonEntry,
+    at: number | undefined,
+    options: CallOptions,
+  ): Promise<OpenedVersion> {
+    const { key, namespace = '', content_encoding: coding = '', mod_revision = 0 } = entryJson;
+    const keyFields = { namespace, key, ...(at !== undefined && { revision: at }) };
     // Use GraphQL in the two cases that REST cannot serve: `fetch` would decompress a value that
     // has a content encoding, and a URL path cannot name the keys `.` and `..`.
-    if (coding !== '' || isDotSegment(key)) return this.#openWithGraphql(place, options);
+    if (coding !== '' || isDotSegment(key)) return this.#openWithGraphql(keyFields, options);
     // This request asks for the raw bytes. `min_revision` is there to make this URL differ from the
     // one that returned the entry as JSON. Both responses have the same ETag, so a browser might
     // otherwise answer with the cached JSON.
-    const request = callOf('Get', { ...place, min_revision: mod_revision });
+    const request = callOf('Get', { ...keyFields, min_revision: mod_revision });
     const call = { ...request, headers: {}, isStreamed: true };
     return this.#transport.run(call, options, ({ headers, body }) => {
       if (!body)
         throw new KvError('UNIMPLEMENTED', 'large values need a fetch whose responses have a body');
+      // The ETag is the revision that wrote the version, in quotes.
       return { revision: Number(headers.get('etag')?.replaceAll('"', '')), reader: readerOf(body) };
     });
   }
@@ -191,6 +202,7 @@ export class LargeValues {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ query: QUERY, variables }),
       writes: false,
+      // A read needs no idempotency key.
       needsKey: false,
     };
     return this.#transport.run(call, options, ({ text }) => {

@@ -42,6 +42,7 @@ export async function collected(source: ByteSource): Promise<Uint8Array> {
   for (;;) {
     const { done = false, value } = await reader.next();
     if (done) return joined(parts, bytes);
+    // Unlike `instanceof`, `typeOf` also recognizes an array from another realm.
     if (value === undefined || typeOf(value) !== 'Uint8Array') {
       await reader.cancel();
       throw new KvError(

@@ -43,10 +43,14 @@ const MAX_CODE_UNIT = '\uffff';
 
 /** Intersects the interval of keys that have the prefix with `[start, end)`. */
 export function intervalOf({ prefix = '', start = '', end = '' }: Range): Interval {
-  const [first, from, to] = [sortable(prefix), sortable(start), sortable(end) || MAX_CODE_UNIT];
+  const [sortablePrefix, from, to] = [
+    sortable(prefix),
+    sortable(start),
+    sortable(end) || MAX_CODE_UNIT,
+  ];
   return {
-    from: from > first ? from : first,
-    to: to < first + MAX_CODE_UNIT ? to : first + MAX_CODE_UNIT,
+    from: from > sortablePrefix ? from : sortablePrefix,
+    to: to < sortablePrefix + MAX_CODE_UNIT ? to : sortablePrefix + MAX_CODE_UNIT,
   };
 }
 

@@ -1,16 +1,19 @@
 /**
- * Sends single-key calls, alone or batched. Reads are combined into a batch, in which each read has
- * its own result. Writes are combined into one transaction, so the store keeps one idempotency key
- * for all of them, and a retry applies none twice.
+ * Sends single-key calls, individually or batched. Reads are combined into a batch, in which each
+ * read has its own result. Writes are combined into one transaction, so the store keeps one
+ * idempotency key for all of them, and a retry applies none twice.
  *
- * Each call becomes an item. These fields control its batching:
+ * Each call becomes an item. Two fields decide whether the item shares a batch:
  *   scope    only items with the same scope share a batch
- *   isAlone  true if the item must not share a batch
- *   alone    the single-key request for an item that ends up being sent by itself:
- *            `call` builds the request, and `read` parses its response
+ *   isAlone  true if the item must never share a batch
  *
- * If `alone` is undefined, an item that is sent by itself goes as a batch of one. The keys `.` and
- * `..` need this, because a single-key request has the key in its URL path, which cannot hold them.
+ * Any item may end up being sent by itself, if only because no other item is waiting. The field
+ * `alone` says how to send it then, whatever the value of `isAlone`:
+ *   { call, read }  as a single-key request, which `call` builds, and whose response `read` parses
+ *   undefined       as a batch of one
+ *
+ * An increment has no single-key request. The keys `.` and `..` (dot segments) avoid it where
+ * possible, because it has the key in its URL path, which cannot hold them.
  */
 import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
@@ -119,6 +122,7 @@ export const gets: BatchKind<GetItem> = {
   // Batches stay small, so that later reads are sent while earlier ones are being answered.
   itemsMax: 256,
   bytesMax: 1_000 * KIB,
+  // A key takes up to three bytes per UTF-16 code unit, plus two quotes and a comma.
   bytes: ({ key }) => 3 * key.length + 3,
   together: (items) =>
     callOf('BatchGet', {
@@ -154,7 +158,7 @@ function entryOrError(result: JsonResult): Entry | KvError | undefined {
 
 /** Binary values up to this size are batched, in base64. */
 const BATCHED_BYTES_MAX = 8 * KIB;
-const BATCHED_TEXT_MAX = 64 * KIB;
+const BATCHED_CODE_UNITS_MAX = 64 * KIB;
 /**
  * The store receives larger values in parts, and accepts only a few of them concurrently. Their
  * items are marked `isLarge`, which limits how many are sent at once.
@@ -177,22 +181,26 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
     ...(tags && { tags: { ...tags } }),
     ...leaseField(options),
   };
-  const bytes = encoded.bytes?.length ?? 0;
+  // Binary values are measured in bytes, and text in UTF-16 code units.
+  const binaryLength = encoded.bytes?.length ?? 0;
   const codeUnits = encoded.text?.length ?? 0;
-  const isTooLargeToShareBatch = bytes > BATCHED_BYTES_MAX || codeUnits > BATCHED_TEXT_MAX;
+  const isTooLargeToShareBatch =
+    binaryLength > BATCHED_BYTES_MAX || codeUnits > BATCHED_CODE_UNITS_MAX;
   // A put in a batch can have a TTL only in whole seconds, and cannot keep the key's current TTL.
   const hasWholeSeconds = ttlSeconds === undefined || Number.isInteger(ttlSeconds);
-  // Whether the put can be sent as a batch of one, even if it is too large to share a batch.
-  const fitsBatchOfOne = () =>
+  // Whether a transaction can carry this put at all. Only the keys `.` and `..` need to know: they
+  // go as a batch of one, even with a value that is too large to share a batch.
+  const isValidInTransaction = () =>
     hasWholeSeconds && !keepsTtl && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
   // A put through a `Collection` has the flag `JSON_IF_REQUIRED`. If a schema refuses its string as
-  // plain text, the string is resent as JSON.
+  // plain text, the string is resent as JSON. `encoded.text === value` holds only for a string that
+  // is sent as it is.
   const mayResendAsJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
     ...baseItemOf(place, options),
     isAlone: needsOwnRequest(options) || isTooLargeToShareBatch || !hasWholeSeconds || keepsTtl,
     // A string can take up to three bytes for each UTF-16 code unit.
-    isLarge: bytes > SMALL_VALUE_BYTES_MAX || codeUnits > SMALL_VALUE_BYTES_MAX / 3,
+    isLarge: binaryLength > SMALL_VALUE_BYTES_MAX || codeUnits > SMALL_VALUE_BYTES_MAX / 3,
     once: idempotency,
     asJson: mayResendAsJson
       ? () => putOf(place, value, { ...options, contentType: JSON_TYPE })
@@ -209,7 +217,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
       } as const;
     },
     alone:
-      isDotSegment(place.key) && fitsBatchOfOne()
+      isDotSegment(place.key) && isValidInTransaction()
         ? undefined
         : {
             call: () => {

@@ -94,6 +94,8 @@ export class KvModule {
           },
         },
         {
+          // This provider is never injected. Nest only calls its shutdown hook, which closes the
+          // client.
           provide: Symbol('closes it'),
           inject: [token],
           useFactory: (kv: KvClient) => ({ onApplicationShutdown: () => kv.close() }),
@@ -115,6 +117,7 @@ export interface KvHealth {
 /** A health check for `HealthCheckService` of Terminus: `health.check([() => kvHealth(kv)])`. */
 export async function kvHealth(kv: KvClient, name = 'kvstore'): Promise<Record<string, KvHealth>> {
   try {
+    // The key need not exist: any answer shows that the store is up.
     await kv.get('health', { timeout: '2s' });
     return { [name]: { status: 'up' } };
   } catch (thrown) {

@@ -29,8 +29,8 @@ const MISSING_SNAPSHOT =
 export class LiveView<Event extends KeyEvent = KeyEvent> {
   #entries = new Map<string, Event>();
   /** The entries received so far of an incomplete snapshot. */
-  #loading: Map<string, Event> | undefined;
-  #isLoaded = false;
+  #pendingSnapshot: Map<string, Event> | undefined;
+  #hasCompleteSnapshot = false;
   #sorted: readonly Event[] = [];
   #isSorted = false;
 
@@ -51,9 +51,11 @@ export class LiveView<Event extends KeyEvent = KeyEvent> {
     if (!hasRequiredFields(change)) throw new KvError('INVALID_ARGUMENT', MISSING_FIELDS);
     const { snapshot, events } = change;
     if (!snapshot && events.length === 0) return false;
-    if (snapshot?.first === true) this.#loading = new Map();
-    const loaded = this.#isLoaded ? this.#entries : undefined;
-    const target = snapshot ? this.#loading : loaded;
+    if (snapshot?.first === true) this.#pendingSnapshot = new Map();
+    const currentEntries = this.#hasCompleteSnapshot ? this.#entries : undefined;
+    // A snapshot page goes into the pending snapshot, and any other change into the current
+    // entries. If that map does not exist, the start of the snapshot was missed.
+    const target = snapshot ? this.#pendingSnapshot : currentEntries;
     if (target === undefined) throw new KvError('INVALID_ARGUMENT', MISSING_SNAPSHOT);
     for (const event of events) {
       if (event.type === 'PUT') target.set(event.key, event);
@@ -61,8 +63,8 @@ export class LiveView<Event extends KeyEvent = KeyEvent> {
     }
     if (snapshot?.last === false) return false;
     this.#entries = target;
-    this.#loading = undefined;
-    this.#isLoaded = true;
+    this.#pendingSnapshot = undefined;
+    this.#hasCompleteSnapshot = true;
     this.#isSorted = false;
     return true;
   }

@@ -29,7 +29,7 @@ export function resuming<Create extends (options: never) => SubscriptionClient>(
     ...(options as object),
     fetchFn: withEventChunks((options as { readonly fetchFn?: typeof fetch }).fetchFn),
   } as never);
-  const open = new Set<ResumingSubscription>();
+  const openSubscriptions = new Set<ResumingSubscription>();
   let isDisposed = false;
 
   function subscribe(payload: Payload, sink: Sink): () => void {
@@ -38,22 +38,22 @@ export function resuming<Create extends (options: never) => SubscriptionClient>(
     const tracked: Sink = {
       next: (result) => sink.next(result),
       error(error) {
-        open.delete(subscription);
+        openSubscriptions.delete(subscription);
         sink.error(error);
       },
       complete() {
-        open.delete(subscription);
+        openSubscriptions.delete(subscription);
         sink.complete();
       },
     };
     const subscription = new ResumingSubscription(client, payload, tracked, hooks);
-    open.add(subscription);
+    openSubscriptions.add(subscription);
     return () => subscription.close();
   }
 
   async function dispose(): Promise<void> {
     isDisposed = true;
-    for (const subscription of open) subscription.close();
+    for (const subscription of openSubscriptions) subscription.close();
     // Ignore a rejection. graphql-ws rejects if its last connection attempt fails, and then there
     // is nothing to close.
     await Promise.allSettled([client.dispose()]);

@@ -37,12 +37,14 @@ export function sharedView<Event extends KeyEvent = KeyEvent>(
       signal.addEventListener('abort', () => void results.return?.().catch(() => undefined));
       for await (const { data, errors } of results) {
         if (errors?.length) throw errorOf(errors);
+        // A subscription has exactly one root field, whose name may be an alias.
         const [change] = Object.values(data ?? {}) as (WatchChange<Event> & { revision: number })[];
         if (change && view.apply(change)) publish(view.sorted, change.revision);
       }
     } catch (thrown) {
       throw errorOf(thrown);
     }
+    // The results have ended without an error, but the view can no longer be kept up to date.
     throw new KvError('UNAVAILABLE', 'the client was disposed');
   });
 }

@@ -5,7 +5,7 @@
 import { currentToken, type Token } from './token.ts';
 import type { Transport } from './transport.ts';
 
-/** Returns `loginOf` for the current token. */
+/** Returns the fingerprint of the current token (see `loginOf`). */
 export type LoginReader = () => Promise<string>;
 
 const RENEWED_CLAIMS = new Set(['exp', 'iat', 'nbf', 'jti']);
@@ -29,5 +29,6 @@ export function loginOf(token = ''): string {
 /** Returns a function that fingerprints the current token, or undefined if the token is fixed. */
 export function loginReader(transport: Transport, token?: Token): LoginReader | undefined {
   if (typeof token !== 'function') return undefined;
+  // `within` applies the client's timeout to the wait for the token.
   return async () => loginOf(await transport.within(Promise.resolve(currentToken(token)), {}));
 }

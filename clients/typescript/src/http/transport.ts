@@ -5,6 +5,11 @@
  * Regions do not share these keys, so a retry after a failover could apply a write twice. To
  * prevent that, a retry carries the header `kv-retry-age`: the time since the first attempt whose
  * outcome is unknown. A region that has become primary within that time refuses the retry.
+ *
+ * With several endpoints, the client also makes sure that they serve the same data. It first asks
+ * all endpoints for their store ids (a survey), and then sends the ids that it expects with each
+ * request. Each region is a store with its own id, so there may be several. A gateway that does not
+ * accept the ids answers WRONG_STORE, and reports its own.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
@@ -68,12 +73,11 @@ const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
 const ATTEMPT_TIME_DIVISOR = 3;
 const ATTEMPT_MS_MIN = 500;
 /**
- * How many times a request is resent after WRONG_STORE, which means that the gateway does not
- * accept the store id in the request. Two resends may be needed. The first follows a survey, in
- * which the client asks all endpoints for their store ids. If the survey has missed a region, the
- * client learns that region's id from the next refusal, and resends once more.
+ * How many times a request is resent after WRONG_STORE. Two resends may be needed. If the client
+ * knows no store id yet, the first refusal makes it repeat the survey. If that survey misses the
+ * store id of one region, the client learns it from the second refusal.
  */
-const RESENDS_MAX = 2;
+const WRONG_STORE_RESENDS_MAX = 2;
 /** The assumed upload speed. A slower client must set its own timeout. */
 const BYTES_PER_SECOND = 256 * 1_024;
 
@@ -123,6 +127,8 @@ export class Transport {
   ): Promise<Result> {
     const { signal, retry = this.#options.retry } = options;
     signal?.throwIfAborted();
+    // The default timeout is extended by the time to upload the body. A timeout that the caller has
+    // set is not.
     const timeoutMs =
       this.#timeoutOf(options) + (options.timeout === undefined ? uploadMs(original) : 0);
     const call = original.needsKey ? withIdempotencyKey(original, timeoutMs) : original;
@@ -141,6 +147,7 @@ export class Transport {
         retry && hasOtherEndpoints
           ? Math.min(leftMs, Math.max(leftMs / ATTEMPT_TIME_DIVISOR, ATTEMPT_MS_MIN))
           : leftMs;
+      // Pass the endpoint of the failed attempt, so that another one is preferred.
       endpoint = this.endpoints.pick(endpoint);
       const triedAt = nowMs();
       try {
@@ -160,7 +167,7 @@ export class Transport {
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
-        // Remember the store's last error for `withStoreError`. Only an error that the store itself
+        // Remember the store's last error for `withLastStoreError`. Only an error that the store itself
         // has sent has `details.code`. WRONG_STORE counts even without that field, because the
         // client derives this error from a gateway's refusal.
         if (thrown.details.code !== undefined || thrown.code === 'WRONG_STORE')
@@ -177,7 +184,7 @@ export class Transport {
         // top.
         const isLastAttempt = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
         if (!retry || isLastAttempt || !(thrown.retryable || isOutcomeUnknown)) {
-          const error = withStoreError(thrown, lastStoreError);
+          const error = withLastStoreError(thrown, lastStoreError);
           throw outcomeUnknownSince !== undefined && error.retryable
             ? commitUnknownError(error)
             : error;
@@ -234,8 +241,9 @@ export class Transport {
   }
 
   /**
-   * A request that is refused for its `KV-Store-Id` was not executed, so sending it again does not
-   * count as a retry.
+   * Makes one attempt with the expected store ids in the header `KV-Store-Id`, and resends it after
+   * WRONG_STORE if that can help. The refused request was not executed, so sending it again does
+   * not count as a retry.
    */
   async #attemptWithStoreId(
     endpoint: Endpoint,
@@ -258,10 +266,11 @@ export class Transport {
           Math.max(endsAt - nowMs(), 1),
           signal,
         );
+        // The expected store still exists, so earlier refusals can be forgotten.
         store.served();
         return answer;
       } catch (thrown) {
-        if (!KvError.is(thrown, 'WRONG_STORE') || resends === RESENDS_MAX) throw thrown;
+        if (!KvError.is(thrown, 'WRONG_STORE') || resends === WRONG_STORE_RESENDS_MAX) throw thrown;
         // Record which stores the endpoint serves. The result is an error if resending the request
         // would not help.
         const refusal = store.refused(endpoint, thrown.details['store_ids']);
@@ -271,6 +280,11 @@ export class Transport {
     }
   }
 
+  /**
+   * Sends one HTTP request, and records the endpoint's health. Throws `KvError` for an error status
+   * or a network failure. A failed endpoint is avoided for a while, and one that is set aside is
+   * avoided longest.
+   */
   async #attempt(
     endpoint: Endpoint,
     call: HttpCall,
@@ -319,6 +333,7 @@ export class Transport {
   }
 }
 
+/** Calls `read`. An answer that cannot be parsed is taken to come from another server, such as a proxy. */
 function readAnswer<Result>(
   read: (answer: Answer) => Result,
   answer: Answer,
@@ -404,7 +419,7 @@ function retryAfterMs({ details }: KvError): number {
  * gateway that is down does not hide why the other gateways refused. WRONG_STORE replaces a
  * retryable error altogether.
  */
-function withStoreError(attemptError: KvError, answer: KvError | undefined): KvError {
+function withLastStoreError(attemptError: KvError, answer: KvError | undefined): KvError {
   if (answer === undefined || answer === attemptError) return attemptError;
   if (answer.code === 'WRONG_STORE' && attemptError.retryable) return answer;
   return new KvError(

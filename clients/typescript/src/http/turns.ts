@@ -10,12 +10,16 @@ interface Engine {
   readonly MessageChannel?: typeof MessageChannel;
 }
 
-function createScheduler(engine: Engine) {
+/**
+ * Picks the best available way to run a function after the current turn: `setImmediate`, else a
+ * `MessageChannel`, else a timer. The imported `setImmediate` is undefined in browsers.
+ */
+function createScheduler(globals: Engine) {
   const immediate = setImmediate;
   if (immediate !== undefined) return (run: () => void) => void immediate(run);
   // Read `MessageChannel` only when it is needed, because reading it makes Node.js load its worker
   // threads module.
-  const { MessageChannel: Channel } = engine;
+  const { MessageChannel: Channel } = globals;
   if (Channel === undefined) return (run: () => void) => void setTimeout(run);
   // Use a channel, because browsers delay nested timers by 4 ms.
   const { port1, port2 } = new Channel();

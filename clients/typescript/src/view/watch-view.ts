@@ -25,12 +25,12 @@ export interface ViewScope {
 
 const RULES: Rules = { ...LIVE_QUERY_RULES, omitLarge: checkBoolean };
 
-/** `keys` is plain data that identifies what `open` watches. */
+/** `keys` is plain data that identifies what `openWatch` watches. */
 export function watchView<Value>(
   { connection, namespace, readLogin }: ViewScope,
   keys: unknown,
   options: ViewOptions,
-  open: (options: WatchOptions) => Watch<Value>,
+  openWatch: (options: WatchOptions) => Watch<Value>,
 ): View<Entry<Value>> {
   checkMembers(options, 'options', RULES);
   // `textsOf` throws on an explicit `eq: undefined`. Otherwise `{ eq: user.id }` would show
@@ -39,11 +39,16 @@ export function watchView<Value>(
   const source: ViewSource<Entry<Value>> = async (publish, signal) => {
     const byKey = new Map<string, PutEvent<Value>>();
     let sorted: readonly PutEvent<Value>[] = [];
-    for await (const { revision, events } of open({ ...query, current: true, signal }).batches()) {
+    for await (const { revision, events } of openWatch({
+      ...query,
+      current: true,
+      signal,
+    }).batches()) {
       for (const event of events) {
         if (event.type === 'put') byKey.set(event.key, event);
         else byKey.delete(event.key);
       }
+      // The previous order is passed only to speed up the sort.
       sorted = sortEntries(byKey, sorted);
       publish(
         sorted.map(({ entry }) => entry),

@@ -44,21 +44,21 @@ export interface JsonEvent extends JsonEntry {
 
 export function eventOf(json: JsonEvent, revision: number): WatchEvent {
   const { type, key, previous, order, left } = json;
-  const before = previous && { previous: new Entry(previous) };
-  if (type !== 'put') return { type, key, revision, ...before, ...(left && { left }) };
-  return putEvent(new Entry(json), revision, before, order);
+  const previousField = previous && { previous: new Entry(previous) };
+  if (type !== 'put') return { type, key, revision, ...previousField, ...(left && { left }) };
+  return putEvent(new Entry(json), revision, previousField, order);
 }
 
 /** Returns the event with its omitted large values filled in. */
 export async function completed<Value>(
   event: WatchEvent<Value>,
-  complete: (entry: Entry) => Promise<Entry>,
+  loadValue: (entry: Entry) => Promise<Entry>,
 ): Promise<WatchEvent<Value>> {
   const { previous } = event;
-  const before = previous && { previous: (await complete(previous)) as Entry<Value> };
-  if (event.type !== 'put') return { ...event, ...before };
-  const entry = (await complete(event.entry)) as Entry<Value>;
-  return putEvent(entry, event.revision, before, event.order);
+  const previousField = previous && { previous: (await loadValue(previous)) as Entry<Value> };
+  if (event.type !== 'put') return { ...event, ...previousField };
+  const entry = (await loadValue(event.entry)) as Entry<Value>;
+  return putEvent(entry, event.revision, previousField, event.order);
 }
 
 export function isComplete(event: WatchEvent): boolean {
@@ -68,7 +68,7 @@ export function isComplete(event: WatchEvent): boolean {
 export function putEvent<Value>(
   entry: Entry<Value>,
   revision: number,
-  before?: Pick<PutEvent<Value>, 'previous'>,
+  previousField?: Pick<PutEvent<Value>, 'previous'>,
   order?: string,
 ): PutEvent<Value> {
   return {
@@ -81,7 +81,7 @@ export function putEvent<Value>(
     get value() {
       return entry.value;
     },
-    ...before,
+    ...previousField,
     ...(order !== undefined && { order }),
   };
 }

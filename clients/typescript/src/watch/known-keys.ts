@@ -15,7 +15,7 @@ export class KnownKeys {
   #unseen: Set<string> | undefined = new Set();
   #since: number;
 
-  /** The first snapshot delivers only the keys that have changed after `since`. */
+  /** The first snapshot delivers only the keys that have changed after the revision `since`. */
   constructor(since: number) {
     this.#since = since;
   }
@@ -41,10 +41,10 @@ export class KnownKeys {
       const state = stateOf(json, changedAt);
       // Any different state counts, not only a newer one, because a restore can take a key back to
       // an older value.
-      const isNew = changedAt > this.#since && state !== this.#states.get(key);
+      const isNewOrChanged = changedAt > this.#since && state !== this.#states.get(key);
       this.#unseen?.delete(key);
       this.#states.set(key, state);
-      return isNew ? [putEvent(new Entry(json), changedAt, undefined, json.order)] : [];
+      return isNewOrChanged ? [putEvent(new Entry(json), changedAt, undefined, json.order)] : [];
     });
   }
 
@@ -53,6 +53,7 @@ export class KnownKeys {
     const gone = [...(this.#unseen ?? [])];
     for (const key of gone) this.#states.delete(key);
     this.#unseen = undefined;
+    // `since` applies only to the first snapshot.
     this.#since = 0;
     return gone.map((key) => ({ type: 'delete', key, revision }));
   }

@@ -62,6 +62,7 @@ interface Message {
   readonly store_ids?: string;
 }
 
+/** The interval at which the gateway is asked to send progress messages for a quiet watch. */
 const PROGRESS_MS = 5_000;
 /** After this much silence, the connection counts as dead, even if nothing has closed it. */
 const IDLE_TIMEOUT_MS = 4 * PROGRESS_MS;
@@ -69,8 +70,8 @@ const RETRY = { pauseMsMin: 50, pauseMsMax: 5_000 };
 const LONG_PAUSE_MS_MIN = 1_000;
 const RATE_LIMITED_PAUSE_MS = 500;
 /**
- * The close code with which the store permanently rejects a socket, such as one from a page of
- * another origin.
+ * The close code with which the store rejects a socket by policy, such as one from a page of
+ * another origin. A quick retry would be rejected too.
  */
 const POLICY_VIOLATION = 1_008;
 /**
@@ -97,7 +98,7 @@ export class WatchSocket {
   #endpoint: Endpoint | undefined;
   /** The token that the socket was opened with. */
   #socketToken: string | undefined;
-  #isPreparing = false;
+  #isAwaitingTokenOrSurvey = false;
   #hasEverOpened = false;
   #consecutiveRefusals = 0;
   #lastId = 0;
@@ -126,37 +127,42 @@ export class WatchSocket {
     // handler will send all subscriptions.
     if (this.#socket === undefined && this.#idleOrReconnectTimer === undefined)
       this.#prepareAndConnect();
-    else if (this.#isOpen()) this.#subscribe(id, subscription);
+    else if (this.#isOpen()) this.#sendSubscription(id, subscription);
     return id;
   }
 
   remove(id: number): void {
     if (!this.#subscriptions.delete(id)) return;
+    // A subscription that still waits for its login check has not been sent to the gateway.
     const wasSent = !this.#awaitingLoginCheck.delete(id);
     if (this.#subscriptions.size === 0) this.#close();
     else if (wasSent && this.#isOpen()) this.#send({ op: 'unsubscribe', id });
   }
 
+  /**
+   * Reads the token and finds the expected store id, where these are needed, and then opens the
+   * socket.
+   */
   #prepareAndConnect(): void {
     const { store, timeoutMs } = this.#transport;
     // `store` tracks which store id the client expects. To find that id, a survey asks all
     // endpoints for theirs. The socket then sends the expected id as a subprotocol.
     const needsSurvey = store?.needsSurvey === true;
     if (this.#tokenSource === undefined && !needsSurvey) return this.#connect();
-    if (this.#isPreparing) return;
-    this.#isPreparing = true;
+    if (this.#isAwaitingTokenOrSurvey) return;
+    this.#isAwaitingTokenOrSurvey = true;
     // The token is about to be read again, so the watches added so far need no separate login
     // check.
     this.#awaitingLoginCheck.clear();
     Promise.all([this.#readToken(), needsSurvey ? store.survey(timeoutMs) : undefined])
       .then(([token]) => {
-        this.#isPreparing = false;
+        this.#isAwaitingTokenOrSurvey = false;
         this.#socketToken = token;
         // The watches may have ended in the meantime.
         if (this.#subscriptions.size > 0) this.#connect();
       })
       .catch((error: unknown) => {
-        this.#isPreparing = false;
+        this.#isAwaitingTokenOrSurvey = false;
         this.#failAllSubscriptions(error);
       });
   }
@@ -173,21 +179,26 @@ export class WatchSocket {
     this.#socket = socket;
     this.#endpoint = endpoint;
     this.#resetIdleTimer(socket);
+    // Each listener ignores the events of a socket that has been dropped or replaced since.
     socket.addEventListener('open', () => {
       if (socket !== this.#socket) return;
       this.#hasEverOpened = true;
       this.#endpoints.answered(endpoint, nowMs() - startedAt);
       this.#resetIdleTimer(socket);
-      for (const [id, subscription] of this.#subscriptions) this.#subscribe(id, subscription);
+      for (const [id, subscription] of this.#subscriptions)
+        this.#sendSubscription(id, subscription);
     });
     socket.addEventListener('message', ({ data }) => {
       if (socket !== this.#socket) return;
       const message = JSON.parse(String(data)) as Message;
       if (message.code === 'NOT_PRIMARY') {
+        // Prefer the other endpoints, one of which may be in the primary region.
         this.#endpoints.setAside(endpoint);
         return this.#reconnectAfterPause();
       }
       if (message.code === 'WRONG_STORE') {
+        // Record the gateway's store ids. Any error that `refused` returns is ignored, because the
+        // socket reconnects in either case.
         this.#transport.store?.refused(endpoint, message.store_ids);
         return this.#reconnectAfterPause();
       }
@@ -276,7 +287,7 @@ export class WatchSocket {
   }
 
   /**
-   * Compares the current login with the socket's. If they are equal, calls `#subscribe` again,
+   * Compares the current login with the socket's. If they are equal, calls `#sendSubscription` again,
    * which now sends the subscription. A changed login moves all watches to a new socket, where the
    * store checks their permissions again.
    */
@@ -284,11 +295,11 @@ export class WatchSocket {
     const socket = this.#socket;
     const login = await this.#readLogin?.();
     if (socket !== this.#socket || !this.#awaitingLoginCheck.delete(id)) return;
-    if (login === loginOf(this.#socketToken)) this.#subscribe(id, subscription);
+    if (login === loginOf(this.#socketToken)) this.#sendSubscription(id, subscription);
     else this.#reconnectAfterPause();
   }
 
-  #subscribe(id: number, subscription: Subscription): void {
+  #sendSubscription(id: number, subscription: Subscription): void {
     if (this.#awaitingLoginCheck.has(id)) {
       this.#checkLogin(id, subscription).catch((error: unknown) =>
         this.#failSubscription(id, error),
@@ -381,7 +392,8 @@ export class WatchSocket {
     subscription.interrupted?.();
     setTimeout(() => {
       // If the socket has changed, the new one has already resubscribed.
-      if (this.#subscriptions.has(id) && socket === this.#socket) this.#subscribe(id, subscription);
+      if (this.#subscriptions.has(id) && socket === this.#socket)
+        this.#sendSubscription(id, subscription);
     }, pauseMs);
   }
 
@@ -392,6 +404,10 @@ export class WatchSocket {
   }
 }
 
+/**
+ * The code is REVISION_COMPACTED because the effect is the same as that of a gap in history: the
+ * watch cannot resume from its revision.
+ */
 function otherStoreError(expected: string, found: string): KvError {
   const message = `changes are missing: the watch began in the store ${expected}, and has reached the store ${found}`;
   return new KvError('REVISION_COMPACTED', message);

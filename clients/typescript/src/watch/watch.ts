@@ -6,6 +6,12 @@
  * With the option `current`, the watch first delivers a snapshot: all existing entries, as of one
  * revision. If the watch cannot resume from history, it takes another snapshot and delivers only
  * the differences.
+ *
+ * A watch starts in one of three ways:
+ *   - Without `current`, it just subscribes on the socket.
+ *   - With `current` on an index (a live query), it subscribes, and the store sends the snapshot.
+ *   - With `current` on a key range, it lists the range, then subscribes from the listing's
+ *     revision.
  */
 import { checkBoolean, checkCount, checkOptions, type Rules } from '../checks.ts';
 import { deferred } from '../deferred.ts';
@@ -70,7 +76,7 @@ const RULES: Rules = {
   omitLarge: checkBoolean,
 };
 
-const EVENTS_MAX = 10_000;
+const QUEUED_EVENTS_MAX = 10_000;
 /** The delay before retrying the read of a large value or a listing. */
 const RETRY_DELAY_MS = 200;
 /**
@@ -93,8 +99,8 @@ export class Watch<Value = unknown>
    */
   readonly #subscription: Subscription;
   /**
-   * The keys delivered so far, so that a repeated snapshot yields only differences. Set only with
-   * the option `current`.
+   * The keys delivered so far, so that a repeated snapshot yields only differences. Defined exactly
+   * if the option `current` is set, so the code also uses this field to test for that option.
    */
   readonly #knownKeys: KnownKeys | undefined;
   /**
@@ -152,7 +158,8 @@ export class Watch<Value = unknown>
       subscribed: (revision) => {
         this.#wasAccepted = true;
         if (!this.#isSnapshotOnSocket) this.#readyDeferred.resolve(revision);
-        // Revision 0 means that the store is not resuming the watch, and will send a snapshot.
+        // With a snapshot on the socket, `ready` resolves only after the last page. Revision 0
+        // means that the store is not resuming the watch, and will send a snapshot.
         else if (revision === 0) this.#knownKeys?.beginSnapshot();
       },
       changed: (revision, events, snapshot) =>
@@ -199,8 +206,8 @@ export class Watch<Value = unknown>
       if (event !== undefined) {
         this.#nextEventIndex++;
         if (this.#nextEventIndex === this.#queue.length) this.#resetQueueAndResume();
-        const isDeliverable = isComplete(event) && this.#convert === undefined;
-        return { value: isDeliverable ? event : await this.#prepareEvent(event), done: false };
+        const needsNoPreparation = isComplete(event) && this.#convert === undefined;
+        return { value: needsNoPreparation ? event : await this.#prepareEvent(event), done: false };
       }
       if (this.#error !== undefined) throw this.#error;
       if (this.#isDone) return { value: undefined, done: true };
@@ -215,18 +222,20 @@ export class Watch<Value = unknown>
    */
   async *batches(): AsyncGenerator<WatchBatch<Value>, void, undefined> {
     let events: WatchEvent<Value>[] = [];
-    let owesFirstSnapshot = this.#knownKeys !== undefined;
+    let isFirstSnapshotPending = this.#knownKeys !== undefined;
     try {
       for (;;) {
+        // Each pass moves the queued events to `events`, and yields them unless a snapshot is still
+        // arriving. If there is nothing to move or yield, the pass waits for more events.
         const arrived = this.#queue.slice(this.#nextEventIndex);
         const isSnapshotComplete = this.#knownKeys?.isPartial !== true;
         this.#resetQueueAndResume();
         const { revision } = this;
         for (const event of arrived) events.push(await this.#prepareEvent(event));
-        if (isSnapshotComplete && (owesFirstSnapshot || events.length > 0)) {
+        if (isSnapshotComplete && (isFirstSnapshotPending || events.length > 0)) {
           yield { revision, events };
           events = [];
-          owesFirstSnapshot = false;
+          isFirstSnapshotPending = false;
         } else if (arrived.length === 0) {
           if (this.#error !== undefined) throw this.#error;
           if (this.#isDone) return;
@@ -238,6 +247,10 @@ export class Watch<Value = unknown>
     }
   }
 
+  /**
+   * Fetches any large values that the event omits (`isComplete` means that it omits none), then
+   * applies `#convert`.
+   */
   async #prepareEvent(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
     const withValues = isComplete(event) ? event : await this.#withLargeValues(event);
     return this.#convert ? this.#convert(withValues) : withValues;
@@ -304,7 +317,7 @@ export class Watch<Value = unknown>
    * buffering more events.
    */
   #pauseIfFull(unreadCount: number): void {
-    if (unreadCount < EVENTS_MAX || this.#subscriptionId === undefined) return;
+    if (unreadCount < QUEUED_EVENTS_MAX || this.#subscriptionId === undefined) return;
     this.#source.socket.remove(this.#subscriptionId);
     this.#subscriptionId = undefined;
     this.#isPaused = true;
@@ -361,6 +374,8 @@ export class Watch<Value = unknown>
   }
 
   #enqueueSnapshot(events: readonly WatchEvent[]): void {
+    // Freeze the reported revision until the snapshot has been read. `#queuedRevision` caps it,
+    // because the socket may already have advanced `from` to the snapshot's revision.
     this.#revisionBeforeSnapshot = Math.min(this.revision, this.#queuedRevision);
     this.#enqueue(events);
     this.#snapshotEndIndex = this.#queue.length;
@@ -418,6 +433,8 @@ export class Watch<Value = unknown>
       from: undefined,
       store: undefined,
       subscribed: () => {
+        // The socket calls `subscribed` again after each reconnect, but the listing must start only
+        // once.
         if (isListing) return;
         isListing = true;
         if (probe.store !== this.#subscription.store) this.#knownKeys?.forgetRevisions();
@@ -446,6 +463,11 @@ export class Watch<Value = unknown>
     this.#beginListing();
   }
 
+  /**
+   * Lists the range, queues the differences from the known keys, and subscribes from the listing's
+   * revision. `takePage` returns puts for new or changed keys, and `endSnapshot` returns deletes
+   * for keys that are gone.
+   */
   async #listThenSubscribe(): Promise<void> {
     const known = this.#knownKeys as KnownKeys;
     known.beginSnapshot();
@@ -454,7 +476,7 @@ export class Watch<Value = unknown>
       for await (const { revision, entries } of this.#source.list(this.#extraTimeoutMs)) {
         snapshotRevision = revision;
         this.#enqueueSnapshot(known.takePage(entries));
-        if (this.#queue.length >= EVENTS_MAX && !this.#isDone) {
+        if (this.#queue.length >= QUEUED_EVENTS_MAX && !this.#isDone) {
           await new Promise<void>((resolve) => (this.#onQueueSpace = resolve));
         }
         if (this.#isDone) return;
