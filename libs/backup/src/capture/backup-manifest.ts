@@ -27,11 +27,11 @@ import { BackupKeyring } from '../objects/backup-keyring.ts';
 export async function backupManifest(
   manifest: Uint8Array,
   keyring: Keyring | undefined,
-  keys: readonly BackupKey[],
+  backupKeys: readonly BackupKey[],
 ): Promise<Uint8Array> {
   const state = decodeSnapshotManifest(manifest);
   if (state.segments.every(({ dataKey }) => dataKey === undefined)) return manifest;
-  const backupKeyring = BackupKeyring.of(keys);
+  const backupKeyring = BackupKeyring.of(backupKeys);
   if (backupKeyring === undefined) {
     throw new BackupError(
       'WRONG_KEY',
@@ -42,6 +42,7 @@ export async function backupManifest(
   return rewrapped(state, async (key) => {
     try {
       if (keyring === undefined) throw missingKey(key);
+      // Unwrap the data key with `keyring`, and wrap it with `backupKeyring`.
       return await backupKeyring.rewrap(key, keyring);
     } catch (error) {
       if (!(error instanceof KeyUnavailableError)) throw error;
@@ -58,10 +59,10 @@ export async function backupManifest(
 export async function storeManifest(
   manifest: Uint8Array,
   keyring: Keyring | undefined,
-  keys: readonly BackupKey[],
+  backupKeys: readonly BackupKey[],
 ): Promise<Uint8Array> {
   return rewrapped(decodeSnapshotManifest(manifest), (key) => {
-    if (keyring !== undefined) return keyring.rewrap(key, BackupKeyring.of(keys));
+    if (keyring !== undefined) return keyring.rewrap(key, BackupKeyring.of(backupKeys));
     throw new BackupError(
       'WRONG_KEY',
       'the backup has the files of an encrypted store, and no master key is set for the new one',
@@ -75,15 +76,16 @@ async function rewrapped(
   state: SnapshotState,
   rewrap: (key: WrappedKey) => Promise<WrappedKey>,
 ): Promise<Uint8Array> {
-  const known = new Map<string, Uint8Array>();
-  const replace = async (old: Uint8Array): Promise<Uint8Array> => {
-    const key = known.get(old.join()) ?? encodeWrappedKey(await rewrap(decodeWrappedKey(old)));
-    known.set(old.join(), key);
+  const rewrappedByOldKey = new Map<string, Uint8Array>();
+  const rewrapCached = async (old: Uint8Array): Promise<Uint8Array> => {
+    const key =
+      rewrappedByOldKey.get(old.join()) ?? encodeWrappedKey(await rewrap(decodeWrappedKey(old)));
+    rewrappedByOldKey.set(old.join(), key);
     return key;
   };
   const segments: SnapshotSegment[] = [];
   for (const segment of state.segments) {
-    const dataKey = segment.dataKey && (await replace(segment.dataKey));
+    const dataKey = segment.dataKey && (await rewrapCached(segment.dataKey));
     segments.push({ ...segment, ...(dataKey && { dataKey }) });
   }
   return encodeSnapshotManifest({ ...state, segments });

@@ -12,8 +12,8 @@ export class LogHold {
   readonly #pulls: ConsensusPulls;
   readonly #timers: Timers;
   /**
-   * The first entry to retain. 0 if that position is not known yet, and undefined until a hold is
-   * requested.
+   * The first entry to retain. Undefined until a hold is requested. 0 if `ensureHeld` has requested
+   * one before the position was known.
    */
   #firstNeeded: LogIndex | undefined;
   #timer: Timer | undefined;

@@ -26,8 +26,12 @@ export type ArchivedEntry = Pick<LogPosition, 'index'> & Partial<Pick<LogPositio
 const ROUNDS_MAX = 20;
 const PAUSE_MS = 250;
 
-/** Throws `BackupError` NO_SOURCE if the cluster does not answer. */
+/**
+ * Repeats the comparison until a member's log or a confirmed commit index decides it. Throws
+ * `BackupError` NO_SOURCE if the cluster does not answer.
+ */
 export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): Promise<Ancestry> {
+  // Index 0 is the position before the first entry, which all logs share.
   if (entry.index === 0) return 'own';
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const found = await compare(entry, options);
@@ -51,12 +55,13 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
  */
 async function compare(
   { index, chain }: ArchivedEntry,
-  { pulls, marked }: OwnLogOptions,
+  { pulls, marked: latestMark }: OwnLogOptions,
 ): Promise<Ancestry | undefined> {
   const verdict = (isEqual: boolean): Ancestry =>
     chain === undefined ? 'unknown' : isEqual ? 'own' : 'foreign';
-  let isTruncated = false;
+  let isCompactedAway = false;
   for (const node of pulls.nodes) {
+    // A size limit of 1 byte still returns one entry.
     const reply = await pulls.pull(node, index, 1);
     if (reply === undefined) continue;
     const [memberEntry] = reply.entries;
@@ -66,13 +71,13 @@ async function compare(
     // the mark's chain. Otherwise, extend the archived chain by the member's next entry: the result
     // must equal that entry's chain.
     if (reply.firstIndex === index + 1 && chain !== undefined) {
-      const mark = marked();
+      const mark = latestMark();
       if (mark?.commitIndex === index) return verdict(mark.chain === chain);
       const next = (await pulls.pull(node, logIndex(index + 1), 1))?.entries[0];
       if (next?.index !== index + 1) continue;
       return verdict(nextChain(chain, next.index, next.term, next.kind, next.body) === next.chain);
     }
-    isTruncated ||= reply.firstIndex > index;
+    isCompactedAway ||= reply.firstIndex > index;
   }
-  return isTruncated ? 'unknown' : undefined;
+  return isCompactedAway ? 'unknown' : undefined;
 }

@@ -81,7 +81,10 @@ export interface CopyState {
   readonly health: HealthState | undefined;
 }
 
-/** State that a full round passes on to later rounds. */
+/**
+ * State that a full round passes on to the normal rounds after it. Without this state, the next
+ * round is a full one.
+ */
 interface FullRoundState {
   readonly source: CopySource;
   readonly copy: Repository;
@@ -129,6 +132,7 @@ export class BackupCopier {
       target: target.name,
       lagMs,
       newest: this.#newestInCopy,
+      // `stall` is set while a call to the destination hangs.
       error: target.stall ?? this.#error,
       health: health?.state,
     };
@@ -138,10 +142,10 @@ export class BackupCopier {
   start(): void {
     const verification = this.#pendingVerification;
     this.#timer = this.#pendingVerification = undefined;
-    this.#round = this.#runRoundAndReport(verification !== undefined).then((ms) => {
+    this.#round = this.#runRoundAndReport(verification !== undefined).then((nextRoundInMs) => {
       verification?.resolve();
       if (this.#isStopped) return;
-      this.#timer = this.#options.timers.after(this.#pendingVerification ? 0 : ms, () =>
+      this.#timer = this.#options.timers.after(this.#pendingVerification ? 0 : nextRoundInMs, () =>
         this.start(),
       );
     }, this.#options.onFatal);
@@ -150,6 +154,8 @@ export class BackupCopier {
   /** Resolves after a full round that has read the newest backup of the copy and its log. */
   verify(): Promise<void> {
     if (this.#isStopped) return Promise.resolve();
+    // Between rounds, start the next one now. If a round is running, `start` schedules the next one
+    // without a delay.
     const { promise } = (this.#pendingVerification ??= Promise.withResolvers());
     if (this.#timer !== undefined) {
       this.#timer.cancel();
@@ -250,17 +256,18 @@ export class BackupCopier {
     // Copy only the backups that retention keeps. Others would be copied and removed again in every
     // round.
     const kept = retainedBackups([...backupsInCopy, ...missing], rule, nowMs, sharedTo);
-    const [newest, ...older] = missing.filter((backup) => kept.has(backup));
+    const [newest, ...olderMissing] = missing.filter((backup) => kept.has(backup));
     // `kept` includes backups that only a forked history needs. This second call omits `sharedTo`,
     // and so returns just the backups that the retention rule itself keeps.
     const keptByRule = retainedBackups([...kept], rule, nowMs);
-    // The empty set means that there are no unfinished backups to consider.
+    // Likewise, copy only the pieces that retention would keep. The empty set means that there are
+    // no unfinished backups to consider.
     const isUnneeded = unneededObjects([...kept], new Set(), sharedTo, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
     const transfer = new Transfer(repository, copy);
     if (newest !== undefined) await transfer.copyBackup(newest, clock.wallMs());
     const from = await transfer.copyLog(0, isWanted);
-    for (const backup of older) await transfer.copyBackup(backup, clock.wallMs());
+    for (const backup of olderMissing) await transfer.copyBackup(backup, clock.wallMs());
     await this.#checkAndRepair(copy, transfer, isVerification);
     // Prune only if one and the same backup has passed two checks. The check of the copy
     // (`health.state.point`) shows that it is readable there. The check of the source
@@ -277,6 +284,10 @@ export class BackupCopier {
     return { source, copy, claim, isWanted, from, skipped, sinceMs: clock.monotonicMs() };
   }
 
+  /**
+   * Verifies the copy, and transfers damaged parts again: first the newest backup, then pieces of
+   * the log. With `isFull`, the check also rereads what earlier checks have verified.
+   */
   async #checkAndRepair(copy: Repository, transfer: Transfer, isFull: boolean): Promise<void> {
     const { health, clock } = this.#options;
     if (health === undefined) return;
@@ -356,6 +367,7 @@ export class BackupCopier {
         'Move that folder to another path, or set backup.copy_to to another destination.',
       );
     }
+    // The callback for a lost claim does nothing, because a normal round checks the claim itself.
     const claim = new WriterClaim(
       unclaimedCopy.folder,
       { token: randomUUID(), location },

@@ -32,40 +32,49 @@ export async function proveLog(
   known?: ProvenPoint,
 ): Promise<LogProof> {
   const { id, position, time } = backup;
-  // Pieces that begin before the log index `listFrom` need not be listed.
+  // `point` is how far the log is proven. Without an earlier proof, that is the backup's own
+  // position. `listFrom` shortens later listings: pieces that begin before this log index are not
+  // needed.
   let point = known ?? { backup: id, position, timeMs: Date.parse(time), listFrom: 0 };
-  const first = logIndex(position.index + 1);
+  const firstAfterBackup = logIndex(position.index + 1);
   for (let attempt = 1; ; attempt++) {
     // The index up to which this attempt has found pieces without a gap. `point` may be further
     // ahead, because it includes what earlier proofs and attempts have read.
-    let reached = position.index;
+    let listedUpTo = position.index;
     try {
+      // List up to the end of the archive (`undefined`). A retry lists from 0, because a merge may
+      // have moved the entries into a piece that begins before `listFrom`.
       for await (const step of log.coveringPieces(
-        first,
+        firstAfterBackup,
         undefined,
         attempt === 1 ? point.listFrom : 0,
       )) {
         // A step is a piece with the entries `step.first` to `step.last`, which is needed from
         // `step.from` on. If it holds the first entry after the backup, later proofs can start
         // listing at this piece.
-        if (step.from === first) point = { ...point, listFrom: step.first };
+        if (step.from === firstAfterBackup) point = { ...point, listFrom: step.first };
         if (step.last > point.position.index) point = await readPiece(log, step, backup, point);
-        reached = step.last;
+        listedUpTo = step.last;
       }
-      const end = Math.max(archived, point.position.index);
-      if (reached < end) throw log.gapError(reached + 1, end);
+      const requiredUpTo = Math.max(archived, point.position.index);
+      if (listedUpTo < requiredUpTo) throw log.gapError(listedUpTo + 1, requiredUpTo);
       return { point };
     } catch (error) {
+      // `faultOf` rethrows any error that does not concern a single file.
       const fault = faultOf(error);
       if (attempt < ATTEMPTS_MAX) continue;
       // If a piece that was proven earlier has disappeared, the known point is invalid: start over
       // without it.
-      const isProvenPartLost = known !== undefined && reached < point.position.index;
+      const isProvenPartLost = known !== undefined && listedUpTo < point.position.index;
       return isProvenPartLost ? proveLog(log, backup, archived) : { point, fault };
     }
   }
 }
 
+/**
+ * Checks that the piece continues the hash chain from the point `before`, and returns the point at
+ * the piece's end.
+ */
 async function readPiece(
   log: LogArchive,
   piece: LogPiece,

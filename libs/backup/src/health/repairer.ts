@@ -12,7 +12,10 @@ import { BackupError } from '../backup-error.ts';
 import type { DestinationHealth } from './destination-health.ts';
 import { isSetupFault } from './health-record.ts';
 
-/** The callbacks throw `BackupError` after reporting it themselves. */
+/**
+ * The results of `check` and `backUp` show in `health.state`. Both callbacks throw `BackupError`
+ * after reporting it themselves.
+ */
 export interface RepairerOptions {
   readonly health: DestinationHealth;
   readonly timers: Timers;
@@ -66,7 +69,8 @@ export class Repairer {
 
   get #shouldRepair(): boolean {
     const { fault } = this.#options.health.state;
-    // A setup fault may come from this service's encryption key or version, not from damage.
+    // Do not repair a setup fault: one that may come from this service's encryption key or version
+    // instead of from damage.
     if (fault === undefined || isSetupFault(fault)) return false;
     return this.#backupCount < BACKUPS_MAX && !this.#isStopped;
   }

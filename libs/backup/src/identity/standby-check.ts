@@ -131,6 +131,8 @@ export class DestinationProbe {
     shouldTestWrite: boolean,
   ): Promise<void> {
     const { clusterId, config, isEncrypted } = this.#options;
+    // Find the cluster's record of this destination. For the primary, prefer the destination that
+    // the active service uses. A record's `place` is the name of its target.
     const expected =
       (this.#isPrimary ? inUse : undefined) ?? known.find(({ place }) => place === target.name);
     if (expected === undefined) {

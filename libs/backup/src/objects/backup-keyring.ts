@@ -20,11 +20,11 @@ const NONCE = new Uint8Array(NONCE_BYTES);
 
 export class BackupKeyring implements Keyring {
   readonly #keys: readonly BackupKey[];
-  readonly #first: BackupKey;
-  #current: DataKey | undefined;
+  readonly #wrappingKey: BackupKey;
+  #scratchDataKey: DataKey | undefined;
 
   private constructor(first: BackupKey, keys: readonly BackupKey[]) {
-    this.#first = first;
+    this.#wrappingKey = first;
     this.#keys = keys;
   }
 
@@ -35,17 +35,18 @@ export class BackupKeyring implements Keyring {
 
   /** The data key never rotates: a scratch store lives for one restore. */
   current(): DataKey {
-    if (this.#current === undefined) {
+    if (this.#scratchDataKey === undefined) {
       const secret = randomBytes(BACKUP_KEY_BYTES);
       const key = { id: randomBytes(KEY_ID_BYTES), createdAt: Date.now() };
-      this.#current = { wrapped: this.wrap(key, secret), secret };
+      this.#scratchDataKey = { wrapped: this.wrap(key, secret), secret };
     }
-    return this.#current;
+    return this.#scratchDataKey;
   }
 
   async open(wrapped: WrappedKey): Promise<DataKey> {
     const { id, masterKey } = wrapped;
     const key = this.#keys.find((each) => nameOf(each) === masterKey);
+    // The inner `wrapped` holds the encrypted bytes of the data key.
     const secret = key && cipherOf(key, id).open(NONCE, wrapped.wrapped);
     if (secret !== undefined) return { wrapped, secret };
     const message = `the data is encrypted with the key ${masterKey}, which is not set`;
@@ -53,7 +54,7 @@ export class BackupKeyring implements Keyring {
   }
 
   isCurrentMaster({ masterKey }: WrappedKey): boolean {
-    return masterKey === nameOf(this.#first);
+    return masterKey === nameOf(this.#wrappingKey);
   }
 
   async rewrap(key: WrappedKey, from: Keyring = this): Promise<WrappedKey> {
@@ -65,8 +66,8 @@ export class BackupKeyring implements Keyring {
    * the same bytes in every backup, and is stored only once.
    */
   wrap({ id, createdAt }: Pick<WrappedKey, 'id' | 'createdAt'>, secret: Uint8Array): WrappedKey {
-    const wrapped = cipherOf(this.#first, id).seal(NONCE, secret);
-    return { id, createdAt, masterKey: nameOf(this.#first), wrapped };
+    const wrapped = cipherOf(this.#wrappingKey, id).seal(NONCE, secret);
+    return { id, createdAt, masterKey: nameOf(this.#wrappingKey), wrapped };
   }
 }
 

@@ -39,6 +39,8 @@ export function logSpans<Backup extends Positioned>(
     if (backup.position.index <= spanEnd) continue;
     spanEnd = backup.position.index;
     let used: LogSpan<Backup>['pieces'];
+    // Extend the span piece by piece, up to the first gap. The next span continues the search from
+    // there.
     for (; pieceIndex < pieces.length; pieceIndex++) {
       const piece = pieces[pieceIndex] as LogPiece;
       if (piece.first > spanEnd + 1) break;

@@ -37,7 +37,11 @@ export class Repository {
   readonly log: LogArchive;
   readonly backups: BackupRecords;
 
-  /** The first of `keys` encrypts, and any of them can decrypt. Without keys, nothing is encrypted. */
+  /**
+   * `clusterId` is the id of the history, which for a cluster's first history is the cluster's own
+   * id. The first of `keys` encrypts, and any of them can decrypt. Without keys, nothing is
+   * encrypted.
+   */
   constructor(
     target: BackupTarget,
     clusterId: string,

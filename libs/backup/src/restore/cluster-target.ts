@@ -3,6 +3,9 @@
  *
  * The last argument of `write` and `writeIf`, such as 'retained', is the kind of outcome that the
  * command is expected to have. `writeIf` resolves to undefined if the command's condition fails.
+ *
+ * Processes of an older version may hold the cluster at a feature level that lacks a command.
+ * Methods check that with `#isHeldBelowLevel`, and then skip the command or use a fallback.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions, type KvEntry } from '@kvstore/cluster-client';
@@ -61,8 +64,9 @@ const EMPTY = new Uint8Array(0);
 /** Origin of store-wide commands. The namespace is a placeholder, because every write must name one. */
 const STORE_ORIGIN = { ...ORIGIN, namespace: 'default' } as const;
 /**
- * `isNew` is false for any store above this revision. Even without user writes, a store uses a few
- * revisions: two for each gateway whose etcd port is used, and one for an index.
+ * The highest revision at which a store may still count as new (see `isNew`). Even without user
+ * writes, a store uses a few revisions: two for each gateway whose etcd port is used, and one for
+ * an index.
  */
 const INTERNAL_REVISIONS_MAX = 256;
 const PUT_TRIES_MAX = 10;
@@ -93,6 +97,7 @@ export class ClusterTarget implements RestoreTarget {
     this.#definitions = new Definitions(client, ORIGIN.principal);
   }
 
+  /** Throws unless the store is a primary. A cluster that is too old for mirrors always is one. */
   async requirePrimary(): Promise<void> {
     const role = await this.#retrier.run(async () =>
       this.#isHeldBelowLevel(MIRRORS_LEVEL)
@@ -208,6 +213,10 @@ export class ClusterTarget implements RestoreTarget {
     }));
   }
 
+  /**
+   * Stores the access rules, if the current rules still have the revision `replaces`. Returns
+   * whether `document` is now stored.
+   */
   setAccess(document: Uint8Array, replaces: number): Promise<boolean> {
     const request = { kind: 'set-access', ...STORE_ORIGIN, replaces, document } as const;
     return this.#retrier.run(async () => {
@@ -253,6 +262,7 @@ export class ClusterTarget implements RestoreTarget {
   ): AsyncGenerator<PresentKey> {
     let resumeAt: Uint8Array | undefined;
     do {
+      // As in `remove`, `countQuery` only supplies the range.
       const query = { ...countQuery(namespace, prefix, { resumeAt }), ...ENTRIES_PAGE, give };
       const page: RangeResult = await this.#retrier.run(() => ask(this.#client, query));
       for (const { key, record } of page.entries) if (record !== undefined) yield { key, record };
@@ -335,6 +345,8 @@ export class ClusterTarget implements RestoreTarget {
   async #restoreKey(backupKey: LiveKey): Promise<boolean> {
     const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } =
       backupKey;
+    // A newer cluster takes the key's version, timestamps and expiry from the request's field
+    // `restored`. An older one gets only the remaining TTL.
     const keepsMetadata = !this.#isHeldBelowLevel(RESTORED_METADATA_LEVEL);
     this.hasResetMetadata ||= !keepsMetadata;
     let replaces: Revision | undefined;

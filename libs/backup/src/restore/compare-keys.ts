@@ -20,7 +20,12 @@ export interface CompareOptions {
   readonly onCompared: (keys: number) => void;
 }
 
-/** Keys that have expired meanwhile count as equal. */
+/**
+ * Counts the equal and the differing keys. These keys also count as equal:
+ *   - a key that has expired meanwhile, or is in `held`;
+ *   - a key that is missing but due to expire within `EXPIRY_TOLERANCE_MS`, because a restored key
+ *     may expire that much early.
+ */
 export async function compareKeys(
   keys: AsyncIterable<LiveKey>,
   { target, held, nowMs, onCompared }: CompareOptions,
@@ -37,16 +42,19 @@ export async function compareKeys(
   };
   let [equal, differing] = [0, 0];
   let example: LiveKey | undefined;
-  for await (const different of inOrder(keys, compare)) {
-    if (different === undefined) equal += 1;
+  for await (const differingKey of inOrder(keys, compare)) {
+    if (differingKey === undefined) equal += 1;
     else differing += 1;
-    example ??= different;
+    example ??= differingKey;
     onCompared(equal + differing);
   }
   return { equal, differing, example };
 }
 
-/** Expiry times that are close enough count as equal. */
+/**
+ * Returns `found` with the backup's expiry time if the two times are close enough, so that they
+ * compare equal.
+ */
 function withExpiryTolerance({ expiresAt }: LiveKey, found: KeptValue): KeptValue {
   const isSame = Math.abs((found.expiresAt ?? 0) - (expiresAt ?? 0)) <= EXPIRY_TOLERANCE_MS;
   return isSame ? { ...found, expiresAt } : found;

@@ -52,6 +52,8 @@ export async function copyKeys(
   let copied = before;
   const processedCount =
     before.restored + before.expired + (before.refused?.count ?? 0) + held.size;
+  // `inOrder` copies many keys concurrently, but yields their outcomes in key order. So the number
+  // of processed keys is also the position at which to resume.
   for await (const [key, outcome] of inOrder(skipFirst(keys, processedCount), copy)) {
     if (outcome === 'held') held.add(idOf(key));
     else if (typeof outcome === 'string') copied = { ...copied, [outcome]: copied[outcome] + 1 };
@@ -61,6 +63,7 @@ export async function copyKeys(
   return copied;
 }
 
+/** `held` means that the key was skipped because of a live lease (see `CopyOptions.held`). */
 type Outcome = 'restored' | 'expired' | 'held' | KeyRefusedError;
 
 async function put(target: CopyOptions['target'], key: LiveKey): Promise<Outcome> {
@@ -91,9 +94,9 @@ export function hasEnded({ expiresAt }: Pick<LiveKey, 'expiresAt'>, nowMs: numbe
 
 async function* skipFirst(
   keys: AsyncIterable<LiveKey>,
-  first: number,
+  skipCount: number,
 ): AsyncGenerator<LiveKey, void, undefined> {
-  let left = first;
+  let left = skipCount;
   for await (const key of keys) {
     if (left > 0) left -= 1;
     else yield key;

@@ -33,6 +33,10 @@ export class RestoreProgress {
     this.#checkpoint = { ...this.#checkpoint, state: { ...this.#checkpoint.state, ...state } };
   }
 
+  /**
+   * Marks the restore as failed. If it has not changed the cluster (see `refusal`), the message
+   * says so, and the report and warnings about what it would have restored are dropped.
+   */
   fail(error: BackupError): void {
     const { code } = error;
     const remedy = `${error.remedy}${undoAdvice(this.#checkpoint)}`;
@@ -53,12 +57,16 @@ export class RestoreProgress {
     await writeCheckpoint(this.#path, this.#checkpoint);
   }
 
-  /** The checkpoint is more than a second old. */
+  /** Whether the last save was at least a second ago. `Math.abs` covers a wall clock that was set back. */
   get isSaveDue(): boolean {
     return Math.abs(this.#clock.wallMs() - this.#checkpoint.savedMs) >= SAVE_INTERVAL_MS;
   }
 }
 
+/**
+ * `undo` identifies the cluster's state before the restore. At revision 0, there were no keys to
+ * get back.
+ */
 function undoAdvice({ undo, request }: RestoreCheckpoint): string {
   if (undo === undefined || undo.revision === 0) return '';
   const range = request.namespace === undefined ? 'everything' : 'the same range';

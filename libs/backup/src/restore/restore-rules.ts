@@ -42,6 +42,10 @@ export async function expectWithinRules(plan: PlannedRestore): Promise<void> {
   }
 }
 
+/**
+ * Builds the view of a namespace that a definition's check gets: the keys that the restore would
+ * write, an upper bound on their number, and the keys that the cluster has now.
+ */
 function previewOf(plan: PlannedRestore, namespace: string): RestorePreview {
   const { cluster, scratch, at, range } = plan;
   return {
@@ -67,10 +71,10 @@ async function* writtenKeys(
 ): AsyncGenerator<PreviewedKey> {
   const leased = new Set<string>();
   for await (const { key, record } of cluster.entries(namespace, prefix)) {
-    if (record.lease !== undefined) leased.add(latin1(key));
+    if (record.lease !== undefined) leased.add(keyAsString(key));
   }
   for await (const live of new LiveKeys(scratch, at, { namespace, prefix })) {
-    if (hasEnded(live, nowMs) || leased.has(latin1(live.key))) continue;
+    if (hasEnded(live, nowMs) || leased.has(keyAsString(live.key))) continue;
     yield { key: live.key, record: asStored(live) };
   }
 }
@@ -92,6 +96,6 @@ function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
   return bytes.length >= prefix.length && sharesPrefix(bytes, prefix, prefix.length);
 }
 
-function latin1(bytes: Uint8Array): string {
+function keyAsString(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('latin1');
 }

@@ -24,15 +24,17 @@ export async function restoreSettings(
   progress: RestoreProgress,
   definitions: DefinitionOutcomes,
 ): Promise<void> {
-  // `before` is the progress recorded so far. If an interrupted run has recorded an outcome for the
-  // settings, that outcome is kept below. A new plan would mistake the settings that were already
-  // restored for the cluster's own.
+  // `progress.note` is the restore's checkpoint. If an interrupted run has recorded there what it
+  // did with the settings (`before.settings`), that report is kept. A new plan would mistake the
+  // settings that were already restored for the cluster's own.
   const { request, state: before } = progress.note;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
-    const own = await cluster.settings();
+    const clusterSettings = await cluster.settings();
+    // A request without a namespace is a full restore. `document` (the access rules) and
+    // `retention` are undefined if they need no change.
     const { outcome, document, retention } = planSettings(
       backup,
-      own,
+      clusterSettings,
       request.namespace === undefined,
     );
     const settings = before.settings ?? { ...outcome, ...definitions };
@@ -40,7 +42,8 @@ export async function restoreSettings(
     if (document === undefined && retention === undefined) return;
     // Before the first write, record that the restore may have modified the cluster.
     await progress.save({ isChanging: true });
-    if (document && !(await cluster.setAccess(document, own.access.revision))) continue;
+    // `setAccess` returns false if the rules have changed since they were read. Then plan again.
+    if (document && !(await cluster.setAccess(document, clusterSettings.access.revision))) continue;
     if (retention) await cluster.setRetention(retention);
     return;
   }

@@ -56,20 +56,20 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const range = rangeOf(request);
   progress.begin('choosing');
   if (isEmptied !== true) await options.cluster.requirePrimary();
-  if (isUntouched) await expectEmpty(options, range);
-  // `state.source` is set if an earlier attempt has already chosen the backup. A rollback returns
-  // some keys to an earlier point, and so prefers this cluster's own backups to those of other
-  // clusters.
+  if (isUntouched) await expectEmptyUnlessReplacing(options, range);
+  // The source is the cluster whose backups are restored. `state.source` is set if an earlier
+  // attempt has already chosen it. A rollback returns some keys to an earlier point, and so prefers
+  // this cluster's own backups to those of other clusters.
   const isRollback = state.source === undefined && looksLikeRollback(request);
-  const source = await sourceOf(options, isRollback);
+  const source = await chooseSource(options, isRollback);
   /**
    * Called when the chosen backups have nothing to restore. If the request was taken for a
    * rollback, the user may have meant another cluster's backups after all. So choose again without
    * preferring this cluster. That call throws SEVERAL_CLUSTERS if the backup destination also has
    * backups of other clusters.
    */
-  const expectNoOtherSource = async (): Promise<void> => {
-    if (isRollback) await sourceOf(options, /* prefersOwn */ false);
+  const throwIfSourceIsAmbiguous = async (): Promise<void> => {
+    if (isRollback) await chooseSource(options, /* prefersOwn */ false);
   };
   const scratch = await ScratchStore.open({ ...scratchOptions, backupKeys: options.keys });
   const warnings = [...(source.warnings ?? [])];
@@ -81,7 +81,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     const rebuilt = await rebuild(scratch, { ...options, source, request: point }).catch(
       async (error: unknown) => {
         const code = error instanceof BackupError ? error.code : undefined;
-        if (code === 'OUT_OF_RANGE' || code === 'NOT_FOUND') await expectNoOtherSource();
+        if (code === 'OUT_OF_RANGE' || code === 'NOT_FOUND') await throwIfSourceIsAmbiguous();
         throw error;
       },
     );
@@ -90,7 +90,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     const { backup, revision: restoreRevision } = rebuilt;
     warnings.push(...rebuilt.warnings, ...encryptionWarnings(backup, options.isEncrypted));
     const keys = countLive(scratch, restoreRevision, range);
-    if (keys === 0) await expectNoOtherSource();
+    if (keys === 0) await throwIfSourceIsAmbiguous();
     progress.update({
       source: {
         clusterId: id,
@@ -98,13 +98,14 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
         backup: backup.id,
         revision: restoreRevision,
         time,
+        // A resumed restore keeps the values that the first attempt recorded.
         ...state.source,
       },
     });
-    // The last revision and id that the backup's cluster issued. This cluster must skip past them,
-    // because clients may still remember them. They are looked up only for another cluster's
-    // backup, because a cluster never reuses its own revisions and ids, and only until the range is
-    // emptied, because `makeRoom` has then already skipped them.
+    // The last revision and id that the source cluster issued. This cluster must skip past them,
+    // because clients may still remember them. The lookup is not needed in two cases:
+    //   - An earlier attempt has emptied the range, and skipped past them in the same step.
+    //   - The backup is this cluster's own, and a cluster never reuses its revisions and ids.
     const issuedBySource =
       isEmptied === true || id === options.clusterId
         ? undefined
@@ -113,7 +114,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     // These checks are skipped if an earlier attempt may have modified the cluster: keys may
     // already be removed, and a refusal would leave them missing.
     if (isUntouched) {
-      await expectEmpty(options, range);
+      await expectEmptyUnlessReplacing(options, range);
       const nowMs = scratchOptions.clock.wallMs();
       await expectWithinRules({
         cluster: options.cluster,
@@ -143,6 +144,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     progress.begin('copying', keys);
     await copyToCluster(options, scratch, restoreRevision, range);
     if (options.cluster.hasResetMetadata) warnings.push(METADATA_WARNING);
+    // A range without a namespace is the whole store, which includes the definitions.
     if (range.namespace === undefined) {
       const copied = await copyDefinitions(scratch, options.cluster);
       const { settings } = progress.note.state;
@@ -182,6 +184,7 @@ export async function removeScratch(folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true });
 }
 
+/** Returns the keys to restore. A range without a namespace is the whole store. */
 function rangeOf({ namespace, prefix }: RestoreRequest): KeySelection {
   if (namespace === undefined) return {};
   return { namespace, ...(prefix !== undefined && { prefix: encodeUtf8(prefix) }) };
@@ -200,7 +203,10 @@ function looksLikeRollback(request: RestoreRequest): boolean {
   );
 }
 
-async function sourceOf({ cluster, progress, ...options }: RestoreOptions, prefersOwn: boolean) {
+async function chooseSource(
+  { cluster, progress, ...options }: RestoreOptions,
+  prefersOwn: boolean,
+) {
   const { request, state, isEmptied } = progress.note;
   return sourceCluster({
     ...options,
@@ -210,7 +216,7 @@ async function sourceOf({ cluster, progress, ...options }: RestoreOptions, prefe
   });
 }
 
-async function expectEmpty(
+async function expectEmptyUnlessReplacing(
   { cluster, progress }: RestoreOptions,
   range: KeySelection,
 ): Promise<void> {
@@ -232,6 +238,11 @@ export function settingsOf(scratch: ScratchStore): Settings {
   return { access: scratch.ask({ kind: 'access' }), retention: scratch.machine.retained };
 }
 
+/**
+ * Copies the keys from the scratch store, continuing with the counts in the checkpoint. A key is
+ * skipped if the cluster has a leased key of the same name. `copyKeys` adds such keys to
+ * `blockedByLease`.
+ */
 async function copyToCluster(
   { cluster: target, progress, scratch: { clock, folder }, signal }: RestoreOptions,
   scratch: ScratchStore,
@@ -259,11 +270,12 @@ async function copyToCluster(
   await progress.save({ held: [...blockedByLease], refused });
 }
 
+/** Fails the restore if the cluster has refused any of its writes. */
 function expectNoneRefused(progress: RestoreProgress, warnings: readonly string[]): void {
   const { refused, state } = progress.note;
   if (refused === undefined) return;
-  // The refused key is stored separately, as `changedKey`. The gateway adds it to the error message
-  // only for users who may see that key.
+  // The first refused key is stored separately, as `changedKey`. The gateway adds it to the error
+  // message only for users who may see that key.
   progress.update({
     changedKey: refused.first,
     warnings: warningsOf(progress.note).concat(warnings),

@@ -39,20 +39,22 @@ export function keptBackups<Backup extends DatedBackup>(
   { daily, weekly, monthly, timeZone }: RetentionRule,
   timeOf = (backup: Backup): number => Date.parse(backup.time),
 ): readonly Backup[] {
-  const calendar = calendarOf(timeZone);
+  const periodsAt = calendarOf(timeZone);
   const limits: readonly (readonly [keyof Periods, number])[] = [
     ['day', daily],
     ['week', weekly],
     ['month', monthly],
   ];
+  // The days, weeks and months that already have a kept backup. Backups are visited newest first,
+  // so the first one seen in a period is that period's last backup.
   const seen = { day: new Set<string>(), week: new Set<string>(), month: new Set<string>() };
   return backups.toSorted(newestFirst).filter((backup, index) => {
-    const periods = calendar(timeOf(backup));
+    const periods = periodsAt(timeOf(backup));
     let isKept = index === 0;
     for (const [period, limit] of limits) {
-      const known = seen[period];
-      if (known.size >= limit || known.has(periods[period])) continue;
-      known.add(periods[period]);
+      const coveredPeriods = seen[period];
+      if (coveredPeriods.size >= limit || coveredPeriods.has(periods[period])) continue;
+      coveredPeriods.add(periods[period]);
       isKept = true;
     }
     return isKept;

@@ -16,7 +16,7 @@ import { readStateFile, writeStateFile } from '../state-file.ts';
 import type { ClockJump, DatedBackup } from './kept-backups.ts';
 
 export interface RetentionTime {
-  /** 0 while log time is unknown, so that every backup counts as recent. */
+  /** The log time of this reading. 0 while log time is unknown, so that every backup counts as recent. */
   readonly nowMs: number;
   readonly jumps: readonly ClockJump[];
 }
@@ -53,40 +53,43 @@ const stateSchema = z.object({
 
 export class RetentionClock {
   readonly #options: RetentionClockOptions;
-  #last: RetentionTime | undefined;
+  #lastReading: RetentionTime | undefined;
   /** Time of the last reading, or of startup, on the monotonic clock. */
-  #readAtMs: number;
-  #reading: Promise<unknown> = Promise.resolve();
+  #lastReadMonotonicMs: number;
+  #previousRead: Promise<unknown> = Promise.resolve();
 
   constructor(options: RetentionClockOptions) {
     this.#options = options;
-    this.#readAtMs = options.clock.monotonicMs();
+    this.#lastReadMonotonicMs = options.clock.monotonicMs();
   }
 
-  /** Rejects only on a bug. */
+  /**
+   * Takes a reading, records any jump since the last one, and saves the result. Concurrent calls
+   * run one after another. Rejects only on a bug.
+   */
   read(): Promise<RetentionTime> {
-    const reading = this.#reading.then(() => this.#read());
-    this.#reading = reading;
+    const reading = this.#previousRead.then(() => this.#read());
+    this.#previousRead = reading;
     return reading;
   }
 
   async #read(): Promise<RetentionTime> {
     const { clock, notePath, onJump } = this.#options;
     if (!clock.isKnown) return UNKNOWN;
-    const last = this.#last ?? (await this.#readBaseline());
+    const last = this.#lastReading ?? (await this.#readBaseline());
     if (last === undefined) return UNKNOWN;
-    const [nowMs, readAtMs] = [clock.wallMs(), clock.monotonicMs()];
+    const [nowMs, monotonicNowMs] = [clock.wallMs(), clock.monotonicMs()];
     // How much further log time has advanced than the monotonic clock since the last reading.
-    const ms = Math.round(nowMs - last.nowMs - (readAtMs - this.#readAtMs));
+    const ms = Math.round(nowMs - last.nowMs - (monotonicNowMs - this.#lastReadMonotonicMs));
     let { jumps } = last;
     if (ms >= JUMP_MS_MIN) {
       jumps = [...jumps, { atMs: (last.nowMs + nowMs) / 2, ms }].slice(-JUMPS_MAX);
       onJump(ms);
     }
-    this.#last = { nowMs, jumps };
-    this.#readAtMs = readAtMs;
-    await writeStateFile(notePath, this.#last);
-    return this.#last;
+    this.#lastReading = { nowMs, jumps };
+    this.#lastReadMonotonicMs = monotonicNowMs;
+    await writeStateFile(notePath, this.#lastReading);
+    return this.#lastReading;
   }
 
   /**
@@ -95,7 +98,8 @@ export class RetentionClock {
    */
   async #readBaseline(): Promise<RetentionTime | undefined> {
     const { clock, notePath, isSingleNode, backups } = this.#options;
-    const startMs = clock.wallMs() - (clock.monotonicMs() - this.#readAtMs);
+    // The log time at which this service started.
+    const startMs = clock.wallMs() - (clock.monotonicMs() - this.#lastReadMonotonicMs);
     const saved = await readStateFile(notePath, stateSchema);
     // With several nodes, downtime does not count as a jump, so measure from the start of this
     // service.

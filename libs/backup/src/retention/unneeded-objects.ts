@@ -15,8 +15,8 @@ export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
  *
  * Another line of backups may have forked from this one, and shares its log up to the index
  * `sharedTo`. Some backups are then kept only for that fork: they are in `kept`, but not in
- * `keptByRule`, which has the backups that the retention rule keeps. The fork's backups need the
- * log only up to `sharedTo`.
+ * `keptByRule`, which has the backups that the retention rule keeps. A backup that is kept only for
+ * the fork needs the log only up to `sharedTo`.
  */
 export function unneededObjects(
   kept: readonly KeptBackup[],

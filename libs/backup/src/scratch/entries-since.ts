@@ -25,19 +25,21 @@ export async function* entriesSince(
   { log }: Repository,
   { position, keyId }: Pick<BackupRecord, 'position' | 'keyId'>,
 ): AsyncGenerator<LogEntry, void, undefined> {
-  const end = await log.lastArchivedIndex();
-  let next = logIndex(position.index + 1);
-  for (let tries = 1; next <= end; tries++) {
+  const lastIndex = await log.lastArchivedIndex();
+  let nextIndex = logIndex(position.index + 1);
+  for (let tries = 1; nextIndex <= lastIndex; tries++) {
     try {
-      for await (const piece of log.coveringPieces(next, end)) {
+      for await (const piece of log.coveringPieces(nextIndex, lastIndex)) {
+        // If the backup is encrypted (it has a `keyId`), the piece must be encrypted too.
         const parts = log.read(piece, keyId !== undefined);
         for await (const entry of decodeEntries(parts, pieceName(piece))) {
-          if (entry.index < next) continue;
+          if (entry.index < nextIndex) continue;
           yield entry;
-          next = logIndex(entry.index + 1);
+          nextIndex = logIndex(entry.index + 1);
           tries = 0;
         }
-        if (next <= piece.last) throw damaged(pieceName(piece), `does not have entry ${next}`);
+        if (nextIndex <= piece.last)
+          throw damaged(pieceName(piece), `does not have entry ${nextIndex}`);
       }
     } catch (error) {
       if (tries >= TRIES_MAX || !mayBeCausedByMerge(error)) throw error;

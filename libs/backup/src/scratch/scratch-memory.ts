@@ -16,12 +16,11 @@ const MIB = 1024 ** 2;
  */
 const SIZE_MAX = 32 * MIB;
 const SIZE_MIN = 2 * MIB;
-const MEMORY_DIVISOR = 128;
+const MEMORY_PER_MEMTABLE_BYTE = 128;
 /**
- * An entry that takes this multiple of the process's work limit would run the process out of
- * memory. The work limit caps the bytes that applying a command may take. Exceeding it slightly is
- * not fatal, because it is set well below the process's memory, to leave room for caches and
- * requests.
+ * The work limit caps the bytes that applying a command may take. That limit is set well below the
+ * process's memory, to leave room for caches and requests, so exceeding it slightly is not fatal.
+ * An entry that takes this multiple of the limit would run the process out of memory.
  */
 const FATAL_LIMIT_FACTOR = 3;
 
@@ -31,7 +30,10 @@ export function containerMemory(): number {
 }
 
 export function scratchSizes(memoryBytes: number): Partial<LsmConfig> {
-  const size = Math.min(SIZE_MAX, Math.max(SIZE_MIN, Math.floor(memoryBytes / MEMORY_DIVISOR)));
+  const size = Math.min(
+    SIZE_MAX,
+    Math.max(SIZE_MIN, Math.floor(memoryBytes / MEMORY_PER_MEMTABLE_BYTE)),
+  );
   return {
     memtableBytes: size,
     numMemtables: 2,
@@ -52,11 +54,13 @@ export function replayMemoryGuard(
   memoryBytes: number,
 ): EntryMonitor {
   const ownLimit = workLimitFor(memoryBytes);
-  let index = 0;
+  let currentEntryIndex = 0;
   return {
+    // No cluster has a limit above `WORK_LIMIT_MAX`, so the guard is off in a process that can
+    // afford that much.
     threshold: ownLimit < WORK_LIMIT_MAX ? FATAL_LIMIT_FACTOR * ownLimit : Infinity,
     beforeApply(next) {
-      index = next;
+      currentEntryIndex = next;
       // True would request an estimate of the entry's work before it is applied.
       return false;
     },
@@ -67,7 +71,7 @@ export function replayMemoryGuard(
       if ((machine.workLimit?.bytes ?? Infinity) <= ownLimit) return;
       throw new BackupError(
         'SCRATCH_FAILED',
-        `entry ${index} of the archived log needs more than the ${sizeText(memoryBytes)} of memory that this process has`,
+        `entry ${currentEntryIndex} of the archived log needs more than the ${sizeText(memoryBytes)} of memory that this process has`,
         'Restore with as much memory as the members had when they wrote it, or from a backup that was made after it.',
       );
     },

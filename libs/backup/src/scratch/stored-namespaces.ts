@@ -18,9 +18,11 @@ export function* storedNamespaces(scratch: ScratchStore, revision: Revision): Ge
   do {
     // The callback says that time is up, which ends the page early.
     const found = scratch.ask({ kind: 'namespaces', at, resumeAt }, () => true);
-    const last = found.resumeAt?.namespace;
-    for (const { name } of found.namespaces) if (name !== last) yield name;
-    if (last !== undefined) yield last;
-    resumeAt = last === undefined ? undefined : { namespace: last, key: AFTER_ALL };
+    // The namespace in which the query stopped may or may not be listed in `found.namespaces`.
+    // Yield it exactly once, because the next query skips it.
+    const stoppedIn = found.resumeAt?.namespace;
+    for (const { name } of found.namespaces) if (name !== stoppedIn) yield name;
+    if (stoppedIn !== undefined) yield stoppedIn;
+    resumeAt = stoppedIn === undefined ? undefined : { namespace: stoppedIn, key: AFTER_ALL };
   } while (resumeAt !== undefined);
 }

@@ -39,12 +39,16 @@ export class ArchiveLag {
     this.#lastMarkAtMs = nowMs;
   }
 
-  /** Records the leader's latest mark. */
+  /**
+   * Records the leader's latest mark. The caller may pass the same mark again, which must not count
+   * as a new arrival.
+   */
   recordMark(mark: Mark, nowMs: number): void {
     if (mark === this.#mark) return;
     [this.#mark, this.#lastMarkAtMs] = [mark, nowMs];
     const { commitIndex: committed } = mark;
     if (committed === this.#committed) return;
+    // If the commit index has gone back, the recorded indexes no longer apply.
     if (committed < this.#committed) this.#seenCommits.length = 0;
     this.#committed = committed;
     if (committed > this.#archived && this.#seenCommits.length < SEEN_COMMITS_MAX) {
@@ -60,6 +64,8 @@ export class ArchiveLag {
     this.#archived = last;
     while (this.#seenCommits[0] !== undefined && this.#seenCommits[0].committed <= last)
       this.#seenCommits.shift();
+    // The archive can lag with no commit on record, if `last` has decreased or the list was full.
+    // Measure that lag from now.
     if (this.#seenCommits.length === 0 && this.lagEntries > 0) {
       this.#seenCommits.push({ committed: this.#committed, atMs: nowMs });
     }

@@ -29,6 +29,10 @@ export class ArchiveProgress {
     this.#lag = new ArchiveLag(options.clock.monotonicMs());
   }
 
+  /**
+   * Why archiving fails at present, if it does. `target.stall` is set while a call to the target
+   * hangs.
+   */
   get error(): BackupError | undefined {
     const { target, runner } = this.#options;
     return target.stall ?? runner.errors.of('archive');
@@ -58,12 +62,14 @@ export class ArchiveProgress {
    */
   recordArchived(last: LogIndex): boolean {
     this.#lag.recordArchived(last, this.#options.clock.monotonicMs());
-    const hasAdvanced = last > (this.end ?? last) || this.#lag.lagEntries === 0;
+    // The first report has no earlier `end` to compare with, so it counts only if the archive has
+    // caught up.
+    const hasAdvancedOrCaughtUp = last > (this.end ?? last) || this.#lag.lagEntries === 0;
     this.end = last;
     this.endMax = Math.max(this.endMax, last);
-    if (!hasAdvanced) return false;
+    if (!hasAdvancedOrCaughtUp) return false;
     this.#options.runner.errors.recordSuccess('archive');
-    if (this.error === undefined) this.#resume();
+    if (this.error === undefined) this.#notifyIfResumed();
     return true;
   }
 
@@ -79,7 +85,7 @@ export class ArchiveProgress {
   tick(): void {
     this.#recordLatestMark();
     if (this.error !== undefined) this.#wasInterrupted = true;
-    else if (this.#lag.lagEntries === 0) this.#resume();
+    else if (this.#lag.lagEntries === 0) this.#notifyIfResumed();
   }
 
   #recordLatestMark(): void {
@@ -88,7 +94,7 @@ export class ArchiveProgress {
     if (mark !== undefined) this.#lag.recordMark(mark, clock.monotonicMs());
   }
 
-  #resume(): void {
+  #notifyIfResumed(): void {
     if (!this.#wasInterrupted) return;
     this.#wasInterrupted = false;
     this.#options.onResumed();

@@ -30,7 +30,10 @@ export type BackupNotice =
     }
   /** The history in use is gone or was claimed by another service, or it could not be continued. */
   | { readonly kind: 'history-lost'; readonly error: BackupError }
-  /** A copy of the cluster has begun a history of its own in the same target. */
+  /**
+   * A clone of the cluster has begun a history of its own in the same target. In all other kinds,
+   * "copy" refers to copying backups to a second target.
+   */
   | { readonly kind: 'copy-found'; readonly history: string }
   /** Ids of the backups that were added to the second target, and removed from it. */
   | {

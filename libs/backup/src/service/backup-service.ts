@@ -5,7 +5,8 @@
  *
  * A target, or destination, is a folder or bucket. A history is a series of backups in a target,
  * with their archived log. A cluster whose data was cloned or rolled back starts a new history,
- * called a fork.
+ * called a fork. A restorable range is a stretch of the log that a backup and the archive cover
+ * without a gap. A survey scans a target for these ranges.
  *
  * `clock.wallMs` returns log time (the cluster's clock).
  */
@@ -74,6 +75,7 @@ const FORK_SCAN_MS = 30_000;
  */
 export class BackupService {
   readonly #options: BackupServiceOptions;
+  /** The queue in which `#runner` runs the jobs. */
   readonly #jobs: Jobs;
   readonly #archive: ContinuousArchive;
   readonly #histories: Histories;
@@ -109,6 +111,8 @@ export class BackupService {
       runner: this.#runner,
       onResumed: () => this.#onArchiveResumed(),
     });
+    // Despite its name, `folder.clusterId` is the id of the history. Only the first history has the
+    // id of the cluster.
     const historyId = async (): Promise<string> =>
       (await this.#histories.lastUsed()).folder.clusterId;
     const monitorOptions = { ...options, history: historyId };
@@ -143,6 +147,7 @@ export class BackupService {
       backups: () => this.#loadBackups(),
       makeBackup: () => this.make(),
       onArchived: (lastArchivedIndex, history) => {
+        // Ignore a late report about a history that is no longer the chosen one.
         if (history === this.#chosenHistory) this.#onArchived(lastArchivedIndex);
       },
       onFailure: (error, againInMs) => {
@@ -314,6 +319,7 @@ export class BackupService {
           throw error;
         },
       );
+      // A result without an error means that the trial has succeeded.
       if (isNewest) this.#verifier.recordTrialResult();
       await this.#checkHealth({ trial: { backup } });
       this.#options.onNotice({ kind: 'verified', backup, compared: comparison });
@@ -326,6 +332,7 @@ export class BackupService {
    * the destination if not. The result appears in `state`.
    */
   async verifyAll(): Promise<void> {
+    // Without a repairer, verification is off.
     if (this.#repairer === undefined) return;
     this.#repairer.reset();
     await this.#verifier.run().catch(this.#options.onFatal);

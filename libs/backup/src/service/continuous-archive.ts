@@ -37,9 +37,9 @@ interface Monitor {
 const CHECK_MS = 5_000;
 /**
  * A hold normally names the first entry to retain, which is the entry after the archive's end. If
- * the archive's end is still unknown this long after the start, a hold is requested without naming
- * an entry. This fallback is delayed because it makes members of earlier releases report a gap that
- * does not exist.
+ * the archive's end is still unknown this long after the start, `ensureHeld` requests a hold
+ * without naming an entry. Such a hold is not requested right at the start, because it makes
+ * members of earlier releases report a gap that does not exist.
  */
 const SLOW_START_MS = 20_000;
 
@@ -51,8 +51,9 @@ export class ContinuousArchive {
   /** Requests the hold after `SLOW_START_MS`, in case the backup target neither answers nor fails. */
   #slowStartTimer: Timer | undefined;
   /**
-   * The entry at which reading from the cluster last failed, because of a gap or a broken chain.
-   * `isBackedUp` says whether a backup includes that entry.
+   * The entry at which reading from the cluster last failed, because of a gap or a broken chain
+   * (the entry's hash does not continue that of the entries before it). `isBackedUp` says whether a
+   * backup includes that entry.
    */
   #lostEntry: { history: string; index: number; isBackedUp: boolean } | undefined;
   #isStopped = false;
@@ -119,6 +120,7 @@ export class ContinuousArchive {
     const [newest = await this.#makeBaseBackup(), ...older] = await this.#options.backups();
     // Another history may have been chosen in the meantime. The next round then continues that one.
     if ((await histories.current()) !== history) return;
+    // If this history has no lost entry, 0 lets every backup pass the filter below.
     const lostIndex = this.#lostEntry?.history === history.id ? this.#lostEntry.index : 0;
     // Ignore backups from before a lost entry, because archiving from there would run into the same
     // entry again.

@@ -54,6 +54,7 @@ export interface History {
 
 interface Candidate {
   readonly id: string;
+  /** The service that the history's claim names. Undefined if the target has no claim for it. */
   readonly writer: Writer | undefined;
   /**
    * The history's last entry, and whether it is from this cluster's log: 'own', 'foreign', or
@@ -86,7 +87,7 @@ export class Histories {
   #current: History | undefined;
   /** Why the last claim of this run was lost. */
   #lostClaimError: BackupError | undefined;
-  #forks: readonly Fork[] = [];
+  #lastReadForks: readonly Fork[] = [];
   /**
    * Whether another service has written to the history since this data directory last did.
    * Undefined until a history is first chosen.
@@ -102,12 +103,12 @@ export class Histories {
 
   /** The cluster's histories other than the first, as found by the last `readForks`. */
   get forks(): readonly Fork[] {
-    return this.#forks;
+    return this.#lastReadForks;
   }
 
   /** Throws `BackupError`. */
   async readForks(): Promise<readonly Fork[]> {
-    return (this.#forks = await this.#forkRegistry.list());
+    return (this.#lastReadForks = await this.#forkRegistry.list());
   }
 
   /** Returns the current history, choosing one if none is claimed. Throws `BackupError`. */
@@ -177,9 +178,10 @@ export class Histories {
     this.wasTakenOver ??=
       lastWritten?.writer !== undefined && lastWritten.writer.token !== saved?.token;
     const best = this.#bestOf(candidates, saved);
+    // If no history can be continued, a random id starts a new fork.
     const history = await this.#takeClaim(best?.id ?? randomUUID());
     if (best === undefined) await this.#recordFork(history, parentAmong(candidates, lastWritten));
-    else await this.#expectUnchanged(best);
+    else await this.#checkNoForeignChange(best);
     const claimToSave = {
       place: target.name,
       clusterId,
@@ -252,7 +254,7 @@ export class Histories {
    * Throws if another writer has changed the history between `#examine` and `#takeClaim`. A change is
    * accepted if the history now ends with an entry of this cluster's log.
    */
-  async #expectUnchanged({ id, end: endBeforeClaim }: Candidate): Promise<void> {
+  async #checkNoForeignChange({ id, end: endBeforeClaim }: Candidate): Promise<void> {
     const { end } = await this.#examine(id);
     const isSame = end?.index === endBeforeClaim?.index && end?.ancestry !== 'foreign';
     if (isSame || end?.ancestry === 'own') return;

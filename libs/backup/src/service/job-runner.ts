@@ -28,14 +28,17 @@ export class JobRunner {
   /** No backup is scheduled before this log time. */
   retryAtMs = 0;
   readonly #options: JobRunnerOptions;
-  readonly #counted = new WeakSet<Error>();
+  readonly #countedErrors = new WeakSet<Error>();
   #consecutiveFailures = 0;
 
   constructor(options: JobRunnerOptions) {
     this.#options = options;
   }
 
-  /** Throws `BackupError`. */
+  /**
+   * Runs `work` as a job, and rethrows its errors. A `BackupError` is recorded and reported first.
+   * Any other error is fatal for the service.
+   */
   async run<Result>(kind: JobKind, work: () => Promise<Result>): Promise<Result> {
     const { jobs, onNotice, onFatal } = this.#options;
     try {
@@ -61,8 +64,8 @@ export class JobRunner {
 
   /** Counts an error once, even if both a job and the archive fail with it. */
   countFailure(error: Error): void {
-    if (!this.#counted.has(error)) this.failed += 1;
-    this.#counted.add(error);
+    if (!this.#countedErrors.has(error)) this.failed += 1;
+    this.#countedErrors.add(error);
   }
 
   /**

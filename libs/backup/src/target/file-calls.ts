@@ -11,7 +11,11 @@ const TIMEOUT_MS = 5 * 60_000;
 
 export class FileCalls {
   readonly #timeoutMs: number;
-  /** Resolves when the call settles, whatever its result. Rejects on timeout. */
+  /**
+   * The promise for the running call. Resolves when the call settles, whatever its result, and
+   * rejects on timeout. The field is cleared only when the call settles, so after a timeout every
+   * `run` awaits this rejected promise and fails.
+   */
   #current: Promise<void> | undefined;
 
   constructor(timeoutMs = TIMEOUT_MS) {
@@ -26,15 +30,15 @@ export class FileCalls {
       () => undefined,
       () => undefined,
     );
-    const current = this.#withTimeout(settled);
-    current.catch(() => undefined);
-    this.#current = current;
+    const settledOrTimedOut = this.#withTimeout(settled);
+    settledOrTimedOut.catch(() => undefined);
+    this.#current = settledOrTimedOut;
     settled
       .then(() => {
         this.#current = undefined;
       })
       .catch(crash);
-    await current;
+    await settledOrTimedOut;
     return result;
   }
 

@@ -10,6 +10,7 @@ export const ABANDONED_AFTER_MS = 86_400_000;
 const RESCAN_MS = 3_600_000;
 
 export class Leftovers {
+  /** The ids of the uploads that looked abandoned in the last scan. */
   #suspects: ReadonlySet<string> = new Set();
   #scannedAtMs = -Infinity;
 

@@ -49,8 +49,11 @@ export class MountGuard {
     const wasMounted = saved?.folder === this.#root && saved.isMounted;
     // A mounted directory is on a different device than its parent.
     const isMounted = (await stat(dirname(await realpath(this.#root)))).dev !== found.dev;
+    // If `#inUse` is set here, `found` has replaced that directory, because the same directory
+    // would have returned above.
     const isSuspect = !isMounted && (wasMounted || this.#inUse !== undefined);
-    // Backups are kept in folders that are named by a cluster id.
+    // A suspect directory is still accepted if it has backups, which are kept in folders that are
+    // named by a cluster id.
     if (isSuspect && !(await readdir(this.#root)).some(isClusterId)) {
       throw new BackupError(
         'TARGET_INVALID',

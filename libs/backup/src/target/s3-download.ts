@@ -20,6 +20,7 @@ export async function* download(
   attempts: number,
 ): AsyncGenerator<Uint8Array> {
   let at = offset;
+  // The object's ETag. A resumed request sends it, and so fails if the object was replaced.
   let IfMatch: string | undefined;
   let failure: unknown;
   // Any received bytes reset `failures`. The loop still ends, because the object is finite.
@@ -50,6 +51,7 @@ export async function* download(
         failures = 0;
         yield bytes;
       }
+      // This error is used only if the check below finds that the body ended early.
       failure = new Error(`the object ends at ${at} instead of ${end}`);
     } catch (error) {
       failure = error;

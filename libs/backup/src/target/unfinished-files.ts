@@ -40,6 +40,7 @@ export class UnfinishedFiles {
   }
 
   async #clean(newFile: FileHandle): Promise<void> {
+    // The file was just created, so its modification time is the file system's current time.
     const { mtimeMs: nowMs } = await newFile.stat();
     const old: string[] = [];
     for (const name of await readdir(this.#directory)) {
