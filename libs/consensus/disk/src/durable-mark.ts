@@ -73,6 +73,7 @@ export async function createDurableMark(
     identityOf(label),
     encodeSequence(0),
   );
+  // Both slots of the new file have generation 1 and sequence 0. The first save goes to slot 0.
   return new DurableMark(slots, 0, 1, 0);
 }
 
@@ -91,6 +92,7 @@ export async function openDurableMark(
       );
     }
     const { generation, slot, value } = newest;
+    // Rewrite the slot unchanged, to make it durable (invariant 3).
     await slots.write(slot, generation, encodeSequence(value));
     return new DurableMark(slots, slot === 0 ? 1 : 0, generation, value);
   });

@@ -10,6 +10,10 @@ import type { LogRecord } from './log-record.ts';
 import type { LogSegment } from './log-segment.ts';
 import { RecordWindow } from './record-window.ts';
 
+/**
+ * The bytes to read in addition to the wanted entries. A read starts at the nearest known file
+ * offset, which may be about 64 KiB (`PLACE_SPACING_BYTES`) before the first of them.
+ */
 const CHUNK_BYTES_MIN = 72 << 10;
 const CHUNK_BYTES_MAX = 1 << 20;
 
@@ -77,12 +81,14 @@ async function readRun(
 ): Promise<void> {
   const { segment } = place;
   const last = Math.min(until - 1, to);
-  const chunk = Math.min(bytesMax, CHUNK_BYTES_MAX, CHUNK_BYTES_MIN + collected.bytesLeft);
+  const chunkBytes = Math.min(bytesMax, CHUNK_BYTES_MAX, CHUNK_BYTES_MIN + collected.bytesLeft);
   const file = await disk.open(segment.path);
   try {
-    const window = new RecordWindow(file, segment.fingerprint, chunk);
+    const window = new RecordWindow(file, segment.fingerprint, chunkBytes);
     let { offset } = place;
     for (let index: number = place.index; index <= last && !collected.full; index++) {
+      // `peek` returns the record if it lies within the chunk that was last read. Otherwise `load`
+      // reads from the file.
       const decoded = window.peek(offset) ?? (await window.load(offset));
       if (decoded.kind !== 'record' || decoded.record.entry.index !== index) {
         throw damaged(index, segment, offset);

@@ -22,7 +22,7 @@ export interface GroupRecord {
 
 export class GroupBuffer {
   readonly records: GroupRecord[] = [];
-  #bytes: Uint8Array = new Uint8Array(INITIAL_BYTES);
+  #buffer: Uint8Array = new Uint8Array(INITIAL_BYTES);
   #length = 0;
 
   get length(): number {
@@ -30,7 +30,7 @@ export class GroupBuffer {
   }
 
   get bytes(): Uint8Array {
-    return this.#bytes.subarray(0, this.#length);
+    return this.#buffer.subarray(0, this.#length);
   }
 
   /** Whether a record of this entry still fits below `limitBytes` (the rest of the segment). */
@@ -40,16 +40,19 @@ export class GroupBuffer {
   }
 
   /**
-   * Appends a record for `entry`. `marks` are the fields of the record's header that do not come
-   * from the entry, and are unrelated to the leader's marks.
+   * Appends a record for `entry`. `headerFields` are the fields of the record's header that do not come
+   * from the entry.
    */
-  add(entry: Entry, marks: RecordMarks, segment: LogSegment): void {
+  add(entry: Entry, headerFields: RecordMarks, segment: LogSegment): void {
     const { cipher, fingerprint } = segment;
     const bytes = storedBytesOf(segment, entry);
     this.#reserve(bytes);
     const bodyAt = this.#length + RECORD_HEADER_BYTES;
-    const stored = cipher?.encrypt(entry, marks.sequence, this.#bytes.subarray(bodyAt)) ?? entry;
-    encodeRecord(this.#bytes, this.#length, stored, marks, fingerprint);
+    // `encrypt` writes the encrypted body straight to its place in the buffer, and returns the
+    // entry with that body.
+    const stored =
+      cipher?.encrypt(entry, headerFields.sequence, this.#buffer.subarray(bodyAt)) ?? entry;
+    encodeRecord(this.#buffer, this.#length, stored, headerFields, fingerprint);
     this.records.push({ entry, offset: this.#length, bytes });
     this.#length += bytes;
   }
@@ -61,11 +64,11 @@ export class GroupBuffer {
 
   #reserve(count: number): void {
     const needed = this.#length + count;
-    if (needed <= this.#bytes.length) return;
+    if (needed <= this.#buffer.length) return;
     const limit = GROUP_BYTES_MAX + RECORD_BYTES_MAX;
-    const grown = new Uint8Array(Math.max(needed, Math.min(limit, this.#bytes.length * 2)));
+    const grown = new Uint8Array(Math.max(needed, Math.min(limit, this.#buffer.length * 2)));
     grown.set(this.bytes);
-    this.#bytes = grown;
+    this.#buffer = grown;
   }
 }
 

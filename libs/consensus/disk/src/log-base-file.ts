@@ -27,7 +27,7 @@ import { createSlotFile, joinPath, openSlotFile } from './slot-file.ts';
 import type { SlotFile, SlotIdentity } from './slot-file.ts';
 
 export const LOG_BASE_FILE = 'base';
-/** Large enough for the largest configuration. */
+/** Large enough for a base with the largest Raft configuration (list of members). */
 const BASE_SLOT_BYTES = 32 << 10;
 export const BASE_FILE_BYTES = 2 * BASE_SLOT_BYTES;
 
@@ -99,6 +99,7 @@ export async function createLogBase(
 ): Promise<LogBaseFile> {
   const payload = encodeStored(NEVER_CUT);
   const slots = await createSlotFile(disk, directory, LOG_BASE_FILE, identityOf(label), payload);
+  // `createSlotFile` has written generation 1.
   return new LogBaseFile(slots, 1, NEVER_CUT);
 }
 
@@ -119,6 +120,7 @@ export async function openLogBase(
     }
     const { generation, slot, value } = newest;
     const { base, seal } = value;
+    // If the log is encrypted, restore the base's real chain hash from the seal.
     const decrypted = base && seal && withChain(base, LogCipher.open(keys, seal, path).chain);
     // Rewrite both slots, beginning with `slot` (invariant 2).
     await slots.writeBoth(generation, encodeStored(value), slot);

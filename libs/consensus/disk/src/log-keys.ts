@@ -31,7 +31,9 @@ export async function openLogKeys(
   { disk, directory, label, keyring }: LogFolder,
   names: readonly string[],
 ): Promise<OpenedKeys> {
+  // The sizes are only for the error message, which says how much data needs a missing master key.
   const files: { key: WrappedKey; bytes: number }[] = [];
+  // The base file records where a compacted log begins.
   const base = names.includes(LOG_BASE_FILE)
     ? await peekLogBase(disk, directory, label)
     : undefined;

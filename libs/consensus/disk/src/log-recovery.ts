@@ -61,6 +61,7 @@ export interface RecoveredSegments {
   readonly nextSequence: number;
   /** Offset of the next record in the last segment. */
   readonly tailOffset: number;
+  /** The torn tail that was truncated, if any. */
   readonly cut: RecoveredLog['cut'];
 }
 
@@ -141,6 +142,11 @@ class LogRecovery {
     this.#nextSequence = storedBase.firstSequence;
   }
 
+  /**
+   * Reads and checks one segment. `nextName` is undefined for the last segment, which alone may
+   * have a torn tail. Any other segment must have all records up to the first one of the next
+   * segment.
+   */
   async readSegment(name: string, nextName: string | undefined): Promise<void> {
     const path = joinPath(this.#directory, name);
     const file = await this.#disk.open(path);
@@ -149,6 +155,7 @@ class LogRecovery {
       this.#segments.push(segment);
       this.#offset = SEGMENT_HEADER_BYTES;
       this.#lastGroupOffset = SEGMENT_HEADER_BYTES;
+      // All earlier records were durable when this segment was started.
       this.#lastSynced = this.#nextSequence - 1;
       const window = new RecordWindow(file, segment.fingerprint, SCAN_CHUNK_BYTES);
       const endSequence = nextName === undefined ? Infinity : firstSequenceOf(nextName);
@@ -202,6 +209,10 @@ class LogRecovery {
     };
   }
 
+  /**
+   * Reads a segment's header, and checks that the segment is this node's and continues the log.
+   * Damage is reported at offset 0, where the header is.
+   */
   async #readHeader(file: DiskFile, path: string, name: string): Promise<LogSegment> {
     const decoded = decodeHeader(await file.read(0, SEGMENT_HEADER_BYTES));
     if (decoded.kind === 'bad') throw this.#corruptionError(path, decoded.reason, 0);
@@ -238,12 +249,14 @@ class LogRecovery {
       throw this.#corruptionError(path, 'the segment does not continue the one before', 0);
     }
     const { firstSequence } = header;
+    // `EntryIndex.add` lowers `lowestIndex` as the records are accepted.
     return { path, firstSequence, previous, fingerprint, cipher, bytes, lowestIndex: Infinity };
   }
 
   /**
-   * Accepts records up to the sequence `endSequence` (exclusive), or up to the first one that cannot be
-   * decoded. Returns what was found after the last accepted record.
+   * Accepts records up to the sequence `endSequence` (exclusive), or up to the first one that
+   * cannot be decoded. Returns what was found after the last accepted record. The kind 'unused'
+   * stands for empty space, and also for reaching `endSequence` or the end of the file.
    */
   async #readRecords(
     segment: LogSegment,
@@ -330,8 +343,8 @@ class LogRecovery {
   ): Promise<void> {
     let proof: RecordHeader | undefined;
     let lastReadable = { index: this.#entryIndex.last.index, end: this.#offset };
-    // Visit the intact headers in the rest of the file. Stop at one whose `synced` proves that the
-    // rejected record (`#nextSequence`) was durable.
+    // Visit the intact headers in the rest of the file. Stop (by returning true) at one whose
+    // `synced` proves that the rejected record (`#nextSequence`) was durable.
     const usedEnd = await window.search(this.#offset, (header, at) => {
       lastReadable = { index: header.index, end: at + header.bytes };
       if (header.synced < this.#nextSequence) return false;

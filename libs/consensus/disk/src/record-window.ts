@@ -12,8 +12,8 @@ export class RecordWindow {
   /** The checksum of the segment's header, which is the seed for the checksums of its records. */
   readonly #fingerprint: number;
   readonly #chunkBytes: number;
-  #bytes: Uint8Array = new Uint8Array(0);
-  #start = 0;
+  #chunk: Uint8Array = new Uint8Array(0);
+  #chunkOffset = 0;
 
   constructor(file: DiskFile, fingerprint: number, chunkBytes: number) {
     this.#file = file;
@@ -26,18 +26,20 @@ export class RecordWindow {
    * undefined, and the caller must use `load`. Never returns 'incomplete'.
    */
   peek(offset: number): DecodedRecord | undefined {
-    if (offset < this.#start || offset > this.#start + this.#bytes.length) return undefined;
-    const decoded = decodeRecord(this.#bytes, offset - this.#start, this.#fingerprint);
+    if (offset < this.#chunkOffset || offset > this.#chunkOffset + this.#chunk.length)
+      return undefined;
+    const decoded = decodeRecord(this.#chunk, offset - this.#chunkOffset, this.#fingerprint);
     return decoded.kind === 'incomplete' ? undefined : decoded;
   }
 
   /** The record at `offset`. It is 'bad' if the file ends within it. */
   async load(offset: number): Promise<DecodedRecord> {
-    await this.#fill(offset, this.#chunkBytes);
-    const decoded = decodeRecord(this.#bytes, 0, this.#fingerprint);
+    await this.#readChunk(offset, this.#chunkBytes);
+    const decoded = decodeRecord(this.#chunk, 0, this.#fingerprint);
     if (decoded.kind !== 'incomplete') return decoded;
-    await this.#fill(offset, decoded.bytes);
-    const whole = decodeRecord(this.#bytes, 0, this.#fingerprint);
+    // The record may be larger than a chunk. `decoded.bytes` is the total size that it needs.
+    await this.#readChunk(offset, decoded.bytes);
+    const whole = decodeRecord(this.#chunk, 0, this.#fingerprint);
     return whole.kind === 'incomplete'
       ? { kind: 'bad', reason: 'the file ends within the record' }
       : whole;
@@ -55,8 +57,8 @@ export class RecordWindow {
     let usedEnd = offset;
     let at = offset;
     for (;;) {
-      await this.#fill(at, this.#chunkBytes);
-      const bytes = this.#bytes;
+      await this.#readChunk(at, this.#chunkBytes);
+      const bytes = this.#chunk;
       const last = lastNonZeroIndex(bytes);
       if (last >= 0) usedEnd = at + last + 1;
       for (let i = 0; i <= last; i += RECORD_ALIGNMENT) {
@@ -69,9 +71,9 @@ export class RecordWindow {
     }
   }
 
-  async #fill(offset: number, length: number): Promise<void> {
-    this.#bytes = await this.#file.read(offset, length);
-    this.#start = offset;
+  async #readChunk(offset: number, length: number): Promise<void> {
+    this.#chunk = await this.#file.read(offset, length);
+    this.#chunkOffset = offset;
   }
 }
 

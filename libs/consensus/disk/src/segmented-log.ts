@@ -7,7 +7,7 @@
  * Invariants
  *   1. No record is overwritten. Records that replace a conflicting suffix are written after it. Of
  *      two records with the same index, the later one counts.
- *   2. Groups are written one by one: one write, one sync, then the index is updated, then the
+ *   2. Groups are written one by one: one write, one sync, then `#entryTable` is updated, then the
  *      promises resolve in order. So everything before a group is durable when the group is
  *      written, and its records say so (`synced`).
  *   3. A group lies within one segment. A segment is begun only when everything before it is
@@ -89,6 +89,7 @@ interface ActiveSegment {
 
 export class SegmentedLog implements LogStore {
   readonly recovered: RecoveredLog;
+  /** Receives the duration of each group's write and sync. */
   onSynced?: (seconds: number) => void;
   readonly #options: SegmentedLogOptions & { readonly segmentBytes: number };
   readonly #spaceRetry: SpaceRetry;
@@ -235,9 +236,11 @@ export class SegmentedLog implements LogStore {
   async encrypt(): Promise<LogIndex | 'none' | 'new-segment'> {
     assert(this.#options.keyring !== undefined, 'encryption needs a keyring');
     this.#isEncrypting = true;
+    // A new segment is made from the spare, so try to have the spare ready.
     if (this.#files.staleUpTo === 'new-segment') await this.requestSpace();
     let segmentBegun: Promise<void> | undefined;
-    // Run exclusively, because no segment may begin during an installation.
+    // If a new segment is needed, ask the write loop to begin it. The request is made exclusively,
+    // because no segment may begin during an installation.
     await this.#runExclusively(async () => {
       await this.#files.encryptBase();
       if (this.#files.staleUpTo !== 'new-segment') return;
@@ -269,27 +272,31 @@ export class SegmentedLog implements LogStore {
     return appended;
   }
 
+  /**
+   * Reads consecutive entries, starting at `from`: first those on disk, then those that are still
+   * queued. Returns none if `from` has been compacted away.
+   */
   async read(from: LogIndex, maxBytes: number): Promise<readonly Entry[]> {
     assert(from >= 1, 'a read must begin at index 1 or above');
     for (;;) {
       this.#assertUsable();
       if (from <= this.#entryTable.base.index) return [];
       // A concurrent cut may delete the files that are being read, so the read starts over if the
-      // number of cuts changes. Queued appends take precedence over the stored entries that they
-      // replace.
+      // number of cuts changes. Queued entries may replace a suffix of the stored ones, so the
+      // files are read only up to the first queued index.
       const { cutCount } = this.#entryTable;
       const queued = this.#queue.overlay();
       const lastStoredIndex = (queued[0]?.index ?? this.#entryTable.last.index + 1) - 1;
-      const collected =
+      const collector =
         from <= lastStoredIndex
           ? await this.#readStored(from, lastStoredIndex, maxBytes)
           : new EntryCollector(from, maxBytes);
-      if (collected === undefined || this.#entryTable.cutCount !== cutCount) continue;
+      if (collector === undefined || this.#entryTable.cutCount !== cutCount) continue;
       for (const entry of queued) {
-        if (entry.index !== collected.next || collected.full) continue;
-        collected.add({ ...entry, body: entry.body.slice() });
+        if (entry.index !== collector.next || collector.full) continue;
+        collector.add({ ...entry, body: entry.body.slice() });
       }
-      return collected.entries;
+      return collector.entries;
     }
   }
 
@@ -316,6 +323,8 @@ export class SegmentedLog implements LogStore {
     return this.#runExclusively(async () => {
       const { position } = base;
       if (position.index <= this.#entryTable.base.index) return;
+      // The callback runs once the new base is durable, and before any file is deleted. `first` is
+      // the first segment that is kept.
       await this.#files.cut(base, (first) => {
         this.#entryTable.cut(position, first);
         if (position.index < this.#lastIndex) this.#terms.cut(position);
@@ -331,6 +340,8 @@ export class SegmentedLog implements LogStore {
     return this.#runExclusively(async () => {
       await this.#writeLoop;
       const { position } = base;
+      // The callback runs once the new base is durable, with the sequence number at which the new
+      // log starts.
       await this.#files.install(base, this.#nextSequence, (firstSequence) => {
         this.#nextSequence = firstSequence;
         this.#entryTable.reset(position);
@@ -440,6 +451,11 @@ export class SegmentedLog implements LogStore {
 
   // --- writing ----------------------------------------------------------------------------------
 
+  /**
+   * Writes groups until the queue is empty, and begins a new segment in between if `encrypt` waits
+   * for one. Never rejects: an error fails the log, and the segment waiters are then woken to find
+   * that failure.
+   */
   async #runWriteLoop(): Promise<void> {
     // Wait for one microtask, so that appends of one event-loop turn share a group.
     await Promise.resolve();
@@ -487,11 +503,11 @@ export class SegmentedLog implements LogStore {
   }
 
   async #writeDurably({ file, offset }: ActiveSegment, bytes: Uint8Array): Promise<void> {
-    const report = this.onSynced;
-    if (report === undefined) return file.writeDurably(offset, bytes);
+    const reportSyncTime = this.onSynced;
+    if (reportSyncTime === undefined) return file.writeDurably(offset, bytes);
     const beganAtMs = performance.now();
     await file.writeDurably(offset, bytes);
-    report((performance.now() - beganAtMs) / 1_000);
+    reportSyncTime((performance.now() - beganAtMs) / 1_000);
   }
 
   /**

@@ -41,30 +41,30 @@ export class SpaceRetry {
 
   /** After `stop`, rejects with LOG_CLOSED instead of waiting. */
   async run<Result>(operation: () => Promise<Result>): Promise<Result> {
-    let refused: WaitingOperation | undefined;
-    let shortages = 0;
+    let waiter: WaitingOperation | undefined;
+    let consecutiveShortages = 0;
     try {
       for (;;) {
         try {
           return await operation();
         } catch (error) {
           if (!(error instanceof DiskError && error.retryable)) throw error;
-          shortages = error.code === 'NO_RESOURCES' ? shortages + 1 : 0;
-          if (shortages === RESOURCE_TRIES) throw error;
-          refused ??= { error, wake: undefined };
-          refused.error = error;
-          this.#waiting.add(refused);
+          consecutiveShortages = error.code === 'NO_RESOURCES' ? consecutiveShortages + 1 : 0;
+          if (consecutiveShortages === RESOURCE_TRIES) throw error;
+          waiter ??= { error, wake: undefined };
+          waiter.error = error;
+          this.#waiting.add(waiter);
         }
-        await this.#pause(refused);
+        await this.#pause(waiter);
       }
     } finally {
-      if (refused !== undefined) this.#waiting.delete(refused);
+      if (waiter !== undefined) this.#waiting.delete(waiter);
     }
   }
 
   /** Retries all waiting operations now. */
   retryNow(): void {
-    for (const refused of this.#waiting) refused.wake?.();
+    for (const waiter of this.#waiting) waiter.wake?.();
   }
 
   /** Resolves when `work` is done or when any operation begins to wait, whichever comes first. */
@@ -86,22 +86,22 @@ export class SpaceRetry {
     this.retryNow();
   }
 
-  async #pause(refused: WaitingOperation): Promise<void> {
-    for (const resume of this.#pauseListeners) resume();
+  async #pause(waiter: WaitingOperation): Promise<void> {
+    for (const notifyPaused of this.#pauseListeners) notifyPaused();
     let timer: Timer | undefined;
     if (!this.#stopped) {
       await new Promise<void>((resolve) => {
-        refused.wake = resolve;
+        waiter.wake = resolve;
         timer = this.#timers.after(RETRY_MS, resolve);
       });
     }
     timer?.cancel();
-    refused.wake = undefined;
+    waiter.wake = undefined;
     if (this.#stopped) {
       throw new LogError(
         'LOG_CLOSED',
         'the log was closed while it waited for space',
-        refused.error,
+        waiter.error,
       );
     }
   }

@@ -32,7 +32,7 @@ export interface StartFileOptions {
   readonly directory: string;
   /** Cluster, group and node; at most 255 bytes. */
   readonly label: string;
-  /** The number of this start, which is a lower bound for the counter in its mark. */
+  /** The incarnation number of this process start, which is a lower bound for the counter in its mark. */
   readonly incarnation: number;
   /** Returns at most 32 characters that differ for every start. */
   readonly newToken: () => string;
@@ -59,7 +59,10 @@ export interface StoredStarts {
   readonly others: ReadonlyMap<NodeId, StartMark>;
 }
 
-/** Rejects with `LogError` LOG_FOREIGN, or with `DiskError`. */
+/**
+ * Opens or creates the file, and records this start in it. The start gets a new mark, unless the
+ * previous start never took part in Raft. Rejects with `LogError` LOG_FOREIGN, or with `DiskError`.
+ */
 export async function openStarts(options: StartFileOptions): Promise<StartStore> {
   const { disk, directory, incarnation, newToken } = options;
   const identity = { magic: 'KVSTARTS', label: options.label, slotBytes: SLOT_BYTES };
@@ -143,14 +146,16 @@ class StartFile implements StartStore {
   recordMark(node: NodeId, mark: StartMark): Promise<void> {
     const others = new Map(this.#starts.others);
     others.delete(node);
-    // Keep the most recently updated nodes, leaving room for `node`.
+    // The map is in the order of the updates. Keep its last `NODES_MAX - 1` nodes, which leaves
+    // room for `node`.
     const kept = [...others].slice(1 - NODES_MAX);
     return this.save({ others: new Map([...kept, [node, mark]]) });
   }
 
   /**
-   * Makes this disk's mark later than `earlierMark`, unless it is later already. Called before a
-   * rolled-back disk is repaired. The stored previous mark (`after`) does not change.
+   * Called before a rolled-back disk is repaired. `earlierMark` belongs to a past start that the
+   * disk has forgotten, so its counter may be ahead of this start's. Raises this start's counter
+   * above it, if necessary. The stored previous mark (`after`) does not change.
    */
   advanceMarkPast(earlierMark: StartMark): Promise<void> {
     if (earlierMark.at < this.#starts.mark.at) return Promise.resolve();

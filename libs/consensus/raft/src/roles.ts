@@ -12,7 +12,7 @@
  *   3. A voter that may still have a leader ignores candidates, unless the election is "forced",
  *      which means that the leader has asked for it.
  *   4. A replica does not campaign while its log is under repair, or may be missing acknowledged
- *      entries from a torn tail (see `torn-tail.ts`).
+ *      entries from a torn tail: an unreadable end of the log, cut off at startup (`torn-tail.ts`).
  */
 import { assert, assertNever, term as asTerm, type NodeId, type Term } from '@kvstore/std';
 import { Candidate, requestPreVotes } from './candidate.ts';
@@ -97,6 +97,7 @@ export class Roles {
     }
   }
 
+  /** Handles a message from another replica. */
   step(message: Message): void {
     if (!this.#acceptsMessage(message)) return;
     switch (message.kind) {
@@ -125,6 +126,10 @@ export class Roles {
     }
   }
 
+  /**
+   * Gives up leadership, and lengthens the next election timeout so that other replicas campaign
+   * first.
+   */
   stepDown(): void {
     if (this.#role.kind !== 'leader') return;
     this.#becomeFollower(this.#term, undefined);
@@ -174,6 +179,7 @@ export class Roles {
     }
     if (!hardState.isVoteDurable) return;
     this.#voter.sendPendingGrant();
+    // `requestVotes` also counts the candidate's own vote, with which a sole voter wins at once.
     if (this.#role.kind === 'candidate') this.#applyVoteResult(this.#role.requestVotes());
   }
 
@@ -202,7 +208,7 @@ export class Roles {
 
   /**
    * True for a current voter, and for a former one whose removal or demotion is not known to be
-   * committed (thesis 4.2.2). `membership.mayLead` looks only at the configuration.
+   * committed (thesis 4.2.2). Despite its name, `membership.mayLead` checks only this.
    */
   get #mayBeVoter(): boolean {
     const { config, log, membership } = this.#state;
@@ -210,8 +216,8 @@ export class Roles {
   }
 
   /**
-   * A torn tail is an unreadable end of the log that was cut off at startup. True if there was
-   * none, or if the log provably has every committed entry that the tail may have held.
+   * True if the log had no torn tail (invariant 4), or if the log provably has every committed
+   * entry that the tail may have held.
    */
   get #coversTornTail(): boolean {
     const { log, tornTail } = this.#state;
@@ -299,10 +305,16 @@ export class Roles {
   }
 
   #setRole(role: Follower | Candidate | Leader): void {
+    // A leader that leaves its role can no longer confirm its pending reads, so report them as
+    // abandoned.
     if (this.#role.kind === 'leader') this.#state.outbox.abandonReads(this.#role.abandonReads());
     this.#role = role;
   }
 
+  /**
+   * Acts on the tally so far. A won pre-vote starts the real election, and a won election makes
+   * this replica the leader. A pending result changes nothing.
+   */
   #applyVoteResult(result: VoteResult): void {
     if (result === 'lost') this.#becomeFollower(this.#term, undefined);
     if (result !== 'won') return;
@@ -385,28 +397,33 @@ export class Roles {
     if (request.term < this.#term) {
       return rejectStaleAppend(this.#state, request.from, request.previousIndex);
     }
-    if (!this.#follow(request).onAppendRequest(request)) this.#dropped.malformed++;
+    // The follower handles the request, and returns false if it is corrupt.
+    if (!this.#followSender(request).onAppendRequest(request)) this.#dropped.malformed++;
   }
 
+  /**
+   * A leader sends the base of its log when the entries that this replica needs next are compacted
+   * away.
+   */
   #onBaseRequest(request: BaseRequest): void {
     if (request.term < this.#term) {
       return rejectStaleAppend(this.#state, request.from, request.base.position.index);
     }
-    this.#follow(request).onBaseRequest(request);
+    this.#followSender(request).onBaseRequest(request);
   }
 
   #onHeartbeatRequest(request: HeartbeatRequest): void {
-    // A deposed leader learns the current term from the response. Round 0 confirms none of its
-    // heartbeats.
+    // A deposed leader learns the current term from the response. The 0 is the heartbeat round that
+    // is acknowledged: none.
     if (request.term < this.#term) return answerHeartbeat(this.#state, request.from, 0);
-    this.#follow(request).onHeartbeatRequest(request);
+    this.#followSender(request).onHeartbeatRequest(request);
   }
 
   /**
    * Accepts the sender as the leader of its term, and becomes a follower if necessary. Returns the
    * follower role.
    */
-  #follow({ from, term }: AppendRequest | BaseRequest | HeartbeatRequest): Follower {
+  #followSender({ from, term }: AppendRequest | BaseRequest | HeartbeatRequest): Follower {
     if (term > this.#term) this.#becomeFollower(term, from);
     assert(this.#role.kind !== 'leader', 'a term must not have two leaders');
     if (this.#role.kind !== 'follower') this.#becomeFollower(term, from);
@@ -419,6 +436,7 @@ export class Roles {
 
   #onAppendResponse(response: AppendResponse): void {
     if (!this.#observeResponseTerm(response) || this.#role.kind !== 'leader') return;
+    // The leader handles the response, and returns false if the sender is not a member.
     if (!this.#role.onAppendResponse(response)) this.#dropped.strangers++;
     this.#stepDownIfDismissed();
   }

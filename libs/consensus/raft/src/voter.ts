@@ -18,7 +18,11 @@ export class Voter {
     this.#state = state;
   }
 
-  /** Changes neither term, vote nor timer. `leader` is the leader known in this term. */
+  /**
+   * Answers whether this replica would vote for the sender in `request.term`. A grant repeats that
+   * term, and a refusal carries this replica's own. Changes neither term, vote nor timer. `leader`
+   * is the leader known in this term.
+   */
   answerPreVote(request: PreVoteRequest, leader: NodeId | undefined): void {
     const { hardState, outbox } = this.#state;
     const granted = request.term >= hardState.term && this.#couldVoteFor(request, leader);

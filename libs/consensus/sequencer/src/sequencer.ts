@@ -6,7 +6,8 @@
  * answered. The leader announces its commit index in periodic "marks". Storages pull the entries
  * that they missed, and report their state in "beacons". To "cut" the log is to compact it, by
  * removing its oldest entries. All frames go through `wire.ts`, where 'near' addresses the storage
- * of this process and 'far' those of other processes.
+ * of this process and 'far' those of other processes. The live lane is not one of `options.lanes`,
+ * which are the two connections to the bus: `data` and `control`.
  *
  * Invariants
  *   1. Nothing is published, answered or served above this replica's commit index. That index is
@@ -74,7 +75,10 @@ import { REST_MS, Ticker } from './ticker.ts';
 import { QuorumFirst } from './wire/quorum-first.ts';
 import { Wire, type WireListener } from './wire/wire.ts';
 
-/** Election timeouts without a commit, or without an fsync, before the leader acts. */
+/**
+ * The number of election timeouts without a commit, or without an fsync, after which
+ * `LeaderMonitor` treats this leader as stalled.
+ */
 const STALL_TIMEOUTS = 2;
 const READ_RETRY_MS = 1_000;
 
@@ -459,6 +463,8 @@ export class Sequencer {
       confirmLeadership: (timeoutMs) => this.#confirmLeadership(timeoutMs),
       advance: () => this.#advance(),
       onNotice: (notice) => {
+        // Skew concerns one member's clock. The other notices report that the clocks of a majority
+        // have jumped.
         if (notice.kind !== 'clock-skew') this.counters.clockJumps += 1;
         onNotice?.(notice);
       },
@@ -505,7 +511,10 @@ export class Sequencer {
     });
   }
 
-  /** Resolves to true if a majority confirms this node as leader within `timeoutMs`. */
+  /**
+   * Resolves to true if a majority confirms this node as leader within `timeoutMs`. A read-index
+   * request does this check, and its index is not used.
+   */
   async #confirmLeadership(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const timeout = this.#options.timers.after(timeoutMs, () => resolve(false));
@@ -517,11 +526,16 @@ export class Sequencer {
     });
   }
 
+  /**
+   * Restores the log time and epoch from the last entry of the log, or from its base if the log has
+   * no entries.
+   */
   async #restoreLastHeader(): Promise<void> {
-    const { base, last: end } = this.#options.log.recovered;
+    const { base, last: lastPosition } = this.#options.log.recovered;
     if (base !== undefined) this.#headers.recordBase(decodeBaseNote(base.note));
-    if (end.index === (base?.position ?? LOG_START).index) return;
-    const [last] = await this.#options.log.read(end.index, 1);
+    if (lastPosition.index === (base?.position ?? LOG_START).index) return;
+    // A size limit of 1 byte still returns one entry.
+    const [last] = await this.#options.log.read(lastPosition.index, 1);
     if (last !== undefined) this.#headers.appended(last);
   }
 
@@ -590,8 +604,9 @@ export class Sequencer {
   #advance(): void {
     if (this.#advancing || this.#stopped) return;
     this.#advancing = true;
-    // A `Ready` is a batch of the core's effects. A nested call of this method returns at once, and
-    // leaves its effects to this loop.
+    // Execute all pending effects of the core, such as log writes and messages. A `Ready` is one
+    // batch of them. A nested call of this method returns at once, and leaves its effects to this
+    // loop.
     while (this.#raft.hasReady()) this.#processReady(this.#raft.ready());
     // Write the lease to the lease board even if there was no `Ready`: heartbeat responses extend
     // the lease without producing one.
@@ -756,8 +771,9 @@ export class Sequencer {
   }
 
   /**
-   * Whether a membership change is waiting for storages. Marks then request a flush, because
-   * memtables are otherwise sealed only every few minutes.
+   * Whether a membership change is waiting for storages to have everything up to `changePoint` on
+   * disk. Marks then request a flush, because memtables are otherwise sealed only every few
+   * minutes.
    */
   #waitsForStorages(changePoint: LogIndex): boolean {
     if (this.#memberRequests.isAwaitingStorages) return true;
@@ -859,6 +875,8 @@ export class Sequencer {
         // With a positive `restMs`, an idle leader announces that it will be silent for that long.
         if (restMs === 0 || message.from !== this.#softState.leader) return;
         this.#ticker.restWithLeader(restMs);
+        // A resting follower does not run `#tick`, so the leader's heartbeats drive log compaction
+        // instead.
         this.#cutter.tick(clock.monotonicMs(), this.#commitIndex);
       },
       onCommitNotice: (notice, leaderTerm) => {

@@ -39,9 +39,12 @@ export class Promotion {
   /** Joining learners that may vote now. */
   findPromotable(tick: number): readonly NodeId[] {
     const { joining, learners } = this.#state.membership.configuration;
-    const all = [...joining, ...learners];
-    for (const node of this.#rounds.keys()) if (!all.includes(node)) this.#rounds.delete(node);
-    const caughtUp = all.filter((node) => this.#advanceRound(node, tick));
+    const allLearners = [...joining, ...learners];
+    for (const node of this.#rounds.keys())
+      if (!allLearners.includes(node)) this.#rounds.delete(node);
+    // Advance the rounds of all learners, not only the joining ones, because `whyNotReady` needs
+    // them.
+    const caughtUp = allLearners.filter((node) => this.#advanceRound(node, tick));
     return caughtUp.filter((node) => joining.includes(node) && this.#isStorageCaughtUp(node));
   }
 
@@ -57,10 +60,12 @@ export class Promotion {
    */
   #advanceRound(node: NodeId, tick: number): boolean {
     const { config, log } = this.#state;
-    const match = this.#tracker.of(node)?.matchIndex ?? 0;
+    const matchIndex = this.#tracker.of(node)?.matchIndex ?? 0;
     const round = this.#rounds.get(node);
     const isShort = round !== undefined && tick - round.beganAtTick < config.electionTicks;
-    if (round === undefined || match >= round.target) {
+    if (round === undefined || matchIndex >= round.target) {
+      // The learner must also have answered recently. While the log is idle, even a dead learner
+      // would complete every round at once.
       const followsShort = isShort && this.#tracker.isActive(node, tick);
       this.#rounds.set(node, { target: log.last.index, beganAtTick: tick, followsShort });
       return followsShort;

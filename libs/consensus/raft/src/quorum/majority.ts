@@ -6,14 +6,14 @@ export type VoteResult = 'won' | 'lost' | 'pending';
 export class MajorityQuorum {
   readonly voters: readonly NodeId[];
   readonly #members: ReadonlySet<NodeId>;
-  readonly #size: number;
+  readonly #majoritySize: number;
   readonly #scratch: number[] = [];
 
   constructor(voters: readonly NodeId[]) {
     assert(voters.length > 0, 'a quorum must have at least one voter');
     this.voters = voters;
     this.#members = new Set(voters);
-    this.#size = Math.floor(voters.length / 2) + 1;
+    this.#majoritySize = Math.floor(voters.length / 2) + 1;
   }
 
   has(node: NodeId): boolean {
@@ -24,7 +24,7 @@ export class MajorityQuorum {
   isReached(holds: (voter: NodeId) => boolean): boolean {
     let count = 0;
     for (const voter of this.voters) if (holds(voter)) count++;
-    return count >= this.#size;
+    return count >= this.#majoritySize;
   }
 
   /** The highest value that a majority has reached. */
@@ -32,7 +32,7 @@ export class MajorityQuorum {
     const values = this.#scratch;
     let count = 0;
     for (const voter of this.voters) insertDescending(values, count++, valueOf(voter));
-    return values[this.#size - 1] as number;
+    return values[this.#majoritySize - 1] as number;
   }
 
   /** The state of an election. A voter that has not answered is absent from `votes`. */

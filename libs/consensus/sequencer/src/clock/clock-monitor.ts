@@ -67,14 +67,15 @@ export class ClockMonitor {
    */
   #wallMinusMonotonicMs = 0;
   /**
-   * How far the local wall clock is already known to be ahead of log time. The leader asks the
-   * other voters only if the clock gets more than `JUMP_MS` further ahead.
+   * The baseline for detecting a jump of the local wall clock: how far that clock is already known
+   * to be ahead of log time. The leader asks the other voters only if the clock gets more than
+   * `JUMP_MS` further ahead.
    *
    * If the local clock is set back by an hour, this value falls by an hour, even below 0. So if all
    * machines then sleep for ten minutes, the jump is noticed, although the local clock is still
    * behind log time.
    */
-  #knownLocalAheadMs = 0;
+  #baselineLocalAheadMs = 0;
   /** A token bucket that enforces invariant 3. */
   #electionTokens = ELECTIONS_MAX;
   #tokensRefilledAtMs = 0;
@@ -101,7 +102,7 @@ export class ClockMonitor {
   onBecomeLeader(): void {
     this.#skew.reset();
     this.#timeRequest = undefined;
-    this.#knownLocalAheadMs = 0;
+    this.#baselineLocalAheadMs = 0;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -124,7 +125,8 @@ export class ClockMonitor {
 
   /**
    * Records the clock of a gateway or of the backup service, and returns the log time. The clock is
-   * compared with the majority's time, which is `logTimeMs - aheadMs`.
+   * compared with the majority's time. `time.aheadMs` is how far log time is ahead of that time, so
+   * subtracting it gives the majority's time.
    */
   exchangeTime(client: ProcessClock): ClusterTime {
     const { time } = this;
@@ -171,10 +173,15 @@ export class ClockMonitor {
     const { aheadMs } = clusterClock;
     if (aheadMs > JUMP_MS) return this.#followJump(aheadMs);
     const localAheadMs = wallMs - logMs;
+    // A negative `aheadMs` means that the majority's time is behind log time. The notice is rearmed
+    // only below half the threshold, so that a difference near the threshold is not reported
+    // repeatedly.
     if (-aheadMs > JUMP_MS) this.#reportOnce({ kind: 'clocks-behind', behindMs: -aheadMs });
     else if (-aheadMs < JUMP_MS / 2) this.#rearmNotice('clocks-behind');
-    this.#knownLocalAheadMs = Math.min(this.#knownLocalAheadMs, localAheadMs);
-    if (localAheadMs - this.#knownLocalAheadMs <= JUMP_MS) return false;
+    // Lower the baseline if the local clock has fallen back, and then test for a jump above the
+    // baseline.
+    this.#baselineLocalAheadMs = Math.min(this.#baselineLocalAheadMs, localAheadMs);
+    if (localAheadMs - this.#baselineLocalAheadMs <= JUMP_MS) return false;
     this.#askOthers().catch(crash);
     return true;
   }
@@ -217,14 +224,14 @@ export class ClockMonitor {
     this.#timeRequest = undefined;
     // Accept the local clock as it is now, so that the same jump is not asked about twice. The
     // `Math.min` in `#checkClocks` replaces this infinity with how far the clock is actually ahead.
-    this.#knownLocalAheadMs = Number.POSITIVE_INFINITY;
+    this.#baselineLocalAheadMs = Number.POSITIVE_INFINITY;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
     return false;
   }
 
   /** Starts an election, so that log time steps forward. Returns true if one was started. */
   #followJump(aheadMs: number): boolean {
-    if (!this.#hasElectionToken()) {
+    if (!this.#refillAndCheckTokens()) {
       this.#reportOnce({ kind: 'clocks-ahead', aheadMs, isFollowed: false });
       return false;
     }
@@ -236,7 +243,7 @@ export class ClockMonitor {
     return true;
   }
 
-  #hasElectionToken(): boolean {
+  #refillAndCheckTokens(): boolean {
     const nowMs = this.#options.clock.monotonicMs();
     const earned = (nowMs - this.#tokensRefilledAtMs) / ELECTION_EVERY_MS;
     this.#electionTokens = Math.min(ELECTIONS_MAX, this.#electionTokens + earned);

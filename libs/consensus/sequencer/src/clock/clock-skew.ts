@@ -63,8 +63,9 @@ export class ClockSkewMonitor {
     nowMs: number,
     { sinceMs = nowMs, reportedAtMs }: Skew,
   ): Skew {
-    const isReported = reportedAtMs >= sinceMs || nowMs - reportedAtMs < REPORT_EVERY_MS;
-    if (isReported || nowMs - sinceMs < GRACE_MS) return { sinceMs, reportedAtMs };
+    // Do not report if this skew was already reported, or if the node's last report is too recent.
+    const isSuppressed = reportedAtMs >= sinceMs || nowMs - reportedAtMs < REPORT_EVERY_MS;
+    if (isSuppressed || nowMs - sinceMs < GRACE_MS) return { sinceMs, reportedAtMs };
     this.#onSkew(node, aheadMs);
     return { sinceMs, reportedAtMs: nowMs };
   }

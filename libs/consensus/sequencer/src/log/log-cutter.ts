@@ -35,6 +35,7 @@ import type { Storages } from '../storages/storages.ts';
 export interface LogReader {
   readonly kind: 'archive' | 'backup' | 'consensus' | 'storage' | 'snapshot';
   readonly node: NodeId | undefined;
+  /** The first entry that the reader needs. */
   readonly needs: LogIndex;
 }
 
@@ -74,8 +75,10 @@ export class LogCutter {
   constructor(options: LogCutterOptions, nowMs: number) {
     this.#options = options;
     const { backupHold, config } = options;
-    // Whether entries were being retained (a "hold") for a backup service before this process
-    // started. Undefined if that was never stored, in which case a service may exist.
+    // `wasHeld` says whether entries were being retained (a "hold") for a backup service before
+    // this process started. If so, or if backups are expected, the whole log is held at first,
+    // because the service's position is unknown. Undefined means that the answer was never stored.
+    // A service may then exist, so it counts as absent.
     const wasHeld = backupHold === undefined ? false : backupHold.wasHeld;
     if (config.expectsBackups || wasHeld === true) this.#backups.holdEverything(nowMs);
     else if (wasHeld === undefined) this.#backups.beginAbsent();
@@ -103,6 +106,7 @@ export class LogCutter {
     return needs === 'everything' || needs <= index;
   }
 
+  /** Stops retaining entries for backup services, until one reports again. */
   releaseBackupHold(): void {
     this.#backups.release();
   }
@@ -141,6 +145,7 @@ export class LogCutter {
     const index =
       cutIndex(log, this.#effectiveConfig(nowMs), limit, readers) ??
       this.#cutIndexInReserve(limit, readers, nowMs);
+    // The log's first entry after this tick. `index` is undefined if nothing is cut.
     const beginsAt = logIndex((index ?? raft.status().baseIndex) + 1);
     for (const reader of readers) this.#reportIfOvertaken(reader, beginsAt);
     this.#reportIfFull(index !== undefined);

@@ -28,6 +28,10 @@ export class GatewayBoard {
     return { ...status, knows: FEATURE_LEVEL, gateways: [...this.#bySession.values()] };
   }
 
+  /**
+   * Stores the claim, and drops the oldest one if there are too many. A `Map` keeps insertion
+   * order, so deleting and setting a claim moves it to the end, and the first key is the oldest.
+   */
   #recordClaim(gateway: GatewayClaim): void {
     this.#bySession.delete(gateway.session);
     this.#bySession.set(gateway.session, gateway);

@@ -9,6 +9,10 @@ export type DiskState = 'ok' | 'disk-full' | DiskFault;
 export class MemberDisks {
   readonly #raft: RaftNode;
   readonly #members: Members;
+  /**
+   * The members whose disk is stalled or failing, or whose data directory is missing or was
+   * replaced. A full disk does not count as a fault.
+   */
   readonly #faults = new Map<NodeId, DiskFault>();
 
   constructor(raft: RaftNode, members: Members) {

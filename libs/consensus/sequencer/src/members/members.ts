@@ -35,6 +35,7 @@ export class Members {
       this.#all = replicasOf(inForce.configuration);
       this.#quorum = quorumOf(inForce.configuration);
     }
+    // A commit index of 0 means that no leader has announced it yet.
     if (commitIndex > 0 && this.#inForce.index <= commitIndex) this.#committed = this.#inForce;
   }
 

@@ -19,10 +19,15 @@ export type YieldTime = Pick<SequencerConfig, 'yieldTicks' | 'tickMs'>;
 interface Candidate {
   readonly node: NodeId;
   readonly priority: number;
+  /** How much longer the member must keep up with the log before it takes over. */
   readonly leftTicks: number;
 }
 
-/** Returns a prediction for each member with a higher priority than the leader. Empty on followers. */
+/**
+ * Returns predictions for the members with a higher priority than the leader: those that are held
+ * back, the one that takes over next, and the eligible one with the highest priority. Empty on
+ * followers.
+ */
 export function prospects(
   { leader, progress, configuration: configurationAt }: RaftStatus,
   { yieldTicks, tickMs }: YieldTime,

@@ -31,8 +31,8 @@ export class CommitMonitor {
     const isStalled = commitIndex === this.#commitIndex && lastIndex > commitIndex;
     this.#commitIndex = commitIndex;
     this.#stalledTicks = isStalled || isDisconnected ? this.#stalledTicks + 1 : 0;
-    const timeout = isDisconnected ? this.#timeoutTicks : 2 * this.#timeoutTicks;
-    if (this.#stalledTicks < timeout)
+    const resignAfterTicks = isDisconnected ? this.#timeoutTicks : 2 * this.#timeoutTicks;
+    if (this.#stalledTicks < resignAfterTicks)
       return this.#stalledTicks === this.#timeoutTicks ? 'reconnect' : 'wait';
     this.#stalledTicks = 0;
     return 'resign';

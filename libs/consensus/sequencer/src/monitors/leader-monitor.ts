@@ -15,8 +15,8 @@ export class LeaderMonitor {
   readonly #raft: RaftNode;
   readonly #members: Members;
   readonly #counters: SequencerCounters;
-  readonly #commits: CommitMonitor;
-  readonly #disk: DiskMonitor;
+  readonly #commitMonitor: CommitMonitor;
+  readonly #diskMonitor: DiskMonitor;
 
   constructor(
     options: SequencerOptions,
@@ -28,8 +28,8 @@ export class LeaderMonitor {
     this.#raft = core.raft;
     this.#members = core.members;
     this.#counters = counters;
-    this.#commits = new CommitMonitor(timeoutTicks);
-    this.#disk = new DiskMonitor(timeoutTicks);
+    this.#commitMonitor = new CommitMonitor(timeoutTicks);
+    this.#diskMonitor = new DiskMonitor(timeoutTicks);
   }
 
   /**
@@ -42,19 +42,22 @@ export class LeaderMonitor {
 
   /** Called when this node becomes leader. */
   reset(): void {
-    this.#commits.reset();
-    this.#disk.reset();
+    this.#commitMonitor.reset();
+    this.#diskMonitor.reset();
   }
 
-  /** Called on each tick while this node leads. */
+  /**
+   * Called on each tick while this node leads. Checks for stalled commits, and then for a stalled
+   * disk. If full disks explain a stall, that check is skipped and its timeout restarts.
+   */
   tick(): void {
     const isBlocked = this.#isBlockedByFullDisks;
-    if (isBlocked) this.#commits.reset();
+    if (isBlocked) this.#commitMonitor.reset();
     else this.#checkCommits();
     // Skip the check for a stalled disk only while this node's own disk is full right now
     // (`spaceError`). `isBlocked` alone is not enough: it stays true for a while after space is
     // freed, and would hide a real stall during that time.
-    if (isBlocked && this.#options.log.spaceError !== undefined) this.#disk.reset();
+    if (isBlocked && this.#options.log.spaceError !== undefined) this.#diskMonitor.reset();
     // The check ends in stepping down, which is pointless if no other voter can take over.
     else if (this.#hasOtherVoters) this.#checkDisk();
   }
@@ -79,7 +82,7 @@ export class LeaderMonitor {
 
   #checkCommits(): void {
     const { commitIndex, lastIndex } = this.#raft.status();
-    const action = this.#commits.tick(commitIndex, lastIndex, this.isCutOff);
+    const action = this.#commitMonitor.tick(commitIndex, lastIndex, this.isCutOff);
     if (action === 'wait') return;
     const notice = { kind: 'commit-stalled', action } as const;
     if (action === 'resign') {
@@ -93,7 +96,7 @@ export class LeaderMonitor {
 
   #checkDisk(): void {
     const { durableIndex, lastIndex } = this.#raft.status();
-    const action = this.#disk.tick(durableIndex, lastIndex);
+    const action = this.#diskMonitor.tick(durableIndex, lastIndex);
     if (action === 'resign') this.#resign({ kind: 'disk-stalled' });
   }
 

@@ -66,17 +66,18 @@ export class ProgressMonitor {
   tick(nowMs: number, commitIndex: number): void {
     if (nowMs - this.#checkedAtMs < CHECK_MS) return;
     this.#checkedAtMs = nowMs;
-    const behind = new Map<string, Standstill>();
+    const nowBehind = new Map<string, Standstill>();
     for (const { node, part, index } of this.#options.positions()) {
       const name = `${part} ${node}`;
-      const before = this.#behind.get(name);
-      const looks = before?.index === index ? before.looks + 1 : 0;
-      if (index < commitIndex) behind.set(name, { index, looks });
+      const previousStandstill = this.#behind.get(name);
+      const looks = previousStandstill?.index === index ? previousStandstill.looks + 1 : 0;
+      if (index < commitIndex) nowBehind.set(name, { index, looks });
       if (looks === CHECKS_MAX[part]) this.#options.onNotice({ kind: 'stuck', node, part, index });
       else if (looks === 0 && this.isStuck(part, node)) {
+        // The index has just moved, and `isStuck` still shows the result of the previous check.
         this.#options.onNotice({ kind: 'advances-again', node, part });
       }
     }
-    this.#behind = behind;
+    this.#behind = nowBehind;
   }
 }

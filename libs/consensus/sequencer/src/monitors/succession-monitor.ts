@@ -33,14 +33,14 @@ interface ReportedState {
 
 export class SuccessionMonitor {
   /** The timing settings from which `prospects` predicts when the leader will yield to another member. */
-  readonly #time: YieldTime;
+  readonly #yieldTime: YieldTime;
   readonly #onNotice: ((notice: SequencerNotice) => void) | undefined;
   readonly #seen = new Map<NodeId, ObservedState>();
   readonly #reported = new Map<NodeId, ReportedState>();
   #configuration: Configuration | undefined;
 
   constructor(time: YieldTime, onNotice: ((notice: SequencerNotice) => void) | undefined) {
-    this.#time = time;
+    this.#yieldTime = time;
     this.#onNotice = onNotice;
   }
 
@@ -56,10 +56,10 @@ export class SuccessionMonitor {
     const { configuration } = status.configuration;
     if (configuration !== this.#configuration) this.reset();
     this.#configuration = configuration;
-    const predictions = prospects(status, this.#time);
+    const predictions = prospects(status, this.#yieldTime);
     for (const node of this.#seen.keys()) if (!predictions.has(node)) this.#seen.delete(node);
     for (const [node, prospect] of predictions) {
-      if (!this.#shouldReport(node, prospect, nowMs)) continue;
+      if (!this.#observe(node, prospect, nowMs)) continue;
       const priority = priorityOf(configuration, node);
       const own = priorityOf(configuration, status.leader as NodeId);
       // In both notices, `priority` is the member's priority and `own` is the leader's. `by` is the
@@ -73,7 +73,12 @@ export class SuccessionMonitor {
     }
   }
 
-  #shouldReport(node: NodeId, prospect: Prospect, nowMs: number): boolean {
+  /**
+   * Records the member's state. Returns true if a report is due, and then counts that report as
+   * made. A report is due if the state has held for `SETTLED_MS`, differs from the last reported
+   * state, and the pause after that last report is over.
+   */
+  #observe(node: NodeId, prospect: Prospect, nowMs: number): boolean {
     const what = prospect.kind === 'leads' ? prospect.kind : prospect.by;
     const seen = this.#seen.get(node);
     if (seen?.what !== what) this.#seen.set(node, { what, sinceMs: nowMs });

@@ -10,7 +10,10 @@ import type { LeaseBoard, Moment } from '@kvstore/contract';
 import type { HeldLease, RaftNode } from '@kvstore/raft';
 
 interface Tick extends Moment {
-  /** The time that was passed to the core for this tick. */
+  /**
+   * The time that was passed to the core for this tick. A lease that starts at this tick has the
+   * same value in `sentAtMs`.
+   */
   readonly tickedAtMs: number;
 }
 
@@ -24,7 +27,7 @@ export class LeaseKeeper {
    */
   readonly #ticks: Tick[] = [];
   /** The lease that is currently published on the board, if any. */
-  #given: HeldLease | undefined;
+  #publishedLease: HeldLease | undefined;
 
   /** A lease lasts less than `electionTicks`, which therefore bounds how many ticks are remembered. */
   constructor(board: LeaseBoard, raft: Pick<RaftNode, 'lease'>, electionTicks: number) {
@@ -49,20 +52,21 @@ export class LeaseKeeper {
 
   publish(): void {
     const { lease } = this.#raft;
-    const given = this.#given;
-    if (given?.index === lease?.index && given?.sentAtMs === lease?.sentAtMs) return;
+    const previousLease = this.#publishedLease;
+    if (previousLease?.index === lease?.index && previousLease?.sentAtMs === lease?.sentAtMs)
+      return;
     const sentAt = this.#ticks.find(({ tickedAtMs }) => tickedAtMs === lease?.sentAtMs);
     if (lease === undefined || sentAt === undefined) {
       this.withdraw();
       return;
     }
-    this.#given = lease;
+    this.#publishedLease = lease;
     this.#board.publish({ sentAt, durationMs: lease.durationMs, commitIndex: lease.index });
   }
 
   withdraw(): void {
-    if (this.#given === undefined) return;
-    this.#given = undefined;
+    if (this.#publishedLease === undefined) return;
+    this.#publishedLease = undefined;
     this.#board.withdraw();
   }
 }

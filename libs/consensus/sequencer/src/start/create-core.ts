@@ -57,6 +57,8 @@ export function createCore(
       hardState: hardStates.recovered,
       repairTerm: hardStates.repairTerm,
       tornTail: hardStates.tornTail,
+      // Without a stored base, the log begins at the very start, with the initial `voters`. The
+      // `note` is data that the sequencer attaches to a base, and there is none yet.
       base: log.recovered.base ?? {
         position: LOG_START,
         configuration: configurationOf(voters),

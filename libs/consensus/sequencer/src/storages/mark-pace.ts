@@ -7,7 +7,7 @@ import { type LogIndex, logIndex } from '@kvstore/std';
 
 /** How many marks repeat an unchanged commit index before the rate drops. */
 const REPEATED_MARKS = 3;
-/** 300 ms between marks while the commit index is unchanged. */
+/** The number of heartbeats between marks once the rate has dropped, which makes 300 ms. */
 const IDLE_HEARTBEATS = 3;
 
 export class MarkPace {

@@ -19,11 +19,11 @@ export interface StorageFeedOptions {
 }
 
 /** Maximum number of concurrent disk reads. Beyond it, the storage has to pull the entries. */
-const LOADS_MAX = 16;
+const DISK_READS_MAX = 16;
 
 export class StorageFeed {
   readonly #options: StorageFeedOptions;
-  #loads = 0;
+  #diskReadCount = 0;
 
   constructor(options: StorageFeedOptions) {
     this.#options = options;
@@ -32,9 +32,12 @@ export class StorageFeed {
   /** The notice comes from the leader of `leaderTerm`. */
   onCommitNotice(notice: CommitNotice, leaderTerm: Term): void {
     const { raft } = this.#options;
+    // Advance the Raft core's commit index. The call returns false if the notice does not match
+    // this log.
     if (!raft.learnCommitted(leaderTerm, notice.lastIndex, notice.lastTerm)) return;
     const next = this.#deliverFromMemory(notice, notice.firstIndex);
-    if (next <= notice.lastIndex && this.#loads < LOADS_MAX) this.#load(notice, next).catch(crash);
+    if (next <= notice.lastIndex && this.#diskReadCount < DISK_READS_MAX)
+      this.#deliverFromDisk(notice, next).catch(crash);
   }
 
   /**
@@ -55,9 +58,9 @@ export class StorageFeed {
    * the commit index before the notice arrives, and the core may evict large committed entries in
    * between.
    */
-  async #load(notice: CommitNotice, from: number): Promise<void> {
+  async #deliverFromDisk(notice: CommitNotice, from: number): Promise<void> {
     const { log, onError } = this.#options;
-    this.#loads += 1;
+    this.#diskReadCount += 1;
     try {
       let next = from;
       while (next <= notice.lastIndex) {
@@ -70,7 +73,7 @@ export class StorageFeed {
     } catch (error) {
       onError(error);
     } finally {
-      this.#loads -= 1;
+      this.#diskReadCount -= 1;
     }
   }
 
