@@ -34,6 +34,7 @@ export function runUsage(
   writer: ByteWriter,
 ): void {
   writeReadPoint(writer, at);
+  // An invalid namespace gives an empty result: no groups, and no key to resume at.
   if (!isNamespace(query.namespace)) return void writer.u32(0).bytes16(NONE);
   const bounds = boundsOf({ ...query, from: NONE, to: undefined, reverse: false });
   const walk = new KeyWalk(store, { ...bounds, reverse: false }, at, slice);
@@ -46,40 +47,46 @@ export function runUsage(
 
 function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void {
   const userKeyOffset = namespacePrefix(query.namespace).length;
+  // The number of groups is written as 0 for now, and patched after the loop.
   const groupCountOffset = writer.length;
   writer.u32(0);
-  let key = new Uint8Array(64);
+  let keyBuffer = new Uint8Array(64);
   /**
    * The name of the group being counted, or undefined if that group is a single key. A group's name
    * is written when the group begins, and its counts when it ends.
    */
   let folder: Uint8Array | undefined;
-  let [groups, keys, bytes] = [0, 0, 0];
+  let [groupCount, groupKeys, groupBytes] = [0, 0, 0];
   while (writer.length - groupCountOffset < RESULT_BYTES_MAX - RESERVE_BYTES && walk.next()) {
-    if (walk.keyLength > key.length) key = new Uint8Array(walk.key.length);
-    const length = copyUserKey(walk.key, walk.keyLength, userKeyOffset, key);
-    if (folder === undefined || !isInFolder(key, length, folder)) {
-      if (groups > 0) writer.u32(keys).u64(bytes);
-      groups += 1;
+    if (walk.keyLength > keyBuffer.length) keyBuffer = new Uint8Array(walk.key.length);
+    const length = copyUserKey(walk.key, walk.keyLength, userKeyOffset, keyBuffer);
+    if (folder === undefined || !isInFolder(keyBuffer, length, folder)) {
+      if (groupCount > 0) writer.u32(groupKeys).u64(groupBytes);
+      groupCount += 1;
       // A key's folder ends with the first delimiter after the query's prefix: under the prefix
       // `a/`, the key `a/b/c` is in the folder `a/b/`. The length is 0 if there is no such
       // delimiter.
-      const folderLength = commonPrefixLength(key, length, query.prefix.length, query.delimiter);
-      folder = folderLength === 0 ? undefined : key.slice(0, folderLength);
-      writer.bytes16(folder ?? key.subarray(0, length));
-      keys = bytes = 0;
+      const folderLength = commonPrefixLength(
+        keyBuffer,
+        length,
+        query.prefix.length,
+        query.delimiter,
+      );
+      folder = folderLength === 0 ? undefined : keyBuffer.slice(0, folderLength);
+      writer.bytes16(folder ?? keyBuffer.subarray(0, length));
+      groupKeys = groupBytes = 0;
     }
-    keys += 1;
-    bytes += length + readValueLength(walk.bytes, walk.recordAt);
+    groupKeys += 1;
+    groupBytes += length + readValueLength(walk.bytes, walk.recordAt);
   }
-  if (groups > 0) writer.u32(keys).u64(bytes);
-  writer.patchU32(groupCountOffset, groups);
+  if (groupCount > 0) writer.u32(groupKeys).u64(groupBytes);
+  writer.patchU32(groupCountOffset, groupCount);
   // `nextVersionKey` is the next unread key, at which the next slice resumes. Undefined at the end of the
   // range.
   const { nextVersionKey } = walk;
   writer.bytes16(nextVersionKey === undefined ? NONE : userKeyOf(nextVersionKey, userKeyOffset));
 }
 
-function isInFolder(key: Uint8Array, keyLength: number, folder: Uint8Array): boolean {
-  return keyLength >= folder.length && sharesPrefix(key, folder, folder.length);
+function isInFolder(keyBuffer: Uint8Array, keyLength: number, folder: Uint8Array): boolean {
+  return keyLength >= folder.length && sharesPrefix(keyBuffer, folder, folder.length);
 }

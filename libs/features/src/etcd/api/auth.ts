@@ -22,6 +22,7 @@ export function serveAuth(registry: EtcdRegistry): void {
     header: keyspace.header(
       (await historyOf(keyspace, context, keyspace.serializableReadOptions)).present,
     ),
+    // Callers are anonymous only while authentication is disabled.
     enabled: context.client.principal !== ANONYMOUS.principal,
   });
   registry.unary('AuthStatus', (_, context) => readAuthStatus(context));

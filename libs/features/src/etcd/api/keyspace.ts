@@ -16,8 +16,13 @@ export class EtcdKeyspace {
   readonly memberId: number;
   readonly #clusterId: number;
   readonly #leadership: Leadership;
+  /**
+   * The highest revision that any gateway thread of this node has sent. Undefined without shared
+   * memory.
+   */
   readonly #sharedHighestRevision: BigUint64Array | undefined;
-  #highestRevision = 0;
+  /** The highest revision that this thread has sent. */
+  #threadHighestRevision = 0;
 
   /** `revisionMemory`: eight bytes in which the gateway threads of a node share `highestRevision`. */
   constructor(
@@ -40,7 +45,7 @@ export class EtcdKeyspace {
   /** The highest revision that this gateway has sent in a header. */
   get highestRevision(): Revision {
     const shared = this.#sharedHighestRevision;
-    return (shared ? Number(Atomics.load(shared, 0)) : this.#highestRevision) as Revision;
+    return (shared ? Number(Atomics.load(shared, 0)) : this.#threadHighestRevision) as Revision;
   }
 
   /** Options for a read that skips the leader, but is never older than an earlier response. */
@@ -61,8 +66,8 @@ export class EtcdKeyspace {
    * reached that revision.
    */
   header(revision: number): ResponseHeader {
-    if (revision > this.#highestRevision) {
-      this.#highestRevision = revision;
+    if (revision > this.#threadHighestRevision) {
+      this.#threadHighestRevision = revision;
       if (this.#sharedHighestRevision) atomicMax(this.#sharedHighestRevision, BigInt(revision));
     }
     return {

@@ -14,6 +14,7 @@ export type MethodName = keyof typeof methods;
 export type RequestOf<Name extends MethodName> = MessageOf<(typeof methods)[Name]['request']>;
 export type ResponseOf<Name extends MethodName> = MessageOf<(typeof methods)[Name]['response']>;
 
+/** `routes` holds one or more JSON paths, separated by spaces. */
 function method<Request, Response>(
   service: string,
   routes: string,
@@ -31,6 +32,7 @@ const MAINTENANCE = 'etcdserverpb.Maintenance';
 const AUTH = 'etcdserverpb.Auth';
 const LOCK = 'v3lockpb.Lock';
 const ELECTION = 'v3electionpb.Election';
+/** KVStore's own service for moving data from etcd. It is not part of etcd's API. */
 const MIGRATION = 'kvstore.etcd.Migration';
 
 export const methods = {

@@ -37,6 +37,8 @@ export function isPaged(message: MaybePaged & TxnResponse & ResponseOp): boolean
 
 /** The bytes that one row adds to `protobufBytes`. Its value need not have been read. */
 export function protobufBytesOf(row: KeyValue, valueBytes: number): number {
+  // The lease id is a bigint, so `integerBytes` cannot measure it. Protobuf encodes the id as an
+  // unsigned 64-bit varint, with seven bits per byte.
   const leaseBits = row.lease === 0n ? 0 : BigInt.asUintN(64, row.lease).toString(2).length;
   return delimitedBytes(
     delimitedBytes(row.key.length) +
@@ -48,6 +50,10 @@ export function protobufBytesOf(row: KeyValue, valueBytes: number): number {
   );
 }
 
+/**
+ * The encoded size of a length-delimited field. Its tag and length take as many bytes as an integer
+ * field.
+ */
 function delimitedBytes(length: number): number {
   return integerBytes(length) + length;
 }

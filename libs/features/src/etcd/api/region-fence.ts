@@ -54,8 +54,8 @@ export function ifRegionIsCurrent<Result>(
   const { gateway, timeoutMs } = context;
   const { mirror } = regionOf(context);
   if (mirror === undefined || mirror.link.edge !== undefined) return read;
-  const role = gateway.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
-  return Promise.all([read, role]).then(([result, answer]) => {
+  const roleQuery = gateway.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
+  return Promise.all([read, roleQuery]).then(([result, answer]) => {
     const state = orThrow(answer).result;
     const refusal = refusalFor(
       mirror.follower.whyUnusable(state) ?? (state.role === 'standby' ? STANDBY : undefined),

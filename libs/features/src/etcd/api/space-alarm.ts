@@ -15,7 +15,9 @@ const READ_TIMEOUT_MS = 2_000;
 export class SpaceAlarm {
   readonly #definitions: Definitions;
   readonly #keyspace: EtcdKeyspace;
+  /** The channel to the gateway's other threads, each of which records its own refusals. */
   readonly #threads: ThreadChannel<Quota | undefined, boolean> | undefined;
+  /** The quota's limits and usage just after the last refusal. Undefined if no refusal is on record. */
   #quotaAtRefusal: Quota | undefined;
   #recordingRefusal: Promise<void> | undefined;
 
@@ -24,7 +26,7 @@ export class SpaceAlarm {
     this.#definitions = new Definitions(client, 'etcd-port');
     this.#keyspace = keyspace;
     this.#threads = thread?.channel('space alarm', (quota: Quota | undefined) =>
-      this.#hasRefusal(quota),
+      this.#recheckRefusal(quota),
     );
   }
 
@@ -52,26 +54,26 @@ export class SpaceAlarm {
   async isOn(timeoutMs: number): Promise<boolean> {
     await this.#recordingRefusal;
     const quota = orThrow(await this.readQuota(timeoutMs));
-    const hasRefusal = await this.#anyThreadHasRefusal(quota);
+    const hasRefusal = await this.#recheckRefusalOnAllThreads(quota);
     return quota !== undefined && (hasRefusal || usedPercent(quota) >= 100);
   }
 
   /** Forgets the last refusal. The alarm stays on if the quota is used up. */
   async disarm(): Promise<void> {
     // Passing no quota makes every thread clear its record.
-    await this.#anyThreadHasRefusal(undefined);
+    await this.#recheckRefusalOnAllThreads(undefined);
   }
 
-  async #anyThreadHasRefusal(quota: Quota | undefined): Promise<boolean> {
+  async #recheckRefusalOnAllThreads(quota: Quota | undefined): Promise<boolean> {
     const others = (await this.#threads?.askOthers(quota)) ?? [];
-    return (await this.#hasRefusal(quota)) || others.includes(true);
+    return (await this.#recheckRefusal(quota)) || others.includes(true);
   }
 
   /**
    * Whether this thread has a refusal on record. The record is cleared first if `quota` is
    * undefined, or if `quota` has more free space than at the time of the refusal.
    */
-  async #hasRefusal(quota: Quota | undefined): Promise<boolean> {
+  async #recheckRefusal(quota: Quota | undefined): Promise<boolean> {
     await this.#recordingRefusal;
     if (quota === undefined || hasMoreRoom(quota, this.#quotaAtRefusal ?? quota))
       this.#quotaAtRefusal = undefined;

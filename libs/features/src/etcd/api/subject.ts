@@ -48,7 +48,8 @@ export function etcdSubjectOf(namespace: string, request: object, response: Leas
   const keys = [...new Set(messages.flatMap(keysOf))];
   const ranges = rangesOf(messages);
   // Pairs of name and value. The filter drops pairs with a falsy value, so `condition && value` is
-  // recorded only if the condition holds.
+  // recorded only if the condition holds. Of two pairs with the same name the later one wins, so
+  // the response's lease overrides the request's.
   const parameters = [
     ...Object.entries(PARAMETERS).map(([field, name]) => [
       name,
@@ -79,6 +80,10 @@ function keysOf(message: Message): string[] {
     .map(truncatedKeyText);
 }
 
+/**
+ * Lists the key ranges within a transaction. An operation without `range_end` names a single key,
+ * and is left out.
+ */
 function rangesOf(messages: readonly Message[]): object[] {
   return Object.entries(RANGE_OPERATIONS).flatMap(([field, operation]) =>
     (messages.flatMap((message) => message[field] ?? []) as Message[])
@@ -91,6 +96,10 @@ function rangesOf(messages: readonly Message[]): object[] {
   );
 }
 
+/**
+ * Converts keys and 64-bit integers to text. `0n` means that a field is unset, and is left as it
+ * is, so that it is dropped as falsy.
+ */
 function toAuditValue(value: unknown): unknown {
   if (value instanceof Uint8Array) return truncatedKeyText(value);
   return typeof value === 'bigint' && value !== 0n ? String(value) : value;

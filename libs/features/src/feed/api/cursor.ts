@@ -2,7 +2,8 @@
  * A position in the change feed, and its text form for clients. The text names the cluster, because
  * the same revision means different changes in another cluster.
  *
- * A snapshot sends a `reset` event and then all keys as of one revision.
+ * A snapshot sends a `reset` event and then all keys as of one revision. In a replay, a sink's
+ * cursor was moved back, so that it sends earlier changes again.
  *
  * The text forms are listed below. `n` numbers the changes of a revision, from 0. `run` is a random
  * id that keeps the event ids of a snapshot or replay distinct from earlier ones. `sent` counts the
@@ -40,6 +41,10 @@ interface Snapshot {
 }
 
 export const END = '~';
+/**
+ * Captures the cluster and the revision, then either `n`, or `run`, `sent` and `next`. The `-<run>`
+ * after `n` is ignored.
+ */
 const CURSOR_PATTERN =
   /^(?:([\da-f]{13}):)?(\d{1,16})(?::(\d{1,9})(?:-[\da-f]{8})?|:([\da-f]{8})[.](\d{1,15})[.]([\w-]{0,2048}|~))?$/;
 
@@ -85,7 +90,8 @@ export function cursorText(cluster: string, { revision, taken, snapshot }: Curso
 
 /**
  * Whether `text` has one of the forms of a cursor. The id of a change event has such a form, but
- * the id of a snapshot's event does not.
+ * the id of a snapshot's event does not: that id is `<cluster>:<revision>:<run>.<number>`, and
+ * lacks the key at which to continue.
  */
 export function isCursor(text: string): boolean {
   return CURSOR_PATTERN.test(text);
@@ -121,6 +127,7 @@ export function parseCursor(
   }
   if (run !== undefined) return { revision, taken: 0, snapshot: { run, sent: Number(sent), next } };
   if (n === undefined) return cursorAfter(revision);
+  // The inverse of `cursorText`: `<cluster>:8:1` becomes `{ revision: 7, taken: 2 }`.
   return { revision: (revision - 1) as Revision, taken: Number(n) + 1 };
 }
 

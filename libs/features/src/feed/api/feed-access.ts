@@ -29,6 +29,8 @@ export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
  * the sink's range.
  */
 export function ownerAccessCheck(stores: Stores, { owner, settings }: Sink): Refusal {
+  // Rebuild the caller from the stored identity. `claimValues` stands in for the owner's token: it
+  // has the values of the claims that the owner's roles refer to.
   const claims = (name: string) => ({ value: owner.claimValues?.[name] });
   const { client } = stores.of({ kind: 'caller', ...owner, claims } satisfies Caller);
   const query = currentRevisionQuery(settings);

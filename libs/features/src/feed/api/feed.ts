@@ -49,7 +49,10 @@ export interface Page {
   readonly next: Cursor;
   /** Whether the next page is known to be available already. */
   readonly hasMore?: boolean;
-  /** The store is demoted, so no page follows while it stays demoted. */
+  /**
+   * True if the feed ends here because the store is demoted (invariant 3). No page follows while
+   * the store stays demoted.
+   */
   readonly isLast?: boolean;
 }
 
@@ -92,8 +95,8 @@ export class Feed {
   readonly #idSuffix: string;
 
   /**
-   * A sink passes `run` after a reset or in a replay. This random id is appended to the ids of
-   * events, so that they differ from the ids sent earlier.
+   * A sink passes `runId` after it has sent a snapshot, or when it sends earlier changes again.
+   * This random id is appended to the ids of events, so that they differ from the ids sent before.
    */
   constructor(dependencies: FeedParts, range: FeedRange, checkAccess: Refusal, runId?: string) {
     this.#idSuffix = runId === undefined ? '' : `-${runId}`;
@@ -116,6 +119,11 @@ export class Feed {
     }
   }
 
+  /**
+   * Reads the changes after the cursor. The storage either returns changes, reports that it cannot
+   * read them, or has none within `WAIT_MS`. In the last case, the page is empty and the cursor
+   * stays.
+   */
   async #readChanges(from: Cursor, eventsMax: number): Promise<Page> {
     const { client, clock, timers } = this.#dependencies;
     // The cursor has passed every change up to `revision`, and the first `taken` changes of the
@@ -181,9 +189,11 @@ export class Feed {
   }
 
   /**
-   * Builds a page from the first `limit` changes that are in the range. In the loop and in the
-   * storage's `next`, `revision` is the revision being read. A cursor instead names the last
-   * revision that was read completely, hence the + 1 and - 1.
+   * Builds a page from the first `eventsMax` changes that are in the range. `taken` counts the
+   * changes already read of one revision, including those outside the range.
+   *
+   * In the loop and in the storage's `next`, `revision` is the revision being read. A cursor
+   * instead names the last revision that was read completely, hence the + 1 and - 1.
    */
   #pageOf(from: Cursor, { changes, next }: ChangesResult, eventsMax: number): Page {
     const cluster = clusterOf(this.#dependencies.client);
@@ -218,7 +228,8 @@ export class Feed {
    */
   async #readSnapshotPage(from: Cursor, eventsMax: number): Promise<Page> {
     // The run id makes the event ids of this snapshot unique. `sent` counts the events read so far,
-    // and `encodedPlace` holds the next namespace and key.
+    // and `encodedPlace` holds the next namespace and key. That place is empty at the start, and
+    // becomes `END` once all keys have been read.
     const {
       run: runId,
       sent,

@@ -54,6 +54,7 @@ export async function heldCursor(client: HoldClient): Promise<number | undefined
   return cursors.length === 0 ? undefined : Math.min(...cursors);
 }
 
+/** Returns the last contact of each standby, except contacts from another lineage than `lineage`. */
 export async function contactsOf(client: HoldClient, lineage: number): Promise<NamedContact[]> {
   const holds = [...(await holdsByName(client))];
   return holds.flatMap(([name, hold]) =>

@@ -1,8 +1,8 @@
 /**
  * The header of a stored sink: the part that the state machine and the restore code read. A sink is
- * a stored definition whose body begins with its cursor. Only gateways interpret the rest of the
- * body. The cursor is kept here and not in a key, so that advancing it does not itself produce a
- * change for sinks to deliver.
+ * a stored definition whose body begins with its mode and its cursor. Only gateways interpret the
+ * rest of the body. The cursor is kept here and not in a key, so that advancing it does not itself
+ * produce a change for sinks to deliver.
  *
  *   body  u8 mode · u64 cursor · the rest
  */

@@ -51,17 +51,24 @@ export class SinkTable {
     });
   }
 
-  /** Returns the cursors that keep history from being compacted. */
+  /**
+   * Returns the cursors that keep history from being compacted. A sink without `since` holds
+   * nothing: it has either delivered everything, or already lost the history that it needs.
+   */
   heldRevisions(): readonly Revision[] {
     const { logTime, featureLevel } = this.#keyspace;
     return this.all.flatMap(({ name, cursor, revisions, since }) => {
       if (since === undefined || revisions > HOLD_MAX.revisions) return [];
+      // A standby's sink is recognized by its name, which begins with `mirror-`.
       const isStandbySink = featureLevel >= MIRRORS_LEVEL && isHoldName(name);
       return isStandbySink || since >= logTime - HOLD_MAX.ageMs ? cursor : [];
     });
   }
 
-  /** Sets every sink to the mode `restored`, which pauses the sink until an operator resumes it. */
+  /**
+   * Called when all history was dropped. Sets every sink to the mode `restored`, which pauses the
+   * sink until an operator resumes it.
+   */
   pauseAll(): void {
     const { definitions } = this.#keyspace;
     const sinks = Array.from(definitions.ofKind(SINK_KIND), (sink) => ({

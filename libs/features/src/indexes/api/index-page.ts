@@ -21,8 +21,8 @@ export class IndexPage {
   /** The entries of all `parts`, in order, before they are filtered by the request's prefix. */
   readonly #unfiltered: readonly Draft<Entry>[];
   /** The stored form of each entry of `#unfiltered`, at the same position. Built on first use. */
-  #stored: RangeResult['entries'] | undefined;
-  #terms: TermReader | undefined;
+  #storedEntries: RangeResult['entries'] | undefined;
+  #termReader: TermReader | undefined;
 
   constructor(source: Source) {
     const { request, query, parts } = source;
@@ -42,11 +42,11 @@ export class IndexPage {
    */
   cursorAfter(key: string): string {
     const { request, query, spec, parts } = this.#source;
-    this.#stored ??= parts.flatMap(({ entries }) => entries);
-    this.#terms ??= new TermReader(spec.fields);
-    const stored = this.#stored[this.#unfiltered.findIndex((entry) => entry.key === key)];
-    const terms = stored?.record && this.#terms.termsOf(stored.record);
-    const range = this.#terms.rangeOf(query);
+    this.#storedEntries ??= parts.flatMap(({ entries }) => entries);
+    this.#termReader ??= new TermReader(spec.fields);
+    const stored = this.#storedEntries[this.#unfiltered.findIndex((entry) => entry.key === key)];
+    const terms = stored?.record && this.#termReader.termsOf(stored.record);
+    const range = this.#termReader.rangeOf(query);
     // A key can have several terms, as in an index on array elements. Take the first term that the
     // query reaches. If `terms` or `range` is a string, it is an error message.
     const term =
@@ -54,7 +54,8 @@ export class IndexPage {
       typeof range !== 'string' &&
       firstTermWithin(terms, { ...range, reverse: query.reverse });
     if (!stored || !term) throw new Error('an entry of an index page does not match its query');
-    // An ascending cursor is inclusive, so append a zero byte to start just after this row.
+    // An index row is the term followed by the key. An ascending cursor is inclusive, so append a
+    // zero byte to start just after this row.
     const position = Buffer.concat([term, stored.key, Buffer.alloc(query.reverse ? 0 : 1)]);
     return indexCursor(request, (parts[0] as RangeResult).at, position);
   }

@@ -49,8 +49,13 @@ export function liveQueryResolver(): LiveQueryResolver {
     };
     const { spec, readyAt } = await askIndex(new QueryRun(client, LINEARIZABLE, timeoutMs), query);
     const index = indexOf({ namespace, name, body: encodeIndexSpec(spec), readyAt });
-    const terms = index.reader.rangeOf(query);
-    assert(typeof terms !== 'string', 'a storage has accepted a query that does not fit its index');
+    // The range of terms (encoded field values) that the query matches. A string would be the
+    // reason why the query does not fit the index.
+    const termRange = index.reader.rangeOf(query);
+    assert(
+      typeof termRange !== 'string',
+      'a storage has accepted a query that does not fit its index',
+    );
     // If the index's prefix starts with the requested prefix, it is enough to watch the index's
     // narrower prefix. For example, a request for `app/` on an index of `app/users/` watches
     // `app/users/`.
@@ -59,7 +64,7 @@ export function liveQueryResolver(): LiveQueryResolver {
       kind: 'prefix',
       namespace,
       prefix: coversIndex ? index.prefix : prefix,
-      match: { index, terms, query },
+      match: { index, terms: termRange, query },
     };
   };
 }

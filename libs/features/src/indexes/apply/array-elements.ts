@@ -41,6 +41,8 @@ export class ArrayElements {
     for (const element of elements) {
       const problem = scanner.scan(element);
       if (problem !== undefined) return `has an element that ${problem}`;
+      // Index 0 is the result for the scanner's only pointer. A start of -1 means that the element
+      // lacks the value.
       if (scanner.starts[0] !== -1) {
         values.push(element.subarray(scanner.starts[0], scanner.ends[0]));
       }

@@ -35,11 +35,15 @@ export const indexes: ApplyFeature = {
       // former primary. These builds are marked as "inherited", so that a copied key that violates
       // the index does not fail the build.
       promoted: () => table.inheritBuilds(),
-      refuseValues: (changes, namesOperations) =>
-        keyspace.work.runInterruptibly(() => refusedByIndex(keyspace, changes, namesOperations)),
+      refuseValues: (changes, shouldNameOperation) =>
+        keyspace.work.runInterruptibly(() =>
+          refusedByIndex(keyspace, changes, shouldNameOperation),
+        ),
       derivedWork: updateWork,
       derivedRemovalWork: removalWork,
       lookUpDerived: (namespace, key, live) => table.lookUp(namespace, key, live),
+      // Here `at` is the loaded key. `indexedOf` returns what `lookUpDerived` found for it: its
+      // state in each index that covers it.
       updateDerived: (at, revision, content) =>
         table.updateRows(indexedOf(at), at.key, revision, content),
     };

@@ -22,6 +22,8 @@ const RESTORE_REMEDY =
 
 export const indexKind: DefinitionKind = {
   name: INDEX_KIND,
+  // The feature level that this index needs. Without a body, the lowest level that supports
+  // indexes.
   level: (body) => (body === undefined ? INDEXES_LEVEL : levelOfIndex(body)),
   invalidReason: invalidIndex,
   describe: ({ name }) => `the index ${name}`,
@@ -36,6 +38,7 @@ export const indexKind: DefinitionKind = {
   restore: {
     // Indexes are not paused: they stay in force during a restore.
     pause: undefined,
+    // The field of `RestoredSettings` in which a restore reports what it did with the indexes.
     setting: 'indexes',
     isEquivalent: equalBytes,
     check: checkIndexable,
@@ -51,6 +54,7 @@ export const indexKind: DefinitionKind = {
     // Names what an active-active namespace does not support.
     unsupportedIfActive: (body) => (decodeIndexSpec(body).isUnique ? 'unique indexes' : undefined),
   },
+  // Reading these definitions needs `cluster:read`, and changing them needs `cluster:write`.
   permissions: { read: 'read', change: 'write' },
   audit: { textFields: ['namespace', 'name', 'prefix', 'fields'] },
   status: (keyspace, id) => keyspace.table(IndexTable).storedState(id),

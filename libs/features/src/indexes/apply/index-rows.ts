@@ -60,6 +60,7 @@ const SMALL_VALUE_BYTES_MAX = 2_048;
  * single term.
  */
 const REVERSE_ROW_MARKER = Uint8Array.of(0xff);
+/** The record format requires a write time, which rows do not use. */
 const NO_TIME = 0 as LogTimeMs;
 
 export function needsReverse(valueLength: number): boolean {
@@ -89,7 +90,13 @@ export function rowsNamespace(id: number): string {
   return `${RESERVED}${id.toString(36)}`;
 }
 
-/** Writes the rows of all indexes. Each method takes the namespace of the rows. */
+/**
+ * Writes the rows of all indexes. Each method takes the namespace of the rows.
+ *
+ * Three kinds of key appear here. `key` is the user's key. `rowKey` is that key behind a term or
+ * the reverse row marker. A version key is the key in the store: it adds the namespace and a
+ * revision to `rowKey`.
+ */
 export class IndexRows {
   readonly #store: OrderedStore;
   readonly #work: WorkMeter;
@@ -112,6 +119,7 @@ export class IndexRows {
     this.#work.spend(rowsWork(rowNamespace, key, removed) + rowsWork(rowNamespace, key, added));
     for (const term of removed) this.remove(rowNamespace, this.#rowKeyOf(term, key), at);
     for (const term of added) {
+      // The row's value is the term's length as a u16, which shows where the key begins.
       const { length } = term;
       this.#put(
         rowNamespace,

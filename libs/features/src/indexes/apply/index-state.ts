@@ -17,12 +17,14 @@ import {
 import type { TermReader } from './terms.ts';
 
 const PHASES = ['building', 'ready', 'failed'] as const;
+/** This flag and the next are the two highest bits of the byte that holds the phase. */
 const HAS_LEFT_OUT_COUNT = 64;
 const INHERITED = 128;
 
 export interface Index {
   readonly namespace: string;
   readonly name: string;
+  /** The encoded definition of the index. `spec` is its decoded form. */
   readonly body: Uint8Array;
   readonly spec: IndexSpec;
   readonly state: IndexState;
@@ -61,11 +63,11 @@ export interface IndexState {
 }
 
 export function encodeIndexState(state: IndexState): Uint8Array {
-  const code =
+  const phaseAndFlags =
     PHASES.indexOf(state.phase) +
     (state.isInherited === true ? INHERITED : 0) +
     (state.leftOut === undefined ? 0 : HAS_LEFT_OUT_COUNT);
-  const writer = new ByteWriter(64).u64(state.id).u8(code);
+  const writer = new ByteWriter(64).u64(state.id).u8(phaseAndFlags);
   writer.u64(state.rows).u64(state.readyAt).bytes16(state.key).bytes16(state.otherKey);
   writer.bytes16(encodeUtf8(state.problem));
   if (state.leftOut !== undefined) writer.u64(state.leftOut);
@@ -76,21 +78,21 @@ export function encodeIndexState(state: IndexState): Uint8Array {
 export function decodeIndexState(stored: Uint8Array): IndexState {
   const reader = new ByteReader(stored);
   const id = reader.u64();
-  const code = reader.u8();
+  const phaseAndFlags = reader.u8();
   // The phase is in the bits below the two flags.
-  const phase = PHASES[code % HAS_LEFT_OUT_COUNT];
+  const phase = PHASES[phaseAndFlags % HAS_LEFT_OUT_COUNT];
   if (phase === undefined) throw new DecodeError('unknown phase of an index');
   const rows = reader.u64();
   const readyAt = reader.u64() as Revision;
   const key = reader.bytes16();
   const otherKey = reader.bytes16();
   const problem = decodeUtf8(reader.bytes16());
-  const leftOut = (code & HAS_LEFT_OUT_COUNT) === 0 ? undefined : reader.u64();
+  const leftOut = (phaseAndFlags & HAS_LEFT_OUT_COUNT) === 0 ? undefined : reader.u64();
   reader.end();
   return {
     id,
     phase,
-    isInherited: code >= INHERITED,
+    isInherited: phaseAndFlags >= INHERITED,
     rows,
     leftOut,
     readyAt,

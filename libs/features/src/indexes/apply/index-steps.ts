@@ -1,5 +1,9 @@
 /**
- * Builds indexes, and removes the rows of dropped ones, in small steps. A step runs in a log entry
+ * Builds indexes, and removes the rows of dropped ones, in small steps. A term is the encoded form
+ * of a value's indexed fields. An index stores one row for each term of a key, and a `Row` object
+ * stands for all rows of one key.
+ *
+ *  A step runs in a log entry
  * without commands, and the leader adds such entries at its own pace while work is left. So no
  * process has to drive a build, and a build resumes after any crash.
  *
@@ -34,6 +38,10 @@ const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
 const BYTES_PER_EXTRA_KEY = 1_024;
 const NO_KEY = new Uint8Array(0);
 
+/**
+ * `key` is the key that failed the build. `otherKey` is the second key of a duplicate, and `NO_KEY`
+ * for any other problem.
+ */
 type BuildFailure = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 
 interface Page {
@@ -96,6 +104,13 @@ function runBuildStep(keyspace: Keyspace, index: Index): void {
   keyspace.work.runInterruptibly(() => buildPage(keyspace, index));
 }
 
+/**
+ * Indexes one page of keys:
+ *   1. Reads the page, and removes its expired keys.
+ *   2. Fails the build if a key violates the index, unless the index is mirrored.
+ *   3. Writes the rows, and updates the removal cost of the leased keys.
+ *   4. Moves the build's cursor (`key`) to the next page, or marks the index as ready.
+ */
 function buildPage(keyspace: Keyspace, index: Index): void {
   const indexes = keyspace.table(IndexTable);
   const { rows, expired, leased, leftOut, unreadable, next } = readPage(keyspace, index);
@@ -109,6 +124,7 @@ function buildPage(keyspace: Keyspace, index: Index): void {
   if (buildFailure !== undefined)
     return indexes.update(index, { phase: 'failed', ...buildFailure });
   const revision = rows.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
+  // `undefined` says that the key had no rows before.
   for (const { key, row } of rows) indexes.write(index, key, revision, undefined, row);
   indexes.countLeftOut(index, leftOut);
   for (const { key, lease, work } of leased) {
@@ -158,7 +174,7 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     }
     if (record.lease === undefined || !keyspace.work.isEnforced) continue;
     // The cost of removing this key later: the deletion itself, finding its terms in this index,
-    // and removing its rows.
+    // and removing its rows. `index.rows` is the namespace that stores the rows.
     const work =
       leasedWork(keyspace, keyspace.loadFromRecord(index.namespace, key, stored.record)) +
       lookupWork(record.value.length) +
@@ -168,6 +184,10 @@ function readPage(keyspace: Keyspace, index: Index): Page {
   return page;
 }
 
+/**
+ * For a unique index, returns a failure for the first term that another key also has, either in
+ * this page or in the stored rows (`holderOf`).
+ */
 function firstDuplicate(
   keyspace: Keyspace,
   index: Index,

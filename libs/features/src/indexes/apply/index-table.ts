@@ -137,6 +137,7 @@ export class IndexTable {
       // out.
       leftOut: featureLevel >= INDEX_OPTIONS_LEVEL ? 0 : undefined,
       readyAt: 0 as Revision,
+      // The build's cursor starts at the index's key prefix.
       key: new Uint8Array(decodeIndexSpec(body).prefix),
       // `otherKey` and `problem` describe the cause if the build fails.
       otherKey: NOTHING,
@@ -155,6 +156,7 @@ export class IndexTable {
     this.#building.delete(index);
     this.#dirty.delete(index);
     this.#store.delete(indexStateKey(namespace, name));
+    // The rows are removed later, in steps. Recording an empty cursor starts that removal.
     if (index.state.rows > 0) this.recordDropProgress(index.state.id, NOTHING);
   }
 
@@ -203,27 +205,31 @@ export class IndexTable {
   ): readonly IndexedKey[] | undefined {
     const indexes = this.#byNamespace.get(namespace);
     if (indexes === undefined) return undefined;
-    // `lookedUp` is shared by all indexes that cover the key, so that the record is copied at most
+    // `sharedLookup` is shared by all indexes that cover the key, so that the record is copied at most
     // once.
-    let lookedUp: LookedUpKey | undefined;
-    let found: IndexedKey[] | undefined;
+    let sharedLookup: LookedUpKey | undefined;
+    let indexedKeys: IndexedKey[] | undefined;
     for (const index of indexes) {
       const { spec, state } = index;
       if (state.phase === 'failed' || !sharesPrefix(key, spec.prefix, spec.prefix.length)) continue;
       const isMaintained = state.phase === 'ready' || compareBytes(key, state.key) < 0;
-      lookedUp ??= {
+      sharedLookup ??= {
         rows: this.rows,
         work: this.#workMeter,
         key,
         record: currentRecord && heldRecord(currentRecord),
       };
-      found ??= [];
-      found.push(new IndexedKey(index, isMaintained, lookedUp));
+      indexedKeys ??= [];
+      indexedKeys.push(new IndexedKey(index, isMaintained, sharedLookup));
     }
-    return found;
+    return indexedKeys;
   }
 
-  /** Updates a key's rows after a write. `newValue` is undefined if the key was removed. */
+  /**
+   * Updates a key's rows after a write. `indexed` is the result of `lookUp` from before the write,
+   * so its `row` and `isLeftOut` describe the old value. `newValue` is undefined if the key was
+   * removed.
+   */
   updateRows(
     indexed: readonly IndexedKey[],
     key: Uint8Array,

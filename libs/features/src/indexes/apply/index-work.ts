@@ -1,6 +1,10 @@
 /**
- * Predicts the extra work that indexes add to writing or removing a key. An index "maintains" a key
- * once its build has reached it. Until then, a new value is only checked, and no rows are written.
+ * Predicts the extra work that indexes add to writing or removing a key. Work is the cost of
+ * applying a command, in bytes. An index encodes fields of the key's value as "terms", and stores
+ * one row for each term.
+ *
+ * An index "maintains" a key once its build has reached it. Until then, a new value is only
+ * checked, and no rows are written.
  */
 import { type LoadedKey, scanWork } from '@kvstore/state-machine';
 import { needsReverse, type Row, termsOnlyIn } from './index-rows.ts';
@@ -11,14 +15,18 @@ import type { Indexable } from './terms.ts';
 /** The work of looking up the terms of a stored value, even if it has none. */
 const LOOKUP_WORK = 64;
 
-/** The work of writing `content` to the key, or of removing the key if `content` is undefined. */
+/**
+ * The work of writing `content` to the key, or of removing the key if `content` is undefined.
+ * `indexedOf` gives the key's state in each index that covers it: `row` has its current terms, and
+ * `nextRow` those after the write.
+ */
 export function updateWork(loadedKey: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
-  for (const each of indexedOf(loadedKey)) {
-    const after = each.nextRow(content);
-    work += each.isMaintained
+  for (const keyInIndex of indexedOf(loadedKey)) {
+    const after = keyInIndex.nextRow(content);
+    work += keyInIndex.isMaintained
       ? lookupWork(loadedKey.live?.valueLength) +
-        replacementWork(each.index.rows, loadedKey.key, each.row, after)
+        replacementWork(keyInIndex.index.rows, loadedKey.key, keyInIndex.row, after)
       : termsWork(after?.terms);
   }
   return work;
@@ -30,13 +38,13 @@ export function updateWork(loadedKey: LoadedKey, content: Indexable | undefined)
  */
 export function removalWork(loadedKey: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
-  for (const each of indexedOf(loadedKey)) {
-    if (!each.isMaintained) continue;
+  for (const keyInIndex of indexedOf(loadedKey)) {
+    if (!keyInIndex.isMaintained) continue;
     work += lookupWork(content ? content.value.length : loadedKey.live?.valueLength);
     work += replacementWork(
-      each.index.rows,
+      keyInIndex.index.rows,
       loadedKey.key,
-      content ? each.nextRow(content) : each.row,
+      content ? keyInIndex.nextRow(content) : keyInIndex.row,
     );
   }
   return work;

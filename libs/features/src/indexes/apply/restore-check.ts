@@ -12,8 +12,9 @@ import { decodeIndexState } from './index-state.ts';
 import { TermReader } from './terms.ts';
 
 /**
- * To bound memory, the duplicate check splits the terms by hash into several passes. A pass holds
- * about this many terms, which takes a few hundred MB.
+ * A unique index must not get the same term (the encoded fields of a value) from two keys. To bound
+ * memory, that check splits the terms by hash into several passes. A pass holds about this many
+ * terms, which takes a few hundred MB.
  */
 const TERMS_PER_PASS = 2_000_000;
 
@@ -31,8 +32,11 @@ export async function checkIndexable(
 }
 
 /**
- * Returns why the index would refuse a key, or undefined if it accepts all keys. For a value that
- * cannot be indexed, `termsOf` returns the reason as a string.
+ * Returns why the index would refuse a key, or undefined if it accepts all keys. There are three
+ * reasons:
+ *   1. A restored value cannot be indexed. `termsOf` then returns the reason as a string.
+ *   2. The index is unique, and two restored keys have the same term.
+ *   3. The index is unique, and a restored key shares a term with a key that stays in the cluster.
  */
 async function conflictWith(
   restore: RestorePreview,
@@ -42,10 +46,12 @@ async function conflictWith(
   const { prefix: restorePrefix } = restore;
   const overlaps = startsWith(indexPrefix, restorePrefix) || startsWith(restorePrefix, indexPrefix);
   if (!overlaps || decodeIndexState(state).phase === 'failed') return undefined;
+  // The longer prefix selects the keys that are both restored and indexed.
   const prefix = indexPrefix.length > restorePrefix.length ? indexPrefix : restorePrefix;
   const reader = new TermReader(fields);
   let passes = 1;
   if (isUnique) {
+    // Without an array field, a key has at most one term, so the number of keys is an upper bound.
     const count = fields.some(({ isArray }) => isArray)
       ? await countTerms(reader, restore.writtenKeys(prefix))
       : restore.writtenKeysMax(prefix);

@@ -44,9 +44,11 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
     if (keys === undefined && bytes === undefined) {
       refuseField('keys or bytes is required: to remove both limits, delete the quota');
     }
+    // `count` refuses a number that is too large. An unset limit and a limit of 0 pass unchanged.
     const limits = { keys: keys && count(keys, 'keys'), bytes: bytes && count(bytes, 'bytes') };
     const definitions = definitionsOf(context);
     const time = new TimeLeft(context.timeoutMs);
+    // No expected version is passed, so any existing quota is replaced.
     const done = await definitions.set(id, encodeQuotaLimits(limits), undefined, context.timeoutMs);
     if (isFailure(done)) return done;
     return { quota: await countedQuota(id, limits, time, context) };

@@ -9,7 +9,10 @@ import type { QuotaLimits } from './quota.ts';
 
 /** How many keys one step counts. */
 const StepMax = { entryWithCommands: 100, otherwise: 1_000 } as const;
-/** A record counts as one extra key per this many bytes, because its bytes are read along with the key. */
+/**
+ * Against the limit of a step, a record counts as one extra key per this many bytes, because its
+ * bytes are read along with the key.
+ */
 const BYTES_PER_KEY = 4_096;
 
 /** A new quota takes its first step at once, so in a small namespace it is enforced from the next command on. */
@@ -18,6 +21,7 @@ export function setQuota(keyspace: Keyspace, namespace: string, limits: QuotaLim
   const isNew = !quotas.has(namespace);
   quotas.set(namespace, limits);
   if (!isNew) return;
+  // Uploads that are already in progress count towards the quota too.
   quotas.addUploadBytes(namespace, keyspace.uploads.chargeIn(namespace));
   countNextKeys(keyspace, quotas, namespace, StepMax.otherwise);
 }
@@ -52,6 +56,7 @@ function countNextKeys(
     }
     work += 1 + Math.floor((record?.length ?? 0) / BYTES_PER_KEY);
     const version = record && readVersion(record);
+    // A removed key takes work to read, but uses no quota.
     if (version === undefined) continue;
     keys += 1;
     bytes += key.length + version.valueLength;

@@ -20,8 +20,10 @@ export async function checkFitsQuota(
   restore: RestorePreview,
 ): Promise<RestoreObstacle | undefined> {
   const quota = decodeQuota(definition);
+  // Uploads in progress count towards the quota too.
   const needed = { keys: 0, bytes: quota.uploadBytes };
   for await (const key of restore.writtenKeys(restore.prefix)) add(needed, key);
+  // A restore that writes no key cannot increase the usage.
   if (needed.keys === 0) return undefined;
   const retained = await retainedUsage(quota, restore);
   for (const resource of ['keys', 'bytes'] as const) {
@@ -36,9 +38,14 @@ export async function checkFitsQuota(
   return undefined;
 }
 
+/**
+ * Returns the usage of the existing keys that the restore leaves in place. Normally that is the
+ * quota's current usage minus the keys that the restore replaces or removes.
+ */
 async function retainedUsage(quota: Quota, restore: RestorePreview): Promise<Usage> {
-  // A new quota has not finished counting its usage, so count the keys here. The check cannot be
-  // skipped: the quota may finish counting, and start rejecting writes, during the restore.
+  // A new quota has not finished counting its usage, so count the keys of the whole namespace (the
+  // empty prefix) here. The check cannot be skipped: the quota may finish counting, and start
+  // rejecting writes, during the restore.
   if (quota.isCounting) {
     const retained = { keys: 0, bytes: 0 };
     for await (const key of restore.presentKeys(new Uint8Array(0))) {

@@ -31,8 +31,12 @@ const CONTENDED = failure(
 );
 
 interface Queue {
-  /** Settles when all patches in the queue have ended. It never rejects. */
+  /**
+   * Resolves when all patches in the queue have ended, and never rejects. The value is an empty
+   * placeholder, which `isFailure` can tell from a timeout.
+   */
   last: Promise<object>;
+  /** The number of patches in the queue, including the running one. */
   waiting: number;
   turns: number;
   /** The duration of the latest attempt. */

@@ -10,8 +10,8 @@ import type { ValidatedWrites } from './validated-writes.ts';
 
 export class SchemaGate implements WriteGate {
   readonly #client: KvClient;
-  #opening: Promise<ValidatedWrites> | undefined;
-  #writes: ValidatedWrites | undefined;
+  #loading: Promise<ValidatedWrites> | undefined;
+  #validatedWrites: ValidatedWrites | undefined;
 
   /** `client` makes no access checks. */
   constructor(client: KvClient) {
@@ -20,7 +20,7 @@ export class SchemaGate implements WriteGate {
 
   /** `allowedBy` is the revision of the access rules that authorized the write. */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
-    return (this.#writes ?? this.#client).write(request, timeoutMs, allowedBy);
+    return (this.#validatedWrites ?? this.#client).write(request, timeoutMs, allowedBy);
   }
 
   /**
@@ -35,16 +35,19 @@ export class SchemaGate implements WriteGate {
   ): Promise<WriteResult> | undefined {
     if (!hasStaleSchemas(result)) return undefined;
     const retry = (writes: ValidatedWrites) => writes.retry(request, result, deadlineMs, allowedBy);
-    return this.#writes === undefined ? this.open().then(retry) : retry(this.#writes);
+    return this.#validatedWrites === undefined
+      ? this.open().then(retry)
+      : retry(this.#validatedWrites);
   }
 
+  /** Loads the validation code, once. From then on, all writes go through `ValidatedWrites`. */
   open(): Promise<ValidatedWrites> {
-    return (this.#opening ??= import('./validated-writes.ts').then(
-      ({ ValidatedWrites }) => (this.#writes = new ValidatedWrites(this.#client)),
+    return (this.#loading ??= import('./validated-writes.ts').then(
+      ({ ValidatedWrites }) => (this.#validatedWrites = new ValidatedWrites(this.#client)),
     ));
   }
 
   async close(): Promise<void> {
-    await (await this.#opening)?.validator.close();
+    await (await this.#loading)?.validator.close();
   }
 }

@@ -11,6 +11,9 @@
  * digest in `actualVersion`. The client gets the violation only if that digest equals the cached
  * one.
  *
+ * A validation returns a `Stage`. If the validation is quick, the result is in `now`. Otherwise
+ * `later` has a promise of the result, and writes of other keys may overtake this write.
+ *
  * Invariant: a write carries a digest only if its values are valid under the set of schemas that
  * the digest identifies.
  */
@@ -82,8 +85,8 @@ export class ValidatedWrites {
   readonly validator = new Validator();
   readonly #client: KvClient;
   /**
-   * Has an entry for each namespace with schemas. The entry is a promise while they are being
-   * loaded, so `'digest' in entry` tests whether they have been loaded.
+   * Has an entry for each namespace that is known to have schemas. The entry is a promise while
+   * they are being loaded, so `'digest' in entry` tests whether they have been loaded.
    */
   readonly #cachedSchemas = new Map<
     string,
@@ -94,7 +97,10 @@ export class ValidatedWrites {
    * namespace. Keyed by `senderKeyOf`. An entry exists only while a write is waiting.
    */
   readonly #queuesBySender = new Map<string, WriteOrder>();
-  /** Runs the patches of one key one at a time. */
+  /**
+   * Runs the patches of one key one at a time, and repeats a patch if its key has changed since it
+   * was validated.
+   */
   readonly #patchTurns = new PatchTurns();
 
   constructor(client: KvClient) {
@@ -114,8 +120,8 @@ export class ValidatedWrites {
     const namespaceSchemas = this.#cachedSchemas.get(request.namespace);
     const hasEarlierWrite =
       this.#queuesBySender.size > 0 && this.#queuesBySender.has(senderKeyOf(request));
-    const needsOrdering = namespaceSchemas !== undefined || hasEarlierWrite;
-    if (!needsSchemaDigest(request.kind) || !needsOrdering) {
+    const hasSchemasOrEarlierWrite = namespaceSchemas !== undefined || hasEarlierWrite;
+    if (!needsSchemaDigest(request.kind) || !hasSchemasOrEarlierWrite) {
       return this.#client.write(request, timeoutMs, allowedBy);
     }
     if (
@@ -142,7 +148,7 @@ export class ValidatedWrites {
   async retry(
     request: WriteRequest,
     refusal: StaleSchemas,
-    endMs: number,
+    deadlineMs: number,
     allowedBy: number,
   ): Promise<WriteResult> {
     let result: WriteResult = refusal;
@@ -154,13 +160,14 @@ export class ValidatedWrites {
       ) {
         this.#reload(request.namespace);
       }
-      result = await this.#validateAndWrite(request, endMs, allowedBy);
+      result = await this.#validateAndWrite(request, deadlineMs, allowedBy);
     }
     return result;
   }
 
   /** The current schemas of a namespace, without an access check. */
   listSchemas(namespace: string, timeoutMs: number): Promise<readonly FoundDefinition[] | Failure> {
+    // The principal is empty, because nothing is written.
     return new Definitions(this.#client, '').listIn(SCHEMA_KIND, namespace, timeoutMs);
   }
 
@@ -169,12 +176,11 @@ export class ValidatedWrites {
     put: Extract<WriteRequest, { readonly kind: 'put' }>,
     timeoutMs: number,
   ): Promise<{ readonly violation: Violation | undefined } | Failure | undefined> {
-    const endMs = performance.now() + timeoutMs;
+    const deadlineMs = performance.now() + timeoutMs;
     const namespaceSchemas = await this.#readSchemas(put.namespace, timeoutMs);
     if (isFailure(namespaceSchemas)) return namespaceSchemas;
     if (writeSchemaPairs(namespaceSchemas, [put]).length === 0) return undefined;
-    const stage = await this.#validateValues(put, [put], namespaceSchemas, endMs);
-    // A `Stage` has its result in `now`, or a promise of it in `later` if the validation is slow.
+    const stage = await this.#validateValues(put, [put], namespaceSchemas, deadlineMs);
     const { finding } = 'now' in stage ? stage.now : await stage.later;
     return isFailure(finding) ? finding : { violation: finding };
   }
@@ -184,25 +190,30 @@ export class ValidatedWrites {
    * writes. A deferred patch is validated only at its turn. For such a patch `send` returns a
    * promise, which makes later writes of the same key wait.
    */
-  #validateAndWrite(request: WriteRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
+  #validateAndWrite(
+    request: WriteRequest,
+    deadlineMs: number,
+    allowedBy: number,
+  ): Promise<WriteResult> {
     const senderKey = senderKeyOf(request);
     const senderQueue = this.#queuesBySender.get(senderKey) ?? new WriteOrder();
     this.#queuesBySender.set(senderKey, senderQueue);
     const namespaceSchemas = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
     const validation =
       request.kind === 'patch'
-        ? deferPatch(request, namespaceSchemas, endMs)
-        : this.#validateValues(request, valueWritesOf(request), namespaceSchemas, endMs);
+        ? deferPatch(request, namespaceSchemas, deadlineMs)
+        : this.#validateValues(request, valueWritesOf(request), namespaceSchemas, deadlineMs);
     return new Promise((resolve, reject) => {
       const send = (validationResult: ValidationResult): Promise<void> | void => {
         if (request.kind === 'patch' && validationResult.deferred !== undefined) {
-          return this.#patchInTurn(request, validationResult.deferred, endMs, allowedBy).then(
+          return this.#patchInTurn(request, validationResult.deferred, deadlineMs, allowedBy).then(
             resolve,
             reject,
           );
         }
-        return resolve(this.#send(request, validationResult, endMs, allowedBy));
+        return resolve(this.#send(request, validationResult, deadlineMs, allowedBy));
       };
+      // Queue the write, and afterwards drop the sender's queue if it is empty.
       senderQueue
         .sendInOrder(request, validation, send)
         .catch(reject)
@@ -218,13 +229,13 @@ export class ValidatedWrites {
   #patchInTurn(
     request: PatchRequest,
     namespaceSchemas: NamespaceSchemas,
-    endMs: number,
+    deadlineMs: number,
     allowedBy: number,
   ): Promise<WriteResult> {
-    const attempt = () => this.#tryPatch(request, namespaceSchemas, endMs, allowedBy);
+    const attempt = () => this.#tryPatch(request, namespaceSchemas, deadlineMs, allowedBy);
     return this.#patchTurns.run(
       `${request.namespace} ${decodeUtf8(request.key)}`,
-      endMs,
+      deadlineMs,
       async () => {
         const result = await attempt();
         // Try once more after a violation. The first attempt may have read the key before an
@@ -238,12 +249,15 @@ export class ValidatedWrites {
   async #tryPatch(
     request: PatchRequest,
     namespaceSchemas: NamespaceSchemas,
-    endMs: number,
+    deadlineMs: number,
     allowedBy: number,
   ): Promise<WriteResult> {
     const { namespace, key, conditions, patch } = request;
     const read = { ...LINEARIZABLE, namespace, key, atRevision: undefined };
-    const found = await this.#client.get(read, Math.max(1, Math.floor(endMs - performance.now())));
+    const found = await this.#client.get(
+      read,
+      Math.max(1, Math.floor(deadlineMs - performance.now())),
+    );
     if (isFailure(found)) return found;
     const entry = found.kind === 'found' ? found.entry : undefined;
     const conditionsHold = entry !== undefined && firstFailed(conditions, entry) === undefined;
@@ -252,12 +266,12 @@ export class ValidatedWrites {
     // the same reason.
     const patchedValues: ValueWrite[] =
       merged?.kind === 'merged' ? [{ kind: 'put', key, value: merged.value }] : [];
-    const stage = await this.#validateValues(request, patchedValues, namespaceSchemas, endMs);
+    const stage = await this.#validateValues(request, patchedValues, namespaceSchemas, deadlineMs);
     const validationResult = 'now' in stage ? stage.now : await stage.later;
     // The state machine rejects the patch if the key no longer has this revision. 0 means that the
     // key did not exist.
     const validatedFor = entry?.modRevision ?? 0;
-    return this.#send({ ...request, validatedFor }, validationResult, endMs, allowedBy);
+    return this.#send({ ...request, validatedFor }, validationResult, deadlineMs, allowedBy);
   }
 
   /**
@@ -269,10 +283,10 @@ export class ValidatedWrites {
     request: WriteRequest,
     values: readonly ValueWrite[],
     schemasOrPromise: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
-    endMs: number,
+    deadlineMs: number,
   ): Promise<Stage<ValidationResult>> {
     const namespaceSchemas =
-      'digest' in schemasOrPromise ? schemasOrPromise : await until(endMs, schemasOrPromise);
+      'digest' in schemasOrPromise ? schemasOrPromise : await until(deadlineMs, schemasOrPromise);
     if (isFailure(namespaceSchemas))
       return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
     const pairs = writeSchemaPairs(namespaceSchemas, values);
@@ -293,14 +307,19 @@ export class ValidatedWrites {
         if (toStore.kind !== 'put') return { now: toStore.kind === 'add' ? ADDITION : TOO_LARGE };
         if (toStore.contentEncoding !== undefined) return { now: COMPRESSED };
         const { value } = toStore;
-        return this.validator.validate({ schema, value, endMs, flow: senderKeyOf(request) });
+        return this.validator.validate({
+          schema,
+          value,
+          endMs: deadlineMs,
+          flow: senderKeyOf(request),
+        });
       }),
     );
     if (stages.every((stage) => 'now' in stage))
       return { now: validationResult(stages.map(({ now }) => now)) };
     const verdicts = stages.map(async (stage) => ('now' in stage ? stage.now : stage.later));
     return {
-      later: until(endMs, Promise.all(verdicts)).then((all) =>
+      later: until(deadlineMs, Promise.all(verdicts)).then((all) =>
         validationResult(isFailure(all) ? [all] : all),
       ),
     };
@@ -309,10 +328,10 @@ export class ValidatedWrites {
   async #send(
     request: WriteRequest,
     { digest, finding }: ValidationResult,
-    endMs: number,
+    deadlineMs: number,
     allowedBy: number,
   ): Promise<WriteResult> {
-    const leftMs = Math.floor(endMs - performance.now());
+    const leftMs = Math.floor(deadlineMs - performance.now());
     if (isFailure(finding)) return finding;
     if (leftMs < 1) return VALIDATION_TIMED_OUT;
     if (finding === undefined) {
@@ -323,6 +342,8 @@ export class ValidatedWrites {
     // explains.
     const result = await this.#client.write(request, leftMs, allowedBy);
     if (hasStaleSchemas(result)) {
+      // Equal digests confirm the violation. Otherwise return the refusal, so that `retry`
+      // validates the write against the current schemas.
       return result.outcome.actualVersion === digest ? violationFailure(finding) : result;
     }
     // The invalid write was not refused for its missing digest, so the namespace may have no
@@ -364,15 +385,17 @@ const EMPTY_SCHEMAS: NamespaceSchemas = { digest: NO_SCHEMAS, schemas: [] };
 async function deferPatch(
   { key }: PatchRequest,
   schemasOrPromise: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
-  endMs: number,
+  deadlineMs: number,
 ): Promise<Stage<ValidationResult>> {
   const namespaceSchemas =
-    'digest' in schemasOrPromise ? schemasOrPromise : await until(endMs, schemasOrPromise);
+    'digest' in schemasOrPromise ? schemasOrPromise : await until(deadlineMs, schemasOrPromise);
   if (isFailure(namespaceSchemas))
     return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
   const validationResult = { digest: namespaceSchemas.digest, finding: undefined };
   if (!namespaceSchemas.schemas.some((schema) => covers(schema, key)))
     return { now: validationResult };
+  // The result is ready, but is returned as `later`, because only then does `WriteOrder` hold back
+  // later writes of the key until the patch has finished.
   return { later: Promise.resolve({ ...validationResult, deferred: namespaceSchemas }) };
 }
 

@@ -90,7 +90,7 @@ export class Validator {
     return typeof verdict === 'string' ? TOO_SLOW : verdict;
   }
 
-  /** Whether a schema may be used, and may replace the previous one. */
+  /** Checks on the slow thread whether a schema may be used, and may replace the previous one. */
   async vet(task: Omit<VetTask, 'kind'>, deadlineMs: number): Promise<Vetted | Failure> {
     const vetted = await until(
       deadlineMs,
@@ -249,11 +249,14 @@ class ValidationThread {
   }
 
   #start(): Worker {
+    // If this module runs from its TypeScript source, the worker must run from the sources too.
     const isSource = import.meta.url.endsWith('.ts');
     const program = new URL(`../worker/main.${isSource ? 'ts' : 'js'}`, import.meta.url);
     const execArgv = isSource ? ['--conditions=kvstore-source'] : [];
     const resourceLimits = { maxOldGenerationSizeMb: HEAP_MB, maxYoungGenerationSizeMb: 8 };
     const worker = new Worker(program, { execArgv, resourceLimits });
+    // Forget a failed worker, so that the next task starts a new one. `run` handles the error
+    // itself.
     worker.on('error', () => (this.#worker = undefined)).unref();
     return worker;
   }

@@ -25,29 +25,35 @@ export type Stage<Result> = { readonly now: Result } | { readonly later: Promise
 const ANY_KEY = '';
 
 export class WriteOrder {
-  #waiting = 0;
+  #pendingCount = 0;
   /** Resolves when the last write has been sent or set aside. */
-  #last: Promise<void> | undefined;
+  #lastTurn: Promise<void> | undefined;
   /** One promise per key, which resolves when the key's last set-aside write has been sent. */
   readonly #setAsideByKey = new Map<string, Promise<void>>();
 
   get isEmpty(): boolean {
-    return this.#waiting === 0;
+    return this.#pendingCount === 0;
   }
 
   /**
-   * Calls `send` when this write is next in order. If the validation returns `later`, subsequent
-   * writes of the same keys wait for the promise that `send` returns.
+   * Calls `send` when this write is next in order. The write first waits for its turn, which comes
+   * when the previous write has been sent or set aside. Then there are two cases:
+   *   - The validation has ended, and no set-aside write conflicts: the write is sent at once.
+   *   - Otherwise the write is set aside, and is sent after its validation and the conflicting
+   *     writes.
+   *
+   * Only in the second case do later writes of the same keys wait for the promise that `send`
+   * returns.
    */
   async sendInOrder<Result>(
     request: WriteRequest,
     validation: Promise<Stage<Result>>,
     send: (result: Result) => Promise<void> | void,
   ): Promise<void> {
-    const previousTurn = this.#last;
+    const previousTurn = this.#lastTurn;
     const turn = createLatch();
-    this.#last = turn.passed;
-    this.#waiting += 1;
+    this.#lastTurn = turn.passed;
+    this.#pendingCount += 1;
     try {
       const stage = await validation;
       await previousTurn;
@@ -55,17 +61,20 @@ export class WriteOrder {
         return void send(stage.now)?.catch(crash);
       const keys = keysOf(request);
       // The set-aside writes that conflict with this write, and so must be sent before it.
-      const earlier = keys.includes(ANY_KEY)
+      const conflicting = keys.includes(ANY_KEY)
         ? [...this.#setAsideByKey.values()]
         : [...keys, ANY_KEY].flatMap((key) => this.#setAsideByKey.get(key) ?? []);
-      if ('now' in stage && earlier.length === 0) return void send(stage.now)?.catch(crash);
+      if ('now' in stage && conflicting.length === 0) return void send(stage.now)?.catch(crash);
       // Set this write aside: its validation is slow, or it shares a key with a write that is
       // already set aside.
       const sent = createLatch();
       for (const key of keys) this.#setAsideByKey.set(key, sent.passed);
       turn.pass();
       try {
-        const [result] = await Promise.all(['now' in stage ? stage.now : stage.later, ...earlier]);
+        const [result] = await Promise.all([
+          'now' in stage ? stage.now : stage.later,
+          ...conflicting,
+        ]);
         await send(result);
       } finally {
         for (const key of keys)
@@ -73,12 +82,13 @@ export class WriteOrder {
         sent.pass();
       }
     } finally {
-      this.#waiting -= 1;
+      this.#pendingCount -= 1;
       turn.pass();
     }
   }
 }
 
+/** Creates a one-time signal: calling `pass` resolves `passed`. Further calls have no effect. */
 function createLatch(): { readonly passed: Promise<void>; readonly pass: () => void } {
   let pass = (): void => undefined;
   const passed = new Promise<void>((resolve) => (pass = resolve));

@@ -1,4 +1,7 @@
-/** How the store treats the definitions of schemas. */
+/**
+ * How the store treats the definitions of schemas. `DefinitionKind` has no optional members, so the
+ * hooks that schemas do not need are set to `undefined`.
+ */
 import type { DefinitionKind } from '@kvstore/state-machine';
 import { decodeUtf8, parseExactJson } from '@kvstore/std';
 import { levelOfSchema, SCHEMA_KIND, SchemaDigests } from './schema-digests.ts';
@@ -26,6 +29,7 @@ export const schemaKind: DefinitionKind = {
     phase: undefined,
     unsupportedIfActive: undefined,
   },
+  // Reading a schema needs `cluster:read`, and changing one needs `cluster:write`.
   permissions: { read: 'read', change: 'write' },
   audit: { textFields: ['namespace', 'prefix', 'compatibility'] },
   status: undefined,

@@ -31,8 +31,8 @@ const OPTIONS_OF_DIALECT_1: Options = {
 
 export function lowestDialect(schema: Json, { hasNewReferences }: Normalized): Dialect {
   if (hasLargeInteger(schema)) return 3;
-  // `hasNewReferences`: the schema has references that release 0.2.0 does not support, or
-  // interprets differently.
+  // Release 0.2.0 cannot enforce two things: references that it does not support or interprets
+  // differently (`hasNewReferences`), and a member named `__proto__`, which ajv skips.
   if (hasNewReferences || hasMember(schema, (name) => name === '__proto__')) return 2;
   try {
     const ajv = new AJV_OF_DRAFT[draftOf(schema)](OPTIONS_OF_DIALECT_1);

@@ -1,6 +1,10 @@
 /**
  * Checks that a new schema is valid and compatible with the previous one, and collects warnings for
  * its author.
+ *
+ * A dialect is a version of the rules for interpreting a schema. Dialect 2 has the standard rules,
+ * and dialect 3 adds exact integers of 2^53 and above. `rounded` returns a schema with such
+ * integers rounded to doubles.
  */
 import { compare } from './compatibility/compatibility.ts';
 import { compile, messageOf } from './compile.ts';
@@ -20,6 +24,7 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
   if (!('json' in read)) return { kind: 'invalid', why: read.detail };
   const schema = JSON.stringify(read.json);
   try {
+    // An unchanged schema keeps its dialect, and is not checked again.
     if (schema === previous?.schema) {
       const { dialect } = previous;
       return {
@@ -30,11 +35,11 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
       };
     }
     checkSyntax(rounded(read.json));
-    // A dialect is a version of the rules for interpreting a schema. A new schema is read by the
-    // standard rules (dialect 2), and stored with the lowest dialect that can represent it.
+    // A new schema is read as dialect 2, and stored with the lowest dialect that can represent it.
     const next = normalize(read.json, 2);
     if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
     const dialect = lowestDialect(read.json, next);
+    // Called only as a check: it throws if the schema cannot be compiled.
     compile(next, dialect);
     // Only dialect 3 stores integers of 2^53 and above exactly. In a previous schema of a lower
     // dialect, a bound such as `minimum` may have been stored rounded. Round the new schema too for

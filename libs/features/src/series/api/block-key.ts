@@ -1,5 +1,6 @@
 /**
- * The keys of a time series: `NAME/@samples/PERIOD.DIGEST`. Each key holds one block of samples.
+ * The keys of a time series: `NAME/@samples/PERIOD.DIGEST`. Each key holds one block of samples,
+ * all from the same hour.
  *
  * PERIOD is the shortest period (a second, a minute or an hour) that holds all samples of the
  * block. For example, `2026-12-27T12:34` is a minute. A dot sorts before a colon, so `…T12.`
@@ -73,15 +74,15 @@ export function keyRanges(
   from: number,
   to: number,
 ): readonly (readonly [string, string])[] {
-  const start = (time: number, period: Period): string => `${prefix}${textOf(time, period)}.`;
+  const lowerBound = (time: number, period: Period): string => `${prefix}${textOf(time, period)}.`;
   // A slash is the character after the dot, so this bound follows all keys of the period.
-  const end = (time: number, period: Period): string => `${prefix}${textOf(time, period)}/`;
-  const last = to === TIME_END_MS ? '' : end(to - 1, SECOND);
+  const upperBound = (time: number, period: Period): string => `${prefix}${textOf(time, period)}/`;
+  const last = to === TIME_END_MS ? '' : upperBound(to - 1, SECOND);
   if (from === 0) return [['', last]];
   return [
-    [start(from, HOUR), end(from, HOUR)],
-    [start(from, MINUTE), end(from, MINUTE)],
-    [start(from, SECOND), last],
+    [lowerBound(from, HOUR), upperBound(from, HOUR)],
+    [lowerBound(from, MINUTE), upperBound(from, MINUTE)],
+    [lowerBound(from, SECOND), last],
   ];
 }
 

@@ -26,9 +26,9 @@ export class Buckets {
   readonly #stepMs: number;
   readonly #aggregate: Aggregate;
   readonly #limit: number;
-  #open = new Statistics();
-  #first = 0;
-  #last = 0;
+  #openBucketStats = new Statistics();
+  #firstValue = 0;
+  #lastValue = 0;
 
   constructor({ stepMs, aggregate }: Bucketing, limit: number) {
     this.#stepMs = stepMs;
@@ -36,7 +36,10 @@ export class Buckets {
     this.#limit = limit;
   }
 
-  /** Once the limit is reached, the open bucket becomes the first one of the next page. */
+  /**
+   * Whether the limit is reached. The caller must then stop adding samples. The bucket being filled
+   * becomes the first one of the next page.
+   */
   get isFull(): boolean {
     return this.closed.length === this.#limit;
   }
@@ -45,35 +48,35 @@ export class Buckets {
     if (this.openAt < 0 || time - this.openAt >= this.#stepMs) {
       this.close();
       this.openAt = bucketStart(time, this.#stepMs);
-      this.#first = value;
+      this.#firstValue = value;
     }
-    this.#open.add(value);
-    this.#last = value;
+    this.#openBucketStats.add(value);
+    this.#lastValue = value;
   }
 
   close(): void {
-    if (this.#open.count === 0) return;
+    if (this.#openBucketStats.count === 0) return;
     this.closed.push({ time_ms: this.openAt, value: this.#value() });
-    this.#open = new Statistics();
+    this.#openBucketStats = new Statistics();
   }
 
   #value(): number {
-    const open = this.#open;
+    const stats = this.#openBucketStats;
     switch (this.#aggregate) {
       case 'AVG':
-        return open.mean;
+        return stats.mean;
       case 'SUM':
-        return open.sum;
+        return stats.sum;
       case 'MIN':
-        return open.min;
+        return stats.min;
       case 'MAX':
-        return open.max;
+        return stats.max;
       case 'COUNT':
-        return open.count;
+        return stats.count;
       case 'FIRST':
-        return this.#first;
+        return this.#firstValue;
       case 'LAST':
-        return this.#last;
+        return this.#lastValue;
     }
   }
 }
@@ -89,6 +92,7 @@ export class LastBuckets extends Buckets {
 
   override close(): void {
     super.close();
+    // Drop old buckets `count` at a time, to avoid shifting the array for each one.
     if (this.closed.length === 2 * this.#count) this.closed.splice(0, this.#count);
   }
 }

@@ -1,8 +1,10 @@
 /**
- * `SeriesDelete`: deletes the blocks within a range of time, and replaces each block that lies only
- * partly in the range with a block of its remaining samples. A block is a key that holds samples of
- * one append. A block's stamp (the log time and revision of its append) orders the appends: of two
- * samples with the same time, the one with the later stamp hides the other.
+ * `SeriesDelete`: deletes the samples within a range of time. Samples are stored in blocks. A block
+ * is a key that holds samples of one append. A block within the range is deleted. A block that lies
+ * only partly in the range is replaced by its remainder: a block of its other samples.
+ *
+ * A block's stamp (the log time and revision of its append) orders the appends: of two samples with
+ * the same time, the one with the later stamp hides the other.
  *
  * Invariants
  *   1. Samples outside the range read the same at every revision: a block's remainder is written in
@@ -40,7 +42,7 @@ import { BLOCK_BYTES, HELD_BYTES_MAX, nextSample } from './merge.ts';
 import { deletionRefusal } from './refusal.ts';
 import { type RangeFields, rangeOf, type TimeRange } from './time-range.ts';
 
-/** A change has up to two operations. */
+/** Changing a block takes up to two operations: its delete, and the put of its remainder. */
 const TRANSACTION_CHANGES_MAX = Limits.transactionOperationsMax / 2;
 /** How many bytes of blocks to decode before yielding to other requests. */
 const BYTES_PER_TURN = 64 * 1024;
@@ -106,7 +108,7 @@ class Deletion {
   readonly #range: TimeRange;
   readonly #context: OperationContext;
   readonly #timeLeft: TimeLeft;
-  #hasConflict = false;
+  #passHadConflict = false;
 
   constructor(request: SeriesDeleteRequest, context: OperationContext) {
     this.#namespace = namespaceOf(request);
@@ -129,11 +131,12 @@ class Deletion {
     await this.#transact([], [], [{ kind: 'delete', key: bytesOf(prefix) }]);
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const scan = new Scan(LINEARIZABLE, this.#context, 'raise it, or delete a shorter range');
-      this.#hasConflict = false;
+      this.#passHadConflict = false;
+      // Revision 0 means the current revision.
       await this.#runPass(
         new BlockScan(scan, prefix, entriesQuery({ namespace, prefix, revision: 0 })),
       );
-      if (!this.#hasConflict) return;
+      if (!this.#passHadConflict) return;
     }
     throw new FailureException(
       failure('UNAVAILABLE', 'Other requests keep changing these samples.'),
@@ -220,6 +223,10 @@ class Deletion {
     return { stamp, compare, operations, deleted, bytes };
   }
 
+  /**
+   * Commits the changes from the oldest stamp to the newest (invariant 3), in as many transactions
+   * as their number and size require.
+   */
   async #commitInStampOrder(changes: readonly Change[]): Promise<void> {
     const batch: Change[] = [];
     let bytes = 0;
@@ -249,7 +256,7 @@ class Deletion {
       changes.flatMap(({ operations }) => operations),
     );
     if (failed.length > 0) {
-      this.#hasConflict = true;
+      this.#passHadConflict = true;
       const conflictingIndexes = new Set(failed.map(({ place: compareIndex }) => compareIndex));
       return this.#commitInOneTransaction(
         changes.filter((_, compareIndex) => !conflictingIndexes.has(compareIndex)),

@@ -69,11 +69,12 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const position =
     cursor === ''
       ? undefined
-      : decodeCursor(cursor, cursorScope, (bytes) => readPosition(bytes, range, reverse));
+      : decodeCursor(cursor, cursorScope, (bytes) => decodePosition(bytes, range, reverse));
   const { at = query.at, skip = 0 } = position ?? {};
   const remainingRange =
     position === undefined ? range : remainingRangeOf(range, position.time, reverse);
 
+  // The text is the advice that the caller gets if the scan exceeds the request's timeout.
   const scan = new Scan(request, context, 'raise it, or ask for a shorter step');
   const blocks = new BlockScan(scan, prefix, { ...query, at });
   const readPage = reverse ? descendingPage : ascendingPage;
@@ -89,7 +90,7 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
     next_cursor:
       next === undefined
         ? undefined
-        : encodeCursor(cursorScope, writePosition(readPoint, next, samples)),
+        : encodeCursor(cursorScope, encodePosition(readPoint, next, samples)),
     reversed: reverse || undefined,
     warning: rangeWarning(request),
   };
@@ -100,7 +101,10 @@ function remainingRangeOf({ from, to }: TimeRange, time: number, reverse: boolea
   return reverse ? { from, to: Math.min(time + 1, to) } : { from: Math.max(time, from), to };
 }
 
-/** A request without a step gets `stepMs: 0`, which means that samples are not grouped into intervals. */
+/**
+ * A request without a step gets `stepMs: 0`, which makes each sample a bucket of its own. `LAST`
+ * then returns the sample's value unchanged.
+ */
 function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
   const given = aggregate === 'SERIES_AGGREGATE_UNSPECIFIED' ? undefined : aggregate;
   if (step === '') {
@@ -120,13 +124,13 @@ function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
  *
  * Layout: read point · u64 time · u16 skip (omitted if 0)
  */
-function writePosition(at: ReadPoint, time: number, page: readonly Sample[]): Uint8Array {
+function encodePosition(at: ReadPoint, time: number, page: readonly Sample[]): Uint8Array {
   const writer = writePoint(new ByteWriter(), at).u64(time);
   const skip = page.filter((sample) => sample.time_ms === time).length;
   return (skip === 0 ? writer : writer.u16(skip)).finish();
 }
 
-function readPosition(bytes: Uint8Array, range: TimeRange, reverse: boolean): Position {
+function decodePosition(bytes: Uint8Array, range: TimeRange, reverse: boolean): Position {
   const reader = new ByteReader(bytes);
   const [at, time] = [readPoint(reader), reader.u64()];
   const skip = reader.remaining > 0 ? reader.u16() : 0;

@@ -55,15 +55,22 @@ const WAIT_SECONDS_MAX = 60;
 const SINK_MOVED_DETAIL =
   'This store was demoted, and the sink has no more changes here. Read it in the other region, without after.';
 
+/**
+ * Checks access, stores the request's cursor in the sink (if one is named), and reads one page from
+ * that cursor on.
+ */
 export const changes: Handler<'Changes'> = async (request, context) => {
   checkLimits(request);
   const { after, sink: name } = request;
+  // Tracks the request's timeout, and has helpers that are needed with or without a sink.
   const sinkRequest = new SinkRequest(context);
   const wait = new TimeLeft(request.wait_seconds * 1_000);
   const sink = name === '' ? undefined : await authorizedPullSink(request, sinkRequest, context);
   const range = sink?.settings ?? rangeOf(request);
   // A reader that has reached this revision has caught up.
   const currentRevision = await sinkRequest.authorizeAndReadRevision(range);
+  // Unlike the check above, this one also covers the sink's owner. The feed repeats it while
+  // reading.
   const checkAccess = createAccessCheck(range, sink, context);
   orThrow(await checkAccess());
 
@@ -96,8 +103,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     );
   };
   const timeoutMs = sinkRequest.leftMs + Math.max(wait.ms, 0);
-  // `memory.read` reserves memory for the page. If the page does not fit, `read` is called again
-  // once there is room.
+  // `memory.read` reserves memory for the page. If the page does not fit, `readFromStart` is called
+  // again once there is room.
   const page = orThrow(
     await context.memory.read(readFromStart, ({ events }) => footprint(events), timeoutMs),
   );
@@ -227,7 +234,11 @@ async function authorizedPullSink(
   return sink;
 }
 
-/** Moves the cursor of the sink forward, never back. Returns where the page begins. */
+/**
+ * Moves the cursor of the sink forward, never back. Returns where the page begins, and the sink's
+ * `run`. The write goes through `sinkRequest.stored`, which skips access checks, because the caller
+ * is already authorized.
+ */
 async function acknowledge(name: string, after: Cursor | undefined, sinkRequest: SinkRequest) {
   const { oldest, revision } = await sinkRequest.readRetention();
   const found = await sinkRequest.update(name, sinkRequest.stored, (storedSink) => {
@@ -238,8 +249,8 @@ async function acknowledge(name: string, after: Cursor | undefined, sinkRequest:
     }
     const advancesCursor = after !== undefined && isAhead(after, storedSink.cursor);
     const sink = advancesCursor ? { ...storedSink, cursor: after } : storedSink;
-    // A gap means that changes after the cursor have been dropped from history. A resync starts a
-    // new snapshot.
+    // A gap means that changes after the cursor have been dropped from history. The sink then
+    // either resyncs, which starts a new snapshot, or `compacted` throws REVISION_COMPACTED.
     if (!hasGap(sink, oldest)) return sink;
     if (sink.settings.onGap === 'resync') return resynced(sink, revision, Date.now());
     return compacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);

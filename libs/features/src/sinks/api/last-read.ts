@@ -22,8 +22,11 @@ const UNREAD_AFTER_MS = 180_000;
 export async function recordRead(found: FoundDefinition, sinkRequest: SinkRequest): Promise<void> {
   const sink = decodeSink(found);
   const nowMs = sinkRequest.logTimeMs;
+  // `Math.abs` ensures that a stored time far in the future is replaced too.
   if (Math.abs(nowMs - (sink.readAt ?? 0)) < RECORD_EVERY_MS) return;
   const body = encodeSink({ ...sink, readAt: nowMs });
+  // The write's timeout is a quarter of the request's remaining time, which leaves the rest for the
+  // read.
   await sinkRequest.stored.set(found.id, body, found.version, Math.ceil(sinkRequest.leftMs / 4));
 }
 

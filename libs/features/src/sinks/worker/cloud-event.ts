@@ -3,20 +3,21 @@ import { encodeJson, isoTime, type MessageSchema, operationOf } from '@kvstore/a
 import type { FeedEvent } from '../../feed/api/index.ts';
 import type { SinkEvent } from './destinations/destination.ts';
 
-const CHANGE = operationOf('Changes').reply.byName.get('changes')?.type as MessageSchema;
+const CHANGE_SCHEMA = operationOf('Changes').reply.byName.get('changes')?.type as MessageSchema;
 
 /** `cluster` is the name of the cluster. */
 export function cloudEventOf(event: FeedEvent, cluster: string): SinkEvent {
   const { id, time, ...data } = event;
   const { type, namespace, key } = event;
-  const subject = namespace === '' ? '' : `"subject":${JSON.stringify(`${namespace}/${key}`)},`;
-  const when = typeof time === 'number' ? `"time":"${isoTime(time)}",` : '';
+  const subjectField =
+    namespace === '' ? '' : `"subject":${JSON.stringify(`${namespace}/${key}`)},`;
+  const timeField = typeof time === 'number' ? `"time":"${isoTime(time)}",` : '';
   const head = `"specversion":"1.0","id":"${id}","source":"/kvstore/${cluster}","type":"kvstore.${type}"`;
-  const json = `{${head},${subject}${when}"data":${encodeJson(CHANGE, data)}}`;
+  const json = `{${head},${subjectField}${timeField}"data":${encodeJson(CHANGE_SCHEMA, data)}}`;
   // Keys that are not UTF-8 may decode to the same text, so their base64 form is appended.
   // Otherwise a compacted Kafka topic, which keeps one record per key, would lose one of them.
-  const unique = event.key_base64 ? `${key}/${event.key_base64}` : key;
-  return { id, type, namespace, key: unique, json };
+  const uniqueKey = event.key_base64 ? `${key}/${event.key_base64}` : key;
+  return { id, type, namespace, key: uniqueKey, json };
 }
 
 /**

@@ -78,6 +78,7 @@ export class Delivery {
    * cursor of its own.
    */
   #acknowledgedCursor: Cursor;
+  /** Why the sink is not delivering, if it is not. Stored together with the cursor. */
   #problem: Problem | undefined;
 
   /** `version` is the sink's version after the claim. */
@@ -162,23 +163,25 @@ export class Delivery {
   async #readPage(
     cursor: Cursor,
   ): Promise<{ readonly next: Cursor; readonly pauseMs: number } | undefined> {
-    const found = await this.#dependencies.feed.read(cursor);
+    const pageOrFailure = await this.#dependencies.feed.read(cursor);
     if (this.#pagesDroppedController.signal.aborted) return { next: cursor, pauseMs: 0 };
-    if (isFailure(found)) {
-      if (found.code === 'REVISION_COMPACTED') return undefined;
-      if (found.code === 'PERMISSION_DENIED')
-        this.#setProblem({ state: 'denied', detail: found.detail });
+    if (isFailure(pageOrFailure)) {
+      if (pageOrFailure.code === 'REVISION_COMPACTED') return undefined;
+      if (pageOrFailure.code === 'PERMISSION_DENIED')
+        this.#setProblem({ state: 'denied', detail: pageOrFailure.detail });
+      // Give up any reservation that is still waiting for an earlier read of this page (see below),
+      // and retry after a pause.
       this.#memory.cancelWait();
       return { next: cursor, pauseMs: CHECKPOINT_MS };
     }
     // A page that gets no memory is discarded. Its reservation keeps waiting, and the read loop
     // reads the page again after `waitForRoom`.
-    const page = this.#memory.tryReserve(found, this.isFailing);
+    const page = this.#memory.tryReserve(pageOrFailure, this.isFailing);
     if (page === undefined) return { next: cursor, pauseMs: 0 };
     this.#queuedPages.push(page);
     this.#wakeLoops();
-    const revisions = page.next.revision - cursor.revision;
-    const batchDelayMs = Math.min(Math.max(revisions, BATCH_DELAY_MS.min), BATCH_DELAY_MS.max);
+    const revisionCount = page.next.revision - cursor.revision;
+    const batchDelayMs = Math.min(Math.max(revisionCount, BATCH_DELAY_MS.min), BATCH_DELAY_MS.max);
     return { next: page.next, pauseMs: page.hasMore === true ? 0 : batchDelayMs };
   }
 
@@ -199,6 +202,7 @@ export class Delivery {
         counts.failures += 1;
         this.#setProblem(problem);
         lastPauseMs = pauseMs;
+        // Drop the pages if they do not fit into the pool of the failing sinks (invariant 5).
         if (!this.#memory.moveToFailingPool()) this.#dropPages();
       },
     });
@@ -209,6 +213,10 @@ export class Delivery {
     await sleep(timers, Math.max(lastPauseMs, DROPPED_PAUSE_MS_MIN), this.#stopController.signal);
   }
 
+  /**
+   * Sends the queued pages, and advances the acknowledged cursor. If the queue is empty, only waits
+   * for it to change.
+   */
   async #sendPages(sender: Sender): Promise<void> {
     // The page with a `reset` is sent alone, so that the cursor can be stored before any key is
     // sent (invariant 3).
@@ -232,6 +240,7 @@ export class Delivery {
       await sleep(this.#dependencies.timers, CHECKPOINT_MS, signal);
       if (signal.aborted) return;
       await this.#storeProgress();
+      // Renewing the claim every second round is enough, because it lasts for several rounds.
       if (round % 2 === 0) await this.#setClaimTtl(SINK_CLAIM_MS);
     }
   }

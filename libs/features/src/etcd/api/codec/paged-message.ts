@@ -19,7 +19,7 @@ interface RowsPiece {
 /**
  * Returns the paged rows to send in one field of a message. `slot` describes the field, and
  * `slot.of` is the layout of the field's message type. Returns undefined if that type is not
- * `KeyValue`, or if the message has no paged rows.
+ * `KeyValue`, or if the message's paged rows are absent or empty (their encoded size is 0).
  */
 export function pagedRowsOf({ paged }: MaybePaged, slot: Slot): PagedRows | undefined {
   return slot.of?.schema === KeyValue && paged?.protobufBytes !== 0 ? paged : undefined;
@@ -34,6 +34,7 @@ export async function* partsOf(pieces: readonly Piece[]): AsyncGenerator<Uint8Ar
     }
     let isFirst = true;
     for await (const page of piece.rows.pages()) {
+      // A page is either one `LargeRow`, which has `parts`, or an array of ordinary rows.
       if ('parts' in page) yield* piece.encodeLarge(page, isFirst);
       else yield piece.encode(page, isFirst);
       isFirst = false;

@@ -24,6 +24,8 @@ export function checkDuplicates(root: Branch, writes: readonly Leaf[]): void {
   const repeatsKey = keys.some(
     (key, at) => at > 0 && compareBytes(key, keys[at - 1] as Uint8Array) === 0,
   );
+  // Puts of distinct keys cannot conflict. In any other case, walk the Txn: `writtenBy` throws on a
+  // duplicate, and its result is not needed here.
   if (hasDeletes || repeatsKey) writtenBy({ kind: 'branch', ...root }, keys);
 }
 

@@ -40,11 +40,17 @@ export function toFlatTransaction(
  * before the Txn: one revision earlier if it wrote anything.
  */
 export function decisionOf({ revision, succeeded, results }: TransactionOutcome): Decision {
+  // Only a put can have changed anything, because Txns with deletes never take this path.
   const hasChanged = results.some(({ kind }) => kind === 'put');
   const before = { revision: (revision - Number(hasChanged)) as Revision, logTime: undefined };
   return { before, revision, branches: [succeeded], deleted: [], results };
 }
 
+/**
+ * Whether the compare can be used unchanged in a native transaction. It must compare the version or
+ * a revision of one valid key with a non-negative number. The operands for values and leases have
+ * other types. `checkKey` returns undefined for a valid key.
+ */
 function isFlat(compare: SpanCompare): compare is SpanCompare & Compare {
   const { key, end, operand } = compare;
   const isOneValidKey = end === undefined && checkKey(key) === undefined;
@@ -56,6 +62,10 @@ function operationsOf(nested: readonly NestedOperation[]): readonly Operation[] 
   return operations.every((each) => each !== undefined) ? operations : undefined;
 }
 
+/**
+ * Converts a read of one current key, or a plain put. Returns undefined for anything else. In etcd,
+ * revision 0 means the current revision, and lease 0 means none.
+ */
 function operationOf(operation: NestedOperation): Operation | undefined {
   if (operation.kind === 'branch' || operation.kind === 'delete') return undefined;
   const { key } = operation;

@@ -18,18 +18,21 @@ export function isSerializable({ success, failure }: TxnRequest): boolean {
 
 /** Evaluates the compares and records which branches are taken. Throws `FailureException`. */
 export async function decide(root: Branch, history: History, reads: Reads): Promise<Decision> {
+  // The state before the Txn is the present state, because the Txn writes nothing.
   const before = { revision: history.present, logTime: undefined };
   const branches: boolean[] = [];
-  const enter = async ({ compares, success, failure }: Branch): Promise<void> => {
+  // Appends the result of one Txn's compares to `branches`, and recurses into the nested Txns of
+  // the chosen side. Ranges are not read here: only their revisions are checked.
+  const evaluateBranch = async ({ compares, success, failure }: Branch): Promise<void> => {
     let succeeded = true;
     for (const compare of compares) succeeded &&= await holds(compare, before, reads);
     branches.push(succeeded);
     for (const operation of succeeded ? success : failure) {
-      if (operation.kind === 'branch') await enter(operation);
+      if (operation.kind === 'branch') await evaluateBranch(operation);
       else if (operation.kind === 'range') checkReadable(operation.revision, history);
     }
   };
-  await enter(root);
+  await evaluateBranch(root);
   return { before, revision: history.present, branches, deleted: [] };
 }
 
@@ -57,6 +60,7 @@ async function holds(compare: SpanCompare, at: Decision['before'], reads: Reads)
 
 function holdsFor(compare: SpanCompare, row: Row): boolean {
   const { mod_revision: modRevision, create_revision: createRevision, version, lease } = row;
+  // A row has its lease's etcd id, which the state machine calls `leaseAlias`.
   const subject = { modRevision, createRevision, version, leaseAlias: lease };
   return spanCompareHolds(compare, subject, () => row.value);
 }

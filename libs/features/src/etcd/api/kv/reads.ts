@@ -2,9 +2,11 @@
  * The reads of one request, with the permissions of its caller and within its time limit. Failures
  * are thrown as `FailureException`.
  *
- * A span is one key or a range of keys, and a page is the part of it that one read from a storage
- * returns. A small response is built in memory. A large one is "paged": its rows are read once to
- * measure their size, and again while they are sent.
+ * A span is one key or a range of keys. A row is one key with its value, and a page holds the rows
+ * that one read from a storage returns. A large value is stored in chunks, which are read
+ * separately from its row. A `ReadPoint` is the revision and log time at which data is read. A
+ * small response is built in memory. A large one is "paged": its rows are read once to measure
+ * their size, and again while they are sent.
  *
  * Invariant: all data that a request holds is reserved in its `AnswerMemory`. A large range holds
  * one page at a time, and a large value one chunk.
@@ -97,6 +99,7 @@ export class Reads {
   #largeRangeLock: Semaphore | undefined;
   readonly #delivery: Delivery;
   #queryOptions: QueryOptions;
+  /** The encoded size of all paged rows of the response, across all of its ranges. */
   #pagedBytes = 0;
   /**
    * The total size of the chunked values that `tryAdmitUnpaged` has accepted. Counted separately
@@ -152,6 +155,7 @@ export class Reads {
    * if only a count was asked for.
    */
   scan(span: Span, at: ReadPoint | undefined, scanOptions: Scan): Promise<Scanned> {
+    // Without a size limit, the scan never gives up, so the cast is safe.
     return this.scanIfSmall(span, at, scanOptions, Infinity) as Promise<Scanned>;
   }
 
@@ -166,7 +170,8 @@ export class Reads {
     scanOptions: Scan,
     bytesMax = this.#smallBytesMax,
   ): Promise<Scanned | ReadPoint> {
-    // A span without an end is a single key. The scan gives up only if there is a row to send.
+    // A span without an end is a single key. Even above `bytesMax`, the result is kept if the key
+    // is missing or only counted, because there is then no row to send.
     if (span.end === undefined) {
       const page = await this.#readKey(span.key, at);
       return this.#memory.bytes > bytesMax && page.count > 0 && scanOptions.give !== 'count'
@@ -181,7 +186,7 @@ export class Reads {
       if (page.rows.length > 0 && this.#memory.bytes + chunkedBytes > bytesMax)
         return this.#abandonSmallScan(pages);
     }
-    return joined(pages);
+    return joinPages(pages);
   }
 
   /** Whether these rows fit into the unpaged part of the response. If so, they count towards its size. */
@@ -210,6 +215,7 @@ export class Reads {
     this.#isLarge = true;
     let protobufBytes = 0;
     for await (const rows of read()) {
+      // Stop measuring if the request has ended meanwhile.
       if (this.#isClosed) throw new FailureException(TIMED_OUT);
       const bytes = encodedBytesOf(rows);
       protobufBytes += bytes;
@@ -279,6 +285,7 @@ export class Reads {
       try {
         yield rows;
       } finally {
+        // Empty the array to free the rows, as `#releasePage` does.
         rows.length = 0;
         for (const page of pages) this.#releasePage(page);
       }
@@ -317,14 +324,14 @@ export class Reads {
    * `isRepeat` set. The first attempt has already passed the rate limits, so `isFollowUp` exempts
    * the repeat from them.
    */
-  #optionsOf(isRepeat: boolean): QueryOptions {
+  #queryOptionsFor(isRepeat: boolean): QueryOptions {
     return isRepeat ? { ...this.#queryOptions, isFollowUp: true } : this.#queryOptions;
   }
 
   /** Reads one key, and reserves memory for it. */
   async #readKey(key: Uint8Array, requestedPoint: ReadPoint | undefined): Promise<Page> {
     const get = (timeoutMs: number, isRepeat: boolean) => {
-      const { consistency, minRevision, isFollowUp } = this.#optionsOf(isRepeat);
+      const { consistency, minRevision, isFollowUp } = this.#queryOptionsFor(isRepeat);
       const request = {
         namespace: this.#namespace,
         key,
@@ -357,7 +364,7 @@ export class Reads {
   async #readPage(query: RangeQuery): Promise<Page & Pick<RangeResult, 'resumeAt'>> {
     const read = async (timeoutMs: number, isRepeat: boolean) => {
       const { result } = orThrow(
-        await this.#context.client.query(query, this.#optionsOf(isRepeat), timeoutMs),
+        await this.#context.client.query(query, this.#queryOptionsFor(isRepeat), timeoutMs),
       );
       const { at, count, resumeAt } = result;
       const rows = rowsOf(result);
@@ -391,12 +398,14 @@ export class Reads {
         prefix: NO_BYTES,
         from,
         to,
+        // The direction does not matter for a count.
         reverse: scanOptions.reverse && give !== 'count',
         give,
         delimiter: undefined,
         limit: Math.min(scanOptions.limit - returnedRows, U32_MAX),
         bytesMax: U32_MAX,
         at,
+        // Later pages continue by narrowing `from` or `to` instead.
         resumeAt: undefined,
         countsRest: true,
       };
@@ -442,11 +451,11 @@ export class Reads {
     try {
       yield* orThrow(await kv.values.read(entry, timeoutMs)).parts;
     } catch (error) {
-      throw this.#lateErrorOf(error);
+      throw this.#mapErrorWhileSending(error);
     }
   }
 
-  #lateErrorOf(error: unknown): unknown {
+  #mapErrorWhileSending(error: unknown): unknown {
     if (!(error instanceof FailureException)) return error;
     return new FailureException(this.lateFailureOf?.(error.failure) ?? error.failure);
   }
@@ -457,13 +466,13 @@ export class Reads {
     protobufBytes: number,
   ): AsyncGenerator<readonly Row[] | LargeRow> {
     this.#isSending = true;
-    let leftBytes = protobufBytes;
+    let unsentBytes = protobufBytes;
     try {
       for await (const page of read()) {
         for (const rows of encodingBatchesOf(page)) {
           const bytes = encodedBytesOf(rows);
-          leftBytes -= bytes;
-          assert(leftBytes >= 0, 'a range has grown within one revision');
+          unsentBytes -= bytes;
+          assert(unsentBytes >= 0, 'a range has grown within one revision');
           const row = rows[0] as Row;
           const { chunked } = row;
           // Reserve the memory for sending this batch. A chunked value has yet to be read, so wait
@@ -479,15 +488,16 @@ export class Reads {
           yield chunked
             ? { row, valueBytes: sizeOf(chunked), parts: this.#chunksOf(chunked) }
             : rows;
+          // The batch is sent. Empty its array to free the rows, as `#releasePage` does.
           rows.length = 0;
           this.#memory.release(heldBytes);
         }
-        if (leftBytes === 0) break;
+        if (unsentBytes === 0) break;
       }
     } catch (error) {
-      throw this.#lateErrorOf(error);
+      throw this.#mapErrorWhileSending(error);
     }
-    assert(leftBytes === 0, 'a range has shrunk within one revision');
+    assert(unsentBytes === 0, 'a range has shrunk within one revision');
   }
 }
 
@@ -506,13 +516,16 @@ function rowsOf(page: RangeResult): Row[] {
   return rows;
 }
 
-function joined(pages: readonly Page[]): Scanned {
+function joinPages(pages: readonly Page[]): Scanned {
   if (pages.length === 1) return pages[0] as Page;
   const count = pages.reduce((sum, page) => sum + page.count, 0);
   return { rows: pages.flatMap(({ rows }) => rows), count };
 }
 
-/** A row whose value is in chunks is a batch of its own. */
+/**
+ * Splits rows into batches of about `ENCODING_BATCH_BYTES`. A row whose value is in chunks is a
+ * batch of its own.
+ */
 function* encodingBatchesOf(rows: readonly Row[]): Generator<Row[]> {
   let start = 0;
   let bytes = 0;

@@ -4,6 +4,9 @@
  * missing from events (the key's previous entry, and values that are stored in chunks). It does so
  * for up to `batchEvents` queued events at a time, called a batch.
  *
+ * An event moves from `#queue` into a batch, and then into `#partialEvents` until its response is
+ * complete. An event of a past revision then also waits in `#gathered`.
+ *
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
  *   2. An event that should have a previous entry is never sent without it: its watch fails instead.
@@ -30,7 +33,10 @@ import type { CreateRequest, StreamOutput, StreamResponse, WatchEvent } from './
 import type { WatchSource } from './watch-source.ts';
 
 export interface Recipient extends Pick<CreateRequest, 'id' | 'withPrevious' | 'allowsFragments'> {
-  /** The revision of the store when the watch was created. */
+  /**
+   * The revision of the store when the watch was created. Revisions up to this one are "past", and
+   * later ones are "new".
+   */
   readonly createdAt: number;
   /** The events of a failed watch are dropped. */
   readonly hasFailed: boolean;
@@ -87,10 +93,14 @@ interface Gathered<Watch> {
 type Item<Watch> =
   RevisionEvents<Watch> | { readonly to: Watch | undefined; readonly response: StreamResponse };
 
+/**
+ * The estimated size of an event without its key and value. A ready-made response in the queue
+ * counts as this size too.
+ */
 const EVENT_BYTES = 256;
 const DELETE_EVENT_BYTES = 128;
-const ATTEMPTS_MAX = 10;
-const PAUSE_MS = 200;
+const READ_ATTEMPTS_MAX = 10;
+const RETRY_PAUSE_MS = 200;
 
 export class Outbox<Watch extends Recipient> {
   readonly #source: WatchSource;
@@ -156,8 +166,8 @@ export class Outbox<Watch extends Recipient> {
     const isSmall = bytes <= Math.min(SMALL_MESSAGE_BYTES, this.#limits.fragmentBytes);
     const isReadyToSend =
       isSmall && changes.every((change) => !needsPrevious(recipient, change) && !hasChunks(change));
-    const isLive = revision > recipient.createdAt;
-    if (this.isIdle && isLive && isReadyToSend) {
+    const isNewRevision = revision > recipient.createdAt;
+    if (this.isIdle && isNewRevision && isReadyToSend) {
       const events = changes.map(({ key, record }) => ({ key, record, previous: undefined }));
       this.#send({ id: recipient.id, revision, events });
       return true;
@@ -218,14 +228,18 @@ export class Outbox<Watch extends Recipient> {
     this.#isSending = false;
   }
 
+  /**
+   * Takes a batch from the queue, reserves memory for it, reads its previous entries, and sends its
+   * items in order. The memory stays reserved if a response is still unfinished.
+   */
   async #sendBatch(): Promise<void> {
     const { batchEvents, fragmentBytes } = this.#limits;
     const batch = this.#takeBatch();
     // A response can span several batches, but only its first batch reserves memory: `reserve` has
     // no effect while a reservation is held. So if more items are queued, reserve enough for the
     // largest possible batch.
-    const isQueueEmpty = this.#queue.length === 0;
-    const bytes = isQueueEmpty
+    const isLastBatch = this.#queue.length === 0;
+    const bytes = isLastBatch
       ? worstCaseBytes(batch, fragmentBytes)
       : batchEvents * Limits.inlineBytesMax + fragmentBytes;
     if (bytes > SMALL_MESSAGE_BYTES) await this.#memory.reserve(bytes);
@@ -241,7 +255,7 @@ export class Outbox<Watch extends Recipient> {
       else await this.#sendEvents(item, previousResults[index] ?? []);
     }
     // `hasWaiters` means that other watches wait for the memory that this stream holds.
-    if (isQueueEmpty || this.#memory.hasWaiters) await this.#sendGathered();
+    if (isLastBatch || this.#memory.hasWaiters) await this.#sendGathered();
     if (this.#partialEvents.length === 0 && this.#gathered === undefined) this.#memory.release();
   }
 
@@ -253,6 +267,7 @@ export class Outbox<Watch extends Recipient> {
       const changes = first.changes.slice(this.#eventsTaken, (this.#eventsTaken += batchEvents));
       if (this.#eventsTaken < first.changes.length && !first.to.hasFailed)
         return [{ ...first, changes, isLast: false, bytes: 0 }];
+      // This is the last slice, or the watch has failed and needs no further slices.
       this.#eventsTaken = 0;
       this.#queue.shift();
       return [{ ...first, changes }];
@@ -305,6 +320,8 @@ export class Outbox<Watch extends Recipient> {
         this.#partialEvents.push(await this.#eventOf(change, previousEntry));
       }
       if (!isLast) {
+        // The revision continues in the next batch. If other watches wait for memory, send the
+        // events so far as a fragment, so that `#sendBatch` can release the reservation.
         const shouldFreeMemory =
           recipient.allowsFragments &&
           this.#memory.hasWaiters &&
@@ -374,8 +391,8 @@ export class Outbox<Watch extends Recipient> {
     for (let attempt = 1; ; attempt++) {
       const result = await read();
       const isTransient = isFailure(result) && errorRow(result.code).retryable;
-      if (!isTransient || attempt === ATTEMPTS_MAX || this.#isClosed) return result;
-      await sleep(PAUSE_MS);
+      if (!isTransient || attempt === READ_ATTEMPTS_MAX || this.#isClosed) return result;
+      await sleep(RETRY_PAUSE_MS);
     }
   }
 
@@ -393,6 +410,7 @@ export class Outbox<Watch extends Recipient> {
   #send(response: StreamResponse): void {
     if (this.#isClosed || this.#output.send(response)) return;
     this.#drainWaiter = Promise.withResolvers();
+    // `backlogs` tracks the connections whose clients are slow to read.
     this.#source.memory.backlogs.recordWrite(this.#output.connection);
   }
 }

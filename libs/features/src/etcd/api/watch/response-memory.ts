@@ -1,7 +1,8 @@
 /**
  * Reserves memory for the responses that one etcd watch stream is building. Streams cannot share
  * encoded responses, because each response contains the id of its watch. A reservation (`Hold`)
- * comes from one of two shared pools, for ordinary and for large responses.
+ * comes from one of two shared pools, `messages` for ordinary responses and `largeMessages` for
+ * large ones.
  *
  * Invariant: a stream that has memory for a large response never waits for another reservation.
  */

@@ -37,6 +37,8 @@ export function storeSource(
     value: (entry) => wholeValue(entry, context).catch(unwrapFailure),
 
     watch(range, after, output) {
+      // `previous` is off, because the stream fetches previous entries itself, through
+      // `readPrevious`.
       const target = { range, after, previous: false, progressMs: PROGRESS_MS };
       // The callback describes the watch for the audit log. In etcd's notation, an end of one zero
       // byte means no upper bound.
@@ -53,6 +55,8 @@ export function storeSource(
       if (found?.kind === 'found') return found;
       const { key, record } = change;
       const atRevision = (record.modRevision - 1) as Revision;
+      // `followUp` makes the storage wait until it has applied the change, without asking the
+      // leader.
       const read = client.get(
         { namespace, key, atRevision, ...followUp(record.modRevision) },
         timeoutMs,

@@ -66,8 +66,10 @@ export class WatchStream {
   #requestQueueTail: Promise<void> = Promise.resolve();
   #queuedRequestBytes = 0;
   /**
-   * The state of `#answerProgress`. 'asked-again' means that a progress request, even the first
-   * one, waits for the next round of that method's loop.
+   * The state of `#answerProgress`:
+   *   idle         no progress request is pending
+   *   asked-again  a request, possibly the first, waits for the next pass of the loop
+   *   answering    a pass is running, and no request has arrived since it began
    */
   #progressState: 'idle' | 'answering' | 'asked-again' = 'idle';
   /** Set while a request waits for room in the outbox. */
@@ -144,15 +146,16 @@ export class WatchStream {
   async #create({ key, rangeEnd, ...request }: CreateRequest): Promise<void> {
     const history = await this.#readHistory();
     if (this.#isClosed) return;
-    if (isFailure(history)) return this.#refuse(history);
+    if (isFailure(history)) return this.#refuseCreation(history);
     const { present: currentRevision, oldest } = history;
     const range = rangeOf(this.#source.namespace, key, rangeEnd);
+    // The three refusals below use etcd's own messages.
     if (request.startRevision < 0) {
-      return this.#refuse('etcdserver: mvcc: required revision has been compacted');
+      return this.#refuseCreation('etcdserver: mvcc: required revision has been compacted');
     }
-    if (range === undefined) return this.#refuse('mvcc: watcher range is empty');
+    if (range === undefined) return this.#refuseCreation('mvcc: watcher range is empty');
     if (request.id !== 0n && this.#isTaken(request.id)) {
-      return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
+      return this.#refuseCreation('mvcc: duplicate watch ID provided on the WatchStream');
     }
     // A start revision of 0 means "from now on", and an id of 0 lets the server choose the id.
     const startRevision = request.startRevision || currentRevision + 1;
@@ -172,7 +175,7 @@ export class WatchStream {
     const after = Math.min(startRevision - 1, currentRevision) as Revision;
     const why = await this.#openStoreWatch(watch, range, after, currentRevision);
     if (why === undefined) return;
-    if (why.code !== 'REVISION_COMPACTED') return this.#refuse(why);
+    if (why.code !== 'REVISION_COMPACTED') return this.#refuseCreation(why);
     this.#cancelAsCompacted(watch, currentRevision, oldestWatchableRevision(why, startRevision));
   }
 
@@ -199,20 +202,24 @@ export class WatchStream {
     currentRevision: Revision,
   ): Promise<Failure | undefined> {
     const { promise, resolve } = Promise.withResolvers<Failure | undefined>();
-    let isOpen = false;
+    let hasStarted = false;
     const output: WatchOutput = {
       connection: this.#output.connection,
+      // Without a format, the store's watch reserves no memory for messages. The outbox does that
+      // itself.
       format: undefined,
       open: () => {
-        isOpen = true;
+        hasStarted = true;
         if (this.#isClosed) this.#closeStoreWatch(watch);
         else this.#registerAndSendCreated(watch, currentRevision);
         resolve(undefined);
       },
       changes: (revision) => this.#deliver(watch, revision),
       progress: (revision) => this.#notifyProgress(watch, revision),
+      // A failure before the watch has started is returned to `#create`. A later one cancels the
+      // watch.
       end: (why, delivered = after) => {
-        if (!isOpen) return resolve(why);
+        if (!hasStarted) return resolve(why);
         const response = this.#cancelForFailure(watch, why, delivered + 1);
         if (response !== undefined) this.#outbox.add(response, watch);
       },
@@ -233,7 +240,7 @@ export class WatchStream {
    * Refuses to create a watch, with one response that is both `created` and `canceled`. A transient
    * failure ends the stream instead.
    */
-  #refuse(why: string | Failure): void {
+  #refuseCreation(why: string | Failure): void {
     // RATE_LIMITED is retryable, but does not count as transient here: a watch that exceeds its
     // user's limit must not end the stream's other watches.
     const isTransient =
@@ -274,6 +281,11 @@ export class WatchStream {
     for (const { open: storeWatch } of paused) storeWatch?.resume();
   }
 
+  /**
+   * Queues the periodic progress response of one watch, if the client has asked for these. Progress
+   * requests, which cover the whole stream, go to `#answerProgress` instead. The reported revision
+   * must not be 0 (invariant 2), or move the client's resume position back.
+   */
   #notifyProgress(watch: StreamWatch, revision: Revision): void {
     if (!watch.withProgress || this.#outbox.isFull) return;
     if (revision < Math.max(1, watch.resumeAfter)) return;
@@ -323,6 +335,7 @@ export class WatchStream {
     }
   }
 
+  /** Reads the store's current and oldest revisions, and raises `#highestRevision` to the current one. */
   async #readHistory(): Promise<History | Failure> {
     const history = await this.#source.history();
     if (history.kind === 'history')
@@ -364,6 +377,7 @@ export class WatchStream {
   /** Removes a watch that the server has canceled, and keeps its id taken (see `RETIRED_IDS_MAX`). */
   #retire(watch: StreamWatch): void {
     this.#closeStoreWatch(watch);
+    // The client may already have canceled the watch, and even reused its id.
     if (this.#watches.get(watch.id) !== watch) return;
     this.#watches.delete(watch.id);
     this.#retiredIds.add(watch.id);
@@ -403,6 +417,7 @@ function filterChanges(
   { withPuts, withDeletes }: StreamWatch,
   watched: WatchedRevision,
 ): readonly Change[] {
+  // The watch wants either both kinds of events, or neither.
   if (withPuts === withDeletes) return withPuts ? watched.changes : [];
   return watched.renderCached(withPuts ? putsOf : deletesOf);
 }
@@ -427,6 +442,7 @@ export function rangeOf(
 ): WatchRange | undefined {
   const truncate = (bound: Uint8Array) =>
     Uint8Array.from(bound.subarray(0, Limits.keyBytesMax + 1));
+  // An empty key stands for the smallest possible key, a single zero byte.
   const key = requestedKey.length === 0 ? Uint8Array.of(0) : requestedKey;
   const from = truncate(key);
   if (end.length === 0) return { namespace, kind: 'key', key: from };
@@ -444,8 +460,10 @@ export function rangeOf(
 }
 
 /**
- * Returns the first revision at which a new watch can start, after reading revision `firstUndelivered` has
- * failed with `REVISION_COMPACTED`.
+ * Returns the first revision at which a new watch can start, after reading revision
+ * `firstUndelivered` has failed with `REVISION_COMPACTED`. The start must lie after the failed
+ * revision, and also after the store's `oldest`, because only the changes after that revision can
+ * be watched.
  */
 function oldestWatchableRevision({ extra }: Failure, firstUndelivered: number): number {
   return Math.max(firstUndelivered, Number(extra?.['oldest'] ?? 0)) + 1;

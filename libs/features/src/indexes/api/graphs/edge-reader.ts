@@ -13,28 +13,28 @@ const EMPTY_ARRAY = /^\[\s*\]$/;
 
 export class EdgeReader {
   readonly #field: IndexField;
-  readonly #terms: TermReader;
+  readonly #termReader: TermReader;
   readonly #scanner: JsonScanner;
   readonly #elements: ArrayElements | undefined;
 
   constructor(field: IndexField) {
     this.#field = field;
-    this.#terms = new TermReader([field]);
+    this.#termReader = new TermReader([field]);
     this.#elements = field.isArray ? new ArrayElements(field.path) : undefined;
     this.#scanner = new JsonScanner([this.#elements?.pointer ?? field.path]);
   }
 
   /** Returns the node with this id, or an error text if the id does not fit the type of the field. */
   nodeNamed(id: string): NodeName | string {
-    const term = this.#terms.termOfTexts([id]);
+    const term = this.#termReader.termOfTexts([id]);
     return typeof term === 'string' ? term : { identity: identityOf(term), id: () => id };
   }
 
   /** Returns the reason as a string if the edge is malformed. An empty array is valid and has no targets. */
   targetsOf(edge: ValueRecord): readonly NodeName[] | string {
-    const terms = this.#terms.termsOf(edge);
+    const terms = this.#termReader.termsOf(edge);
     if (typeof terms === 'string') return terms;
-    if (this.#elements !== undefined) return this.#targetsIn(this.#elements, edge);
+    if (this.#elements !== undefined) return this.#targetsInArray(this.#elements, edge);
     if (terms.length === 0) return this.#missingFieldReason;
     return terms.map((term) => ({ identity: identityOf(term), id: () => this.#idOf(edge) }));
   }
@@ -47,8 +47,9 @@ export class EdgeReader {
    * Returns the targets of an edge whose field is an array. `termsOf` has already accepted the
    * edge, so all elements are valid and the casts below are safe.
    */
-  #targetsIn(elements: ArrayElements, edge: ValueRecord): readonly NodeName[] | string {
-    const array = this.#memberOf(edge);
+  #targetsInArray(elements: ArrayElements, edge: ValueRecord): readonly NodeName[] | string {
+    const array = this.#fieldJsonOf(edge);
+    // In this file, `decodeKey` only turns bytes into text. The bytes are JSON, not a key.
     const text = decodeKey(array);
     if (!text.startsWith('[')) return this.#missingFieldReason;
     const values = elements.valuesOf(array) as Uint8Array[];
@@ -64,12 +65,13 @@ export class EdgeReader {
   #idOf(edge: ValueRecord): string {
     const { type, path } = this.#field;
     if (type === 'tag') return edge.tags.find(({ name }) => name === path)?.value as string;
-    return idIn(decodeKey(this.#memberOf(edge)));
+    return idIn(decodeKey(this.#fieldJsonOf(edge)));
   }
 
   /** Returns the field's JSON, or no bytes if the edge does not have the field. */
-  #memberOf({ value }: ValueRecord): Uint8Array {
+  #fieldJsonOf({ value }: ValueRecord): Uint8Array {
     this.#scanner.scan(value);
+    // The scanner reports a start and an end for each of its pointers, and has only one here.
     const { starts, ends } = this.#scanner;
     return starts[0] === -1 ? new Uint8Array(0) : value.subarray(starts[0], ends[0]);
   }

@@ -64,7 +64,9 @@ export async function search(
     seen.add(identity);
   }
   let bytes = nodes.reduce((sum, node) => sum + sizeOf(node), 0);
-  // Nodes at the maximum depth are expanded too, only to detect whether the result is truncated.
+  // `nodes` is also the queue of the search: the edges of its first `expanded` nodes have been
+  // read. Nodes at the maximum depth are expanded too, only to detect whether the result is
+  // truncated.
   let expanded = 0;
   while (expanded < nodes.length) {
     const parents = nodes.slice(expanded, expanded + limits.window);

@@ -4,6 +4,10 @@
  * follow from those of the writer, for each branch of the writer's unions. A constraint that cannot
  * be proved counts as a loss: the reader may refuse a value.
  *
+ * A subschema is flattened into a list of constraints, all of which a value must meet. A constraint
+ * is one keyword, or a group of keywords that act together. A missing subschema defaults to `true`,
+ * the schema that accepts every value.
+ *
  * Invariant: if a change passes, the reader accepts every value of the writer. There is one
  * exception: the reader may add an optional property to an object that allowed arbitrary
  * properties. Existing values are assumed not to use that name, and a warning reports the
@@ -96,7 +100,10 @@ class Comparison {
     this.#readerName = readerName;
   }
 
-  /** Returns why `reader` may refuse a value that matches all of `writers`. */
+  /**
+   * Returns why `reader` may refuse a value that matches all of `writers`. `pointer` is the JSON
+   * pointer to this place in the schema, for messages.
+   */
   findLoss(writers: readonly Subschema[], reader: Subschema, pointer: string): Loss {
     const allOf = [...new Set(writers)];
     const pair = JSON.stringify([allOf, reader]);
@@ -110,16 +117,21 @@ class Comparison {
     );
   }
 
+  /**
+   * Returns the loss for the first constraint of the reader that does not follow from the writer's.
+   * A constraint that both sides have needs no proof.
+   */
   #compareConstraints(writer: Constraints, reader: Constraints, pointer: string): Loss {
     if (++this.#steps > STEPS_MAX) return 'the schemas have too many alternatives to be compared';
     const readerOnlyConstraints = reader.filter(
-      (ofReader) => !writer.some((ofWriter) => this.#isSame(ofWriter, ofReader)),
+      (ofReader) => !writer.some((ofWriter) => this.#isSameConstraint(ofWriter, ofReader)),
     );
     if (readerOnlyConstraints.length === 0) return undefined;
     // If the writer has a union that the reader lacks, check each of its branches separately.
     const union = writer.find(
       (ofWriter) =>
-        branchesOf(ofWriter) && !reader.some((ofReader) => this.#isSame(ofWriter, ofReader)),
+        branchesOf(ofWriter) &&
+        !reader.some((ofReader) => this.#isSameConstraint(ofWriter, ofReader)),
     );
     if (union === undefined)
       return firstLoss(readerOnlyConstraints, (each) =>
@@ -137,6 +149,8 @@ class Comparison {
 
   #compareOneConstraint(writer: Constraints, reader: Constraint, pointer: string): Loss {
     const { kind, keywords } = reader;
+    // A constraint refuses nothing if it concerns only types that the writer excludes, as `minimum`
+    // does for a writer of strings.
     if (!constraintApplies(kind, writer)) return undefined;
     // Assertions are keywords without subschemas, such as `type` or `minimum`. `narrowing`
     // describes how the reader's assertion is stricter than the writer, if it is.
@@ -207,10 +221,11 @@ class Comparison {
   }
 
   /**
-   * Compares the schemas of an object's properties. A group is the `properties`,
-   * `patternProperties` and `additionalProperties` of one subschema. The regular expressions of
-   * `patternProperties` are compared only as text. So the result is undecidable unless one of the
-   * writer's groups has exactly the reader's patterns.
+   * Compares the schemas of an object's properties: first the named properties, then each pattern,
+   * then `additionalProperties`. A group is the `properties`, `patternProperties` and
+   * `additionalProperties` of one subschema. The regular expressions of `patternProperties` are
+   * compared only as text. So the result is undecidable unless one of the writer's groups has
+   * exactly the reader's patterns.
    */
   #compareProperties(writer: Constraints, reader: Keywords, pointer: string): Loss {
     const groups = ofKind(writer, 'properties');
@@ -314,7 +329,7 @@ class Comparison {
     return loss;
   }
 
-  #isSame(ofWriter: Constraint, ofReader: Constraint): boolean {
+  #isSameConstraint(ofWriter: Constraint, ofReader: Constraint): boolean {
     return (
       ofWriter.kind === ofReader.kind &&
       isSame(

@@ -15,19 +15,23 @@ import {
 type Pair = readonly [Subschema, Subschema];
 
 export function isSame(
-  first: Pair,
+  rootPair: Pair,
   [leftDefinitions, rightDefinitions]: readonly [Definitions, Definitions],
 ): boolean {
-  const pending = [first];
+  // The work list. The loop below also visits the pairs that it appends.
+  const pending = [rootPair];
   // The pairs that were already visited. Skipping them ends the comparison of recursive schemas.
   const seen = new Map<Subschema, Set<Subschema>>();
   for (const pair of pending) {
-    const [left, right] = [resolved(pair[0], leftDefinitions), resolved(pair[1], rightDefinitions)];
+    const [left, right] = [
+      followReferences(pair[0], leftDefinitions),
+      followReferences(pair[1], rightDefinitions),
+    ];
     if (left === right || seen.get(left)?.has(right)) continue;
     if (typeof left === 'boolean' || typeof right === 'boolean' || !haveSameNames(left, right))
       return false;
     seen.set(left, (seen.get(left) ?? new Set<Subschema>()).add(right));
-    // `resolved` does not follow a `$ref` that has other keywords beside it, so compare its targets
+    // `followReferences` does not follow a `$ref` that has other keywords beside it, so compare its targets
     // here. Without a `$ref`, `referredBy` returns `true` for both sides.
     pending.push([referredBy(left, leftDefinitions), referredBy(right, rightDefinitions)]);
     for (const keyword of Object.keys(left).filter((each) => each !== '$ref')) {
@@ -44,16 +48,18 @@ export function isSame(
  * anything other than their subschemas.
  */
 function pairsOf(keyword: string, left: Json, right: Json): readonly Pair[] | undefined {
+  // An applicator is a keyword whose value is a subschema, or a collection (list or map) of them.
+  // Other values are compared as plain JSON.
   if (!APPLICATORS.includes(keyword)) return canonical(left) === canonical(right) ? [] : undefined;
   if (!isCollection(keyword, left)) return [[left, right] as Pair];
-  const other = right as JsonObject;
-  if (!haveSameNames(left, other)) return undefined;
-  return Object.entries(left).map(([name, each]) => [each, other[name]] as Pair);
+  const rightCollection = right as JsonObject;
+  if (!haveSameNames(left, rightCollection)) return undefined;
+  return Object.entries(left).map(([name, each]) => [each, rightCollection[name]] as Pair);
 }
 
-function resolved(schema: Subschema, definitions: Definitions): Subschema {
+function followReferences(schema: Subschema, definitions: Definitions): Subschema {
   const isReference = typeof schema === 'object' && Object.keys(schema).join() === '$ref';
-  return isReference ? resolved(referredBy(schema, definitions), definitions) : schema;
+  return isReference ? followReferences(referredBy(schema, definitions), definitions) : schema;
 }
 
 function haveSameNames(left: object, right: object): boolean {

@@ -13,11 +13,11 @@ export function isMultiple(value: number | ExactNumber, divisor: number | ExactN
     if (value % divisor === 0) return true;
     if (Number.isSafeInteger(value)) return false;
   }
-  const [dividend, unit] = [decimalOf(value), decimalOf(divisor)];
-  const least = Math.min(dividend.exponent, unit.exponent);
+  const [decimalValue, decimalDivisor] = [decimalOf(value), decimalOf(divisor)];
+  const commonExponent = Math.min(decimalValue.exponent, decimalDivisor.exponent);
   const scaled = ({ digits, exponent }: Decimal): bigint =>
-    digits * 10n ** BigInt(exponent - least);
-  return divisor !== 0 && scaled(dividend) % scaled(unit) === 0n;
+    digits * 10n ** BigInt(exponent - commonExponent);
+  return divisor !== 0 && scaled(decimalValue) % scaled(decimalDivisor) === 0n;
 }
 
 /** digits × 10^exponent */
@@ -26,6 +26,10 @@ interface Decimal {
   readonly exponent: number;
 }
 
+/**
+ * An `ExactNumber` here is always an integer that has too many digits for a double. Its `rawJSON`
+ * holds those digits.
+ */
 export function decimalOf(value: number | ExactNumber): Decimal {
   if (typeof value !== 'number') return { digits: BigInt(value.rawJSON), exponent: 0 };
   const [mantissa = '', exponent] = value.toExponential().split('e');

@@ -54,6 +54,7 @@ export function checkSyntax(schema: Json): void {
 function allowTuples(ajv: Ajv): void {
   const applicator = ajv.schemas[APPLICATOR_URI]?.schema as { readonly properties: JsonObject };
   const subschema = { $dynamicRef: '#meta' };
+  // Accept either one schema (`else`), or an array whose elements are schemas (the inner `items`).
   const items = { if: { type: 'array' }, else: subschema, items: subschema };
   const properties = { ...applicator.properties, items, additionalItems: subschema };
   ajv.removeSchema(APPLICATOR_URI).addMetaSchema({ ...applicator, properties });

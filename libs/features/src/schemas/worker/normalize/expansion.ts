@@ -56,9 +56,11 @@ export function checkExpansion(
     // Queue every subschema for a check of its own. Only the `$ref` target and the `IN_PLACE`
     // subschemas add to the size of this schema.
     for (const inner of subschemasOf(schema, APPLICATORS)) pending.push({ schema: inner, pointer });
-    const target = pointers.get(schema.$ref ?? '');
-    const isGenerated = schema.$ref !== undefined && target === undefined;
-    let size = (isGenerated ? 0 : 1) + sizeOf(referredBy(schema, definitions), target ?? pointer);
+    const targetPointer = pointers.get(schema.$ref ?? '');
+    const refersToGenerated = schema.$ref !== undefined && targetPointer === undefined;
+    let size =
+      (refersToGenerated ? 0 : 1) +
+      sizeOf(referredBy(schema, definitions), targetPointer ?? pointer);
     for (const inner of subschemasOf(schema, IN_PLACE)) size += sizeOf(inner, pointer);
     if (size > EXPANDED_MAX) {
       throw new UnusableSchema(
@@ -68,5 +70,7 @@ export function checkExpansion(
     sizes.set(schema, size);
     return size;
   };
+  // `sizeOf` is called for its checks, which throw. It also appends to `pending`, and this loop
+  // visits the appended schemas too.
   for (const { schema, pointer } of pending) sizeOf(schema, pointer);
 }

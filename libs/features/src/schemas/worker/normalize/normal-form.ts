@@ -82,6 +82,7 @@ export const APPLICATORS = [
   'unevaluatedItems',
 ];
 
+/** Keywords whose value is a map by name. Some occur only in schemas that are not normalized yet. */
 const BY_NAME = new Set([
   'properties',
   'patternProperties',

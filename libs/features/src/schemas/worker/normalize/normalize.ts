@@ -32,8 +32,8 @@ export interface Normalized extends NormalForm {
    */
   readonly refusal: string | undefined;
   /**
-   * Whether the schema has references that release 0.2.0 (dialect 1) does not support or interprets
-   * differently.
+   * Whether the schema has references that dialect 1 does not support or interprets differently.
+   * Dialect 1 is the set of rules by which release 0.2.0 interpreted schemas.
    */
   readonly hasNewReferences: boolean;
 }
@@ -51,8 +51,8 @@ const KEYWORDS_WITH_SUBSCHEMAS = new Set([
 ]);
 const COUNT_KEYWORD = /^(?:min|max)(?:Length|Items|Properties|Contains)$/;
 /**
- * `keywords/unevaluated.ts` evaluates the subschemas of these keywords separately, so they have to
- * be definitions.
+ * In a schema that uses `unevaluatedItems` or `unevaluatedProperties`, `keywords/unevaluated.ts`
+ * evaluates the subschemas of these keywords separately. So they have to be definitions.
  */
 const EVALUATED_ALONE = new Set([
   'anyOf',
@@ -98,6 +98,7 @@ class Normalizer implements Normalized {
       this.definitions.set(name, this.#translate(located, scope));
       pointerByTargetName.set(name, located.pointer);
     }
+    // Throws if the references form an endless cycle, or apply too many subschemas to one value.
     checkExpansion(this.definitions, pointerByTargetName);
   }
 
@@ -117,6 +118,7 @@ class Normalizer implements Normalized {
     return { $ref: target.name };
   }
 
+  /** Turns an already translated subschema into a definition, and returns a `$ref` to it. */
   #addDefinition(schema: Subschema): Keywords {
     const name = `part${this.definitions.size}`;
     this.definitions.set(name, schema);

@@ -40,6 +40,8 @@ export function respell(given: JsonObject, define: (schema: Subschema) => Keywor
   if (type !== undefined)
     add({ type: [...new Set([type, nullable === true ? 'null' : []].flat())] });
   if (constValue !== undefined) add({ enum: [constValue] });
+  // The dependencies are already subschemas (see above), so both keywords become
+  // `dependentSchemas`.
   for (const dependentSchemas of [dependencies, dependentRequired]) {
     if (dependentSchemas !== undefined) add({ dependentSchemas });
   }
@@ -54,13 +56,15 @@ export function respell(given: JsonObject, define: (schema: Subschema) => Keywor
   // generated code. Moving `contains` into its own definition avoids both cases.
   if (contains !== undefined)
     addToAllOf(define(withoutUndefined({ contains, minContains, maxContains })));
-  // ajv skips the name `__proto__`, so it is matched with a pattern.
+  // ajv skips a member named `__proto__` in `properties` and `patternProperties`. So repeat its
+  // subschema in `patternProperties`, under an equivalent pattern with another spelling.
   for (const [byName, pattern] of [
     [properties, '^(?:__proto__)$'],
     [patternProperties, '(?:__proto__)'],
   ] as const) {
     if (!isObject(byName) || !Object.hasOwn(byName, '__proto__')) continue;
     const patterns = (schema['patternProperties'] ?? {}) as JsonObject;
+    // Keep any subschema that this pattern already has. The schema `true` accepts everything.
     const allOf = [define(byName['__proto__'] as Subschema), patterns[pattern] ?? true];
     schema['patternProperties'] = { ...patterns, [pattern]: { allOf } };
   }

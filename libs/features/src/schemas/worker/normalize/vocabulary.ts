@@ -99,10 +99,13 @@ function treatmentOfUnknown(keyword: string): Treatment {
   };
 }
 
-/** The longer a keyword, the more edits count as a typo: `id` is not a typo of `if`, nor `note` of `not`. */
+/**
+ * The longer a keyword, the more edits count as a typo: `id` is not a typo of `if`, nor `note` of
+ * `not`. The same letters in another order always count as a typo.
+ */
 function isTypo(given: string, known: string): boolean {
   const editsMax = Math.min(2, Math.floor(known.length / 4));
   if (given.startsWith('x-') || Math.abs(given.length - known.length) > editsMax) return false;
-  const letters = (word: string): string => word.split('').sort().join('');
-  return editDistance(given, known) <= editsMax || letters(given) === letters(known);
+  const sortedLetters = (word: string): string => word.split('').sort().join('');
+  return editDistance(given, known) <= editsMax || sortedLetters(given) === sortedLetters(known);
 }

@@ -30,9 +30,12 @@ export async function configuredDestinations(
     const type = await TYPES[typeOf(fields)]();
     fields.allowOnly(['name', 'type', ...type.fields]);
     const name = fields.text('name');
+    // Destination names have the same syntax as node ids.
     if (!isNodeId(name)) fields.refuse('name does not match [a-z0-9][a-z0-9-]{0,31}');
     if (name === 'pull') fields.refuse('the name pull is reserved for sinks without a destination');
     if (destinations.has(name)) fields.refuse(`an earlier entry has the name ${name}, too`);
+    // A type may need its other entries. For example, `jetstream` checks whether two destinations
+    // share a stream.
     const siblings = entries.filter((each) => each !== fields && typeOf(each) === typeOf(fields));
     destinations.set(name, type.create(fields, log, siblings));
   }

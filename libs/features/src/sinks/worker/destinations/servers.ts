@@ -22,9 +22,10 @@ export function serversOf(fields: Fields, scheme: string, defaultPort: number): 
   const texts = fields.text('url').split(',');
   const urls = texts.map((text) => URL.parse(text.trim()) ?? refuse());
   const hasTls = urls[0]?.protocol === 'tls:';
-  const start = `${hasTls ? 'tls' : scheme}://`;
+  const schemePrefix = `${hasTls ? 'tls' : scheme}://`;
+  // Comparing `href` rejects a URL with another scheme, or with credentials, a path or a query.
   const addresses = urls.map(({ href, host, hostname, port }) =>
-    hostname !== '' && href === start + host
+    hostname !== '' && href === schemePrefix + host
       ? { host: withoutBrackets(hostname), port: Number(port || defaultPort) }
       : refuse(),
   );
@@ -35,7 +36,7 @@ export function serversOf(fields: Fields, scheme: string, defaultPort: number): 
   return {
     addresses,
     hasTls,
-    place: addresses.map(({ host, port }) => start + hostPort(host, port)).join(','),
+    place: addresses.map(({ host, port }) => schemePrefix + hostPort(host, port)).join(','),
     isPlain: !hasTls && !addresses.every(({ host }) => isLoopback(host)),
   };
 }

@@ -14,7 +14,8 @@ import {
 } from '@kvstore/outbound';
 import type { DestinationType } from './destination.ts';
 
-const SECRET = /^whsec_((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
+const SECRET_PATTERN =
+  /^whsec_((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
 const RESERVED_HEADER = /^(content-type|webhook-(id|timestamp|signature))$/;
 
 export const webhook: DestinationType = {
@@ -24,16 +25,17 @@ export const webhook: DestinationType = {
     const refusal = refusedAddress(address, ['https', 'http']);
     if (refusal !== undefined) fields.refuse(`url ${refusal}`);
     const secret =
-      SECRET.exec(fields.text('secret'))?.[1] ??
+      SECRET_PATTERN.exec(fields.text('secret'))?.[1] ??
       fields.refuse(
         'secret must be whsec_ followed by at least 24 bytes in base64',
         'Generate one with: echo whsec_$(openssl rand -base64 32)',
       );
-    const key = Buffer.from(secret, 'base64');
+    const signingKey = Buffer.from(secret, 'base64');
     const customHeaders = fields.headers('headers');
     const reserved = Object.keys(customHeaders).find((name) => RESERVED_HEADER.test(name));
     if (reserved !== undefined) fields.refuse(`the header ${reserved} cannot be set`);
     const url = new URL(address);
+    // The TLS settings, which are read again when their files change.
     const tls = reloading(
       (read) => fields.tlsFiles(url.protocol === 'https:', read),
       fields.origin,
@@ -50,7 +52,7 @@ export const webhook: DestinationType = {
           eventBytesMax,
           async deliver(events, signal) {
             const body = Buffer.from(`[${events.map(({ json }) => json).join(',')}]`);
-            const headers = { ...customHeaders, ...signedHeaders(key, body) };
+            const headers = { ...customHeaders, ...signedHeaders(signingKey, body) };
             const request = { method: 'POST', headers, body, signal };
             checkAcknowledged(await client.send(url, request, discardBody));
           },
@@ -61,12 +63,12 @@ export const webhook: DestinationType = {
   },
 };
 
-function signedHeaders(key: Buffer, body: Buffer): OutgoingHttpHeaders {
+function signedHeaders(signingKey: Buffer, body: Buffer): OutgoingHttpHeaders {
   // Receivers drop a request whose id they have seen. A retry may carry additional events and then
   // needs a new id, so the id is a hash of the body.
   const id = createHash('sha256').update(body).digest('base64url');
   const seconds = Math.floor(Date.now() / 1_000);
-  const mac = createHmac('sha256', key).update(`${id}.${seconds}.`).update(body);
+  const mac = createHmac('sha256', signingKey).update(`${id}.${seconds}.`).update(body);
   return {
     'content-type': 'application/cloudevents-batch+json',
     'webhook-id': id,
