@@ -1,4 +1,10 @@
-/** Shows and changes the active-active namespaces, and serves the other region. */
+/**
+ * The handlers that list, add and remove active-active namespaces, which both regions write to. The
+ * other region calls `read` to copy such a namespace.
+ *
+ * `client` acts with the caller's permissions. `gateway.client` checks none, so it is used only
+ * after an explicit check.
+ */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, orThrow } from '@kvstore/contract';
 import { type Handler, validatedNamespace, refuseField } from '@kvstore/service';
@@ -18,10 +24,14 @@ const HAS_WITNESS = failure(
 
 export const list: Handler<'ActiveList'> = async (_request, context) => {
   const { client, timeoutMs } = context;
-  const all = { kind: 'active', namespace: '', after: undefined } as const;
-  const { states } = orThrow(await client.query(all, LINEARIZABLE, timeoutMs)).result;
-  const warning = regionOf(context).mirror?.follower.active.skew.warning;
-  return { namespaces: states.map((state) => activeDocument(state, client.logTimeMs, warning)) };
+  const allNamespacesQuery = { kind: 'active', namespace: '', after: undefined } as const;
+  const { states } = orThrow(
+    await client.query(allNamespacesQuery, LINEARIZABLE, timeoutMs),
+  ).result;
+  const skewWarning = regionOf(context).mirror?.follower.active.skew.warning;
+  return {
+    namespaces: states.map((state) => activeDocument(state, client.logTimeMs, skewWarning)),
+  };
 };
 
 export const add: Handler<'ActiveAdd'> = async (request, context) => {
@@ -46,8 +56,8 @@ export const read: Handler<'ActiveRead'> = async (request, context) => {
   // Validate the format of the cluster id by reusing the check for hold names, which embed such an
   // id. (A hold is a sink that retains history for another region.)
   if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
-  const room = new PageRoom(context.memory, context.timeoutMs);
-  const page = await readActivePage(context.gateway.client, { ...request, ...range }, room);
+  const pageMemory = new PageRoom(context.memory, context.timeoutMs);
+  const page = await readActivePage(context.gateway.client, { ...request, ...range }, pageMemory);
   // Check access again: the read may have waited, and the access rules may have changed meanwhile.
   orThrow(await context.client.refusalOfQuery(currentRevisionQuery(range)));
   return page;

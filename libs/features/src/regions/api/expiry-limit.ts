@@ -9,7 +9,12 @@ import type { MirrorState } from '@kvstore/state-machine';
 import type { ExpiryLimit } from '../../feed/api/index.ts';
 import type { RegionParts } from './region-worker.ts';
 
-/** At a demoted store, sinks get only the expiries that the other region has copied. */
+/**
+ * Returns a function that gives the limit for sinks. The limit depends on the store's role:
+ *   - Demoted: the last revision that the other region has copied.
+ *   - Primary: `Infinity` if the role is confirmed, and unknown otherwise.
+ *   - Any other role, or no other region: `Infinity`.
+ */
 export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLimit {
   return async (state) => {
     if (mirror === undefined) return Infinity;
@@ -18,10 +23,10 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
     // A primary may have been replaced without knowing it, so it needs a recent confirmation of its
     // role. With automatic failover, the role counts as confirmed while this gateway may serve
     // (there is no `refusal`). Otherwise the store must have asked the other region recently.
-    const isCurrent = failover
+    const isRoleConfirmed = failover
       ? failover.refusal === undefined
       : mirror.follower.monitor.isConfirmed(state);
-    return isCurrent ? Infinity : undefined;
+    return isRoleConfirmed ? Infinity : undefined;
   };
 }
 
@@ -29,7 +34,7 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
  * Returns a function that gives the limit for watches. That function uses the store's role as it
  * was read within the last second.
  *
- * Returns undefined in the three cases in which watches need no limit:
+ * Returns undefined instead of a function in the three cases in which watches need no limit:
  *   - There is no other region.
  *   - This store is an edge, which mirrors one prefix.
  *   - Failover is automatic, and so closes the watches of a replaced primary.
@@ -43,7 +48,7 @@ export function expiryLimitOfWatches({
   return () => {
     const { state, monitor } = mirror.follower;
     if (state === undefined) return undefined;
-    if (state.role === 'demoted') return lastRevisionAsPrimary(state);
+    if (state.role === 'demoted') return limitAfterDemotion(state);
     return state.role !== 'primary' || monitor.isConfirmed(state) ? Infinity : undefined;
   };
 }
@@ -52,6 +57,6 @@ export function expiryLimitOfWatches({
  * `changedRevision` is the revision at the demotion. `cursor` is the last revision that the new
  * primary has copied, or 0 if unknown.
  */
-function lastRevisionAsPrimary({ cursor, changedRevision }: MirrorState): number {
+function limitAfterDemotion({ cursor, changedRevision }: MirrorState): number {
   return cursor === 0 ? changedRevision : Math.min(cursor, changedRevision);
 }

@@ -4,6 +4,10 @@
  *
  * `context.client` checks the caller's permissions, while `gateway.client` does not. The members
  * named `refusalOf…` only check a permission, and give a failure if the caller lacks it.
+ *
+ * The name `mirror` has three uses. In `regionOf(context)`, it holds this gateway's link to the
+ * peer and its follower. In a reply, it is the status document. In a `MirrorRead` request, it is
+ * the requester's cluster id.
  */
 import type { MirrorPlan } from '@kvstore/api';
 import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
@@ -224,6 +228,7 @@ async function mirrorReply(
   const { gateway } = context;
   const state = orThrow(stateOrFailure);
   const lastCommonRevision = await sharedRevision(gateway.client, state);
+  // Include an alarm or problem that only this gateway knows, and that the stored state lacks.
   const stateWithProblem = regionOf(context).mirror?.follower.withProblem(state) ?? state;
   const warnings =
     state.role === 'primary' ? await standbyWarnings(gateway.client, state.lineage) : [];

@@ -29,6 +29,8 @@ export async function refusalOfRetry(
   // write. So refuse now.
   if (state.role !== 'primary')
     return failure('NOT_PRIMARY', 'Nothing was changed: this store is a mirror.');
+  // The time since this store became the primary. An unknown time counts as 0, so the retry is
+  // refused.
   const primaryMs = regionOf(context).mirror?.follower.msInRole(state) ?? 0;
   // This store has been the primary for longer than the write has existed, so the first attempt
   // came after the promotion.

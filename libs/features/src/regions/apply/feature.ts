@@ -23,20 +23,22 @@ export const regions: ApplyFeature = {
     // The backlog is the unapplied part of an earlier mirror command that exceeded its work limit.
     // If there is a backlog, this function applies more of it and defers the new command. Otherwise
     // it returns undefined, and the new command runs.
-    const waitForBacklog = () => (continueBacklog(keyspace) ? work.defer() : undefined);
+    const deferIfBacklog = () => (continueBacklog(keyspace) ? work.defer() : undefined);
     return {
       tables: [mirror, active],
       commands: {
-        'mirror-apply': (command) => waitForBacklog() ?? applyMirrorStep(keyspace, command),
-        'mirror-control': (command) => waitForBacklog() ?? applyMirrorControl(keyspace, command),
+        'mirror-apply': (command) => deferIfBacklog() ?? applyMirrorStep(keyspace, command),
+        'mirror-control': (command) => deferIfBacklog() ?? applyMirrorControl(keyspace, command),
         'active-active': (command) => applyActiveAction(keyspace, command),
       },
       queries: {
+        // The result is the revision of the access rules, followed by the mirror's state.
         mirror: (_query, { writer }) => writeMirrorState(writer.u64(access.revision), mirror.state),
         active: (query, { slice, writer }) =>
           runActiveQuery({ store, state, uploads, active }, query, slice, writer),
       },
       beginEntry(hasCommands) {
+        // An entry without commands spends its remaining work budget on the backlog.
         if (!hasCommands && !work.isStepBudgetSpent) continueBacklog(keyspace);
       },
       endEntry: (hasCommands) => active.endEntry(hasCommands),
@@ -45,13 +47,15 @@ export const regions: ApplyFeature = {
         refusedByRole(keyspace, mirror.state, command) ??
         refusedAsActive(keyspace, active, command),
       isStandby: () => mirror.state.role === 'standby',
+      // For work estimates: the extra key-value pairs that a write stores in an active-active
+      // namespace.
       pairsPerWrite: (namespace) => (active.isRunning(namespace) ? PAIRS_PER_WRITE : undefined),
       keyWritten: (namespace, key) => active.recordLocalWrite(namespace, key),
       // Called when a restore or recovery has replaced the store's keys.
       startedOver(cause) {
-        // A new lineage tells mirrors that this store's history no longer continues from their
-        // copy. A store that is restored from files is made a primary instead. If `turn` is 0, its
-        // role has never changed, so it is a primary already.
+        // A store that is restored from files becomes a primary. If `turn` is 0, its role has never
+        // changed, so it is a primary already. Every other cause starts a new lineage, which tells
+        // mirrors that this store's history no longer continues from their copy.
         if (cause !== 'restore-from-files') mirror.startNewLineage();
         else if (mirror.state.turn > 0) changeRole(keyspace, { role: 'primary' });
         // Active-active replication must stop for every cause. The cause 'restore' needs no call

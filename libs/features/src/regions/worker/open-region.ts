@@ -29,11 +29,12 @@ export async function openRegion(
   // Only the main thread of a node exports the region's metrics. Other threads get a registry that
   // nothing reads.
   const metrics = (thread?.index ?? 0) === 0 ? parts.metrics : new MetricRegistry();
-  // The connection to the other store. `link.edge` is set if this store is an edge.
+  // The connection to the other store. `link.edge` is set if this store is an edge: a mirror of one
+  // prefix.
   const link = openLink(config, log);
-  // An edge (a mirror of one prefix) must require credentials if its source store does. The edge
-  // cannot ask the source, because it must start even while the source is unreachable. So it
-  // assumes that the source requires credentials if any are configured for the connection to it.
+  // An edge must require credentials if its source store does. The edge cannot ask the source,
+  // because it must start even while the source is unreachable. So it assumes that the source
+  // requires credentials if any are configured for the connection to it.
   if (link.edge !== undefined && link.hasCredentials && !isProtected) {
     throw new StartError(
       'CONFIGURATION',

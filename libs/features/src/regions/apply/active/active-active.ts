@@ -28,7 +28,7 @@ import { ActiveTable } from './active-table.ts';
 import { PARTIALLY_APPLIED, merge, uploadSlotOf } from './merge.ts';
 
 const NAMESPACES_MAX = 32;
-const NOTHING = new Uint8Array(0);
+const EMPTY_KEY = new Uint8Array(0);
 
 export function applyActiveAction(
   keyspace: Keyspace,
@@ -36,6 +36,8 @@ export function applyActiveAction(
 ): Outcome {
   const activeTable = keyspace.table(ActiveTable);
   const state = activeTable.find(namespace);
+  // Enforce the invariant. A step is also refused if the namespace's exchange with the peer is not
+  // running.
   if ('step' in action && (state?.phase !== 'running' || state.step !== action.step)) {
     return rejected(RejectCode.conditionFailed, keyspace.revision, 'another step came first');
   }
@@ -139,7 +141,7 @@ function addNamespace(
     peerEpoch: 0,
     winsTies,
     backlogMax,
-    // The seed is the region whose namespace already had keys when it was added.
+    // A region is the seed if its namespace already had keys when it was added.
     isSeed: emptyAt === undefined,
     since: keyspace.revision,
     lineage: mirrorTable.state.lineage,
@@ -147,7 +149,8 @@ function addNamespace(
     acknowledged: 0,
     freed: 0,
     backlog: 0,
-    cursor: { stamp: 0, key: NOTHING },
+    // The peer first sends a copy of its existing keys. The empty key is the start of that copy.
+    cursor: { stamp: 0, key: EMPTY_KEY },
     // A namespace's `epoch` is a random id, chosen each time the namespace is added. Steps are
     // numbered from it, so that a delayed step from an earlier epoch never matches. The modulo
     // keeps step numbers safe integers.

@@ -40,7 +40,8 @@ const NOTHING = new Uint8Array(0);
 
 /**
  * Appends the namespace's state and a page of its writes to `writer`. An empty `namespace` selects
- * the states of all active-active namespaces. Without `after`, the page is empty.
+ * the states of all active-active namespaces. The page is empty unless the position `after` is
+ * given and the namespace's replication is running.
  */
 export function runActiveQuery(
   source: ActiveSource,
@@ -90,6 +91,8 @@ class Page {
       clock,
       RESULT_MAX.writes + 1,
     )) {
+      // The backlog lists only keys, so look up the key's current record. An empty record is sent
+      // if the store has none.
       const probe = newestVersionKey(namespace, key);
       const record = store.newest(probe, versionPrefixLength(probe)) ?? NOTHING;
       this.more = !this.#tryAdd({ stamp, key, record });
@@ -104,6 +107,7 @@ class Page {
    * have stamp 0, because they predate all stamped writes.
    */
   readCopy({ namespace, isSeed, since }: ActiveState, from: Uint8Array, slice: Slice): void {
+    // Here `state` is that of the whole store, and makes the walk read at the current revision.
     const { store, state } = this.#source;
     // Unless keys remain to be copied, the next page begins at the start of the backlog.
     this.next = { stamp: 0, key: undefined };

@@ -25,7 +25,10 @@ import { decodePart, type Part } from './parts.ts';
 
 const ROLLED_BACK = 'the other region has writes that this one has lost';
 
-/** The part exceeded one step's work budget, so only its first writes were applied. */
+/**
+ * The part exceeded the work budget of one step (one merge command), so only its first writes were
+ * applied.
+ */
 export const PARTIALLY_APPLIED = Symbol('cut short');
 
 /**
@@ -42,6 +45,8 @@ export function merge(
   const part = tryDecodePart(bytes);
   if (part === undefined) return 'its writes cannot be decoded';
   const refusal = refusalOf(state, part);
+  // If this region has lost writes, also stop the namespace's exchange with the peer. Older feature
+  // levels only refuse the part.
   if (refusal === ROLLED_BACK && keyspace.featureLevel >= REGION_CHECKS_LEVEL) {
     activeTable.stop(state, 'rolled-back');
   }
@@ -55,7 +60,8 @@ export function merge(
     return addChunk(keyspace, namespace, firstItem.bytes, uploadSlot);
 
   const stepBudget = new ChangeRoom(keyspace, STEP_WORK);
-  // `stepBudget` accepts the writes that fit the work budget of one step, and returns the rest.
+  // `stepBudget` collects in its `changes` the writes that fit the work budget of one step, and
+  // returns the rest.
   const [firstOmitted] = stepBudget.acceptWhileFitting(part.items as readonly MirroredChange[]);
   const writes = stepBudget.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
@@ -77,6 +83,7 @@ export function merge(
     if (localStamp !== undefined)
       activeTable.removeBacklogEntry(namespace, { key: change.key, stamp: localStamp });
   }
+  // The position in the peer's writes at which the next fetch continues.
   const cursor = firstOmitted ? positionAfter(part, writes.length, firstOmitted) : part.next;
   activeTable.update(namespace, {
     cursor,
@@ -133,6 +140,7 @@ function refusalOf(state: ActiveState, part: Part): string | undefined {
   // `state.clock` is an upper bound). If the peer has received more, this region must have lost
   // writes after sending them.
   if (part.acknowledged > (state.offered ?? state.clock)) return ROLLED_BACK;
+  // A peer that acknowledges less than it did before must have lost writes itself.
   if (part.acknowledged < state.acknowledged) return 'the other region has lost writes';
   const isChunk = items.length === 1 && items[0]?.kind === 'chunk';
   const isInNamespace = (item: MirrorItem): boolean =>

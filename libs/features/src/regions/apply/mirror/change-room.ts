@@ -24,13 +24,13 @@ export class ChangeRoom {
   /** Accepts the leading changes that fit, and returns the rest. */
   acceptWhileFitting(offered: readonly MirroredChange[]): readonly MirroredChange[] {
     for (const [index, change] of offered.entries()) {
-      if (!this.#fits(change)) return offered.slice(index);
+      if (!this.#chargeAndCheckFit(change)) return offered.slice(index);
       this.changes.push(change);
     }
     return [];
   }
 
-  #fits(change: MirroredChange): boolean {
+  #chargeAndCheckFit(change: MirroredChange): boolean {
     const [first] = this.changes;
     if (first === undefined || !this.#keyspace.work.isEnforced) return true;
     // The first change's work is computed only now, because most revisions have a single change and
@@ -43,18 +43,20 @@ export class ChangeRoom {
   #workOf(change: MirroredChange): number {
     const keyspace = this.#keyspace;
     const { namespace, key } = change;
+    // A change with an invalid namespace fails validation and is never written, so it takes no
+    // work.
     if (!isNamespace(namespace)) return 0;
     const loadedKey = keyspace.peek(namespace, key);
     if (change.kind === 'delete') return changeWork(keyspace, loadedKey, undefined);
     const content = valueOf(change.content, change.content.expiresAt);
-    const endsAt = Math.min(
+    const earliestExpiry = Math.min(
       loadedKey.live?.expiresAt ?? Infinity,
       change.content.expiresAt ?? Infinity,
     );
-    if (endsAt > keyspace.logTime) return changeWork(keyspace, loadedKey, content);
+    if (earliestExpiry > keyspace.logTime) return changeWork(keyspace, loadedKey, content);
     // The old or the new value has expired. Count a removal plus a fresh write, because an expired
     // key loses all its index rows, even those that the new value adds back.
-    const removed = keyspace.loadFromRecord(namespace, key, undefined);
-    return changeWork(keyspace, loadedKey, undefined) + changeWork(keyspace, removed, content);
+    const absentKey = keyspace.loadFromRecord(namespace, key, undefined);
+    return changeWork(keyspace, loadedKey, undefined) + changeWork(keyspace, absentKey, content);
   }
 }

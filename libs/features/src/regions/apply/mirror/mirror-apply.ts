@@ -47,12 +47,15 @@ import { ChangeRoom } from './change-room.ts';
 import { type Backlog, MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
 
 /**
- * The maximum staged parts of one revision, up to feature level 16 and at later levels. The old
- * limit of 64 is ample for its levels: the largest revision has 512 values with 16 tags each, which
- * takes fewer than 20 parts.
+ * The maximum number of staged parts of one revision. The limit rises at
+ * `TRANSACTION_UPLOADS_LEVEL`, which is 17. Up to level 16, 64 is ample: the largest revision has
+ * 512 values with 16 tags each, which takes fewer than 20 parts.
  */
 const StagedPartsMax = { upToLevel16: 64, later: 255 } as const;
-/** The common fields of the commands that the mirror runs itself, such as a range delete. */
+/**
+ * The common fields of the commands that the mirror runs itself, such as a range delete. `digest`
+ * is 0, because it is needed only with an idempotency key.
+ */
 const OWN_COMMAND_FIELDS = {
   namespace: 'default',
   principal: 'mirror',
@@ -75,6 +78,7 @@ export function applyMirrorStep(
   const { revision, logTime } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   const { state } = mirror;
+  // Enforce invariant 1. `holder` is the gateway that has the claim, or empty if none has.
   if (state.holder === '' || turn !== state.turn || step !== state.step + 1) {
     const detail = `the mirror is at step ${state.step} of turn ${state.turn}`;
     return rejected(RejectCode.conditionFailed, revision, detail);
@@ -114,6 +118,10 @@ class StepApplier {
   #pending: MirroredChange[] = [];
   /** The revision of the source that the mirror has reached. It is stored once, at the end of the step. */
   #cursor: MirrorState['cursor'];
+  /**
+   * The outcome of a valid step. A 'sweep' item replaces it with the outcome of its range delete,
+   * which tells the gateway where to continue the sweep.
+   */
   #outcome: Outcome;
 
   constructor(keyspace: Keyspace) {
@@ -122,6 +130,7 @@ class StepApplier {
     this.#outcome = { kind: 'mirrored', turn: keyspace.table(MirrorTable).state.turn };
   }
 
+  /** Applies a stored backlog, or a new step, which is passed as a backlog without pending changes. */
   apply({ pending, items }: Backlog): Outcome {
     const mirror = this.#keyspace.table(MirrorTable);
     this.#pending = [...pending];
@@ -132,8 +141,9 @@ class StepApplier {
 
   /**
    * Applies the items in order, then stages the changes that are still pending. If the entry's work
-   * budget runs out, the remaining items become the backlog. The first item is tried regardless of
-   * the budget, so that every entry makes progress.
+   * budget runs out (`isStepBudgetSpent`, whose "step" is unrelated to the mirror's), the remaining
+   * items become the backlog. The first item is tried regardless of the budget, so that every entry
+   * makes progress.
    *
    * Stops at the first invalid item, and returns the reason.
    */
@@ -156,6 +166,7 @@ class StepApplier {
   #applyItem(item: MirrorItem): StopReason {
     const keyspace = this.#keyspace;
     const mirror = keyspace.table(MirrorTable);
+    // `copy` is set while a full copy of the source's keys is in progress.
     const { copy } = mirror.state;
     switch (item.kind) {
       case 'put':
@@ -173,6 +184,7 @@ class StepApplier {
         return 'items that cannot be decoded';
       case 'chunk':
         return addChunk(keyspace, item.namespace, item.bytes);
+      // 'commit' ends one revision of the source.
       case 'commit': {
         if (copy !== undefined || item.revision <= this.#cursor) return 'a revision out of order';
         const stopReason = this.#writeChanges();
@@ -262,16 +274,17 @@ class StepApplier {
     const { copy, stagedParts } = mirror.state;
     // A revision of the source should stay whole (invariant 2), so it may use the full work limit.
     // The keys of a full copy can be split anywhere, and get only the usual budget, `STEP_WORK`.
-    const room = new ChangeRoom(keyspace, copy ? STEP_WORK : keyspace.work.limit.bytes);
+    const changeBatch = new ChangeRoom(keyspace, copy ? STEP_WORK : keyspace.work.limit.bytes);
     for (let part = 0; part < stagedParts; part++) {
-      // `acceptWhileFitting` adds the changes that fit the work limit to `room.changes`, and returns the others.
-      const leftOver = room.acceptWhileFitting(mirror.stagedPart(part));
+      // `acceptWhileFitting` adds the changes that fit the work limit to `changeBatch.changes`, and
+      // returns the others, which stay staged.
+      const leftOver = changeBatch.acceptWhileFitting(mirror.stagedPart(part));
       mirror.replaceStaged(part, leftOver);
-      if (leftOver.length > 0) return applyChanges(keyspace, room.changes) ?? UNFINISHED;
+      if (leftOver.length > 0) return applyChanges(keyspace, changeBatch.changes) ?? UNFINISHED;
     }
     mirror.clearStaged();
-    this.#pending = [...room.acceptWhileFitting(this.#pending)];
-    const invalidReason = applyChanges(keyspace, room.changes);
+    this.#pending = [...changeBatch.acceptWhileFitting(this.#pending)];
+    const invalidReason = applyChanges(keyspace, changeBatch.changes);
     return invalidReason ?? (this.#pending.length > 0 ? UNFINISHED : undefined);
   }
 

@@ -2,6 +2,9 @@
  * Applies the command `mirror-control`, which changes the role of the store, or lets one gateway
  * (the `holder`) claim the job of copying the source. Each role change or claim begins a new
  * numbered "turn", and commands of earlier turns are refused.
+ *
+ * A store is a `primary`, a former primary (`demoted`), or a mirror of a source store. A mirror
+ * copies either everything (`standby`) or one prefix (`edge`).
  */
 import {
   after,
@@ -84,10 +87,10 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
     return `revision ${base} is not above the present one, ${currentRevision}`;
   retention.beginAt(base);
   leases.skipIdsTo(base);
-  // Also raise the store's id base, which keeps ids of all kinds apart from the source's. From this
-  // feature level on, an id is the id base plus an offset that grows with log time (`ids.ts`). So
-  // lease ids already exceed the revision `base` in both stores, and `leases.skipIdsTo` alone does
-  // not separate them.
+  // From this feature level on, `leases.skipIdsTo` is not enough to keep this store's ids apart
+  // from the source's. An id is then the store's id base plus an offset that grows with log time
+  // (`ids.ts`), so the lease ids of both stores already exceed `base`. `keyspace.skipIdsTo` raises
+  // the id base itself, which separates ids of all kinds.
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startNewLineage();
   const range = { namespace, prefix: action.prefix.slice() };
@@ -171,9 +174,11 @@ export function changeRole(keyspace: Keyspace, newFields: Partial<MirrorState>):
 function beginNextTurn(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
   // Discard the backlog (the unapplied rest of a mirror command). Normally there is none, because
-  // commands, including this one, wait until the backlog is applied. The only exception is a
-  // restore from files.
+  // commands, including this one, wait until the backlog is applied. Only a restore from files can
+  // get here with a backlog.
   mirror.takeBacklog();
+  // Drop the data of a source revision that has arrived only in part.
   discardIncomplete(keyspace);
+  // `step` counts the mirror commands that have been applied in the turn.
   mirror.update({ turn: mirror.state.turn + 1, step: 0 });
 }

@@ -44,6 +44,8 @@ function isAllowed(keyspace: Keyspace, role: MirrorState['role'], command: Write
     case 'advance-revision':
     case 'skip-ahead':
       return false;
+    // Neither allowed action writes a user key. `remove` ends the namespace's replication, and
+    // `offer` only records how far its writes may have been sent to the peer.
     case 'active-active':
       return command.action.kind === 'remove' || command.action.kind === 'offer';
     case 'set-retention':

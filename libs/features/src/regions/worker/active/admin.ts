@@ -28,6 +28,8 @@ export async function addActive(
     refuse(`Nothing was changed. Replication has stopped: ${stopReason}. ${REJOIN_REMEDY}`);
   if (existing !== undefined) return existing;
   const ownCluster = clusterOf(client);
+  // Request a page from the peer, only to learn its cluster id (13 hex digits) and whether the
+  // namespace has keys there.
   const fields = { namespace, cluster: ownCluster };
   const { cluster = '', has_keys: peerHasKeys } = orThrow(
     await peer.call<Partial<ActiveReadResponse>>('GET', '/active/page', fields, timeoutMs),

@@ -2,6 +2,10 @@
  * The sending side of active-active replication. Serves `ActiveRead`, by which the other region
  * (the peer) pulls this region's writes, and records how far they were sent. The caller checks
  * permissions.
+ *
+ * Two regions that have both added a namespace form a pairing. Each keeps an `ActiveState` for the
+ * namespace, with its peer and its progress. Writes are ordered by their stamps (logical
+ * timestamps).
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
@@ -35,8 +39,8 @@ const PAGE_LIMITS = { bytes: 4 * 1024 * 1024, ms: 1_000 } as const;
  */
 const POLL_MS = 100;
 /**
- * A position as text: the stamp (write timestamp) up to which writes were sent. During the initial
- * copy of the keys, a dot and the next key in base64url follow.
+ * A position as text: the stamp up to which writes were sent. During the initial copy of the keys,
+ * a dot and the next key in base64url follow.
  */
 const POSITION = /^(\d{1,16})(?:[.]([\w-]{0,1400}))?$/;
 
@@ -91,8 +95,8 @@ export async function readActivePage(
     // one.
     const lastRecord = writes.at(-1)?.record;
     const largeBytes = lastRecord?.kind === 'value' ? (lastRecord.chunks?.bytes ?? 0) : 0;
-    const pageBytes = bytes + inlineBytesOf(writes) + largeBytes;
-    if (!room.fits(pageBytes)) await room.reserveUnlessOverloaded(pageBytes);
+    const bytesWithBatch = bytes + inlineBytesOf(writes) + largeBytes;
+    if (!room.fits(bytesWithBatch)) await room.reserveUnlessOverloaded(bytesWithBatch);
     const chunks = await chunksOf(client, lastRecord);
     for (const part of encodeActiveParts(after, result, chunks)) {
       parts.push(Buffer.from(part.buffer, part.byteOffset, part.length).toString('base64'));
@@ -102,16 +106,17 @@ export async function readActivePage(
     if (more && !isTimeUp && bytes < PAGE_LIMITS.bytes && room.fits(bytes + Limits.entryBytesMax))
       continue;
     room.finish(bytes);
-    // Before writes leave this store, an `offer` command records the highest stamp (write
-    // timestamp) so far as `offered`. So the peer never receives a stamp above `offered`, and
-    // `checkPairing` relies on that to detect lost writes. `offered` is undefined until the first
-    // such command, which needs `REGION_CHECKS_LEVEL`.
+    // The peer must never receive a stamp above `state.offered`, because `checkPairing` takes that
+    // as proof that this store has lost writes. So before such a page is sent, an `offer` command
+    // raises `offered` to the highest stamp so far. `offered` is undefined until the first `offer`,
+    // which needs `REGION_CHECKS_LEVEL`.
     const { offered } = state;
     const needsOffer =
       offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
     if (needsOffer) await change(client, namespace, { kind: 'offer' });
     return {
       cluster,
+      // `has_keys` has a meaning only in the answer to a request without a position.
       has_keys: false,
       parts,
       next: positionText(next),
@@ -181,7 +186,8 @@ async function hasKeysForNewPeer(client: MirrorClient, namespace: string, reques
   if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== requester)) {
     refuse(`The namespace is still active-active here, from an earlier pairing. ${REJOIN_REMEDY}`);
   }
-  // `isSeed` means that the namespace had keys when it was made active-active.
+  // `isSeed` means that the namespace had keys when it was made active-active. `backlog` counts the
+  // writes, including deletes, that wait for the peer.
   if (state !== undefined && (state.isSeed || state.backlog > 0)) return true;
   return (await emptyAt(client, namespace)) === undefined;
 }

@@ -16,6 +16,10 @@
  *   pair         A random id that the two regions and their lock share.
  *   binding      Names the lock that both regions have agreed to use.
  *
+ * A region has both a role and a phase. The role, such as 'primary', 'standby' or 'demoted',
+ * belongs to the store, and an operator can change it too. The phase is the region's progress in
+ * this protocol.
+ *
  * A gateway of the primary serves clients only while it has a lease (the glossary's "promise",
  * hence `promiseMs`). The gateway gets a lease when a linearizable read, at the peer or at the
  * witness, shows that no takeover has begun. The lease is timed from before that read. A standby
@@ -122,6 +126,8 @@ export class Protocol {
     this.region = region;
     if (region === undefined) return;
     if (region.role !== 'primary' || region.state.phase !== 'established') this.#lease = undefined;
+    // Start this gateway's wait as soon as it sees the takeover, which another gateway may have
+    // recorded. The elapsed time is needed only later, in `#takeOver`.
     if (region.state.phase === 'taking-over') this.#startOrMeasureWait(region);
     else this.#takeoverWait = undefined;
     const answers = yield* request('ask');
@@ -173,10 +179,12 @@ export class Protocol {
     const successor = successorGeneration(region, answers);
     const isPeerNewer = isPairedWith(region, peer) && peer.generation > region.generation;
     const { binding } = isPeerNewer ? peer.state : state;
-    // An operator has promoted this region since it yielded (invariant 5).
+    // `yieldedTurn` is the turn in which this region yielded, or the current turn if it yields only
+    // now. A primary in a later turn has been promoted by an operator since (invariant 5).
     if (role === 'primary' && turn > yieldedTurn) {
-      // Skip `successor + 1`: the other region gets that generation if it starts to follow this one
-      // meanwhile.
+      // A region that becomes a standby takes the first generation above both its own and its
+      // source's. So the other region, now at `successor`, gets `successor + 1` if it starts to
+      // follow this one meanwhile. Adding 2 keeps the regions from sharing a generation.
       yield* request('advance', region, successor + 2, { phase: 'new', pair, times, binding });
       return;
     }
@@ -188,8 +196,10 @@ export class Protocol {
   }
 
   /**
-   * Handles the phase 'new': pairs the regions, then establishes the first primary or begins a
-   * takeover.
+   * Handles the phase 'new', by taking the first of these steps that applies:
+   *   1. Stores the pair: a standby copies it from its source, and the first primary creates it.
+   *   2. Establishes a primary whose peer grants it a lease.
+   *   3. Begins a takeover: takes the lock if needed, and stores the phase 'taking-over'.
    */
   *#handleNewPhase(region: Region, { peer, lock }: Answers): Steps {
     const { generation, role, state } = region;
@@ -252,18 +262,23 @@ export class Protocol {
     const waitMs = Math.max(this.#configuredTimes.waitMs, region.state.times?.waitMs ?? 0);
     if (this.#startOrMeasureWait(region) < waitMs && !maySkipWait) return;
     if (region.role === 'standby' && !(yield* request('promote', region))) return;
+    // The binding counts as confirmed at once, because this region has no standby yet that could
+    // use another lock. A later standby copies the binding from here (`stateFromSource`).
     yield* request('store', region, { ...region.state, phase: 'established', isConfirmed: true });
   }
 
   /**
-   * Renews the lease. Then takes the next step for the lock: create it, bind it, confirm that the
-   * standby has the binding, or send a heartbeat.
+   * Renews the lease. If this gateway is then serving, takes one step for the lock:
+   *   - The lock is missing: creates it.
+   *   - The lock is not the bound one: binds it, but only while the peer grants the lease.
+   *   - The binding is unconfirmed: confirms it once the peer has the same binding, or has yielded.
+   *   - Otherwise: writes a heartbeat, if one is due or the lock still has an older generation.
    */
   *#renewLeaseAndLock(region: Region, { peer, lock }: Answers, roundStart: Moment): Steps {
     const { generation, state } = region;
     const { pair = '', binding, isConfirmed = false } = state;
     const isGrantedByPeer = grantsLease(region, peer);
-    // `isConfirmed` means that the standby is known to have the same binding (invariant 3).
+    // `isConfirmed` means that no standby can take over through another lock (invariant 3).
     const isGrantedByWitness =
       isConfirmed &&
       typeof lock === 'object' &&

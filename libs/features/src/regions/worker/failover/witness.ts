@@ -65,10 +65,15 @@ export class Witness {
   }
 }
 
+/** Returns the lock as it is stored, without the `@` and revision that `read` appends to the id. */
 function encodeLock({ pair, id, generation, beat }: Lock): string {
   return JSON.stringify({ pair, id: id.split('@')[0], generation, beat });
 }
 
+/**
+ * Returns undefined unless `text` is exactly what `encodeLock` would write. `swap` compares the
+ * stored value with the re-encoded lock, so any other spelling could never be replaced.
+ */
 function parseLock(text: string): Lock | undefined {
   try {
     const lock = JSON.parse(text) as Lock;

@@ -31,7 +31,8 @@ const ID = { kind: REGION_PEER, namespace: '', name: 'divergence' } as const;
 export async function commonRevisionOf(client: MirrorClient, state: MirrorState): Promise<number> {
   const found = orThrow(await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS));
   const stored = found && (JSON.parse(decodeUtf8(found.body)) as Stored);
-  // `changedRevision` is this store's own revision at the time when it took its current role.
+  // Without a record of the current generation, no divergence is known. `changedRevision`, this
+  // store's revision when it took its current role, lies in the current generation.
   if (stored?.generation !== generationOf(state.changedRevision)) return state.cursor;
   return Math.min(stored.commonRevision, state.cursor);
 }

@@ -90,14 +90,17 @@ function primaryFields(
 
 /**
  * For a former primary, reports which of its writes the other region may lack. `changedRevision` is
- * this store's revision at its demotion.
+ * this store's revision at its demotion. In this role, `cursor` says how far the other region has
+ * copied this store.
  */
 function demotedFields({ cursor, changedRevision }: MirrorState, commonRevision = 0): Status {
   // The last revision that the other region has copied. `cursor` and `commonRevision` are 0 if
   // unknown. If both are unknown, assume that nothing was copied, and use the revision at which
-  // this store began. Rounding down to a multiple of `REVISIONS_APART` (2^44) gives that revision:
-  // an original primary begins at 0, and a standby at the next multiple above its source's
-  // revisions.
+  // this store began.
+  //
+  // A store always begins at a multiple of `REVISIONS_APART` (2^44): an original primary at 0, and
+  // a standby at the next multiple above its source's revisions. So rounding down gives that
+  // revision.
   const copied = cursor || commonRevision || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
     return { detail: 'This store does not accept writes. All its writes were copied.' };
@@ -107,6 +110,7 @@ function demotedFields({ cursor, changedRevision }: MirrorState, commonRevision 
 
 function mirrorFields(state: MirrorState, logTimeMs: number): Status {
   const { namespace, prefix, holder, claimExpiresAt, problem } = state;
+  // One gateway at a time does the copying: `holder`, for as long as its claim lasts.
   const isClaimed = holder !== '' && claimExpiresAt > logTimeMs;
   const waiting =
     'No gateway is copying. If this persists, check that this region has a quorum, and that a gateway has follow or mirror.peer in its configuration.';

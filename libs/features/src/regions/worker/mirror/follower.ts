@@ -7,8 +7,8 @@
  * job to one gateway at a time. In a primary, or a former primary that was demoted, the gateway
  * watches the other region with the `PeerMonitor`. Only a node's main thread copies.
  *
- * A "turn" lasts from one claim or role change to the next. A "step" is one write of the copying
- * gateway within its turn.
+ * A "turn" lasts from one claim or role change to the next, and a `Turn` object does the copying
+ * for one turn. A "step" is one write of the copying gateway within its turn.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Draft, Mirror, ReplyOf } from '@kvstore/api';
@@ -63,7 +63,7 @@ export class Follower {
   /** Exchanges the writes of active-active namespaces. */
   readonly active: Exchange;
   readonly monitor: PeerMonitor;
-  readonly #dependencies: FollowerParts;
+  readonly #parts: FollowerParts;
   /** The channel to the main thread, which does the copying. Undefined in the main thread. */
   readonly #channelToMainThread: ThreadChannel<undefined, CopyReport> | undefined;
   readonly #stopController = new AbortController();
@@ -72,7 +72,7 @@ export class Follower {
   #lastProgressMs = 0;
   /** When this gateway saw the role change. */
   #roleChangedMs: number | undefined;
-  #copyRun: Turn | undefined;
+  #copyTurn: Turn | undefined;
   #roleWork: Promise<void> | undefined;
   #pollLoopDone: Promise<void> | undefined;
   /**
@@ -88,14 +88,18 @@ export class Follower {
   #cachedSharedRevision: { readonly turn: number; readonly revision: number } | undefined;
 
   constructor(parts: FollowerParts) {
-    this.#dependencies = parts;
+    this.#parts = parts;
     this.active = new Exchange(parts, this.#stopController.signal);
+    // The callback tells the monitor whether any namespace is active-active, in which case two
+    // primaries are expected.
     this.monitor = new PeerMonitor(
       parts,
       this.#stopController.signal,
       () => this.active.documents.length > 0,
     );
     const { metrics, thread } = parts;
+    // Every thread opens the channel. The main thread (index 0) answers on it with this callback,
+    // and the other threads ask.
     const reportChannel = thread?.channel<undefined, CopyReport>('mirror', () => ({
       problem: this.#localProblem,
       skewMs: this.active.skew.currentMs,
@@ -112,7 +116,11 @@ export class Follower {
         labels: { role },
       })),
     );
-    const mirrorGauge = (name: string, help: string, read: (state: MirrorState) => number): void =>
+    const addMirrorGauge = (
+      name: string,
+      help: string,
+      read: (state: MirrorState) => number,
+    ): void =>
       metrics.gauge(
         `kvstore_gateway_mirror_${name}`,
         `${help} 0 unless the store is a mirror.`,
@@ -121,18 +129,18 @@ export class Follower {
           return state && (isMirror(state) ? read(this.withProblem(state)) : 0);
         },
       );
-    mirrorGauge('lag_revisions', 'Known revisions of the source that are not copied.', lagOf);
+    addMirrorGauge('lag_revisions', 'Known revisions of the source that are not copied.', lagOf);
     metrics.gauge(
       'kvstore_gateway_mirror_age_seconds',
       'Time since a mirror last had all writes of its source, or since it became a mirror. For other roles: the highest age of an active-active namespace, or 0.',
       () => {
         const state = this.#state;
         if (state === undefined || !isMirror(state)) return state && this.active.ageMs / 1_000;
-        const { logTimeMs } = this.#dependencies.client;
+        const { logTimeMs } = this.#parts.client;
         return (ageMsOf(state, logTimeMs) ?? Math.max(logTimeMs - state.changedAt, 0)) / 1_000;
       },
     );
-    mirrorGauge('failing', '1 while the mirror cannot copy its source.', ({ problem }) =>
+    addMirrorGauge('failing', '1 while the mirror cannot copy its source.', ({ problem }) =>
       Number(problem !== ''),
     );
   }
@@ -144,7 +152,7 @@ export class Follower {
 
   /** The mirror status for the API, as of the last poll. */
   get document(): Draft<Mirror> | undefined {
-    const { client } = this.#dependencies;
+    const { client } = this.#parts;
     if (this.#state === undefined || client.clusterTag === undefined) return undefined;
     const lastSharedRevision =
       this.#cachedSharedRevision?.turn === this.#state.turn
@@ -160,7 +168,7 @@ export class Follower {
 
   /** Reads the current role and active-active namespaces. Needs a quorum. */
   readDocuments(): Promise<Pick<ReplyOf<'Status'>, 'mirror' | 'active'> | Failure> {
-    const { client } = this.#dependencies;
+    const { client } = this.#parts;
     return catchFailure(async () => {
       const [state, active] = await Promise.all([
         ask(client, { kind: 'mirror' }),
@@ -192,7 +200,7 @@ export class Follower {
    * store is not a mirror.
    */
   get ageMs(): number | undefined {
-    return this.#state && ageMsOf(this.#state, this.#dependencies.client.logTimeMs);
+    return this.#state && ageMsOf(this.#state, this.#parts.client.logTimeMs);
   }
 
   /**
@@ -200,7 +208,7 @@ export class Follower {
    * before its first copy, because it would report existing keys as missing.
    */
   get notReady(): string | undefined {
-    if (this.#dependencies.link.edge === undefined || this.ageMs !== undefined) return undefined;
+    if (this.#parts.link.edge === undefined || this.ageMs !== undefined) return undefined;
     return `the edge has no copy yet. ${this.#localProblem || (this.#state?.problem ?? '')}`.trim();
   }
 
@@ -214,7 +222,7 @@ export class Follower {
 
   get notCopyingReason(): string | undefined {
     const isFailing = this.document?.state === 'failing';
-    const role = this.#dependencies.link.edge === undefined ? 'standby' : 'edge';
+    const role = this.#parts.link.edge === undefined ? 'standby' : 'edge';
     return isFailing ? `this ${role} cannot copy its source: see kvstore mirror status` : undefined;
   }
 
@@ -240,7 +248,7 @@ export class Follower {
    */
   async isReplaced(): Promise<boolean> {
     if (this.#state?.role !== 'demoted') return false;
-    const { role, cursor } = await ask(this.#dependencies.client, { kind: 'mirror' });
+    const { role, cursor } = await ask(this.#parts.client, { kind: 'mirror' });
     return role === 'demoted' && cursor > 0;
   }
 
@@ -250,7 +258,7 @@ export class Follower {
    * revision that every standby has acknowledged. Throws `FailureException`.
    */
   async copiedRevision({ cursor }: MirrorState): Promise<number> {
-    return cursor || ((await heldCursor(this.#dependencies.client)) ?? 0);
+    return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
   }
 
   /**
@@ -293,15 +301,15 @@ export class Follower {
 
   async stop(): Promise<void> {
     this.#stopController.abort();
-    this.#copyRun?.stop();
-    this.#dependencies.link.peer.close();
+    this.#copyTurn?.stop();
+    this.#parts.link.peer.close();
     await this.#pollLoopDone;
     await this.#roleWork;
     await this.active.waitUntilStopped();
   }
 
   async #pollLoop(): Promise<void> {
-    const { client, log } = this.#dependencies;
+    const { client, log } = this.#parts;
     const { signal } = this.#stopController;
     while (!signal.aborted) {
       const state = await mirrorState(client, POLL_MS, EVENTUAL);
@@ -334,20 +342,24 @@ export class Follower {
     if (before?.turn !== state.turn || before.step !== state.step)
       this.#lastProgressMs = performance.now();
     if (before?.role !== state.role)
-      this.#dependencies.log.event('info', `the role of this store is ${state.role}`);
+      this.#parts.log.event('info', `the role of this store is ${state.role}`);
   }
 
   /**
-   * Does the main thread's work for the store's role. A gateway that is configured for an edge
-   * makes the store an edge, connects it to its source, and then copies. Any other gateway copies
-   * in a standby, watches the peer in a primary or a demoted store, and reports a wrong
-   * configuration in an edge.
+   * Does the main thread's work for the store's role.
+   *
+   * If this gateway is configured for an edge, it makes the store an edge, connects it to its
+   * source, and then copies. Otherwise the role decides:
+   *   - standby: copies the source.
+   *   - primary or demoted: watches the peer.
+   *   - edge: reports that the configuration is wrong.
    */
   async #runRole(state: MirrorState): Promise<void> {
-    const { client, link } = this.#dependencies;
+    const { client, link } = this.#parts;
     if (link.edge !== undefined) {
       const refusal = await this.#becomeEdge();
       if (refusal !== undefined)
+        // A failed request is not reported as a problem, because the next poll tries again.
         return this.#setLocalProblem(isFailure(refusal) ? '' : refusal.cause);
       // `source` is empty until the edge has first reached the store that it copies.
       if (state.source !== '') return this.#claimAndCopy(state);
@@ -378,12 +390,15 @@ export class Follower {
     const { problem, skewMs } = await channelToMainThread.ask(0, undefined);
     this.#localProblem = problem;
     this.active.skew.recordSkew(skewMs);
-    if (this.#dependencies.link.edge === undefined && !isMirror(state))
-      await this.#checkPeer(state);
+    if (this.#parts.link.edge === undefined && !isMirror(state)) await this.#checkPeer(state);
   }
 
+  /**
+   * Polls the other region. After a forced promotion, also fills `#cachedSharedRevision`. A failure
+   * of that read is ignored, because the next poll tries again.
+   */
   async #checkPeer(state: MirrorState): Promise<void> {
-    const { client } = this.#dependencies;
+    const { client } = this.#parts;
     await this.monitor.poll(state);
     if (state.isForced && this.#cachedSharedRevision?.turn !== state.turn) {
       await catchFailure(async () => {
@@ -395,8 +410,12 @@ export class Follower {
     }
   }
 
+  /**
+   * Claims the job of copying, unless another gateway holds it and is making progress. If the store
+   * grants the claim, copies until the turn ends.
+   */
   async #claimAndCopy({ holder, claimExpiresAt }: MirrorState): Promise<void> {
-    const { client, link, gateway, log } = this.#dependencies;
+    const { client, link, gateway, log } = this.#parts;
     const isClaimedByOther =
       holder !== '' && holder !== gateway && claimExpiresAt > client.logTimeMs;
     if (isClaimedByOther && performance.now() - this.#lastProgressMs < CLAIM_IDLE_MS)
@@ -407,7 +426,7 @@ export class Follower {
     // Resolves with true if the edge now follows that region.
     const followReplacementSource = async () =>
       link.edge !== undefined && moveEdge(client, link, state, this.#stopController.signal);
-    this.#copyRun = new Turn(
+    this.#copyTurn = new Turn(
       {
         client,
         peer: link.peer,
@@ -417,7 +436,7 @@ export class Follower {
       },
       state,
     );
-    const turnFailure = await this.#copyRun.run();
+    const turnFailure = await this.#copyTurn.run();
     if (turnFailure?.code === 'INVALID_ARGUMENT')
       this.#setLocalProblem(`This store refuses what its source sends: ${turnFailure.detail}.`);
   }
@@ -427,7 +446,7 @@ export class Follower {
    * the store is that edge, a `cause` if it cannot become that edge, or the `Failure` of a request.
    */
   async #becomeEdge(): Promise<Failure | { readonly cause: string } | undefined> {
-    const { client, link } = this.#dependencies;
+    const { client, link } = this.#parts;
     const { namespace = '', prefix = '' } = link.edge ?? {};
     const found = await client.query({ kind: 'mirror' }, EVENTUAL, TIMEOUT_MS);
     if (isFailure(found)) return found;
@@ -448,6 +467,7 @@ export class Follower {
         ? { cause: 'follow: this store has keys of its own' }
         : state;
     }
+    // When called from `prepareEdge`, no poll may have set the state yet.
     this.#state ??= state;
     if (state.role !== 'edge') return { cause: `follow: the role of this store is ${state.role}` };
     const [storedRange, configuredRange] = [
@@ -462,7 +482,7 @@ export class Follower {
 
   #setLocalProblem(problem: string): void {
     if (problem !== '' && this.#localProblem === '')
-      this.#dependencies.log.event('warn', `the mirror is not copying: ${problem}`);
+      this.#parts.log.event('warn', `the mirror is not copying: ${problem}`);
     this.#localProblem = problem;
   }
 }

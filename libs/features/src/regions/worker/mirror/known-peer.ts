@@ -1,8 +1,8 @@
 /**
  * A store that is not a primary records here what it last learned about its peer, the store of the
- * other region. The record is JSON, in a definition that mirrors do not copy. The record is valid
- * until the store follows another source or is set up again. The asynchronous functions throw
- * `FailureException`.
+ * other region. The store can still read the record after its promotion. The record is JSON, in a
+ * definition that mirrors do not copy. The record is valid until the store follows another source
+ * or is set up again. The asynchronous functions throw `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
@@ -65,10 +65,15 @@ export async function rememberDemotion(
 ): Promise<void> {
   const { role, cluster = '', lineage = 0, turn = 0 } = other;
   if (role !== 'demoted' || !runsEarlierRelease(other) || state.source !== cluster) return;
+  // A fingerprint identifies the history that was copied. An empty one marks a peer on an earlier
+  // release, which sends none.
   await rememberPeer(client, state, { cluster, lineage, turn, fingerprint: '' });
 }
 
-/** Identifies one unbroken sequence of revisions. */
+/**
+ * Identifies one unbroken sequence of revisions. `lineage` counts how often the store has started
+ * over, as by a restore.
+ */
 export function historyId(cluster: string, lineage: number): string {
   return `${cluster}/${lineage}`;
 }

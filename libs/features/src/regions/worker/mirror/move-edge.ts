@@ -24,9 +24,10 @@ export async function moveEdge(
   // allows the edge's keys to be overwritten by the new copy. The value of `isProtected` does not
   // matter here, because `follow` checks it only for standbys.
   const options = { discards: true, isProtected: true, timeoutMs: TIMEOUT_MS, ifReplaces, signal };
+  // `split` returns one peer for each configured address. Each must be closed.
   for (const peer of link.peer.split()) {
-    const done = await follow(client, { ...link, peer }, options).finally(() => peer.close());
-    if (!isFailure(done)) return true;
+    const result = await follow(client, { ...link, peer }, options).finally(() => peer.close());
+    if (!isFailure(result)) return true;
   }
   return false;
 }

@@ -9,33 +9,34 @@ import { ByteWriter } from '@kvstore/std';
 const PART_MAX = { bytes: 224 * 1024, items: 2_000 } as const;
 
 export class Parts {
-  readonly #parts: Uint8Array[] = [];
+  readonly #finishedParts: Uint8Array[] = [];
   #writer = new ByteWriter();
-  #items = 0;
-  #bytes = 0;
+  #itemsInCurrentPart = 0;
+  #finishedBytes = 0;
 
+  /** The size of all parts, including the unfinished one. */
   get bytes(): number {
-    return this.#bytes + this.#writer.length;
+    return this.#finishedBytes + this.#writer.length;
   }
 
   add(item: MirrorItem): void {
     const isFull = this.#writer.length + payloadBytesOf(item) > PART_MAX.bytes;
-    if (isFull || this.#items === PART_MAX.items) this.#endPart();
+    if (isFull || this.#itemsInCurrentPart === PART_MAX.items) this.#endPart();
     writeMirrorItem(this.#writer, item);
-    this.#items += 1;
+    this.#itemsInCurrentPart += 1;
   }
 
   finish(): readonly Uint8Array[] {
     this.#endPart();
-    return this.#parts;
+    return this.#finishedParts;
   }
 
   #endPart(): void {
-    if (this.#items === 0) return;
-    this.#bytes = this.bytes;
-    this.#parts.push(this.#writer.finish());
+    if (this.#itemsInCurrentPart === 0) return;
+    this.#finishedBytes = this.bytes;
+    this.#finishedParts.push(this.#writer.finish());
     this.#writer = new ByteWriter();
-    this.#items = 0;
+    this.#itemsInCurrentPart = 0;
   }
 }
 

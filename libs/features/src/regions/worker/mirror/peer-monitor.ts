@@ -1,7 +1,7 @@
 /**
- * Polls the other region's role. Demotes this store in two cases: it is a primary and the other
- * region was promoted in its place, or it is an empty store that was set up in place of a lost
- * region. Raises an alarm while neither region follows the other.
+ * Polls the role of the other region, the "peer". Demotes this store in two cases: it is a primary
+ * and the other region was promoted in its place, or it is an empty store that was set up in place
+ * of a lost region. Raises an alarm while neither region follows the other.
  *
  * `turn` is a counter that increases with every role change of a store. A "new store" has no keys,
  * and its `turn` is 0.
@@ -27,6 +27,7 @@ interface Parts {
   readonly client: MirrorClient;
   readonly link: MirrorLink;
   readonly log: EventLog;
+  /** Whether automatic failover is configured. The witness is the third store that decides a failover. */
   readonly hasWitness?: boolean;
 }
 
@@ -124,8 +125,10 @@ export class PeerMonitor {
    * Returns whether the peer was asked. Throws `FailureException`.
    */
   async checkBeforeStatus(state: MirrorState): Promise<boolean> {
+    // A promoted standby is a primary with a `source`: the cluster that it used to follow.
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
-    // The record of a peer on an earlier release has an empty fingerprint.
+    // `knownPeer` is this store's record of the peer. A peer on an earlier release leaves the
+    // record's fingerprint empty, so any other result means that there is no risk.
     if ((await knownPeer(this.#parts.client, state))?.fingerprint !== '') return false;
     await Promise.race([
       this.#startOrJoinCheck(state),
@@ -159,10 +162,10 @@ export class PeerMonitor {
 
   /**
    * Asks the peer for its status, and acts on the first case that applies:
-   * 1. The peer does not answer: this store is confirmed once all addresses have failed.
-   * 2. This store is new, and the peer was paired with another store: this store is demoted.
-   * 3. The peer has succeeded this store as the primary: this store yields.
-   * 4. Otherwise, the alarm is updated, and this store is confirmed (see `isConfirmed`).
+   *   1. The peer does not answer: this store is confirmed once all addresses have failed.
+   *   2. This store is new, and the peer was paired with another store: this store is demoted.
+   *   3. The peer has succeeded this store as the primary: this store yields.
+   *   4. Otherwise, the alarm is updated, and this store is confirmed (see `isConfirmed`).
    */
   async #checkPeer(state: MirrorState): Promise<void> {
     const { client, link } = this.#parts;
@@ -175,20 +178,24 @@ export class PeerMonitor {
     } else {
       this.#unansweredCount = 0;
       this.#isPeerUpgraded = !runsEarlierRelease(peerReply);
+      // If the peer is this store's former source, runs an earlier release and is now demoted,
+      // record its turn.
       await rememberDemotion(client, state, peerReply);
       const recreated = await this.#recreatedRegion(peerReply, state);
       if (recreated === 'own' && (await this.#demoteIfNew(state))) return;
-      const isPeerAlsoPrimary = isSecondPrimary(peerReply, state, clusterOf(client));
-      // `#yieldTo` steps down, and records that this store knows of the peer's promotion. A store
-      // that is already demoted calls it too, but only if neither region was recreated. Otherwise
-      // it could record an unrelated peer. If this store were later promoted by force, that record
-      // would make its promotion count as the later one, and the unrelated peer would step down.
-      const mayYield = isPeerAlsoPrimary && (recreated === undefined || state.role === 'primary');
+      const isPeerRivalPrimary = isRivalPrimary(peerReply, state, clusterOf(client));
+      // A primary may always yield to another primary. For a store that is already demoted,
+      // yielding only records that it knows of the peer's promotion.
+      //
+      // A demoted store must not record that if either region was recreated, because the peer is
+      // then unrelated. After a forced promotion of this store, the record would make the unrelated
+      // peer step down.
+      const mayYield = isPeerRivalPrimary && (recreated === undefined || state.role === 'primary');
       if (mayYield && (await this.#isSucceededBy(peerReply, state)))
         return this.#yieldTo(peerReply, state);
       // If the sinks could not be read, leave the alarm as it is. Two primaries can be detected
       // without the sinks.
-      if (recreated !== 'unknown' || isPeerAlsoPrimary)
+      if (recreated !== 'unknown' || isPeerRivalPrimary)
         this.#setAlarm(this.#alarmFor(peerReply, state, recreated), state);
     }
     this.#lastConfirmation = { turn: state.turn, askedMs };
@@ -222,8 +229,8 @@ export class PeerMonitor {
     if (this.#isActiveActive()) return undefined;
     const isEitherRecreated = recreated === 'own' || recreated === 'peer';
     if (state.role === 'primary' && peerReply.role === 'primary') {
-      const isPeerAlsoPrimary = isSecondPrimary(peerReply, state, clusterOf(this.#parts.client));
-      return isPeerAlsoPrimary || isEitherRecreated ? TWO_PRIMARIES : undefined;
+      const isPeerRivalPrimary = isRivalPrimary(peerReply, state, clusterOf(this.#parts.client));
+      return isPeerRivalPrimary || isEitherRecreated ? TWO_PRIMARIES : undefined;
     }
     // This store was set up in place of a lost primary. No alarm is needed here, because the peer,
     // which was that primary's standby, raises one.
@@ -260,10 +267,15 @@ export class PeerMonitor {
         this.#signal,
       ),
     );
+    // Only the current revision is needed from this query. It gives this store's generation.
     const { revision } = await ask(client, { kind: 'retention' });
     return !pair || (generation ?? 0) > generationOf(revision);
   }
 
+  /**
+   * Demotes this store in favour of the peer, and records that this store knows of the peer's
+   * promotion.
+   */
   async #yieldTo(peerReply: Status, state: MirrorState): Promise<void> {
     const { client, log } = this.#parts;
     const { cluster = '', lineage = 0, turn = 0 } = peerReply;
@@ -291,7 +303,11 @@ export class PeerMonitor {
   }
 }
 
-function isSecondPrimary(peerReply: Status, { turn }: MirrorState, cluster: string): boolean {
+/**
+ * Whether the peer is a different store that claims the primary role. This store's own role is not
+ * checked.
+ */
+function isRivalPrimary(peerReply: Status, { turn }: MirrorState, cluster: string): boolean {
   // Every store begins as a primary, so two stores whose roles have never changed are no conflict.
   const areRolesUnchanged = turn === 0 && (peerReply.turn ?? 0) === 0;
   return peerReply.role === 'primary' && !areRolesUnchanged && peerReply.cluster !== cluster;

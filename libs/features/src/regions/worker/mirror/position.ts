@@ -28,7 +28,10 @@ export interface Position {
  * in the copy.
  */
 export const END = '~';
-/** A whole position text, not a `place`, that asks for a new full copy. */
+/**
+ * The position text that asks for a new full copy. Unlike `END`, which is a value of `place`,
+ * `START` stands for the whole text.
+ */
 export const START = '';
 const TEXT = /^(\d{1,16})[.](\d{1,9})[.](\d{1,2})[.](|~|[a-z0-9._-]{0,63}\/[\w-]{0,1400})$/;
 
@@ -50,7 +53,8 @@ export function parsePosition(text: string): Position {
 
 /** The position at which a gateway resumes copying after it has claimed the mirror. */
 export function storedPosition({ cursor: revision, copy }: MirrorState): string {
-  // Unlike in `Position`, an empty `copy.place` means a full copy that has made no progress yet.
+  // `copy` is set during a full copy, and its `place` is empty until that copy has made progress.
+  // In a `Position`, an empty `place` would mean "no full copy", so use `START` instead.
   if (copy?.place === '') return START;
   return positionText({ revision, taken: 0, chunk: 0, place: copy?.place ?? '' });
 }

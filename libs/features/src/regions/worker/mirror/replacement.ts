@@ -49,5 +49,6 @@ export async function isNewStore(client: MirrorClient, { turn }: MirrorState): P
   // `turn` increases with every role change.
   if (turn > 0) return false;
   const page = await ask(client, { kind: 'namespaces', at: undefined, resumeAt: undefined });
+  // An empty page proves that there are no keys only if no further page follows.
   return page.namespaces.length === 0 && page.resumeAt === undefined;
 }

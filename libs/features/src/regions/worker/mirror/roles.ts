@@ -1,4 +1,10 @@
-/** Changes the role of a store. Each function is safe to retry, and returns failures as values. */
+/**
+ * Changes the role of a store. A primary accepts writes, and a demoted store refuses them. A
+ * standby or an edge is a mirror: it follows another store, which is its source. The peer is the
+ * other store that this one is configured to contact.
+ *
+ * Each function is safe to retry, and returns failures as values.
+ */
 import { randomInt } from 'node:crypto';
 import type { MirrorReadResponse } from '@kvstore/api';
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
@@ -116,7 +122,8 @@ export function follow(
   const { timeoutMs } = options;
   return catchFailure(async () => {
     const cluster = clusterOf(client);
-    // A page request that names no `source` returns no keys, and only identifies the peer.
+    // Ask the peer who it is. Without the field `source`, a page request returns no keys, and only
+    // identifies the peer.
     const fields = { mirror: cluster, only_namespace: edge?.namespace, prefix: edge?.prefix };
     const sourceInfo = orThrow(
       await peer.call<Partial<MirrorReadResponse>>(
@@ -128,7 +135,8 @@ export function follow(
       ),
     );
     const { source = '', lineage: sourceLineage = 0 } = sourceInfo;
-    // A store identifies itself by the first 13 hex digits of its cluster id.
+    // In the answer, `source` is the peer's id. A store identifies itself by the first 13 hex
+    // digits of its cluster id.
     if (!/^[\da-f]{13}$/.test(source)) refuse('The peer does not appear to be a KVStore.');
     if (options.ifReplaces !== undefined && options.ifReplaces !== sourceInfo.predecessor) {
       refuse('The peer has not replaced the source.');
@@ -156,7 +164,8 @@ export function follow(
       REVISIONS_APART;
     // `base` is where this store's revisions continue. A standby starts at the beginning of the
     // next generation. An edge must not share revisions with a standby or with another edge, so it
-    // starts at a random one of 512 offsets in the upper half of that generation.
+    // starts at a random offset: the generation is divided into 2^10 slots of 2^34 revisions, and
+    // the edge takes one of the upper 512.
     const base = revision(
       nextGenerationStart + (edge === undefined ? 0 : randomInt(2 ** 9, 2 ** 10) * 2 ** 34),
     );
@@ -219,6 +228,8 @@ async function isDemotedAndFullyCopied(
 ) {
   if (state.role !== 'demoted') return false;
   const statusOfPeer = orThrow(await peerStatus(peer, timeoutMs));
+  // `changedRevision` is this store's revision at its demotion. `copiedBy` returns the last
+  // revision of this store that the peer has, or undefined if that is unknown.
   return ((await copiedBy(client, statusOfPeer)) ?? -1) >= state.changedRevision;
 }
 

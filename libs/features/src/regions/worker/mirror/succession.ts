@@ -32,11 +32,14 @@ export function isSuccessor(region: Status, other: Status): boolean {
  * Whether `region` was promoted in the knowledge that `other` had become the primary. There are
  * three kinds of evidence, tested in this order:
  *   1. `region` has seen the current turn of `other`.
- *   2. `region` was a standby of `other`, and `other` has not been reinstated.
+ *   2. `region` was a standby of `other`, and `other` has not been reinstated (demoted and promoted
+ *      again).
  *   3. `region` had handed the primary role over to `other`.
  */
 function knewOf(region: Status, other: Status): boolean {
+  // Case 1. Without a recorded turn, the -1 makes the comparison false.
   if ((knownTurn(region, other) ?? -1) >= (other.turn ?? 0)) return true;
+  // Case 2.
   if (isSuccessor(region, other)) {
     if (!isReinstated(other)) return true;
     // `other` was reinstated, possibly after `region` stopped following it. If `region` runs an
@@ -45,14 +48,14 @@ function knewOf(region: Status, other: Status): boolean {
     return runsEarlierRelease(region) && (region.cursor ?? 0) > (other.changed_revision ?? 0);
   }
   // Case 3: a region that handed over in a planned switch knew of the other's promotion, even if it
-  // never saw the result. Two things must hold:
-  //   - `region` was demoted. This is so if `other.lost_from`, which a forced promotion sets, is
-  //     unset.
-  //   - `region` became the primary again afterwards: `other` has recorded a turn of `region`, and
-  //     the current turn is higher.
+  // never saw the result. Three things must hold:
+  //   - `other` is the successor of `region`.
+  //   - `region` was demoted for the switch. A forced promotion would have set `other.lost_from`.
+  //   - `region` became the primary again afterwards: its turn is above the one that `other`
+  //     recorded.
   //
-  // If `region` runs an earlier release, the second condition implies the first, because `other`
-  // records the turn of such a region only on seeing it demoted.
+  // If `region` runs an earlier release, `lost_from` is not needed. `other` records the turn of
+  // such a region only on seeing it demoted, so the third condition implies the second.
   const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
   const hasHandedOver = isSuccessor(other, region) && wasDemoted;
   const hasChangedRoleSince = (region.turn ?? 0) > (knownTurn(other, region) ?? Infinity);

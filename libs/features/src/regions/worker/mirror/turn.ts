@@ -93,7 +93,8 @@ export class Turn {
   #progress: Progress;
   /**
    * The revision of the source's access rules, and the digest of its settings (such as
-   * definitions), as last received in this turn. Both are sent with each request for a page.
+   * definitions), as last received in this turn. Both are sent with each request for a page, so
+   * that the source can omit rules and settings that have not changed.
    */
   #accessRevision = 0;
   #settingsDigest = '';
@@ -137,8 +138,9 @@ export class Turn {
   }
 
   /**
-   * Fetches and applies pages. The position `START` asks for a new full copy. A position that ends
-   * with `END` means that a full copy has read all keys.
+   * Fetches and applies pages. A position is a text that tells the source where to continue. The
+   * position `START` asks for a full copy: all of the source's keys, followed by its later changes.
+   * A position that ends with `END` means that a full copy has read all keys.
    */
   async #followSource(): Promise<void> {
     const { signal } = this.#abortController;
@@ -150,6 +152,8 @@ export class Turn {
       if (position.endsWith(END)) position = await this.#endFullCopy(position);
       const page = await (prefetched ?? this.#fetch(position, 0));
       if (signal.aborted) return;
+      // A failed fetch is retried within this turn, unless the store switches to another source. If
+      // the source no longer has the next changes, start over with a full copy.
       if (isFailure(page)) {
         const isGap = page.code === 'REVISION_COMPACTED';
         if (isGap) position = START;
@@ -246,6 +250,10 @@ export class Turn {
     return { ...page, askedAt };
   }
 
+  /**
+   * Applies the page's access rules, its keys and changes (`parts`, one step each) and its
+   * settings. Then stores the progress.
+   */
   async #apply(page: Page): Promise<void> {
     const { rules, parts = [], settings, more = false, drained = 0 } = page;
     if (rules !== undefined) await this.#applyItems([{ kind: 'access', document: bytesOf(rules) }]);
@@ -272,8 +280,8 @@ export class Turn {
     const unmatched = new Map(
       (await sharedDefinitions(this.#dependencies.client)).map((each) => [textOf(each.id), each]),
     );
-    // The filter also removes the source's definitions from the map above, which leaves those to
-    // delete.
+    // Find the items to write: new or changed definitions, and all other settings. Each definition
+    // of the source is also removed from `unmatched`, which leaves the definitions to delete.
     const changed = items.filter((item) => {
       if (item.kind !== 'definition') return true;
       const stored = unmatched.get(textOf(item.id));
@@ -289,8 +297,8 @@ export class Turn {
   }
 
   /**
-   * Deletes the keys that the full copy has not written. Returns the position of the changes that
-   * follow the full copy.
+   * Lists this store's namespaces, and sweeps each one: deletes the keys that the full copy has not
+   * written. Returns the position of the changes that follow the full copy.
    */
   async #endFullCopy(position: string): Promise<string> {
     let page: Partial<NamespacesResult> = {};
@@ -330,7 +338,10 @@ export class Turn {
     await this.#applyItems([this.#progress]);
   }
 
-  /** Resolves when these and all earlier steps are applied. */
+  /**
+   * Encodes the items into steps (`partsOf`) and writes them. Resolves when these and all earlier
+   * steps are applied.
+   */
   async #applyItems(items: readonly MirrorItem[]): Promise<void> {
     for (const encodedStep of partsOf(items)) await this.#startStep(encodedStep);
     await Promise.all(this.#inFlight.splice(0));

@@ -49,6 +49,8 @@ export async function differingSettings(
   readRules: (document: Uint8Array) => readonly Setting[],
   timeoutMs: number,
 ): Promise<string[]> {
+  // Ask for a page as a standby that does not follow the peer yet. Any number in `acknowledged`
+  // marks such a request as a dry run, which the peer answers with its settings and access rules.
   const fields = { mirror: clusterOf(client), acknowledged: 0, level: FEATURE_LEVEL };
   const { settings, rules = '' } = orThrow(
     await peer.call<Partial<MirrorReadResponse>>('GET', '/mirror/page', fields, timeoutMs),
@@ -70,6 +72,7 @@ export async function differingSettings(
   });
 }
 
+/** Converts an item of the settings, which is either a definition or the retention rule. */
 function settingOf(item: MirrorItem): Setting {
   if (item.kind !== 'definition') return ['history retention rule', JSON.stringify(item)];
   const name = DEFINITION_KINDS.describe(item.id).replace(/^the /, '');

@@ -21,6 +21,7 @@ import {
 import { holdName } from '../../../feed/apply/index.ts';
 import { catchFailure, type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
 
+/** A hold is a pull sink over all keys of all namespaces, without a snapshot. */
 const SETTINGS: Sink['settings'] = {
   namespace: '',
   prefix: '',
@@ -44,18 +45,18 @@ export async function hold(
   standby: Standby,
   revision: Revision,
 ): Promise<void> {
-  const before = await findHold(client, standby);
-  const isHeld = before?.mode === 'active' && before.cursor.revision >= revision;
-  if (isHeld && isDeepStrictEqual(before.contact, standby.contact)) {
-    // This write only refreshes the time of the last contact. Its failure, as on a full disk, must
-    // not stop the copy.
-    if (isContactDue(before, client.logTimeMs))
-      await catchFailure(() => storeHold(client, standby, before));
+  const existingHold = await findHold(client, standby);
+  const isHeld = existingHold?.mode === 'active' && existingHold.cursor.revision >= revision;
+  if (isHeld && isDeepStrictEqual(existingHold.contact, standby.contact)) {
+    // Neither the cursor nor the standby's state has changed, so this write only refreshes the time
+    // of the last contact. Its failure, as on a full disk, must not stop the copy.
+    if (isContactDue(existingHold, client.logTimeMs))
+      await catchFailure(() => storeHold(client, standby, existingHold));
     return;
   }
   await storeHold(client, standby, {
     mode: 'active',
-    cursor: isHeld ? before.cursor : cursorAfter(revision),
+    cursor: isHeld ? existingHold.cursor : cursorAfter(revision),
   });
 }
 

@@ -1,5 +1,8 @@
 /**
- * Builds one page for a mirror: the keys of a full copy, or the changes after that copy.
+ * Builds one page for a mirror: the keys of a full copy, or the changes after that copy. A page is
+ * a list of items. Besides puts, deletions and chunks of large values, there are markers: 'copy'
+ * begins a full copy, 'copied' reports its progress, and 'commit' says that all revisions up to a
+ * given one are complete.
  *
  * A page may end within a revision or a large value, so a `Position` has four fields:
  *   revision  the last revision that was read completely, or the revision of the full copy
@@ -31,8 +34,8 @@ export interface Range {
  */
 const PAGE_BYTES = { edge: 512 * 1024, standby: 4 * 1024 * 1024 } as const;
 /** The most bytes that one read adds to a page. */
-const STEP_BYTES = Limits.entryBytesMax;
-const PAGE_MS = 1_000;
+const READ_BYTES_MAX = Limits.entryBytesMax;
+const PAGE_READ_MS_MAX = 1_000;
 /**
  * How long a read waits for a change if there is none. An idle mirror learns that it is up to date
  * only this often.
@@ -46,13 +49,14 @@ const KEY_READ_LIMITS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 export class PageReader {
+  /** The encoded items of the page. */
   readonly parts = new Parts();
   readonly #client: MirrorClient;
   /** The page's memory reservation. `fits` extends the reservation if that is possible without waiting. */
   readonly #reservation: PageRoom;
   readonly #namespace: string;
   readonly #prefix: Uint8Array;
-  readonly #endMs = performance.now() + PAGE_MS;
+  readonly #endMs = performance.now() + PAGE_READ_MS_MAX;
   /** The last revision that a 'commit' item has reported to the mirror as complete. */
   #lastReportedRevision = 0;
   /**
@@ -87,17 +91,21 @@ export class PageReader {
     if (position.place === END) return position;
     // Reserve memory for the page only if there is something to read. A mirror that has caught up
     // merely waits for a change, and should hold no memory meanwhile.
-    if (!isDone()) await this.#reservation.reserve(2 * STEP_BYTES);
+    if (!isDone()) await this.#reservation.reserve(2 * READ_BYTES_MAX);
     do position = await (isCopy ? this.#readKeys(position) : this.#readChanges(position));
     while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
     this.#reservation.finish(this.parts.bytes);
     return position;
   }
 
+  /**
+   * Whether the page has reached its size limit, or there is no memory for another read. Otherwise
+   * that memory is reserved as a side effect. Only a standby reads all namespaces.
+   */
   get #isFull(): boolean {
     const { bytes } = this.parts;
     const bytesMax = this.#namespace === '' ? PAGE_BYTES.standby : PAGE_BYTES.edge;
-    return bytes >= bytesMax || !this.#reservation.fits(bytes + STEP_BYTES);
+    return bytes >= bytesMax || !this.#reservation.fits(bytes + READ_BYTES_MAX);
   }
 
   /**
@@ -108,9 +116,11 @@ export class PageReader {
   async #readChanges(from: Position): Promise<Position> {
     const result = await this.#fetchChanges(from);
     if (result === undefined) return from;
-    const bytes = Math.min(STEP_BYTES, inlineBytesOf(result.changes));
+    const bytes = Math.min(READ_BYTES_MAX, inlineBytesOf(result.changes));
     if (!this.#reservation.fits(this.parts.bytes + bytes)) return from;
     // `revision` is the revision being read, whereas a `Position` names the complete one before it.
+    // `chunk` can be above 0 only for the first change, if the previous page ended within its
+    // value.
     let [revision, { taken, chunk }] = [from.revision + 1, from];
     for (const change of result.changes) {
       const { modRevision } = change.record;
@@ -205,6 +215,7 @@ export class PageReader {
       resumeAt: undefined,
       ...KEY_READ_LIMITS,
     });
+    // Only the first value can resume at a later chunk. The following values begin at chunk 0.
     let { chunk } = from;
     for (const { key, record } of entries) {
       if (record === undefined || record.lease !== undefined) continue;
@@ -215,6 +226,8 @@ export class PageReader {
       if (record.chunks !== undefined) recordProgress(placeOf(namespace, key));
       chunk = 0;
     }
+    // Without `resumeAt`, this namespace is finished. That ends the copy of a single namespace. A
+    // copy of all namespaces looks for the next one in the next call.
     const isCopyComplete = resumeAt === undefined && this.#namespace !== '';
     return recordProgress(isCopyComplete ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
   }
@@ -257,6 +270,7 @@ function isExpiry(record: StoredRecord): boolean {
   return record.kind === 'tombstone' && record.cause === 'expire';
 }
 
+/** Encodes the namespace and key at which a full copy continues. */
 function placeOf(namespace: string, key: Uint8Array): string {
   return `${namespace}/${Buffer.from(key).toString('base64url')}`;
 }

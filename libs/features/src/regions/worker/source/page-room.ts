@@ -8,7 +8,7 @@ import type { AnswerMemory } from '@kvstore/service';
 import type { StoredRecord } from '@kvstore/state-machine';
 
 /** Bytes of memory per byte of a page, which is held both in binary and as base64 text. */
-const COPIES = 2.5;
+const MEMORY_PER_PAGE_BYTE = 2.5;
 /** The estimated size of a change's attributes, excluding tags. */
 const CHANGE_BYTES = 64;
 
@@ -60,8 +60,12 @@ export class PageRoom {
     this.#memory.finishGrowing();
   }
 
+  /**
+   * Returns how much more memory a page of this size needs. The result is negative if too much is
+   * reserved, in which case `finish` gives the excess back.
+   */
   #unreservedBytes(pageBytes: number): number {
-    return Math.ceil(pageBytes * COPIES) - this.#memory.bytes;
+    return Math.ceil(pageBytes * MEMORY_PER_PAGE_BYTE) - this.#memory.bytes;
   }
 }
 

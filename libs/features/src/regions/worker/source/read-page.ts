@@ -1,6 +1,7 @@
 /**
- * Serves `MirrorRead`, by which a mirror pulls pages from its source, which is this store. The
- * caller checks permissions.
+ * Serves `MirrorRead`, by which a mirror pulls pages from its source, which is this store. A mirror
+ * is a standby, which copies everything, or an edge, which copies one prefix. The caller checks
+ * permissions.
  *
  * Each request has a position: the revision that the mirror has reached, and a `place`. During a
  * full copy, `place` says where the copy continues. Otherwise it is empty.
@@ -49,14 +50,14 @@ const START_OVER_REMEDY =
   'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
 
 /**
- * Answers one request of a mirror, which is a standby (it copies everything) or an edge (one
- * prefix). The steps:
+ * Answers one request of a mirror. The steps:
  *   1. Check that this store is the expected source, and has not lost writes (a rollback).
  *   2. For a standby, update the hold: the sink that retains history for it.
  *   3. Read the page.
  *   4. Check the source again. For a standby, add the settings and access rules that have changed.
  *
- * `owner` becomes the owner of the hold. Throws `FailureException`.
+ * `owner` becomes the owner of the hold, and `room` reserves memory for the page. Throws
+ * `FailureException`.
  */
 export async function readPage(
   client: MirrorClient,
@@ -80,6 +81,7 @@ export async function readPage(
   // A mirror that does not follow any store yet leaves `source` empty.
   if (request.source === '')
     return { ...sourceFields, ...(await handshakeReply(client, request, state, isStandby)) };
+  // The details of the requester that are stored in its hold, if it is a standby.
   const contact = { lineage: state.lineage, level: request.level };
   const standby = { cluster: request.mirror, owner, contact };
   const reader = new PageReader(client, range, room);
@@ -87,15 +89,15 @@ export async function readPage(
   const from = startsCopy
     ? reader.beginCopy(await revisionForNewCopy(client, state, currentRevision))
     : parsePosition(request.position);
-  const proof = await proofOfRollback(client, request, from.revision, currentRevision);
-  if (proof !== undefined) {
+  const rollbackProof = await proofOfRollback(client, request, from.revision, currentRevision);
+  if (rollbackProof !== undefined) {
     // Recording a rollback pauses this store's sinks, so it is done only for a standby. An edge
     // needs only read permission, and that must not be enough to pause sinks.
     const extra = isStandby
       ? { common_revision: await recordRollback(client, standby, currentRevision) }
       : {};
     throw new FailureException(
-      failure('CONDITION_FAILED', `${proof} ${START_OVER_REMEDY}`, { extra }),
+      failure('CONDITION_FAILED', `${rollbackProof} ${START_OVER_REMEDY}`, { extra }),
     );
   }
   const isDemoted = state.role === 'demoted';
@@ -110,10 +112,14 @@ export async function readPage(
   if (isStandby && revisionToHold !== undefined) {
     await hold(client, standby, Math.min(revisionToHold, currentRevision) as Revision);
   }
+  // `read` collects the page's items in `reader.parts`, and returns the position after them.
   const next = await reader.read(from, currentRevision);
+  // An edge of a demoted store always gets `more`, so that it never considers itself up to date
+  // (invariant 3).
   const more = isEdgeOfDemoted || next.place !== '' || next.revision < currentRevision;
   // The settings are the retention rule and the definitions. They are checked for changes only when
-  // the standby has caught up, and normally only along with an update of the hold.
+  // the standby has caught up, and only along with an update of the hold. A demoted store does not
+  // wait for such an update, because `drained` below depends on the check.
   const checksSettings = isStandby && !more && (isDemoted || revisionToHold !== undefined);
   const definitions = checksSettings ? await sharedDefinitions(client) : [];
   // A standby builds an index without checking the keys against it. So send an index only once its
@@ -213,6 +219,7 @@ async function predecessorOf(
 
 async function accessRulesOf(client: MirrorClient): Promise<Page> {
   const { revision, document } = await ask(client, { kind: 'access' });
+  // Revision 0 means that the store has no access rules.
   return revision === 0 ? {} : { access: revision, rules: base64(document) };
 }
 
