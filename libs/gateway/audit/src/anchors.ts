@@ -41,6 +41,10 @@ export const GATEWAYS_MAX = 64;
 export class Anchors {
   readonly #gateway: string;
   readonly #store: AnchorStore;
+  /**
+   * This gateway's anchors as of the last `save`, oldest first. They are written again if the store
+   * has lost them.
+   */
   #known: readonly Anchor[] = [];
 
   constructor(gateway: string, store: AnchorStore) {
@@ -69,14 +73,15 @@ export class Anchors {
  * `CHAINS_MAX`.
  */
 function merged(earlier: readonly Anchor[], running: readonly Anchor[]): readonly Anchor[] {
-  const furthest = new Map<string, Anchor>();
+  const highestByChain = new Map<string, Anchor>();
   for (const anchor of earlier) {
-    const other = furthest.get(anchor.chain) ?? anchor;
-    furthest.delete(anchor.chain);
-    furthest.set(anchor.chain, other.seq > anchor.seq ? other : anchor);
+    const other = highestByChain.get(anchor.chain) ?? anchor;
+    // Delete first, so that `set` moves the chain to the end of the map's order.
+    highestByChain.delete(anchor.chain);
+    highestByChain.set(anchor.chain, other.seq > anchor.seq ? other : anchor);
   }
-  for (const { chain } of running) furthest.delete(chain);
-  return [...furthest.values(), ...running].slice(-CHAINS_MAX);
+  for (const { chain } of running) highestByChain.delete(chain);
+  return [...highestByChain.values(), ...running].slice(-CHAINS_MAX);
 }
 
 /**

@@ -41,9 +41,11 @@ export class Chainer {
     if (entries.length < THREAD_ENTRIES_MIN) {
       return chainRecords(this.#key, this.#name, after, entries);
     }
-    const worker = (this.#worker ??= this.#start());
+    const worker = (this.#worker ??= this.#startWorker());
     const task: ChainTask = { after, entries: entries.join('\n') };
     worker.postMessage(task, []);
+    // The next message answers this task. Calls cannot overlap, because each batch continues from
+    // the result of the previous one.
     const [chained] = (await once(worker, 'message')) as [Chained];
     return chained;
   }
@@ -52,7 +54,7 @@ export class Chainer {
     await this.#worker?.terminate();
   }
 
-  #start(): Worker {
+  #startWorker(): Worker {
     const isSource = import.meta.url.endsWith('.ts');
     const program = new URL(`./chain-worker.${isSource ? 'ts' : 'js'}`, import.meta.url);
     const workerData: ChainerData = { secret: this.#key.secret, name: this.#name };

@@ -20,11 +20,15 @@ interface Parts extends Pick<AuditLogOptions, 'gateway' | 'store' | 'metrics' | 
   readonly clusterSecret: Uint8Array;
 }
 
+/** The time limit for a destination to accept a record that a caller waits for. */
 const WAIT_MS = 1_000;
 /** Errors of a full disk do not prevent startup: the gateway writes its records once the disk has room. */
 const DISK_FULL: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 'DISK_FULL']);
 
-/** Throws `StartError`. Servers are not contacted before `start`. */
+/**
+ * Throws `StartError`. Only file destinations are tested here. Remote ones are not contacted before
+ * `AuditLog.start`.
+ */
 export async function openAuditLog(config: AuditConfig, parts: Parts): Promise<AuditLog> {
   const { auditEvents: events, auditDestinations: list = [], auditAnchorInterval } = config;
   const destinations = configuredDestinations(list, {

@@ -56,7 +56,7 @@ interface SignedRecord extends ChainName {
   readonly mac: string;
   /**
    * Set only on `open` records, which a gateway writes whenever it opens a file: the size of the
-   * file before this record.
+   * file before this record. The checks below recognise an `open` record by this field.
    */
   readonly offset?: number;
   /**
@@ -105,7 +105,7 @@ export async function verifyFiles(
 class Verifier {
   readonly #keys: ReadonlyMap<string, AuditKey>;
   readonly #anchors: ReadonlyMap<string, Anchor>;
-  readonly #runs: Run[] = [];
+  readonly #allRuns: Run[] = [];
   readonly #droppedByChain = new Map<string, number>();
   readonly #unknownKeyIds = new Set<string>();
   readonly #faults: string[] = [];
@@ -118,6 +118,7 @@ class Verifier {
   }
 
   async read({ name, lines }: AuditFile): Promise<void> {
+    // The latest run of each chain in this file, by chain id.
     const runs = new Map<string, Run>();
     let previousRecord: SignedRecord | undefined;
     /**
@@ -144,9 +145,13 @@ class Verifier {
     if (incompletePlace !== undefined) this.#reportIncomplete(incompletePlace, 'incomplete');
   }
 
+  /**
+   * Runs the checks that need all files: of each run, of each chain, of each series of chains, and
+   * for missing gateways.
+   */
   finish(gateways: readonly string[] | undefined): Verdict {
-    for (const run of this.#runs) this.#checkStepBack(run);
-    const byChain = Map.groupBy(this.#runs, ({ first }) => first.chain);
+    for (const run of this.#allRuns) this.#checkStepBack(run);
+    const byChain = Map.groupBy(this.#allRuns, ({ first }) => first.chain);
     const chains = [...byChain.values()]
       .map((runs) => this.#joinRuns(runs))
       .sort((a, b) => a.from.localeCompare(b.from));
@@ -166,6 +171,7 @@ class Verifier {
     const text = line.slice(Math.max(line.indexOf(RECORD_START), 0));
     const [, chain = '', end = '', mac] = RECORD_END.exec(text) ?? [];
     if (mac === undefined) {
+      // The second test covers a line that was cut within `RECORD_START` itself.
       const startsLikeRecord = line.startsWith(RECORD_START) || RECORD_START.startsWith(line);
       if (startsLikeRecord && !isJson(line)) return 'incomplete';
       return this.#addFault(`${place}: this is not an audit record`);
@@ -250,7 +256,7 @@ class Verifier {
     const stepsBackFrom = run !== undefined && seq <= run.last.seq ? run.last.seq : undefined;
     const next = { place, first: record, last: record, stepsBackFrom };
     runs.set(chain, next);
-    this.#runs.push(next);
+    this.#allRuns.push(next);
   }
 
   /**
@@ -272,6 +278,7 @@ class Verifier {
       Run,
       ...Run[],
     ];
+    // The record with the highest number so far. Each further run should begin right after it.
     let end = oldest.last;
     for (const { place, first, last } of others) {
       if (first.seq > end.seq + 1) {
@@ -279,9 +286,9 @@ class Verifier {
           `${place}: missing before this one: ${recordsText(end.seq + 1, first.seq - 1)}`,
         );
       } else if (first.seq <= end.seq) {
-        const twice = `${place}: record ${first.seq} appears twice`;
-        if (isFileDestination(first)) this.#addFault(twice);
-        else this.#addNote(twice);
+        const duplicateText = `${place}: record ${first.seq} appears twice`;
+        if (isFileDestination(first)) this.#addFault(duplicateText);
+        else this.#addNote(duplicateText);
       } else if (isFileDestination(first) && first.offset === undefined) {
         // The numbers fit, but a chain may continue in another file only with an `open` record.
         this.#addFault(`${place}: record ${first.seq} was moved here`);
@@ -298,6 +305,8 @@ class Verifier {
       seq: first,
       previous: previousFileFate,
     } = oldest.first;
+    // A missing beginning is normally put down to rotation, but not if the gateway saw another
+    // program delete or truncate the file.
     if (previousFileFate !== undefined && first > 1) {
       this.#addFault(
         `${oldest.place}: the file before this one was ${previousFileFate} while ${gateway} wrote it. Missing: ${recordsText(1, first - 1)}`,
@@ -392,6 +401,7 @@ function isFileDestination({ destination }: ChainName): boolean {
   return destination.startsWith('file');
 }
 
+/** The key that groups the chains of one gateway and destination. */
 function seriesOf({ gateway, destination }: ChainName): string {
   return `${gateway} ${destination}`;
 }

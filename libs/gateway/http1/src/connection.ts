@@ -51,7 +51,7 @@ export interface ConnectionOwner {
 type State = 'open' | 'leaving' | 'ending' | 'gone';
 
 /** Response bodies up to this size are sent in one write with their heads, and with other responses. */
-const JOINED_BYTES_MAX = 8 * 1024;
+const JOINED_BODY_BYTES_MAX = 8 * 1024;
 /**
  * How long a connection stays open after `refuse` has sent an error response. Closing immediately
  * could reset the connection before the peer has read the error.
@@ -68,7 +68,7 @@ export class Http1Connection implements AnswerSink {
   readonly socket: Socket;
   readonly #owner: ConnectionOwner;
   #state: State = 'open';
-  /** The oldest and newest requests whose responses have not been written yet. */
+  /** The ends of a list, linked by `next`, of the requests whose responses have not been written yet. */
   #oldestRequest: Http1Request | undefined;
   #newestRequest: Http1Request | undefined;
   #unwrittenResponses = 0;
@@ -81,8 +81,9 @@ export class Http1Connection implements AnswerSink {
    */
   #expectedRequestBytes = 0;
   #partialHeadReads = 0;
-  #output = '';
+  #bufferedOutput = '';
   #isFlushScheduled = false;
+  /** Set by `drain()`. Unrelated to the socket's 'drain' event. */
   #draining = false;
   #peerEnded = false;
   #hasReceivedData = false;
@@ -120,9 +121,9 @@ export class Http1Connection implements AnswerSink {
     this.#isFlushScheduled = false;
     if (this.#state === 'gone') return;
     this.#lastActivityMs = nowMs;
-    if (this.#output !== '') {
-      this.socket.write(this.#output, 'latin1');
-      this.#output = '';
+    if (this.#bufferedOutput !== '') {
+      this.socket.write(this.#bufferedOutput, 'latin1');
+      this.#bufferedOutput = '';
     }
     if (this.#state === 'ending') this.socket.destroySoon();
     else this.#resumePendingWork();
@@ -154,6 +155,10 @@ export class Http1Connection implements AnswerSink {
 
   // --- requests -----------------------------------------------------------------------------------
 
+  /**
+   * Parses a chunk at once, unless it continues an incomplete request. Such chunks are collected up
+   * to the expected size. A request that arrives in too many chunks starts the handover.
+   */
   readonly #onData = (chunk: Buffer): void => {
     if (this.#state === 'ending') return;
     assert(this.#state === 'open', 'a paused socket gave data');
@@ -181,7 +186,13 @@ export class Http1Connection implements AnswerSink {
     return bytes;
   }
 
-  /** Parses and dispatches all complete requests in `bytes`. */
+  /**
+   * Parses and dispatches the requests in `bytes`. Stops at the first request that cannot be
+   * dispatched:
+   *   - An incomplete request is kept until more bytes arrive.
+   *   - A request that has to wait is put back into the socket, which is paused.
+   *   - An unusual request starts the handover.
+   */
   #parseRequests(bytes: Buffer): void {
     const { head } = this.#owner;
     let at = 0;
@@ -247,7 +258,7 @@ export class Http1Connection implements AnswerSink {
   get #isAtLimit(): boolean {
     const { pipelineMax, outputBytesMax } = this.#owner.limits;
     if (this.#unwrittenResponses >= pipelineMax) return true;
-    return this.#output.length + this.socket.writableLength > outputBytesMax;
+    return this.#bufferedOutput.length + this.socket.writableLength > outputBytesMax;
   }
 
   /**
@@ -308,9 +319,9 @@ export class Http1Connection implements AnswerSink {
   #writeResponse({ head, payload }: Http1Request): void {
     const isFinalResponse = this.#draining && this.#state === 'open' && this.#hasNoRequests;
     if (isFinalResponse) this.#state = 'ending';
-    const text = this.#output + head + this.#owner.headEnding(isFinalResponse);
-    if (typeof payload === 'string') this.#output = text + payload;
-    else if (payload.length <= JOINED_BYTES_MAX) this.#output = text + latin1(payload);
+    const text = this.#bufferedOutput + head + this.#owner.headEnding(isFinalResponse);
+    if (typeof payload === 'string') this.#bufferedOutput = text + payload;
+    else if (payload.length <= JOINED_BODY_BYTES_MAX) this.#bufferedOutput = text + latin1(payload);
     else this.#writeSeparately(text, payload);
     this.#scheduleFlush();
   }
@@ -320,8 +331,11 @@ export class Http1Connection implements AnswerSink {
     { parts, onDone, onError }: AnswerParts,
   ): Promise<void> {
     if (this.#state !== 'gone') {
-      this.socket.write(this.#output + request.head + this.#owner.headEnding(false), 'latin1');
-      this.#output = '';
+      this.socket.write(
+        this.#bufferedOutput + request.head + this.#owner.headEnding(false),
+        'latin1',
+      );
+      this.#bufferedOutput = '';
     }
     try {
       for await (const piece of parts) {
@@ -365,7 +379,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   #writeSeparately(text: string, payload: Uint8Array): void {
-    this.#output = '';
+    this.#bufferedOutput = '';
     this.socket.cork();
     this.socket.write(text, 'latin1');
     this.socket.write(payload);
@@ -373,14 +387,14 @@ export class Http1Connection implements AnswerSink {
   }
 
   /**
-   * Resumes the work that was waiting for responses to be written or for the socket to drain. A
-   * paused, open connection reads again once it is below its limits. A pending handover or close
-   * takes place once all responses are written.
+   * Resumes the work that was waiting for responses to be written or for the socket to become
+   * writable. A paused, open connection reads again once it is below its limits. A pending handover
+   * or close takes place once all responses are written.
    */
   #resumePendingWork(): void {
     if (this.#state === 'open' && this.#isPaused) {
       if (!this.#isAtLimit) this.socket.resume();
-    } else if (this.#unwrittenResponses > 0 || this.#output !== '') return;
+    } else if (this.#unwrittenResponses > 0 || this.#bufferedOutput !== '') return;
     else if (this.#state === 'leaving') this.#handOver();
     else if (this.#peerEnded) this.#endAfterPeerEnded();
     else if (this.#draining && this.#hasNoRequests) this.#end();
@@ -394,7 +408,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   get #isIdle(): boolean {
-    return this.#hasNoRequests && this.#output === '';
+    return this.#hasNoRequests && this.#bufferedOutput === '';
   }
 
   /** Starts the handover to the `node:http` server, which will read `unread` first. */

@@ -42,13 +42,14 @@ function parse(text: string): unknown {
 }
 
 /**
- * Returns the public part of a signing key. Keys with another purpose or an unknown type are
- * skipped, as RFC 7517 specifies.
+ * Returns the public part of a signing key, as a list of one. Returns an empty list for a short RSA
+ * key, and, as RFC 7517 specifies, for a key with another purpose or an unknown type.
  */
 function usableKey(jwk: unknown): readonly JWK[] {
   if (!isRecord(jwk) || (jwk['use'] ?? 'sig') !== 'sig') return [];
   try {
     const key = createPublicKey({ key: jwk, format: 'jwk' });
+    // Only RSA keys have a modulus. The default lets other keys pass.
     const { modulusLength = RSA_BITS_MIN } = key.asymmetricKeyDetails ?? {};
     if (modulusLength < RSA_BITS_MIN) return [];
     // EdDSA and Ed25519 name the same algorithm (RFC 9864). `alg` is dropped from such a key, so

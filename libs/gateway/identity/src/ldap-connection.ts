@@ -52,6 +52,8 @@ export async function withConnection<Result>(
     port,
     ...checkedDialOptions({ isLocal: security === 'none' }),
   });
+  // The empty listener keeps a socket error from crashing the process. The error still fails the
+  // pending `once` or LDAP request.
   let socket = plain.on('error', () => undefined);
   try {
     await once(plain, 'connect', { signal });

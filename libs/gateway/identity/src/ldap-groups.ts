@@ -35,6 +35,10 @@ export async function groupsAmong(
   }
 }
 
+/**
+ * First finds the user's entry, to learn its DN. Then searches each group's own entry with a filter
+ * that matches only if the group lists the user.
+ */
 async function findGroups(
   client: Client,
   { base, scope, attribute, value }: UserEntry,
@@ -69,6 +73,7 @@ async function findGroups(
 
 type Search = NonNullable<Parameters<Client['search']>[1]>;
 
+/** Returns at most two entries, which is enough to tell whether a match is unique. */
 async function search(client: Client, base: string, options: Search): Promise<readonly Entry[]> {
   try {
     return (await client.search(base, { ...options, sizeLimit: 2 })).searchEntries;

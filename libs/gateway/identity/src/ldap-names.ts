@@ -1,4 +1,7 @@
-/** Builds the name with which a user binds to LDAP: a DN, or an Active Directory logon name. */
+/**
+ * Builds the name with which a user binds to LDAP: a DN, or an Active Directory logon name. A logon
+ * name is either a principal name (`ada@example.org`) or a down-level name (`EXAMPLE\ada`).
+ */
 import { StartError } from '@kvstore/lifecycle';
 
 const PLACEHOLDER = '{username}';
@@ -10,6 +13,10 @@ const DOWN_LEVEL_NAME = /^[\w.-]+\\\{username\}$/;
  */
 const NOT_IN_LOGON_NAMES = /["/\\[\]:;|=,+*?<>@]/;
 
+/**
+ * Captures the attribute and the value of the DN component that has the placeholder, such as
+ * `uid={username}`.
+ */
 const ATTRIBUTE_WITH_PLACEHOLDER = /([\w-]+)=([^,+=]*\{username\}[^,+]*)/;
 
 export interface NamingAttribute {

@@ -30,6 +30,7 @@ export class PasswordChecks {
 
   /** `hash` is undefined for an unknown user. The check then takes as long as for a wrong password. */
   check(username: string, password: string, hash: string | undefined): Promise<boolean | Failure> {
+    // Concurrent checks with the same `[password, hash]` share one result.
     return this.#checks.check(username, [password, hash], async () => {
       const fits = await this.#verify(password, hash ?? DUMMY_HASH);
       return fits && hash !== undefined;

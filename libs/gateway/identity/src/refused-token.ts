@@ -27,6 +27,10 @@ const CAUSES: ReadonlyMap<string | undefined, string> = new Map([
   ['ERR_JWS_SIGNATURE_VERIFICATION_FAILED', 'the signature of the token is wrong'],
 ]);
 
+/**
+ * Messages, keyed by the claim that failed validation. An expired token has an error code of its
+ * own, so `exp` here means that the claim is missing or invalid.
+ */
 const CLAIMS: ReadonlyMap<unknown, string> = new Map([
   ['iss', 'the token is from another issuer'],
   ['exp', 'the token does not say when it expires'],

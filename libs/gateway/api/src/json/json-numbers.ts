@@ -3,6 +3,7 @@ import { literal, LITERAL_SLACK_BYTES, putLiteral } from '../literal.ts';
 import { isoTime } from './iso-time.ts';
 
 export const INT_BYTES_MAX = String(Number.MIN_SAFE_INTEGER).length;
+/** Includes slack, because `putLiteral` writes whole words and may run past the end of the text. */
 export const TIME_BYTES_MAX = '"+000000-00-00T00:00:00.000Z"'.length + LITERAL_SLACK_BYTES;
 
 const INT32_MAX = 0x7fff_ffff;
@@ -10,7 +11,7 @@ const DAY_MS = 86_400_000;
 /** From then on, years have more than four digits. */
 const YEAR_10000_MS = Date.UTC(10_000, 0);
 const ZERO = 0x30;
-const TIME = literal('"0000-00-00T00:00:00.000Z"');
+const TIME_TEMPLATE = literal('"0000-00-00T00:00:00.000Z"');
 /** The two ASCII digits of each number below 100, with the first digit in the low byte. */
 const PAIRS = Uint16Array.from(
   { length: 100 },
@@ -34,13 +35,13 @@ export function putInt(view: DataView, at: number, value: number): number {
 export function putTime(view: DataView, at: number, timeMs: number): number {
   if (timeMs < 0 || timeMs >= YEAR_10000_MS) return putAscii(view, at, `"${isoTime(timeMs)}"`);
   // Write the template, and then overwrite its zeros.
-  const end = putLiteral(view, at, TIME);
+  const end = putLiteral(view, at, TIME_TEMPLATE);
   const day = (timeMs / DAY_MS) | 0;
-  const ms = (timeMs - day * DAY_MS) | 0;
-  const seconds = (ms / 1_000) | 0;
+  const msOfDay = (timeMs - day * DAY_MS) | 0;
+  const seconds = (msOfDay / 1_000) | 0;
   const minutes = (seconds / 60) | 0;
   const hours = (minutes / 60) | 0;
-  const tenths = (ms / 100) | 0;
+  const tenths = (msOfDay / 100) | 0;
   const date = dateOf(day);
   putPair(view, at + 1, date >> 24);
   putPair(view, at + 3, (date >> 16) & 0xff);
@@ -49,8 +50,9 @@ export function putTime(view: DataView, at: number, timeMs: number): number {
   putPair(view, at + 12, hours);
   putPair(view, at + 15, minutes - 60 * hours);
   putPair(view, at + 18, seconds - 60 * minutes);
+  // The three digits of the milliseconds are written as one digit (tenths of a second) and a pair.
   view.setUint8(at + 21, ZERO + tenths - 10 * seconds);
-  putPair(view, at + 22, ms - 100 * tenths);
+  putPair(view, at + 22, msOfDay - 100 * tenths);
   return end;
 }
 

@@ -1,6 +1,7 @@
 /** Checks and measures a JSON text (RFC 8259) without building its tree. */
 
 const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+/** A run of any characters except control characters, the quote and the backslash. */
 const UNESCAPED = /[ !#-[\]-\uffff]*/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 const SPACE = /[ \t\n\r]*/y;
@@ -24,7 +25,8 @@ function closingQuote(text: string, start: number): number {
   for (let at = text.indexOf('"', start + 1); at !== -1; at = text.indexOf('"', at + 1)) {
     let before = at - 1;
     while (text.charCodeAt(before) === BACKSLASH) before--;
-    // A quote ends the string if an even number of backslashes precedes it.
+    // A quote ends the string if an even number of backslashes precedes it. `at - before` is that
+    // number plus one.
     if ((at - before) % 2 === 1) return at;
   }
   return text.length;
@@ -75,6 +77,7 @@ class SyntaxCheck {
     this.#at++;
   }
 
+  /** Skips whitespace, and returns the next character without consuming it. */
   #peek(): string | undefined {
     if (this.#text.charCodeAt(this.#at) <= 0x20) this.#consumePattern(SPACE);
     return this.#text[this.#at];

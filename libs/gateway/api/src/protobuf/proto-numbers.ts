@@ -6,12 +6,16 @@
 export const VARINT = 0;
 export const BYTES = 2;
 export const VARINT_BYTES_MAX = 10;
+/** A length byte, then two fields, each with a tag byte and a varint. */
 export const TIME_BYTES_MAX = 1 + 2 * (1 + VARINT_BYTES_MAX);
 
 const TWO_28 = 0x1000_0000;
 const CONTINUATION_BITS = 0x8080_8080 | 0;
 
-/** Writes an integer from 0 to 2^53-1. */
+/**
+ * Writes an integer from 0 to 2^53-1. From 2^28 on, that takes two stores: the low 28 bits, then
+ * the rest.
+ */
 export function putVarint(view: DataView, at: number, value: number): number {
   if (value < TWO_28) return putShort(view, at, value | 0);
   view.setInt32(at, spread(value | 0) | CONTINUATION_BITS, true);
@@ -28,12 +32,13 @@ export function putNegative(view: DataView, offset: number, value: number): numb
 }
 
 /**
- * Writes a length-prefixed `google.protobuf.Timestamp`. `time` is milliseconds since 1970, and may
- * be any integer within 2^53-1 of 0.
+ * Writes a length-prefixed `google.protobuf.Timestamp`: field 1 is the seconds, and field 2 the
+ * nanoseconds. The length byte at `start` is filled in last. `time` is milliseconds since 1970, and
+ * may be any integer within 2^53-1 of 0.
  */
 export function putTimestamp(view: DataView, start: number, time: number): number {
   let seconds = Math.floor(time / 1_000);
-  // Why: far from 1970 the quotient may be rounded up to the next second.
+  // Far from 1970, the floating-point division may round up to the next second.
   if (seconds * 1_000 > time) seconds--;
   const nanos = ((time - seconds * 1_000) * 1_000_000) | 0;
   let at = start + 1;
@@ -51,7 +56,8 @@ export function putTimestamp(view: DataView, start: number, time: number): numbe
 
 /** Writes an integer below 2^28 with a single 32-bit store. */
 function putShort(view: DataView, at: number, value: number): number {
-  // The number of significant bits, divided by 7 and rounded up.
+  // The number of significant bits (32 - clz32), divided by 7. Adding 6 rounds up, hence 38. `| 1`
+  // gives the value 0 a length of one byte.
   const length = ((38 - Math.clz32(value | 1)) / 7) | 0;
   // The shifted mask sets the continuation bit in every byte of the varint except the last.
   view.setInt32(at, spread(value) | (0x80_8080 >> (32 - 8 * length)), true);

@@ -49,16 +49,19 @@ export class BidiCall extends StreamCall implements MessageSink {
     else if (!this.isEnded) this.runGuarded(() => this.#receiver?.onHalfClose());
   }
 
+  /** Called by `#reader` with each complete message. */
   message(received: Buffer): void {
     const bytes = this.#reader.isCompressed
       ? decompressSync(received, this.metadata.get('grpc-encoding'), this.#bytesMax)
       : received;
+    // `decompressSync` returns an error status instead of bytes if it fails.
     if (!Buffer.isBuffer(bytes)) return this.refused(bytes);
     this.runGuarded(() => this.#receiver?.message(bytes));
     // Give the bytes of the delivered message back to the memory budget.
     if (!this.isEnded) this.#reader.release();
   }
 
+  /** Aborts the call, because a message cannot be accepted. */
   refused(status: Status): void {
     this.cut(status);
   }

@@ -23,9 +23,9 @@ export interface Status {
   readonly metadata?: ResponseMetadata;
 }
 
-const PLAIN = /^[\x20-\x24\x26-\x7e]*$/;
+const PRINTABLE_WITHOUT_PERCENT = /^[\x20-\x24\x26-\x7e]*$/;
 const OUTER_SPACE = /^ | $/g;
-const NAME = /^[a-z0-9_.-]+$/;
+const METADATA_NAME = /^[a-z0-9_.-]+$/;
 // oxlint-disable-next-line no-control-regex
 const NOT_ASCII = /[^\x20-\x7e]/g;
 
@@ -35,7 +35,7 @@ export function statusFields(status: Status): readonly HeaderField[] {
     fields.push({ name: 'grpc-message', value: percentEncode(status.message) });
   }
   for (const [name, value] of Object.entries(status.metadata ?? {})) {
-    if (NAME.test(name)) fields.push({ name, value: metadataValue(name, value) });
+    if (METADATA_NAME.test(name)) fields.push({ name, value: metadataValue(name, value) });
   }
   return fields;
 }
@@ -45,7 +45,7 @@ export function statusFields(status: Status): readonly HeaderField[] {
  * the ends are encoded, too, because HTTP does not allow them there.
  */
 function percentEncode(text: string): string {
-  if (PLAIN.test(text)) return text.replaceAll(OUTER_SPACE, '%20');
+  if (PRINTABLE_WITHOUT_PERCENT.test(text)) return text.replaceAll(OUTER_SPACE, '%20');
   let encoded = '';
   for (const octet of Buffer.from(text, 'utf8')) {
     const plain = octet >= 0x20 && octet <= 0x7e && octet !== 0x25;
@@ -56,6 +56,7 @@ function percentEncode(text: string): string {
   return encoded.replaceAll(OUTER_SPACE, '%20');
 }
 
+/** Encodes text as printable ASCII, and binary values as base64 without padding. */
 function metadataValue(name: string, value: string | Uint8Array): string {
   if (typeof value === 'string' && !name.endsWith('-bin')) {
     return value.replaceAll(NOT_ASCII, '?').trim();

@@ -9,6 +9,7 @@ import { STATIC_TABLE, type HeaderField } from './static-table.ts';
 const indexByField = new Map<string, number>();
 const indexByName = new Map<string, number>();
 for (const [index, { name, value }] of STATIC_TABLE.entries()) {
+  // HPACK counts from 1, so entry 0 is only a placeholder.
   if (index === 0) continue;
   if (!indexByName.has(name)) indexByName.set(name, index);
   if (value !== '') indexByField.set(`${name}\n${value}`, index);
@@ -24,8 +25,8 @@ export function encodeHeaders(fields: readonly HeaderField[]): Buffer {
       writeInteger(block, fieldIndex, 7, 0x80);
       continue;
     }
-    // A literal field starts with the index of its name in the static table. Index 0 means that the
-    // name follows as text.
+    // A literal field starts with four zero bits, then the index of its name in the static table,
+    // with a 4-bit prefix. Index 0 means that the name follows as text.
     const index = indexByName.get(name) ?? 0;
     writeInteger(block, index, 4, 0x00);
     if (index === 0) writeText(block, name);
@@ -34,6 +35,10 @@ export function encodeHeaders(fields: readonly HeaderField[]): Buffer {
   return Buffer.from(block);
 }
 
+/**
+ * Writes a string (section 5.2): a zero bit for "no Huffman coding", the length with a 7-bit
+ * prefix, then the octets.
+ */
 function writeText(block: number[], text: string): void {
   writeInteger(block, text.length, 7, 0x00);
   for (let at = 0; at < text.length; at++) block.push(text.charCodeAt(at) & 0xff);

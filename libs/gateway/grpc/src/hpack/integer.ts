@@ -6,6 +6,7 @@
  */
 import { BlockEndsError, HpackError } from './hpack-error.ts';
 
+/** Allows four octets after the prefix, which hold 28 bits. */
 const SHIFT_MAX = 21;
 
 /** Reads integers from one block. `at` is the position after the last one. */

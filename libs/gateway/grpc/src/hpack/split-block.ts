@@ -38,14 +38,14 @@ export class SplitBlock {
     const bytes =
       this.#partialField.length === 0 ? rest : Buffer.concat([this.#partialField, rest]);
     // The decoder returns how many bytes it has consumed. The rest is an incomplete field.
-    const field = bytes.subarray(this.#decoder.add(bytes));
-    if (field.length <= HELD_BYTES_MAX) {
-      this.#partialField = Buffer.from(field);
+    const incompleteField = bytes.subarray(this.#decoder.add(bytes));
+    if (incompleteField.length <= HELD_BYTES_MAX) {
+      this.#partialField = Buffer.from(incompleteField);
       return;
     }
-    this.#bytesToSkip = literalEnd(field) - field.length;
+    this.#bytesToSkip = literalEnd(incompleteField) - incompleteField.length;
     this.#partialField = NOTHING;
-    this.#decoder.skipField(addsToDynamicTable(field));
+    this.#decoder.skipField(addsToDynamicTable(incompleteField));
   }
 
   /** Returns the whole list. Throws `HpackError` if a field is incomplete. */
@@ -62,19 +62,20 @@ export class SplitBlock {
  * available bytes, but the name must be complete.
  */
 function literalEnd(bytes: Buffer): number {
-  const integer = new IntegerReader();
+  const integerReader = new IntegerReader();
   const end = bytes.length;
-  let at = 0;
+  let valueStart = 0;
   // A literal starts with the table index of its name, an HPACK integer that begins in the low 6 or
-  // 4 bits of the first byte. Index 0 means that the name follows as a string.
-  if (integer.read(bytes, 0, end, addsToDynamicTable(bytes) ? 6 : 4) === 0) {
-    const nameLength = integer.read(bytes, integer.at, end, 7);
-    at = integer.at + nameLength;
+  // 4 bits of the first byte. Index 0 means that the name follows as a string. The value comes
+  // last. Each string starts with its length, an integer that begins in the low 7 bits.
+  if (integerReader.read(bytes, 0, end, addsToDynamicTable(bytes) ? 6 : 4) === 0) {
+    const nameLength = integerReader.read(bytes, integerReader.at, end, 7);
+    valueStart = integerReader.at + nameLength;
   } else {
-    at = integer.at;
+    valueStart = integerReader.at;
   }
-  const valueLength = integer.read(bytes, at, end, 7);
-  return integer.at + valueLength;
+  const valueLength = integerReader.read(bytes, valueStart, end, 7);
+  return integerReader.at + valueLength;
 }
 
 function addsToDynamicTable(bytes: Buffer): boolean {

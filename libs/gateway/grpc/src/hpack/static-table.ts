@@ -9,7 +9,7 @@ export interface HeaderField {
   readonly value: string;
 }
 
-const WITH_VALUE: readonly (readonly [string, string])[] = [
+const FIRST_ENTRIES: readonly (readonly [string, string])[] = [
   [':authority', ''],
   [':method', 'GET'],
   [':method', 'POST'],
@@ -28,7 +28,8 @@ const WITH_VALUE: readonly (readonly [string, string])[] = [
   ['accept-encoding', 'gzip, deflate'],
 ];
 
-const NAMES_ONLY =
+/** Entries 17 to 61, none of which has a value. */
+const REMAINING_NAMES =
   'accept-language accept-ranges accept access-control-allow-origin age allow authorization ' +
   'cache-control content-disposition content-encoding content-language content-length ' +
   'content-location content-range content-type cookie date etag expect expires from host if-match ' +
@@ -38,8 +39,8 @@ const NAMES_ONLY =
 
 export const STATIC_TABLE: readonly HeaderField[] = [
   { name: '', value: '' },
-  ...WITH_VALUE.map(([name, value]) => ({ name, value })),
-  ...NAMES_ONLY.split(' ').map((name) => ({ name, value: '' })),
+  ...FIRST_ENTRIES.map(([name, value]) => ({ name, value })),
+  ...REMAINING_NAMES.split(' ').map((name) => ({ name, value: '' })),
 ];
 
 /** The last static index, 61. The dynamic table begins with the next index. */

@@ -9,10 +9,11 @@ import { ConnectionError, ErrorCode } from './protocol.ts';
 
 export class HeaderBlock {
   readonly #limits: Pick<Http2Limits, 'headerBlockBytesMax' | 'continuationsMax'>;
+  /** Decodes the header fields as the parts of the block arrive. */
   readonly #fields: SplitBlock;
   #streamId = 0;
   #endStream = false;
-  #frames = 0;
+  #continuationCount = 0;
   #length = 0;
 
   constructor(
@@ -32,15 +33,17 @@ export class HeaderBlock {
     return this.#endStream;
   }
 
+  /** Starts a block with the part from its HEADERS frame. */
   begin(streamId: number, endStream: boolean, part: Buffer): void {
     this.#streamId = streamId;
     this.#endStream = endStream;
-    this.#frames = 0;
+    this.#continuationCount = 0;
     this.#length = 0;
     this.#fields.begin();
-    this.#add(part);
+    this.#decodePart(part);
   }
 
+  /** Adds the part from a CONTINUATION frame. */
   add(streamId: number, part: Buffer): void {
     if (streamId !== this.#streamId) {
       throw new ConnectionError(
@@ -48,10 +51,10 @@ export class HeaderBlock {
         'CONTINUATION without an open header block',
       );
     }
-    if (++this.#frames > this.#limits.continuationsMax) {
+    if (++this.#continuationCount > this.#limits.continuationsMax) {
       throw new ConnectionError(ErrorCode.enhanceYourCalm, 'too many CONTINUATION frames');
     }
-    this.#add(part);
+    this.#decodePart(part);
   }
 
   /** Returns the whole list and ends the block. */
@@ -60,7 +63,7 @@ export class HeaderBlock {
     return this.#fields.finish();
   }
 
-  #add(part: Buffer): void {
+  #decodePart(part: Buffer): void {
     this.#length += part.length;
     if (this.#length > this.#limits.headerBlockBytesMax) {
       throw new ConnectionError(ErrorCode.enhanceYourCalm, 'a header block that is too large');

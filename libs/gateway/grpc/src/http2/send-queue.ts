@@ -2,6 +2,8 @@
  * The bytes of one response that wait for room in an HTTP/2 flow-control window or in the socket.
  * Small pieces are packed together into blocks, so that they need little memory besides their own
  * bytes. Large pieces are not copied, so many queues can refer to the same buffer.
+ *
+ * The queue is a list of chunks. A chunk is either a large piece, or a filled part of a block.
  */
 const COPIED_BYTES_MAX = 1_024;
 const BLOCK_BYTES_MIN = 128;
@@ -25,7 +27,7 @@ export class SendQueue {
   push(bytes: Uint8Array): void {
     this.length += bytes.length;
     if (bytes.length > COPIED_BYTES_MAX) {
-      this.#closeBlock();
+      this.#moveBlockBytesToChunks();
       this.#chunks.push(bytes);
       return;
     }
@@ -39,7 +41,7 @@ export class SendQueue {
     this.length -= count;
     let left = count;
     while (left > 0) {
-      if (this.#firstChunkIndex === this.#chunks.length) this.#closeBlock();
+      if (this.#firstChunkIndex === this.#chunks.length) this.#moveBlockBytesToChunks();
       const chunk = this.#chunks[this.#firstChunkIndex] as Uint8Array;
       const part = chunk.subarray(this.#firstChunkOffset, this.#firstChunkOffset + left);
       into.set(part, at + count - left);
@@ -62,14 +64,15 @@ export class SendQueue {
   }
 
   #newBlock(bytesMin: number): void {
-    this.#closeBlock();
+    this.#moveBlockBytesToChunks();
+    // Blocks grow with the queue, so that a short queue wastes little memory.
     const size = Math.min(BLOCK_BYTES_MAX, Math.max(BLOCK_BYTES_MIN, bytesMin, this.length));
     this.#block = Buffer.allocUnsafeSlow(size);
     this.#blockStart = 0;
     this.#blockEnd = 0;
   }
 
-  #closeBlock(): void {
+  #moveBlockBytesToChunks(): void {
     if (this.#blockStart === this.#blockEnd) return;
     this.#chunks.push(this.#block.subarray(this.#blockStart, this.#blockEnd));
     this.#blockStart = this.#blockEnd;

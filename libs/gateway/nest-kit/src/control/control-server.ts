@@ -69,5 +69,6 @@ async function answer(message: BusMessage, frames: FrameCodec, handler: Handler)
   if (request === undefined) return;
   const reply: unknown = await handler(request as never);
   if (reply === undefined) return;
+  // Every frame has a field for a Raft term. Control replies need none, and send 0.
   message.respond(frames.seal(FrameKind.controlReply, term(0), encodeControl(reply)));
 }

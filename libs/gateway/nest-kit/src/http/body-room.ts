@@ -18,6 +18,7 @@ export interface BodyMemoryLimiterOptions {
 }
 
 const SMALL_BYTES_MAX = 64 * 1024;
+/** The fraction of `bytesMax` that is set aside for small bodies. */
 const SMALL_SHARE = 1 / 4;
 /** Node buffers up to this much of a waiting request, so the number of waiting requests is limited too. */
 const READ_AHEAD_BYTES = 128 * 1024;
@@ -56,11 +57,13 @@ export class BodyRoom {
   ): void {
     const { socket } = request;
     const bytes = this.#bytesOf(request);
-    const ahead = this.#lastWaiting.get(socket);
-    if (bytes === 0 && ahead === undefined) return callback(true);
+    const waitingAhead = this.#lastWaiting.get(socket);
+    if (bytes === 0 && waitingAhead === undefined) return callback(true);
     if (socket.destroyed) return callback(false);
-    const queue = ahead?.queue ?? (bytes <= SMALL_BYTES_MAX ? this.#small : this.#large);
+    const queue = waitingAhead?.queue ?? (bytes <= SMALL_BYTES_MAX ? this.#small : this.#large);
     let timer: NodeJS.Timeout | undefined;
+    // Runs only for a request that had to wait: when its permit is granted, or at the timeout.
+    // Releasing a permit that is still waiting takes it out of the queue.
     const endWait = (hasRoom: boolean): void => {
       clearTimeout(timer);
       if (this.#lastWaiting.get(socket)?.request === request) this.#lastWaiting.delete(socket);

@@ -21,7 +21,7 @@ const STATUS_TEXT: Readonly<Record<number, string>> = {
 };
 
 /** Connections that have had an error. Later errors on them are only consequences of the first. */
-const refused = new WeakSet<Duplex>();
+const failedSockets = new WeakSet<Duplex>();
 
 /** Handles Node's `clientError` event. */
 export function answerClientError(error: Error, socket: Duplex): void {
@@ -38,17 +38,17 @@ function refuseOnce(error: Error, socket: Duplex): void {
     socket.destroy();
     return;
   }
-  if (refused.has(socket)) return;
-  refused.add(socket);
-  refuse(error, socket);
+  if (failedSockets.has(socket)) return;
+  failedSockets.add(socket);
+  sendErrorInOrder(error, socket);
 }
 
-function refuse(error: Error, socket: Duplex): void {
+function sendErrorInOrder(error: Error, socket: Duplex): void {
   const active = activeResponse(socket);
   // The active response belongs to an earlier, complete request on this connection, so let it
   // finish first.
   if (active?.req.complete === true) {
-    active.once('finish', () => refuse(error, socket));
+    active.once('finish', () => sendErrorInOrder(error, socket));
     return;
   }
   // Once part of a response has been sent, another status line cannot follow.

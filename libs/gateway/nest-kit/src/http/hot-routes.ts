@@ -27,6 +27,8 @@ export function serveHotRoutes(
   limits: HttpLimits,
   crossOrigin = new CrossOrigin([]),
 ): Http1Edge {
+  // Save the server's own connection listeners. The edge replaces them below, and calls them when
+  // it hands a socket over.
   const connectionListeners = server.listeners('connection');
   const checked = 'POST' in routes.methods ? withPostChecks(routes) : routes;
   const served = crossOrigin.isOff ? checked : withOrigins(checked, crossOrigin);

@@ -10,6 +10,7 @@ import type { CrossOrigin } from './cross-origin.ts';
 /** Takes over the connection. `head` holds the bytes that were received after the request. */
 export type UpgradeHandler = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
+/** A valid `Sec-WebSocket-Key`: 16 bytes in base64. */
 const KEY = /^[\w+/]{22}==$/;
 
 export class WebSocketRoutes {
@@ -24,14 +25,18 @@ export class WebSocketRoutes {
    * Registers a path, which must match a request's URL exactly. A request with a query string is
    * thus not upgraded, instead of having its parameters silently ignored.
    */
-  add(target: string, take: UpgradeHandler): void {
-    this.#routes.set(target, take);
+  add(path: string, handler: UpgradeHandler): void {
+    this.#routes.set(path, handler);
   }
 
   shouldUpgrade(request: IncomingMessage): boolean {
     return this.#routeOf(request) !== undefined && this.refusalOf(request) === undefined;
   }
 
+  /**
+   * Returns the failure for a WebSocket handshake from a disallowed origin. Returns undefined for
+   * any other request, including one that is no valid handshake for a registered path.
+   */
   refusalOf(request: IncomingMessage): Failure | undefined {
     if (this.#routeOf(request) === undefined) return undefined;
     return this.#crossOrigin.refusalOfSocket(request);
