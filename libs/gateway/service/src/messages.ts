@@ -84,6 +84,10 @@ const PASS_THROUGH_CODEC = {
   encode: (_call: unknown, reply: object) => reply,
 };
 
+/**
+ * The operations whose handlers have their own input or output types. All other handlers take and
+ * return the messages themselves.
+ */
 const CUSTOM_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
   Put: {
     decode: (call, principal) => putInputOf(call.request(), principal),
@@ -104,6 +108,8 @@ const CUSTOM_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } =
           ? orThrow(await valueInOnePiece(found, context))
           : entry.value;
       const shown = entryOf(read.namespace, decodeKey(read.key), entry);
+      // `entryOf` marks a large value as omitted. `Get` returns the value whenever it is wanted, so
+      // clear that mark.
       return { ...shown, omitted_bytes: undefined, value, revision };
     },
   },

@@ -1,6 +1,7 @@
 /**
- * The claims of a login, and which of their values may be used in a key. A permission can contain a
- * claim, as in `users/${sub}/`. The character that follows the claim, here `/`, is a separator.
+ * The claims of a login, and which of their values may be used in a key. `Claims` is a function
+ * that looks up a claim by its name. A permission can contain a claim, as in `users/${sub}/`. The
+ * character that follows the claim, here `/`, is a separator.
  *
  * Invariants
  *   1. Logins from different sources (JWT, certificate, LDAP, password) never have the same `sub`.
@@ -48,6 +49,10 @@ interface ClaimValues {
   readonly fault: string | undefined;
 }
 
+/**
+ * Returns the values of a claim that may be used in a key. A list may have both usable values and a
+ * fault.
+ */
 export function valuesOf(claim: Claim, separators: readonly string[]): ClaimValues {
   if ('fault' in claim) return { usable: [], fault: claim.fault };
   const { value } = claim;

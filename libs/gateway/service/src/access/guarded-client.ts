@@ -7,6 +7,10 @@
  * of the rules that allowed it. If that revision is outdated, the store rejects the command, which
  * is then authorized again. A read is authorized again if the rules changed while it ran.
  *
+ * The authorizing methods take a function `needsOf…`, which lists the required permissions, and its
+ * argument (undefined if it takes none). Throughout, an undefined `user` means an unrestricted
+ * caller.
+ *
  * Invariant: every write and every read is allowed by the rules in force when it takes effect.
  */
 import {
@@ -88,8 +92,8 @@ export interface Standing {
 /** Returns the permissions that a request (the subject) requires. */
 type NeedsOf<Subject> = (subject: Subject, kinds: DefinitionKinds) => readonly Need[];
 
-/** The timeout for confirming the rules with a leader. After it, the cached rules decide. */
-const CONFIRM_MS = 1_000;
+/** The timeout for refreshing the rules through a leader. After it, the cached rules decide. */
+const RULES_REFRESH_TIMEOUT_MS = 1_000;
 const RETRY_AFTER_MS = 1_000;
 /**
  * Maximum attempts of a write while the rules keep changing. Rules are changed manually, so retries
@@ -106,6 +110,7 @@ export class GuardedClient implements KvClient {
    * further, for example against schemas.
    */
   readonly #gate: WriteGate;
+  /** Samples the keys that are read and written, for `sampledKeys`. */
   readonly #keyMonitor: KeyMonitor;
   #caller: Caller;
   #ownLeases: OwnLeases | undefined;
@@ -198,6 +203,10 @@ export class GuardedClient implements KvClient {
     return this.#authorizeByLatestRules(() => needs, undefined, timeoutMs);
   }
 
+  /**
+   * Checks the permissions, the use of leases and the rate limits, and then sends the write. Starts
+   * over if the store rejects the write because the rules have changed.
+   */
   async write(request: WriteRequest & RequestStep, timeoutMs: number): Promise<WriteResult> {
     const deadlineMs = performance.now() + timeoutMs;
     for (let attempt = 0, leftMs = timeoutMs; attempt < ATTEMPTS_MAX && leftMs > 0; attempt++) {
@@ -216,6 +225,8 @@ export class GuardedClient implements KvClient {
         this.#limits.chargeWrite(user, request);
       if (refusal !== undefined) return refusal;
       if (attempt === 0) this.#keyMonitor.recordWrite(request);
+      // `withGuestKey` hashes the idempotency key together with the command, so that guests who
+      // choose the same key do not conflict.
       const command = this.#withCurrentPrincipal(
         user?.isGuest === true ? withGuestKey(request) : request,
       );
@@ -231,7 +242,7 @@ export class GuardedClient implements KvClient {
       // If the rules were outdated, the next attempt uses the new ones: the cluster client loads
       // them before it returns the result.
       if (!hadOutdatedRules(result))
-        return user && isIsolated(user) ? withoutUsage(result) : result;
+        return user && isIsolated(user) ? withoutQuotaUsage(result) : result;
       leftMs = Math.floor(deadlineMs - performance.now());
     }
     const detail = 'The access rules kept changing. Nothing was written. Try again.';
@@ -281,6 +292,7 @@ export class GuardedClient implements KvClient {
       'namespace' in query ? this.#limits.read(query.namespace, options) : undefined;
     if (rateLimited !== undefined) return rateLimited;
     const answer = await this.#client.query(query, options, timeoutMs);
+    // Authorize again, because the rules may have changed while the query ran.
     const lateRefusal = await this.#authorize(needsOfQuery, query);
     if (lateRefusal !== undefined || isFailure(answer)) return lateRefusal ?? answer;
     // The required permissions depend on the prefix that the index covers, which is known only from
@@ -304,7 +316,7 @@ export class GuardedClient implements KvClient {
     let watch: Watch | undefined;
     let isClosed = false;
     this.#access
-      .refresh(CONFIRM_MS)
+      .refresh(RULES_REFRESH_TIMEOUT_MS)
       .then(() => {
         if (!isClosed) watch = this.#openWatch(request, sink);
       })
@@ -332,8 +344,8 @@ export class GuardedClient implements KvClient {
    * Opens a watch, and authorizes it again whenever the rules change. `#limits.watch` takes one of
    * the user's watch slots, or refuses. A refused watch is opened too and ended at once, because
    * failures are reported through `sink.end`. A watch ends in one of three ways, each of which runs
-   * `cleanUp`: the caller closes it (`close`), this class refuses it (`end`), or the cluster client
-   * ends it.
+   * `cleanUp`: the caller closes it (`close`), this class refuses it (`endWithRefusal`), or the
+   * cluster client ends it.
    */
   #openWatch(request: WatchRequest, sink: WatchSink): Watch {
     let hasEnded = false;
@@ -483,7 +495,7 @@ export class GuardedClient implements KvClient {
     if (refusal?.code === 'PERMISSION_DENIED') {
       // Reload the rules: the permission may have been granted through another gateway. A denied
       // request never reaches the store, so it would not discover the newer rules.
-      await this.#access.refresh(CONFIRM_MS);
+      await this.#access.refresh(RULES_REFRESH_TIMEOUT_MS);
       return this.#cachedRefusal(needsOf, subject);
     }
     const { verify } = this.#caller;
@@ -511,8 +523,8 @@ export class GuardedClient implements KvClient {
   /**
    * Authorizes and runs a request, usually for a report about the cluster. While the request runs,
    * the rules are refreshed from a single storage (`Access.refreshFromReplica`), and the caller is
-   * then authorized again. No leader is asked for the rules, so this works even if the cluster has
-   * no majority.
+   * then authorized again. That refresh needs no leader, so this works even if the cluster has no
+   * majority.
    */
   async #runWithLeaderlessAuthorization<Subject, Report>(
     needsOf: NeedsOf<Subject>,
@@ -605,7 +617,7 @@ function hadOutdatedRules(result: WriteResult): boolean {
 }
 
 /** Removes the namespace totals from a quota rejection, because they include other users' keys. */
-function withoutUsage(result: WriteResult): WriteResult {
+function withoutQuotaUsage(result: WriteResult): WriteResult {
   if (isFailure(result) || result.outcome.kind !== 'rejected') return result;
   if (result.outcome.code !== RejectCode.quotaExceeded) return result;
   const detail = 'the write would exceed the quota of the namespace';

@@ -28,7 +28,11 @@ export type GuestConfig = Partial<Pick<Config, Extract<keyof Config, `guest${str
 const PRINCIPAL = '(guest)';
 const IDEMPOTENCY_KEY_LENGTH_MIN = 20;
 
-/** Returns undefined if the configuration admits no guests. Throws `StartError`. */
+/**
+ * Returns the user that stands for all guests, or undefined if the configuration admits none. The
+ * user's `roles` would apply in all namespaces, so the guest roles go into `bindings`, which
+ * restricts them to the configured namespaces. Throws `StartError`.
+ */
 export function readGuest(config: GuestConfig): MappedUser | undefined {
   const { guestRoles: roles, guestNamespaces: namespaces, guestWatches: watches } = config;
   const { guestRequestsPerSecond: requests, guestBytesPerSecond: bytes } = config;
@@ -73,7 +77,8 @@ export function refusalOfGuestKey(key: string): Failure | undefined {
 
 /**
  * Replaces a guest's idempotency key with a hash of that key and the command. So another guest who
- * sends the same key with a different command causes no conflict.
+ * sends the same key with a different command causes no conflict. The key's lifetime suffix
+ * (`parameter`) is kept.
  */
 export function withGuestKey(request: WriteRequest): WriteRequest {
   if (request.idempotencyKey === undefined) return request;
@@ -84,6 +89,10 @@ export function withGuestKey(request: WriteRequest): WriteRequest {
   const writer = new ByteWriter(commandBytesMax(request));
   encodeCommand(writer, request);
   const command = decodeCommand(writer.finish());
-  const name = hash('sha256', `${'digest' in command ? command.digest : 0} ${key}`, 'base64url');
-  return { ...request, idempotencyKey: name + idempotencyLife(key).parameter };
+  const hashedKey = hash(
+    'sha256',
+    `${'digest' in command ? command.digest : 0} ${key}`,
+    'base64url',
+  );
+  return { ...request, idempotencyKey: hashedKey + idempotencyLife(key).parameter };
 }

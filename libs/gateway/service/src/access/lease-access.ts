@@ -27,6 +27,7 @@ export function isLeaseChange(request: WriteRequest): request is LeaseChange {
   return request.kind === 'lease-revoke' || request.kind === 'lease-keep-alive';
 }
 
+/** Returns undefined if the user may make the change. */
 export async function refusalOfLeaseChange(
   client: KvClient,
   user: KnownUser,
@@ -40,6 +41,8 @@ export async function refusalOfLeaseChange(
   // A user who may write the whole namespace may keep any of its leases alive, and may also revoke
   // them if the user is an administrator. The lease then need not be read.
   if (mayWrite(ALL_KEYS) && (isKeepAlive || isAdministrator)) return undefined;
+  // Read the lease with one page of its keys at a time, until the request is decided or every key
+  // has been checked.
   for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
     const query: LeaseQuery = { kind: 'lease', namespace, lease, from };
     const answer = await client.query(query, LINEARIZABLE, timeoutMs);

@@ -17,7 +17,7 @@ export interface RestoreAccessParts {
   readonly requiresClientCertificate?: boolean | undefined;
 }
 
-const CONFIRM_MS = 1_000;
+const REFRESH_TIMEOUT_MS = 1_000;
 
 export class RestoreAccess {
   readonly #parts: RestoreAccessParts;
@@ -49,9 +49,11 @@ export class RestoreAccess {
   async withLockoutWarning(state: RestoreState): Promise<RestoreState> {
     const { access, authenticator } = this.#parts;
     const { logins, hasToken = false } = authenticator;
+    // The token of `auth_token_file` (`hasToken`) always lets an operator back in. If the login
+    // methods (`logins`) are not known, all are assumed to work.
     if (state.settings?.users !== 'restored' || hasToken || logins === undefined) return state;
     // This gateway may not have loaded the restored users yet.
-    if (!access.rules.hasUsers) await access.refresh(CONFIRM_MS);
+    if (!access.rules.hasUsers) await access.refresh(REFRESH_TIMEOUT_MS);
     const { document } = access.rules;
     const lockout = document.users.length === 0 ? undefined : lockoutOf(document, logins);
     if (lockout === undefined) return state;

@@ -34,7 +34,9 @@ export function warningsOfRole({ permissions }: WrittenRole): string[] {
     const parsed = parseClaimPermission(text);
     // A string is the reason why the permission is invalid.
     if (typeof parsed === 'string') return [];
+    // The text of the permission's key, with a space for each placeholder.
     const literal = parsed.literals.join(' ');
+    // Find a likely placeholder that lacks its `$`, such as `{sub}`.
     const braces = /(?<!\$)\{[^{}\s]+\}/.exec(literal)?.[0];
     // A separator is the character right after a placeholder, such as the `/` in `${sub}/`.
     const separator = separatorsOf(parsed).find((each) => each !== '/');

@@ -180,6 +180,7 @@ export class AnswerBudget {
     this.#grantToWaiters();
   }
 
+  /** Frees the answer's bytes and its priority. A small answer without priority has nothing to free. */
   close(account: Account): void {
     if (account.isClosed) return;
     account.isClosed = true;
@@ -204,8 +205,8 @@ export class AnswerBudget {
   }
 
   /**
-   * Whether `heldBytes` fits into this thread's part of the shared third. An answer on a backed-up
-   * connection may fill that part only halfway.
+   * Whether `heldBytes`, less the bytes of the answer with priority, fits into this thread's part
+   * of the shared third. An answer on a backed-up connection may fill that part only halfway.
    */
   #fitsSharedThird(account: Account, heldBytes: number): boolean {
     const sharedBytes =
@@ -222,6 +223,8 @@ export class AnswerBudget {
    */
   #claimPriority(account: Account): boolean {
     if (this.#priorityAccount === undefined && !isBackedUp(account)) {
+      // False means that this thread must wait for another thread's turn to end, so the sweep tries
+      // again. Without a ledger there are no other threads.
       if (this.#ledger?.claimPriority() === false) this.#scheduleSweep();
       else this.#priorityAccount = account;
     }
@@ -239,7 +242,8 @@ export class AnswerBudget {
         this.#waiters.delete(waiter);
         waiter.resolve(undefined);
       } else if (!waiter.account.isClosed) {
-        // Claim priority, or smaller answers could starve a large one.
+        // Claim priority for the waiter, even though it gets no bytes yet. Otherwise smaller
+        // answers could starve a large one.
         this.#claimPriority(waiter.account);
       }
     }

@@ -27,7 +27,10 @@ export class AnswerLedger {
   readonly #heldBytes: BigInt64Array;
   /** The number of requests that wait for memory in each thread. */
   readonly #waiting: BigInt64Array;
-  /** Each thread's position in the queue for priority, or 0 if it is not queued. */
+  /**
+   * Each thread's ticket in the queue for priority, or 0 if it is not queued. Tickets are numbered
+   * from 1 by the counter `#lastTicket`, and the lowest goes first.
+   */
   readonly #tickets: BigInt64Array;
   readonly #lastTicket: BigInt64Array;
   /** A single cell: 1 while a thread has the priority, and 0 otherwise. */
@@ -73,6 +76,8 @@ export class AnswerLedger {
    * again or call `leaveQueue`.
    */
   claimPriority(): boolean {
+    // Keep this thread's ticket, or draw the next one. `Atomics.add` returns the value before the
+    // addition.
     const ticket =
       Atomics.load(this.#tickets, this.#index) || Atomics.add(this.#lastTicket, 0, 1n) + 1n;
     const isFirst = this.#otherThreadValues(this.#tickets).every(

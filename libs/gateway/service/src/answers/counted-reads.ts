@@ -48,6 +48,7 @@ function getAgain(
   { kv, memory }: OperationContext,
   timeoutMs: number,
 ): Promise<Found | Failure> {
+  // `isFollowUp` exempts the repeated read from the rate limits, which the first read has passed.
   const get = (leftMs: number) => kv.get({ ...request, isFollowUp: true }, leftMs);
   return memory.readAgain<Found>(bytes, get, ({ entry }) => entryFootprint(entry), timeoutMs);
 }
@@ -83,6 +84,8 @@ export async function valueInParts(
   { kv, memory, timeoutMs }: OperationContext,
 ): Promise<OutgoingValue | Failure> {
   const refusal = await memory.reserve(Limits.inlineBytesMax, timeoutMs);
+  // When memory is short, only one answer at a time may reserve more. This answer needs no more, so
+  // let another one proceed.
   memory.finishGrowing();
   return refusal ?? kv.values.read(entry, timeoutMs);
 }

@@ -30,11 +30,11 @@ export class GatewayAuthenticator implements Authenticator {
   readonly #access: Access;
   readonly #tokens: TokenAuthenticator | undefined;
   readonly #identities: Identities;
-  readonly #listeners: (() => void)[] = [];
+  readonly #revocationListeners: (() => void)[] = [];
 
   constructor({ access, verifiers, logins = ALL_LOGINS, tokens }: GatewayAuthenticatorParts) {
     const notifyRevoked = (): void => {
-      for (const listener of this.#listeners) listener();
+      for (const listener of this.#revocationListeners) listener();
     };
     this.logins = logins;
     this.ldapSessions = verifiers.ldapSessions;
@@ -88,12 +88,12 @@ export class GatewayAuthenticator implements Authenticator {
     if (hasUsers || this.#assignsRoles) return this.#identities.admit(credentials);
     // From here on, `tokenResult` is a failure, or undefined if there is no token file.
     if (credentials === undefined) return tokenResult ?? ANONYMOUS;
-    // The credentials are not a valid token, and this gateway knows of no users. They may still
-    // belong to a user that the gateway has not loaded yet. If an outage has kept the gateway from
-    // looking for such a user, report the outage. Otherwise report the invalid token.
-    if (tokenResult !== undefined) return this.#verificationFailure(credentials) ?? tokenResult;
-    // The store appears to be open, so the caller is anonymous. The caller carries this callback,
-    // which checks its credentials later if users turn out to exist.
+    // Case 4: the credentials are not a valid token, and this gateway knows of no users. They may
+    // still belong to a user that the gateway has not loaded yet. If an outage has kept the gateway
+    // from looking for such a user, report the outage. Otherwise report the invalid token.
+    if (tokenResult !== undefined) return this.#outageDuringLogin(credentials) ?? tokenResult;
+    // Case 5: the store appears to be open, so the caller is anonymous. The caller carries this
+    // callback, which checks its credentials later if users turn out to exist.
     const verify = async (): Promise<Caller | Failure> => {
       await this.#identities.verify(credentials);
       return this.#identities.admit(credentials);
@@ -102,14 +102,14 @@ export class GatewayAuthenticator implements Authenticator {
   }
 
   onRevoked(listener: () => void): void {
-    this.#listeners.push(listener);
+    this.#revocationListeners.push(listener);
   }
 
   /**
    * Returns the failure that prevented the check of a login, such as a missing leader. The client
    * must then retry, and not conclude that its credentials are wrong.
    */
-  #verificationFailure(credentials: string): Failure | undefined {
+  #outageDuringLogin(credentials: string): Failure | undefined {
     // A gateway that accepts no JWTs would refuse this one even without an outage.
     if (!this.#acceptsJwt && readCredentials(credentials)?.kind === 'jwt') return undefined;
     const answer = this.#identities.admit(credentials);

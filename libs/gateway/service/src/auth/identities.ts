@@ -87,6 +87,7 @@ const RULES_KEEP_CHANGING = failure(
 /** An authenticated caller, shared by all requests with the same credentials. */
 class CachedCaller implements Caller {
   readonly kind = 'caller';
+  /** The caller has authenticated as the user `principal`. */
   readonly isKnown = true;
   readonly principal: string;
   /** The result of `fingerprintOf` when the user authenticated. */
@@ -95,6 +96,7 @@ class CachedCaller implements Caller {
   readonly passwordId: string | undefined;
   readonly claims: Claims;
   readonly #onPinsChanged: () => void;
+  /** Why this login is no longer valid. Undefined while it is valid. */
   revoked: Failure | undefined;
   pins = 0;
 
@@ -125,6 +127,10 @@ interface CachedRefusal {
   readonly freshUntilMs: number;
 }
 
+/**
+ * A cached login. As in `CachedRefusal`, `answer` is what `admit` returns, and `verify` checks the
+ * credentials again after `freshUntilMs`.
+ */
 interface Entry {
   readonly answer: CachedCaller;
   readonly freshUntilMs: number;
@@ -143,10 +149,10 @@ export class Identities {
   readonly #verifiers: Verifiers;
   readonly #groupRoles: Logins['groupRoles'];
   /** Keyed by credentials. */
-  readonly #entries = new Map<string, Entry>();
+  readonly #logins = new Map<string, Entry>();
   /** The credentials of the entries that are not pinned, oldest first. */
   readonly #evictable = new Set<string>();
-  /** Keyed by credentials, oldest first. Separate from `#entries` because of invariant 4. */
+  /** Keyed by credentials, oldest first. Separate from `#logins` because of invariant 4. */
   readonly #refusals = new Map<string, CachedRefusal>();
   readonly #pendingChecks = new Map<string, Promise<void>>();
   readonly #onRevoked: () => void;
@@ -171,7 +177,7 @@ export class Identities {
    * is already cached.
    */
   verify(credentials: string): Promise<void> | undefined {
-    const entry = this.#refusals.get(credentials) ?? this.#entries.get(credentials);
+    const entry = this.#refusals.get(credentials) ?? this.#logins.get(credentials);
     if (entry !== undefined && Date.now() < entry.freshUntilMs) return undefined;
     const pending = this.#pendingChecks.get(credentials);
     if (pending !== undefined) return pending;
@@ -185,16 +191,17 @@ export class Identities {
   /** Returns the result that `verify` has cached. Credentials without a cached result count as expired. */
   admit(credentials: string | undefined): Caller | Failure {
     if (credentials === undefined) return MISSING;
-    const known = this.#refusals.get(credentials) ?? this.#entries.get(credentials);
+    const known = this.#refusals.get(credentials) ?? this.#logins.get(credentials);
     return known?.answer ?? EXPIRED;
   }
 
+  /** Checks the credentials, and caches either the caller or the refusal. */
   async #authenticate(credentials: string): Promise<void> {
     const parsed = readCredentials(credentials);
     if (parsed === undefined) return this.#cacheRefusal(credentials, UNREADABLE);
-    const result = await this.#checkWithCurrentRules(parsed, this.#entries.has(credentials));
+    const result = await this.#checkWithCurrentRules(parsed, this.#logins.has(credentials));
     if (isFailure(result)) return this.#cacheRefusal(credentials, result);
-    const user = new CachedCaller(result, () => this.#requeue(credentials));
+    const user = new CachedCaller(result, () => this.#updateEvictionOrder(credentials));
     // The password may have been changed during the check.
     if (!this.#isStillValid(user)) return this.#authenticate(credentials);
     this.#cacheCaller(credentials, user, result);
@@ -213,6 +220,8 @@ export class Identities {
       const { revision } = this.#access;
       const result = await this.#check(parsed, wasAccepted);
       if (!isFailure(result) || result.code !== 'UNAUTHENTICATED') return result;
+      // Read the rules again before refusing (invariant 1). One refresh is enough to see every
+      // change made before this request.
       if (attempt === 1) {
         const outage = await this.#access.refresh(RULES_REFRESH_TIMEOUT_MS);
         if (outage !== undefined) return outage;
@@ -225,6 +234,7 @@ export class Identities {
   /** Whether the current rules still accept the way in which this user authenticated. */
   #isStillValid({ principal, fingerprint, mapped }: CachedCaller): boolean {
     const { rules } = this.#access;
+    // A mapped user stays valid until a stored user takes its name.
     if (mapped !== undefined) return !rules.overrides(mapped);
     const storedUser = rules.userOf(principal);
     return storedUser !== undefined && fingerprintOf(storedUser) === fingerprint;
@@ -234,11 +244,12 @@ export class Identities {
     const freshUntilMs = Date.now() + REFUSAL_MS;
     // Only UNAUTHENTICATED revokes a cached login. Any other code means that the check was not
     // possible, so the caller's open watches continue.
-    if (refusal.code === 'UNAUTHENTICATED' && this.#entries.has(credentials)) {
+    if (refusal.code === 'UNAUTHENTICATED' && this.#logins.has(credentials)) {
       this.#revokeAndNotify(credentials, refusal);
     }
     this.#refusals.delete(credentials);
     this.#refusals.set(credentials, { answer: refusal, freshUntilMs });
+    // The map is not empty here, so the default only satisfies the type checker.
     const [oldest = credentials] = this.#refusals.keys();
     if (this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
   }
@@ -249,30 +260,34 @@ export class Identities {
     { user, validUntilMs }: Authenticated,
   ): void {
     const nowMs = Date.now();
-    const previousEntry = this.#entries.get(credentials);
+    const previousEntry = this.#logins.get(credentials);
     // An unchanged user keeps its object, because open watches learn of a revocation through it.
     const isSame = previousEntry?.answer.fingerprint === newCaller.fingerprint;
     const answer = isSame ? previousEntry.answer : newCaller;
+    // Only the groups can differ here: `#onRulesChanged` has already revoked logins whose password
+    // or method changed.
     if (previousEntry !== undefined && !isSame) this.#revokeAndNotify(credentials, GROUPS_CHANGED);
     clearTimeout(previousEntry?.expiryTimer);
     this.#refusals.delete(credentials);
+    // A login that depends only on the access rules needs no periodic check, because
+    // `#onRulesChanged` revokes it.
     const dependsOnRulesOnly =
       user.auth_method === 'certificate' || user.auth_method === 'password';
     const freshUntilMs = dependsOnRulesOnly ? Infinity : nowMs + FRESH_MS;
-    this.#entries.set(credentials, {
+    this.#logins.set(credentials, {
       answer,
       freshUntilMs: Math.min(freshUntilMs, validUntilMs ?? Infinity),
       expiryTimer:
         validUntilMs === undefined ? undefined : this.#expireAt(credentials, validUntilMs),
     });
-    this.#requeue(credentials);
+    this.#updateEvictionOrder(credentials);
     this.#evict();
   }
 
   /** Makes an entry the last one to be evicted, or exempts it while it is pinned. */
-  #requeue(credentials: string): void {
+  #updateEvictionOrder(credentials: string): void {
     this.#evictable.delete(credentials);
-    if (this.#entries.get(credentials)?.answer.pins === 0) this.#evictable.add(credentials);
+    if (this.#logins.get(credentials)?.answer.pins === 0) this.#evictable.add(credentials);
   }
 
   #evict(): void {
@@ -296,10 +311,10 @@ export class Identities {
   }
 
   #revoke(credentials: string, why: Failure): void {
-    const entry = this.#entries.get(credentials);
+    const entry = this.#logins.get(credentials);
     if (entry === undefined) return;
     clearTimeout(entry.expiryTimer);
-    this.#entries.delete(credentials);
+    this.#logins.delete(credentials);
     this.#evictable.delete(credentials);
     entry.answer.revoked = why;
   }
@@ -309,7 +324,7 @@ export class Identities {
    * thousands.
    */
   async #recheckTokens(): Promise<void> {
-    for (const credentials of new Set([...this.#entries.keys(), ...this.#pendingChecks.keys()])) {
+    for (const credentials of new Set([...this.#logins.keys(), ...this.#pendingChecks.keys()])) {
       if (readCredentials(credentials)?.kind !== 'jwt') continue;
       // A check in progress may still use the old keys.
       await this.#pendingChecks.get(credentials);
@@ -320,7 +335,7 @@ export class Identities {
   #onRulesChanged(): void {
     const { rules } = this.#access;
     this.#refusals.clear();
-    for (const [credentials, { answer }] of this.#entries) {
+    for (const [credentials, { answer }] of this.#logins) {
       if (this.#isStillValid(answer)) continue;
       const why =
         answer.mapped === undefined ? whyOutdated(rules.userOf(answer.principal)) : OVERRIDDEN;
@@ -435,6 +450,10 @@ export class Identities {
     return !this.#access.rules.hasNameLike(username);
   }
 
+  /**
+   * Builds a `MappedUser` from its groups. Fails if the name is invalid or taken by a stored user,
+   * or if the groups give no existing role.
+   */
   #mapGroups(
     source: GroupSource,
     name: string,

@@ -32,6 +32,8 @@ export async function openAuthenticator(
   const tokens = await tokensOf(config.authTokenFile, parts);
   const logins = loginsOf(config);
   const open = () => openVerifiers(config, parts, logins);
+  // With several gateway threads, only the main thread calls `open`. The other threads forward
+  // their checks to its verifiers.
   const verifiers =
     thread === undefined
       ? await open()
@@ -57,11 +59,11 @@ async function tokensOf(
   { log, shutdown, lookMs, thread }: Parts,
 ): Promise<TokenAuthenticator | undefined> {
   if (path === undefined) return undefined;
-  const first = await readTokens(path);
-  const authenticator = new TokenAuthenticator(first);
+  const initialTokens = await readTokens(path);
+  const authenticator = new TokenAuthenticator(initialTokens);
   reloadOnChange({
     paths: [path],
-    first,
+    first: initialTokens,
     read: () => readTokens(path),
     isSame: (one, other) => one.join('\n') === other.join('\n'),
     onChange: (tokens) => authenticator.replaceTokens(tokens),

@@ -39,7 +39,9 @@ class Owner implements Caller {
 }
 
 export class TokenAuthenticator implements Authenticator {
+  /** An open store would allow everything to requests without credentials. */
   readonly isOpen = false;
+  /** Credentials are required even if the store has no users. */
   readonly isProtected = true;
   #owners: readonly Owner[] = [];
   readonly #listeners: (() => void)[] = [];
@@ -68,6 +70,7 @@ export class TokenAuthenticator implements Authenticator {
     const start = tokenStart(credentials);
     if (start === 0) return OTHER_SCHEME;
     let found: Caller | Failure = UNKNOWN;
+    // Continue after a match, so that the time does not show which token matched.
     for (const owner of this.#owners) {
       if (equalsInConstantTime(owner.token, credentials, start)) found = owner;
     }

@@ -50,6 +50,7 @@ export function takeLock(
   const { key } = lock;
   const content = { value, contentType: DEFAULT_CONTENT_TYPE, tags: [], ttlMs: undefined, lease };
   return writeOrReadHolder(context, lock, {
+    // The operand 0 stands for false: the key must not exist.
     compare: { key, target: 'exists', relation: 'equal', operand: 0 },
     write: { kind: 'put', key, ...content },
   });
@@ -83,19 +84,19 @@ async function writeOrReadHolder(
     success: [write],
     failure: [{ kind: 'get' as const, key }],
   };
-  const done = await kv.write(transaction, Math.max(time.ms, 1));
-  if (isFailure(done)) return done;
-  const { revision, succeeded, results } = done;
+  const outcome = await kv.write(transaction, Math.max(time.ms, 1));
+  if (isFailure(outcome)) return outcome;
+  const { revision, succeeded, results } = outcome;
   if (succeeded) return { isDone: true, revision, holder: undefined };
-  const [got] = results as readonly Extract<OperationResult, { kind: 'got' }>[];
+  const [getResult] = results as readonly Extract<OperationResult, { kind: 'got' }>[];
   // A `modRevision` of 0 means that the key does not exist, so the lock is free.
-  if (got === undefined || got.modRevision === 0) {
+  if (getResult === undefined || getResult.modRevision === 0) {
     return { isDone: false, revision, holder: undefined };
   }
-  const record = got.record && decodeRecord(got.record);
+  const record = getResult.record && decodeRecord(getResult.record);
   if (record?.kind === 'value') return { isDone: false, revision, holder: record };
   // A large value is not in the outcome, so it is read separately.
-  const past = { ...followUp(revision), atRevision: got.modRevision };
-  const found = await kv.get({ namespace, key, ...past }, Math.max(time.ms, 1));
+  const readAtThatRevision = { ...followUp(revision), atRevision: getResult.modRevision };
+  const found = await kv.get({ namespace, key, ...readAtThatRevision }, Math.max(time.ms, 1));
   return isFailure(found) ? found : { isDone: false, revision, holder: found.entry };
 }

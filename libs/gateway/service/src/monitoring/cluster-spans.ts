@@ -13,21 +13,23 @@ const CALLS_MAX = 64;
 const HOPS = 3;
 
 export function clusterTracer(tracer: Tracer): CallTracer {
-  const calls = new WeakMap<Trace, number>();
-  const current = (): Trace | undefined => {
+  const callCounts = new WeakMap<Trace, number>();
+  // Counts a call in the current trace, and returns that trace. Returns undefined if there is no
+  // trace, or it has too many calls.
+  const countCallInTrace = (): Trace | undefined => {
     const trace = tracer.current;
     if (trace === undefined) return undefined;
-    const count = (calls.get(trace) ?? 0) + 1;
-    calls.set(trace, count);
+    const count = (callCounts.get(trace) ?? 0) + 1;
+    callCounts.set(trace, count);
     return count <= CALLS_MAX ? trace : undefined;
   };
   return {
     traceWrite() {
-      const trace = current();
+      const trace = countCallInTrace();
       return trace && ((timing) => addWrite(trace, timing));
     },
     traceRead(consistency) {
-      const trace = current();
+      const trace = countCallInTrace();
       if (trace === undefined) return undefined;
       const startMs = performance.now();
       const attributes = { 'kvstore.consistency': consistency };
@@ -37,12 +39,17 @@ export function clusterTracer(tracer: Tracer): CallTracer {
   };
 }
 
+/**
+ * Adds the spans of one write. In `timing`, `queuedMs`, `answeredMs` and `sent` have times on the
+ * gateway's clock. `commit` has the durations that the leader reported, and `apply` the duration
+ * that the storage `home` reported. `committed` names the leader and the log index.
+ */
 export function addWrite(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): void {
   const { queuedMs, answeredMs, sent, committed, home, commit, apply } = timing;
   const firstMs = Math.min(sent?.firstMs ?? answeredMs, answeredMs);
   trace.addSpan({ name: 'gateway batch', startMs: queuedMs, endMs: firstMs, attributes: {} });
   if (sent === undefined) return;
-  const write = trace.addSpan({
+  const writeSpanId = trace.addSpan({
     name: 'cluster write',
     startMs: firstMs,
     endMs: answeredMs,
@@ -53,7 +60,7 @@ export function addWrite(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): vo
     node: string | undefined,
     startMs: number,
     ms: number,
-    parent = write,
+    parent = writeSpanId,
   ) =>
     trace.addSpan(
       { name, startMs, endMs: startMs + ms, attributes: { 'kvstore.node': node } },
@@ -62,9 +69,9 @@ export function addWrite(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): vo
   // The write may have been sent several times. Assume that the last attempt was committed. If the
   // reported durations exceed the time from that attempt to the answer, an earlier attempt was
   // committed, so start from the first attempt.
-  const knownMs = (commit?.commitMs ?? 0) + (apply?.applyMs ?? 0);
-  const sentMs = sent.lastMs + knownMs <= answeredMs ? sent.lastMs : firstMs;
-  const unexplainedMs = Math.max(0, answeredMs - sentMs - knownMs);
+  const reportedDurationMs = (commit?.commitMs ?? 0) + (apply?.applyMs ?? 0);
+  const sentMs = sent.lastMs + reportedDurationMs <= answeredMs ? sent.lastMs : firstMs;
+  const unexplainedMs = Math.max(0, answeredMs - sentMs - reportedDurationMs);
   // The leader reports how long the entry's first batch waited to be proposed. This write's batch
   // may have arrived later, so the wait is capped.
   const waitMs = Math.min(commit?.waitMs ?? 0, unexplainedMs);
@@ -72,10 +79,10 @@ export function addWrite(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): vo
   if (commit !== undefined) {
     const { commitMs, syncMs } = commit;
     const { leader } = committed ?? {};
-    const id = addSpan('consensus commit', leader, sentMs + hopMs, waitMs + commitMs);
+    const commitSpanId = addSpan('consensus commit', leader, sentMs + hopMs, waitMs + commitMs);
     const proposedMs = sentMs + hopMs + waitMs;
-    if (syncMs !== undefined) addSpan('consensus fsync', leader, proposedMs, syncMs, id);
-    addSpan('consensus quorum', leader, proposedMs, commitMs, id);
+    if (syncMs !== undefined) addSpan('consensus fsync', leader, proposedMs, syncMs, commitSpanId);
+    addSpan('consensus quorum', leader, proposedMs, commitMs, commitSpanId);
   }
   if (apply !== undefined) {
     addSpan('storage apply', home, answeredMs - hopMs - apply.applyMs, apply.applyMs);

@@ -34,7 +34,7 @@ export function lastMinuteOf(
   const operations = new Map<string, Durations>();
   const total = new Durations();
   const seconds = Array.from({ length: MINUTE_SECONDS }, () => new Durations());
-  const first = secondOf(nowMs) - MINUTE_SECONDS;
+  const firstSecond = secondOf(nowMs) - MINUTE_SECONDS;
   for (const [op, { isLongRunning, ofOthers, ofConsoles }] of recent) {
     for (const histogram of includesConsoles ? [ofOthers, ofConsoles] : [ofOthers]) {
       if (histogram === undefined) continue;
@@ -43,7 +43,8 @@ export function lastMinuteOf(
       operations.set(op, histogram.lastMinute(nowMs, operations.get(op)));
       if (isLongRunning || ADMINISTRATIVE.has(op)) continue;
       histogram.lastMinute(nowMs, total);
-      seconds.forEach((sum, i) => histogram.addTo(sum, first + i, first + i));
+      // `addTo` takes an inclusive range of seconds, here a single one.
+      seconds.forEach((sum, i) => histogram.addTo(sum, firstSecond + i, firstSecond + i));
     }
   }
   return { operations, total, seconds };

@@ -20,16 +20,17 @@ export function openRequestMonitor(
   }
   const { cluster, tracingEndpoint: endpoint, tracingProtocol: protocol } = config;
   const { index = 0, count: threads = 1 } = thread ?? {};
-  const spans =
+  // Only the main thread (index 0) exports spans.
+  const spanExport =
     endpoint === undefined || index > 0
       ? undefined
       : new SpanExport({ endpoint, protocol, version, cluster, gateway }, sdkVariables, log);
-  if (spans !== undefined) shutdown.add('traces', () => spans.stop());
+  if (spanExport !== undefined) shutdown.add('traces', () => spanExport.stop());
   const isParentBased = config.tracingParentBased === 'true';
-  // Only the main thread (index 0) exports spans, so the other threads send theirs to it through
-  // `toMain`. That traffic is bounded, because the tracer limits the rate of traces.
-  const toMain = thread?.channel<Span>('spans', spans?.add);
-  const emit = spans?.add ?? ((span: Span) => toMain?.post(0, span));
+  // The other threads send their spans to the main thread through `toMain`. That traffic is
+  // bounded, because the tracer limits the rate of traces.
+  const toMain = thread?.channel<Span>('spans', spanExport?.add);
+  const emit = spanExport?.add ?? ((span: Span) => toMain?.post(0, span));
   const tracer =
     endpoint === undefined
       ? undefined
@@ -37,7 +38,11 @@ export function openRequestMonitor(
   const counter = (name: string, help: string, read: () => number): void =>
     metrics.observedCounter(`kvstore_gateway_${name}_total`, help, read, { gateway });
   counter('traces', 'Requests that were traced.', () => tracer?.traced ?? 0);
-  counter('spans_lost', 'Spans that did not reach the receiver of traces.', () => spans?.lost ?? 0);
+  counter(
+    'spans_lost',
+    'Spans that did not reach the receiver of traces.',
+    () => spanExport?.lost ?? 0,
+  );
   const { requestLog: which, requestLogSlow: slowMs } = config;
   const requestLog = which === 'off' ? undefined : new RequestLog({ which, slowMs, threads }, log);
   return new RequestMonitor(metrics, { tracer, requestLog, thread });

@@ -85,7 +85,8 @@ export function decodeKeys(keys: readonly Uint8Array[]): readonly string[] {
       joined[at++] = byte;
     }
   }
-  // Why: with non-ASCII keys, string offsets no longer match byte offsets.
+  // The top bit is set if any byte is not ASCII. String offsets then differ from byte offsets, so
+  // decode each key separately.
   if (combinedBits >= 0x80) return keys.map(decodeKey);
   const text = joined.toString('latin1');
   let end = 0;

@@ -25,14 +25,15 @@ export function monitorMasterKeys(
     const nodes = await client.encryption('status', STATUS_TIMEOUT_MS);
     // The monitor was stopped during the request.
     if (timer === undefined) return;
-    const found = isFailure(nodes) ? mismatch : keyMismatch(nodes);
-    if (found !== undefined && found !== mismatch) {
-      log.event('warn', found, {
+    // If the request has failed, keep the result of the previous check.
+    const currentMismatch = isFailure(nodes) ? mismatch : keyMismatch(nodes);
+    if (currentMismatch !== undefined && currentMismatch !== mismatch) {
+      log.event('warn', currentMismatch, {
         consequence: 'a member that falls behind cannot read the snapshots of the others',
         remedy: 'give all members the same key, and list the other one in encryption.previous',
       });
     }
-    mismatch = found;
+    mismatch = currentMismatch;
     schedule();
   };
   const schedule = (): void => {

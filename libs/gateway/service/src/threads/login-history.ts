@@ -35,6 +35,7 @@ export class LoginHistory {
     const digest = hash('sha256', JSON.stringify(login), 'base64');
     if (performance.now() - (this.#rejected.get(digest) ?? -Infinity) < REFUSAL_MS) return false;
     const answer = await verify(this.#accepted.has(digest));
+    // A `Failure` does not say whether the password is correct, so it is not recorded.
     if (typeof answer === 'object' && isFailure(answer)) return answer;
     this.#accepted.delete(digest);
     this.#rejected.delete(digest);

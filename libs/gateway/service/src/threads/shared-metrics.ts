@@ -29,11 +29,15 @@ export class SharedMetrics implements MetricSource {
   constructor(thread: GatewayThread, own: MetricRegistry) {
     this.#own = own;
     this.#channel = thread.channel('metrics', () => own.families());
+    // The threads that serve connections have the indexes 1 to `count`. The main thread, index 0,
+    // contributes `#own`.
     this.#threads = Array.from({ length: thread.count }, (_, i) => ({ index: i + 1, last: [] }));
   }
 
   async families(): Promise<Families> {
     const answers = this.#threads.map((thread) => {
+      // If a request from an earlier scrape is still pending, wait for it instead of sending
+      // another.
       thread.asking ??= this.#channel
         .ask(thread.index, undefined)
         .then((families) => void (thread.last = families), crashIfInvariant)

@@ -19,6 +19,10 @@ const SMALL_WRITES = 'small writes';
 /** A thread reports its small writes at most this often. */
 const REPORT_MS = 25;
 
+/**
+ * Returns the real slots on the main thread. Any other thread gets a proxy that asks thread 0 for
+ * each slot.
+ */
 export function shareSlots(thread: GatewayThread, client: Client): ValueBounds['slots'] {
   if (thread.index === 0) return serveSlots(thread, client);
   reportSmallWrites(thread, client);
@@ -36,25 +40,29 @@ export function shareSlots(thread: GatewayThread, client: Client): ValueBounds['
   };
 }
 
+/**
+ * Runs on the main thread: creates the slots, and handles the other threads' messages. `TAKE` is
+ * answered with a grant id once a slot is free, and `RELEASE` gives that id back.
+ */
 function serveSlots(thread: GatewayThread, client: Client): Slots {
   const share = createChunkShare(client, CHUNKS_AT_ONCE);
   const slots = new Slots(CHUNKS_AT_ONCE, { share });
-  const releases = new Map<number, () => void>();
+  const releaseByGrantId = new Map<number, () => void>();
   let lastGrantId = 0;
   thread.channel<undefined, number>(TAKE, () => {
     const granted = Promise.withResolvers<number>();
     // `slots.run` occupies a slot until the promise of its work resolves. Keep that promise's
     // `resolve` function (`release`) until the other thread gives the slot back.
-    const hold = (release: () => void): void => {
-      releases.set(++lastGrantId, release);
+    const onSlotTaken = (release: () => void): void => {
+      releaseByGrantId.set(++lastGrantId, release);
       granted.resolve(lastGrantId);
     };
-    slots.run(() => new Promise<void>(hold)).catch(crash);
+    slots.run(() => new Promise<void>(onSlotTaken)).catch(crash);
     return granted.promise;
   });
   thread.channel<number>(RELEASE, (grantId) => {
-    releases.get(grantId)?.();
-    releases.delete(grantId);
+    releaseByGrantId.get(grantId)?.();
+    releaseByGrantId.delete(grantId);
   });
   thread.channel<SmallWrites>(SMALL_WRITES, (writes) => {
     share.recordWrites(writes, performance.now());

@@ -24,7 +24,9 @@ export function readStoredJson(
   if (record.contentEncoding !== undefined) return 'compressed';
   try {
     const text = decodeText(record.value);
-    // Check the depth first, because parsing deeply nested JSON is slow.
+    // Check the depth first, because parsing deeply nested JSON is slow. `levelsIn` counts the
+    // brackets of any text, so report 'too_deep' only if the text begins like a JSON array or
+    // object.
     if (levelsIn(text) > NESTING_MAX) return /^\s*[[{]/.test(text) ? 'too_deep' : 'not_json';
     const json: unknown = parse(text);
     return repeatedName(text) === undefined ? { json } : 'duplicate_member';

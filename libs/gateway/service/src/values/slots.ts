@@ -31,8 +31,8 @@ export class Slots {
   readonly #timers: Timers;
   readonly #waiting: (() => void)[] = [];
   /** Slots in use, including those that are held during a pause. */
-  #taken = 0;
-  /** How many chunks the path can carry without queueing, from 1 to `max`. May be fractional. */
+  #takenSlots = 0;
+  /** How many chunks the path can carry without queueing, from 1 to `#slotsMax`. May be fractional. */
   #latencyWidth = 1;
   /** The latency of a chunk that does not queue. */
   #baseLatencyMs = Infinity;
@@ -47,11 +47,12 @@ export class Slots {
   }
 
   get taken(): number {
-    return this.#taken;
+    return this.#takenSlots;
   }
 
+  /** Waits for a slot, and runs `work`, which sends one chunk. */
   async run<Result>(work: () => Promise<Result>): Promise<Result> {
-    if (this.#taken < this.#slotLimit) this.#taken += 1;
+    if (this.#takenSlots < this.#slotLimit) this.#takenSlots += 1;
     // `#release` takes the slot on behalf of the waiter that it wakes.
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const startMs = this.#clock.monotonicMs();
@@ -93,8 +94,8 @@ export class Slots {
     const shareWidth = this.#shareWidth;
     // The longest pause that still lets all waiting chunks be sent within `CHUNK_INTERVAL_MS_MAX`.
     const pauseMsMax = CHUNK_INTERVAL_MS_MAX / (this.#waiting.length + 1) - this.#meanLatencyMs;
-    // `#taken` still counts this slot, so a pause begins only when no other chunk is in flight.
-    const shouldPause = shareWidth < 1 && pauseMsMax > 0 && this.#taken <= 1;
+    // `#takenSlots` still counts this slot, so a pause begins only when no other chunk is in flight.
+    const shouldPause = shareWidth < 1 && pauseMsMax > 0 && this.#takenSlots <= 1;
     if (share === undefined || !shouldPause) {
       this.#release();
       return;
@@ -111,6 +112,8 @@ export class Slots {
       // Wait for the end of the event-loop turn, so that the small writes are answered first.
       this.#timers.endOfTurn(() => this.#release());
     };
+    // The first timer opens the window in which a small write ends the pause. The second ends the
+    // pause in any case.
     const timers = [
       this.#timers.after(latestEndMs - windowMs, () => (share.onWrite = endPause)),
       this.#timers.after(latestEndMs, endPause),
@@ -118,11 +121,11 @@ export class Slots {
   }
 
   #release(): void {
-    this.#taken -= 1;
-    while (this.#taken < this.#slotLimit) {
+    this.#takenSlots -= 1;
+    while (this.#takenSlots < this.#slotLimit) {
       const next = this.#waiting.shift();
       if (next === undefined) break;
-      this.#taken += 1;
+      this.#takenSlots += 1;
       next();
     }
   }
@@ -134,7 +137,7 @@ export class Slots {
     // Estimates how many of the chunks in flight are in a queue. Latency above the base is time
     // spent queueing. For example, if a chunk took twice the base latency, half of the chunks count
     // as queued.
-    const queuedChunks = this.#taken * (1 - this.#baseLatencyMs / tookMs);
+    const queuedChunks = this.#takenSlots * (1 - this.#baseLatencyMs / tookMs);
     if (queuedChunks > QUEUED_MAX)
       this.#latencyWidth = Math.max(1, this.#latencyWidth - WIDTH_STEP);
     else if (queuedChunks < QUEUED_MAX / 2)
@@ -148,6 +151,7 @@ const SMOOTHING = 1 / 16;
 /** The width shrinks when more than this many chunks in flight are estimated to be queueing. */
 const QUEUED_MAX = 0.6;
 const WIDTH_STEP = 0.25;
+/** The longest window in which the end of a pause waits for a small write. */
 const ALIGNMENT_MS_MAX = 25;
 /**
  * An upload may send a chunk at least this often. 64 chunks, as many as a value can have, are then

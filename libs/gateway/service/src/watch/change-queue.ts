@@ -81,9 +81,12 @@ export class ChangeQueue {
    * (`#sharingKeyOf`). Once the hold is granted, the watch reads the revision again.
    */
   #declined: { readonly key: string | undefined; readonly hold: Hold<WatchedRevision> } | undefined;
-  /** The reservations of the message that is being built. */
+  /** The reservations of the message that is being built. Undefined if none is being built. */
   #buildingHolds: Hold[] | undefined;
-  /** The reservations for the last message written. Set while the output is full. */
+  /**
+   * The reservations for the last message written. This field also serves as a flag: it is set, if
+   * only to an empty list, for as long as the output is full.
+   */
   #unsentHolds: readonly (Hold | undefined)[] | undefined;
   #isWatchPaused = false;
 
@@ -246,6 +249,8 @@ export class ChangeQueue {
     const bytesMax = Math.min(messageBytesMax, format.bytesMax ?? Infinity);
     const reservedBytes = Math.min(this.#worstCaseBytes(watched, format), bytesMax);
     const key = this.#sharingKeyOf(watched);
+    // The second argument is the message's sharing key. That key is undefined, so that the message
+    // is not shared, for a snapshot page or a format without a name.
     const hold = this.#memory.holdMessage(
       reservedBytes,
       key && format.name && `${format.name} ${withPrevious} ${key}`,
@@ -257,6 +262,7 @@ export class ChangeQueue {
     const sharedMessage = hold.getOrCreateValue(
       () => new SharedMessage(watched, { format, withPrevious, bytesMax, readsMax }),
     );
+    // `message` is undefined if it would be too large even without the previous values.
     const message = changesBytes > bytesMax ? undefined : await sharedMessage.read(this);
     if (this.isClosed) return;
     if (message === undefined) {
@@ -280,8 +286,9 @@ export class ChangeQueue {
   #write(watched: WatchedRevision, ...holds: readonly (Hold | undefined)[]): void {
     const hasRoom = this.#output.changes(watched);
     this.lastSent = watched.revision;
-    // Without a hold, this call only lets `backlogs` notice a slow connection. `#handOverUnsentHolds`
-    // passes the holds.
+    // `backlogs` tracks the messages that each connection's client has not read yet. This call
+    // passes no hold, and only lets `backlogs` notice a slow connection. The holds follow in
+    // `#handOverUnsentHolds`.
     this.#memory.backlogs.recordWrite(this.#output.connection);
     this.#unsentHolds = holds;
     if (hasRoom) this.#handOverUnsentHolds();

@@ -84,6 +84,7 @@ export class CurrentWatch implements Watch {
       : this.#resumeAfter;
   }
 
+  /** Called when the sink has room again. */
   resume(): void {
     clearTimeout(this.#stallTimer);
     this.#stallTimer = undefined;
@@ -121,6 +122,10 @@ export class CurrentWatch implements Watch {
     });
   }
 
+  /**
+   * With `after`, the new watch follows the changes after that revision. Without it, the watch
+   * opens at the current revision, for a snapshot.
+   */
   #replaceUnderlyingWatch(after: Revision | undefined, sink: WatchSink): void {
     // An open watch waits out an outage instead of failing. The replacement must do so too, because
     // to the client it is the same watch.
@@ -186,6 +191,7 @@ export class CurrentWatch implements Watch {
     return nextPageStart;
   }
 
+  /** Passes the changes of one revision, or one page of a snapshot, to the sink. */
   #deliver(revision: WatchedRevision): Delivered {
     const outcome = this.#sink.deliver(revision);
     // The two outcomes besides `true` pause delivery: `false` means accepted by a sink that is now
@@ -198,7 +204,10 @@ export class CurrentWatch implements Watch {
     this.#stallTimer ??= setTimeout(() => this.#end(stalledReader()), STALLED_MS_MAX).unref();
   }
 
-  /** Never resolves for a snapshot that is abandoned while it waits. */
+  /**
+   * Waits for `resume` if the sink is full, which a running stall timer indicates. Never resolves
+   * for a snapshot that is abandoned while it waits.
+   */
   async #waitForRoom(): Promise<void> {
     if (this.#stallTimer === undefined) return;
     await new Promise<void>((resolve) => (this.#onRoom = resolve));

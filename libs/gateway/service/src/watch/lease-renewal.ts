@@ -31,9 +31,9 @@ export class LeaseRenewal {
    * later renewal fails permanently.
    */
   async start(timeoutMs: number, onLost: (error: unknown) => void): Promise<void> {
-    const renewed = await this.#renew(timeoutMs);
-    if (typeof renewed !== 'number') throw new FailureException(renewed);
-    this.#renewAfter(renewed, onLost);
+    const pauseMsOrFailure = await this.#renew(timeoutMs);
+    if (typeof pauseMsOrFailure !== 'number') throw new FailureException(pauseMsOrFailure);
+    this.#renewAfter(pauseMsOrFailure, onLost);
   }
 
   stop(): void {
@@ -43,16 +43,16 @@ export class LeaseRenewal {
 
   #renewAfter(pauseMs: number, onLost: (error: unknown) => void): void {
     if (this.#isStopped) return;
-    const renew = async (): Promise<void> => {
-      const renewed = await this.#renew(TIMEOUT_MS);
-      if (typeof renewed === 'number') this.#renewAfter(renewed, onLost);
-      else if (isTransient(renewed)) this.#renewAfter(RETRY_MS, onLost);
-      else throw new FailureException(renewed);
+    const renewAndReschedule = async (): Promise<void> => {
+      const pauseMsOrFailure = await this.#renew(TIMEOUT_MS);
+      if (typeof pauseMsOrFailure === 'number') this.#renewAfter(pauseMsOrFailure, onLost);
+      else if (isTransient(pauseMsOrFailure)) this.#renewAfter(RETRY_MS, onLost);
+      else throw new FailureException(pauseMsOrFailure);
     };
-    this.#timer = setTimeout(() => void renew().catch(onLost), pauseMs).unref();
+    this.#timer = setTimeout(() => void renewAndReschedule().catch(onLost), pauseMs).unref();
   }
 
-  /** Returns the milliseconds until the next renewal. */
+  /** Renews the lease once. Returns the milliseconds until the next renewal, or the failure. */
   async #renew(timeoutMs: number): Promise<number | Failure> {
     const { client, kv } = this.#store;
     const keepAlive = {
@@ -62,12 +62,14 @@ export class LeaseRenewal {
       idempotencyKey: undefined,
       lease: this.#lease,
     };
-    const done = client.refusalOfRequest() ?? (await kv.write(keepAlive, timeoutMs));
-    if (!isFailure(done)) return Math.min(done.ttlMs / RENEWALS_PER_TTL, PAUSE_MS_MAX);
+    // `refusalOfRequest` counts the renewal against the caller's rate limit, and returns a failure
+    // if that is exceeded.
+    const outcome = client.refusalOfRequest() ?? (await kv.write(keepAlive, timeoutMs));
+    if (!isFailure(outcome)) return Math.min(outcome.ttlMs / RENEWALS_PER_TTL, PAUSE_MS_MAX);
     // A renewal can be repeated, so an unknown outcome is an ordinary outage.
-    return done.code === 'COMMIT_UNKNOWN'
+    return outcome.code === 'COMMIT_UNKNOWN'
       ? failure('UNAVAILABLE', 'The lease could not be renewed in time. Reopen the watch.')
-      : done;
+      : outcome;
   }
 }
 

@@ -29,29 +29,31 @@ const DEMOTED = failure(
 );
 
 export class RegionWatch implements Watch, WatchSink {
-  readonly #watch: Watch;
+  readonly #underlyingWatch: Watch;
   readonly #sink: WatchSink;
-  readonly #limit: WatchExpiryLimit;
+  readonly #expiryLimit: WatchExpiryLimit;
   #held: WatchedRevision | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(open: (sink: WatchSink) => Watch, sink: WatchSink, limit: WatchExpiryLimit) {
     this.#sink = sink;
-    this.#limit = limit;
-    this.#watch = open(this);
+    this.#expiryLimit = limit;
+    this.#underlyingWatch = open(this);
   }
 
   get delivered(): Revision | undefined {
-    return this.#held === undefined ? this.#watch.delivered : revision(this.#held.revision - 1);
+    return this.#held === undefined
+      ? this.#underlyingWatch.delivered
+      : revision(this.#held.revision - 1);
   }
 
   resume(): void {
-    if (this.#held === undefined) this.#watch.resume();
+    if (this.#held === undefined) this.#underlyingWatch.resume();
   }
 
   close(): void {
     clearTimeout(this.#timer);
-    this.#watch.close();
+    this.#underlyingWatch.close();
   }
 
   open(at: Revision): void {
@@ -59,12 +61,16 @@ export class RegionWatch implements Watch, WatchSink {
   }
 
   /**
-   * Returns the sink's answer, or false to pause the underlying watch while the revision is held
-   * back. A sink answers true (accepted), false (accepted, but now full) or 'declined' (not
-   * accepted).
+   * Handles a revision in one of three ways:
+   *   - If it has no expiry, or is within the limit, it goes to the sink.
+   *   - If the limit is not known yet, the revision is held back and tried again.
+   *   - If it is beyond the limit, the watch ends.
+   *
+   * The first case returns the sink's answer: true (accepted), false (accepted, but now full) or
+   * 'declined' (not accepted). The other two return false, which pauses the underlying watch.
    */
   deliver(watched: WatchedRevision): Delivered {
-    const limit = watched.changes.some(isExpiry) ? this.#limit() : Infinity;
+    const limit = watched.changes.some(isExpiry) ? this.#expiryLimit() : Infinity;
     if (limit !== undefined && watched.revision <= limit) {
       this.#held = undefined;
       return this.#sink.deliver(watched);
@@ -73,7 +79,7 @@ export class RegionWatch implements Watch, WatchSink {
     if (limit === undefined) {
       this.#retryLater(watched);
     } else {
-      this.#watch.close();
+      this.#underlyingWatch.close();
       this.#timer = setTimeout(() => this.#sink.end(DEMOTED, this.delivered), END_AFTER_MS);
     }
     return false;
@@ -93,7 +99,7 @@ export class RegionWatch implements Watch, WatchSink {
     this.#timer = setTimeout(() => {
       const outcome = this.deliver(watched);
       if (outcome === 'declined') this.#retryLater(watched);
-      else if (outcome) this.#watch.resume();
+      else if (outcome) this.#underlyingWatch.resume();
     }, RETRY_MS);
   }
 }

@@ -73,8 +73,10 @@ export class Watching implements WatchSink {
       onTooLarge: (watched, bytesMax) => this.#onTooLarge(watched, bytesMax),
       threw: (error) => this.#endWithError(error),
     });
+    // A plain watch starts at once. A watch on an index, or one that renews a lease, needs
+    // `#prepare` first.
     if (target.liveQuery === undefined && parts.renewal === undefined)
-      this.#underlying = this.#watchAfter(target.after);
+      this.#underlying = this.#startUnderlying(target.after);
     else this.#prepareAndStart().catch((error: unknown) => this.#endWithError(error));
   }
 
@@ -105,12 +107,15 @@ export class Watching implements WatchSink {
     this.end(why, this.delivered);
   }
 
+  /** Called by the underlying watch once it is established. The changes after `revision` follow. */
   open(revision: Revision): void {
     // A replacement of the underlying watch calls this method again, but the output is opened only
     // once.
     if (this.#progressTimer !== undefined) return;
     this.#storeId = this.#target.store?.id;
-    // The client wants to resume after revision `after` of the store with the id `afterStore`.
+    // A client that resumes passes its last revision (`after`), and the id of the store that the
+    // revision came from (`afterStore`). Without an id, the revision is assumed to come from this
+    // store.
     const { after, afterStore = this.#storeId, progressMs } = this.#target;
     const hasResumed = revision > 0 && revision === after;
     if (hasResumed && afterStore !== this.#storeId) return this.#onRevisionOfOtherStore();
@@ -154,7 +159,7 @@ export class Watching implements WatchSink {
 
   async #prepareAndStart(): Promise<void> {
     while (!this.#queue.isClosed && !(await this.#prepare())) await sleep(RETRY_MS);
-    if (!this.#queue.isClosed) this.#underlying = this.#watchAfter(this.#target.after);
+    if (!this.#queue.isClosed) this.#underlying = this.#startUnderlying(this.#target.after);
   }
 
   /**
@@ -182,7 +187,11 @@ export class Watching implements WatchSink {
     }
   }
 
-  #watchAfter(after: Revision | undefined): Watch {
+  /**
+   * Creates an underlying watch for the changes after revision `after`, or from now on if that is
+   * undefined.
+   */
+  #startUnderlying(after: Revision | undefined): Watch {
     const { client, memory, timeoutMs, expiryLimit } = this.#dependencies;
     const { range } = this.#queue;
     const { current: startsWithSnapshot = false } = this.#target;
@@ -215,10 +224,12 @@ export class Watching implements WatchSink {
       open: (revision) => this.open(revision),
       deliver: () => true,
       end: (why, delivered) => {
+        // Restart only a watch that had opened (`delivered` is set), and has then hit a gap in
+        // history.
         if (delivered === undefined || !isPositionLost(why))
           return this.end(why, delivered ?? this.#queue.lastSent);
         this.#underlying.close();
-        this.#underlying = this.#watchAfter(undefined);
+        this.#underlying = this.#startUnderlying(undefined);
       },
     };
   }
@@ -250,7 +261,7 @@ export class Watching implements WatchSink {
       this.end(failure('VALUE_TOO_LARGE', detail, { extra: { limit } }), lastSent);
     } else if (this.#target.current === true) {
       this.#underlying.close();
-      this.#underlying = this.#watchAfter(undefined);
+      this.#underlying = this.#startUnderlying(undefined);
     } else {
       const detail = `The events of revision ${revision} have ${cause}. List the keys, and watch from the revision of the listing.`;
       this.end(
@@ -268,7 +279,7 @@ export class Watching implements WatchSink {
     const { current: startsWithSnapshot, afterStore } = this.#target;
     this.#underlying.close();
     if (startsWithSnapshot === true) {
-      this.#underlying = this.#watchAfter(undefined);
+      this.#underlying = this.#startUnderlying(undefined);
       return;
     }
     const detail = `The revision belongs to the store ${afterStore}, and this is the store ${this.#storeId}. List the keys, and watch from the revision of the listing.`;

@@ -24,6 +24,7 @@ export async function invite(
   const invitation = (await identity.invite?.()) ?? cannotInvite();
   if (isFailure(invitation)) return invitation;
   const { node, inviter, peers, secret } = invitation;
+  // The public key was validated above, so the fallback to an empty string only satisfies the type.
   const sealed = sealSecret(publicKey, secret) ?? '';
   return { node, inviter, peers, cluster: identity.cluster, sealed_secret: sealed };
 }

@@ -30,6 +30,7 @@ const memberHandler =
 const nodeHandler = (kind: 'add' | 'remove' | 'promote' | 'transfer'): MemberHandler =>
   memberHandler(({ node }) => ({ kind, node: node as NodeId }));
 
+/** Removes a member, and adds a warning to the reply if no other node can make backups. */
 const remove: Handler<'MemberRemove'> = async (request, context) => {
   // Look up which nodes make backups first, because a removed node can no longer be queried.
   const backupStatus = await context.identity.backups?.();
@@ -40,6 +41,8 @@ const remove: Handler<'MemberRemove'> = async (request, context) => {
     (each) => each !== undefined,
   );
   const isOnlyBackupNode = backupNodes.length === 1 && backupNodes[0] === node;
+  // The backup service can be running on a node that `backupNodes` lacks: a node of version 0.1 is
+  // not named in the status.
   const runsElsewhere = backupStatus.isRunning && backupStatus.node !== node;
   if (!isOnlyBackupNode || runsElsewhere) return reply;
   const warning = `${node} made the backups, and no other node is on standby: no backups are made from now on. Restart a member with backup_folder or backup_bucket.`;

@@ -33,7 +33,7 @@ async function requestFigures(
   wallMs: number,
 ): Promise<Pick<Reply, 'at' | 'requests' | 'operations' | 'seconds'>> {
   const minute = await recent.lastMinute({ nowMs, includesConsoles: !isFromConsole(call) });
-  const first = secondOf(wallMs) - MINUTE_SECONDS;
+  const firstSecond = secondOf(wallMs) - MINUTE_SECONDS;
   return {
     at: wallMs,
     requests: figuresOf(minute.total),
@@ -41,7 +41,10 @@ async function requestFigures(
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
       .map(([op, durations]) => ({ op, ...figuresOf(durations) }))
       .filter(({ count }) => count > 0),
-    seconds: minute.seconds.map((each, i) => ({ at: (first + i) * 1_000, ...figuresOf(each) })),
+    seconds: minute.seconds.map((each, i) => ({
+      at: (firstSecond + i) * 1_000,
+      ...figuresOf(each),
+    })),
   };
 }
 
@@ -58,16 +61,16 @@ function figuresOf(durations: Durations) {
 }
 
 function nodeFigures({ node, consensus, storage }: NodeStatus, all: readonly NodeStatus[]) {
-  const committed = Math.max(...all.map((each) => each.consensus?.commitIndex ?? 0));
+  const highestCommitIndex = Math.max(...all.map((each) => each.consensus?.commitIndex ?? 0));
   const lagOf = (index: number | undefined): number | undefined =>
-    index === undefined ? undefined : Math.max(0, committed - index);
+    index === undefined ? undefined : Math.max(0, highestCommitIndex - index);
   const reported = [consensus?.usage?.process, storage?.usage?.process].flatMap(
     (each) => each ?? [],
   );
   // Consensus and storage may share a process, which must be counted once.
   const processes = [...new Map(reported.map((each) => [each.id, each])).values()];
-  const sum = (of: 'cpuPercent' | 'memoryBytes'): number | undefined =>
-    reported.length === 0 ? undefined : processes.reduce((sum, each) => sum + each[of], 0);
+  const sum = (field: 'cpuPercent' | 'memoryBytes'): number | undefined =>
+    reported.length === 0 ? undefined : processes.reduce((sum, each) => sum + each[field], 0);
   return {
     node,
     elections: consensus?.usage?.electionsWon,

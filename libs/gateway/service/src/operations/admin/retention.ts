@@ -46,6 +46,7 @@ export const compact: Handler<'Compact'> = async (request, { kv, principal, time
     timeoutMs,
   );
   if (isFailure(done)) return done;
+  // The reply to `Compact` is that of `Retention` without the two limits.
   const { age_seconds: _, revisions: __, ...reply } = retentionReply(done);
   return reply;
 };
@@ -56,6 +57,7 @@ function retentionReply(retained: Retained): Draft<RetentionResponse> {
     age_seconds: ageMs / 1_000,
     revisions,
     oldest,
+    // `oldestAt` is 0 until some history has been dropped.
     oldest_at: oldestAt || undefined,
     revision,
   };

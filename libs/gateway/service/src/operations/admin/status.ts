@@ -52,6 +52,8 @@ export const status: Handler<'Status'> = async (_request, context) => {
     ],
     tuning: tuningStatus(nodes),
   };
+  // A feature can add fields in two ways: `status` derives them from the nodes' reports, and
+  // `readStatus`, called above, reads them itself.
   for (const feature of features) Object.assign(reply, feature.status?.(nodes));
   Object.assign(reply, ...readByFeatures);
   return reply;

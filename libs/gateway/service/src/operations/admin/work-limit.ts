@@ -37,6 +37,8 @@ export const workLimitHandlers = {
       );
     }
     const time = new TimeLeft(timeoutMs);
+    // Leave half of the timeout for the write. `view` is undefined if no storage has reported its
+    // memory, in which case only an explicit limit can be set.
     const view = workLimitView(orThrow(await kv.status(Math.ceil(timeoutMs / 2))));
     const chosenBytes = bytes ?? (view && automaticBytes(view));
     if (chosenBytes === undefined) return NO_STORAGE;

@@ -40,9 +40,11 @@ export const leaseHandlers = {
     const options = { consistency: { kind: 'linearizable' as const }, minRevision: undefined };
     const run = new QueryRun(client, options, timeoutMs);
     const keys: string[] = [];
+    // Read the lease's keys a page at a time.
     for (let from: Uint8Array = new Uint8Array(0); ;) {
       const query = { kind: 'lease', namespace, lease, from } as const;
-      // `askReservingMemory` runs the query, and reserves memory for its result until the reply is sent.
+      // `askReservingMemory` runs the query, and reserves memory for its result until the reply is
+      // sent. `footprint` estimates the result's size.
       const { lease: found }: LeaseResult = await run.askReservingMemory(query, memory, footprint);
       if (found === undefined) return leaseNotFound(run.revision ?? 0);
       keys.push(...decodeKeys(found.keys));

@@ -15,6 +15,8 @@ import { TimeLeft } from '../time-left.ts';
 
 export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
+  // Check the request's idempotency key here, because each command carries only a key derived from
+  // it (`partKey`). The second check applies the rules for guests.
   const refusal =
     checkIdempotencyKey(request.idempotency_key || undefined) ??
     context.client.refusalOfIdempotencyKey(request.idempotency_key);
@@ -53,6 +55,7 @@ function partlyDeleted({ detail }: Failure, done: ReplyOf<'DeleteRange'>): Failu
   return failure('COMMIT_UNKNOWN', message, { extra: { deleted } });
 }
 
+/** Intersects the range of keys that have the prefix with `[start, end)`. */
 function boundsOf({ prefix, start, end }: DeleteRangeRequest): {
   readonly from: Uint8Array;
   readonly to: Uint8Array | undefined;

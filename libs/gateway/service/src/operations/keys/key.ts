@@ -50,9 +50,11 @@ async function getIfChanged(
   return isFailure(found) ? found : reserveOrReread(found, read, context, time);
 }
 
+/** `input` also serves as the options of the delete (`strict`). */
 export const deleteKey: Handler<'Delete'> = (input, { kv, timeoutMs }) =>
   kv.delete(input.command, timeoutMs, input);
 
+/** Whether the value is in one buffer, as opposed to arriving in parts. */
 function isWhole(input: PutInput): input is PutRequest {
   return input.value instanceof Uint8Array;
 }

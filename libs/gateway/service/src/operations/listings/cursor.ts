@@ -53,8 +53,8 @@ export function unpinCursor(cursor: string, listing: Listing): string {
 }
 
 function digestOf(listing: Listing, position: Uint8Array): Buffer {
-  const signed = Buffer.concat([Buffer.from(JSON.stringify(listing)), position]);
-  return hash('sha256', signed, 'buffer').subarray(0, DIGEST_BYTES);
+  const digestInput = Buffer.concat([Buffer.from(JSON.stringify(listing)), position]);
+  return hash('sha256', digestInput, 'buffer').subarray(0, DIGEST_BYTES);
 }
 
 function invalidCursorError(): FailureException {

@@ -18,6 +18,8 @@ export const history: Handler<'History'> = async (request, { client, memory, tim
   if (refusal !== undefined) return refusal;
   const { cursor } = request;
   const listing = listingOf(request);
+  // Tracks how many entries and bytes still fit into the response. Filling it may take several
+  // queries.
   const room = new PageRoom(request.limit);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const entries: Draft<Entry>[] = [];
@@ -50,6 +52,7 @@ export function historyCursor(request: HistoryRequest, revision: number): string
   return encodeCursor(listingOf(request), new ByteWriter(8).u64(revision).finish());
 }
 
+/** Identifies the listing to which a cursor belongs. */
 function listingOf(request: HistoryRequest): Listing {
   return ['history', namespaceOf(request), request.key];
 }

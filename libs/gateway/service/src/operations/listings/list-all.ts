@@ -25,22 +25,22 @@ export async function listAll(
       refuseField(`${name} applies only to pages: a stream returns the whole listing`);
   }
   const query = rangeOf(request);
-  const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  const first = await run.askReservingMemory(query, memory, footprintOf);
+  const queryRun = new QueryRun(client, readOptionsOf(request), timeoutMs);
+  const first = await queryRun.askReservingMemory(query, memory, footprintOf);
   return {
     revision: first.at.revision,
-    parts: (form) => partsOf(run, memory, query, first, { limit: request.limit, form }),
+    parts: (form) => partsOf(queryRun, memory, query, first, { limit: request.limit, form }),
   };
 }
 
 async function* partsOf(
-  run: QueryRun,
+  queryRun: QueryRun,
   memory: AnswerMemory,
   query: RangeQuery,
   first: RangeResult,
   { limit, form }: { readonly limit: number; readonly form: ValueForm },
 ): AsyncGenerator<Uint8Array> {
-  let left = limit === 0 ? Infinity : limit;
+  let entriesLeft = limit === 0 ? Infinity : limit;
   let part = first;
   for (;;) {
     const { at, resumeAt } = part;
@@ -49,14 +49,15 @@ async function* partsOf(
     memory.finishGrowing();
     // Empty parts are yielded too, because the consumer can stop this generator only at a yield. A
     // long run of deleted keys may produce nothing but empty parts.
-    yield* linesOf(query.namespace, part, left, form);
-    left -= part.count;
-    if (resumeAt === undefined || left <= 0) return;
+    yield* linesOf(query.namespace, part, entriesLeft, form);
+    entriesLeft -= part.count;
+    if (resumeAt === undefined || entriesLeft <= 0) return;
+    // Return the part's reservation to the memory budget, and then drop its buffers.
     memory.release(footprintOf(part));
     part.release();
     const read = () => {
-      run.restartTimeout();
-      return run.ask({ ...query, at, resumeAt });
+      queryRun.restartTimeout();
+      return queryRun.ask({ ...query, at, resumeAt });
     };
     // Each later part waits for memory as long as possible, because giving up would abort a stream
     // that has already begun.

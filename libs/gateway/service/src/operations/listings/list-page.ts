@@ -42,6 +42,7 @@ export interface StoredEntries {
 }
 
 const REPLY = operationOf('List').reply;
+/** The protobuf field number of `entries`. */
 const ENTRIES_FIELD = 1;
 const BEGIN = literal('{"entries":[');
 const COMMA = literal(',');
@@ -52,6 +53,7 @@ const json = new JsonWriter();
 
 export class ListPage {
   readonly #namespace: string;
+  /** The storages' answers that make up the page, in order. */
   readonly #parts: readonly RangeResult[];
   readonly #summary: Summary;
 
@@ -101,6 +103,10 @@ export class ListPage {
     return entries;
   }
 
+  /**
+   * Encodes the page as one JSON object, and yields it in pieces. Each piece but the last has at
+   * least `PIECE_BYTES_MIN` bytes.
+   */
   *jsonPieces(form: ValueForm = 'text'): Generator<Buffer> {
     let count = 0;
     json.clear().literal(BEGIN);
@@ -111,7 +117,7 @@ export class ListPage {
           json.clear();
         }
         if (count++ > 0) json.literal(COMMA);
-        if (canWriteDirectly(cursor, form)) writeJson(this.#namespace, cursor);
+        if (canWriteDirectly(cursor, form)) writeJsonDirectly(this.#namespace, cursor);
         else yield* writeDecodedJson(this.#namespace, cursor, form);
       }
     }
@@ -132,6 +138,7 @@ export class ListPage {
       if (cursor.record === undefined) writeKeyFields(to, cursor, cursor);
       else writeEntryFields(to, this.#namespace, cursor, cursor.record);
     };
+    // The general codec encodes the summary, and the callback writes the entries.
     return encodeMessage(REPLY, this.#summary, (to) => {
       for (const part of this.#parts) {
         for (const cursor = new RangeItems(part.items); cursor.nextEntry();) {
@@ -157,14 +164,14 @@ export function* linesOf(
       yield json.finish();
       json.clear();
     }
-    if (canWriteDirectly(cursor, form)) writeJson(namespace, cursor);
+    if (canWriteDirectly(cursor, form)) writeJsonDirectly(namespace, cursor);
     else yield* writeDecodedJson(namespace, cursor, form);
     json.literal(NEWLINE);
   }
   yield json.finish();
 }
 
-function writeJson(namespace: string, cursor: RangeItems): void {
+function writeJsonDirectly(namespace: string, cursor: RangeItems): void {
   // The cursor is passed twice, because it provides both the key and the version.
   if (cursor.record === undefined) writeKeyJson(json, cursor, cursor);
   else writeEntryJson(json, namespace, cursor, cursor.record);
@@ -172,16 +179,20 @@ function writeJson(namespace: string, cursor: RangeItems): void {
 
 /**
  * Whether the item can be written as JSON straight from its buffer. Other items are decoded first,
- * by `writeDecodedJson`.
- *
- * With the form `text`, which shows values as strings, the item's record (the bytes between the
- * offsets `to` and `end`) must be short. The form `json` shows JSON values inline, which the direct
- * path cannot do. So only an item of a keys-only listing, which has no record, qualifies.
+ * by `writeDecodedJson`. The answer depends on `form`:
+ *   - `text` shows values as strings. The item qualifies if its record, which lies between the
+ *     offsets `to` and `end`, is short.
+ *   - `json` shows JSON values inline, which the direct path cannot do. The item qualifies only if
+ *     it has no record, as in a keys-only listing.
  */
 function canWriteDirectly(cursor: RangeItems, form: ValueForm): boolean {
   return form === 'text' ? cursor.end - cursor.to <= SLICE_BYTES : cursor.record === undefined;
 }
 
+/**
+ * Decodes the item and appends it to the shared writer. Yields the writer's content whenever a
+ * piece is full.
+ */
 function writeDecodedJson(
   namespace: string,
   { key, record }: RangeItems,

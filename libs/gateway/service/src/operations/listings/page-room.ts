@@ -10,8 +10,9 @@ const BYTES_MAX = 3.5 * 1024 * 1024;
 const ENTRY_BYTES = 192;
 
 export class PageRoom {
+  /** The number of entries that still fit. */
   limit: number;
-  /** The bytes that still fit. Likewise, `limit` is the number of entries that still fit. */
+  /** The number of bytes that still fit. */
   bytesMax = BYTES_MAX;
 
   /** A `limit` of 0 means the default. Throws `FailureException`. */
@@ -30,7 +31,8 @@ export class PageRoom {
     this.bytesMax -= ENTRY_BYTES + key.length;
     if (entry === undefined) return;
     this.bytesMax -= entry.value.length + entry.contentType.length;
-    // A UTF-16 code unit takes at most three bytes in UTF-8.
+    // A tag's name is ASCII. In its value, each UTF-16 code unit takes at most three bytes in
+    // UTF-8.
     for (const { name, value } of entry.tags) this.bytesMax -= name.length + 3 * value.length;
   }
 }

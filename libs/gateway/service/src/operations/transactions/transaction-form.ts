@@ -6,7 +6,10 @@
 import { hasNames, type TransactionOperation, type TransactionRequest } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
 
-/** The fields that each type has besides its key. A missing type is reported elsewhere. */
+/**
+ * Text for error messages: the fields that each type of operation has besides its key. A missing
+ * type is reported elsewhere.
+ */
 const ALLOWED_FIELDS = {
   PUT: 'value, content_type, content_encoding, ttl_seconds, tags, lease, keep_ttl',
   DELETE: 'only a key',
@@ -27,23 +30,27 @@ export function checkForm(request: TransactionRequest): void {
   checkList(otherwise, 'failure');
 }
 
-function checkList(operations: readonly TransactionOperation[], list: string): void {
+function checkList(operations: readonly TransactionOperation[], listName: string): void {
   operations.forEach((operation, index) => {
-    const fault = unusedFieldFault(operation) ?? conditionFault(operation, list === 'operations');
-    if (fault !== undefined) refuse(`${list}[${index}] has ${fault}.`);
+    const fault =
+      unusedFieldFault(operation) ?? conditionFault(operation, listName === 'operations');
+    if (fault !== undefined) refuse(`${listName}[${index}] has ${fault}.`);
   });
 }
 
 function unusedFieldFault(operation: TransactionOperation): string | undefined {
   const { type, by } = operation;
   if (type === 'OPERATION_TYPE_UNSPECIFIED') return undefined;
-  const content = type === 'PUT' ? undefined : firstPutOnlyField(operation);
+  const putOnlyField = type === 'PUT' ? undefined : firstPutOnlyField(operation);
   const hasUnusedBy = type !== 'ADD' && by !== 0;
-  const field = content ?? (hasUnusedBy ? 'by' : undefined);
+  const field = putOnlyField ?? (hasUnusedBy ? 'by' : undefined);
   return field && `${field}, which ${type} does not accept: it takes ${ALLOWED_FIELDS[type]}`;
 }
 
-/** Returns the name of the first put-only field that is set. */
+/**
+ * Returns the name of the first put-only field that is set. As an exception, `ADD` may have
+ * `ttl_seconds` too.
+ */
 function firstPutOnlyField(operation: TransactionOperation): string | undefined {
   if (operation.value.length > 0) return 'value';
   if (operation.content_type !== '') return 'content_type';

@@ -51,21 +51,22 @@ export async function readLargeValues(
   context: OperationContext,
   time: TimeLeft,
 ): Promise<void> {
-  const onlyReads = executed.every(({ result }) => result.kind === 'got');
+  const isReadOnly = executed.every(({ result }) => result.kind === 'got');
   const readError = (found: Failure): FailureException =>
-    new FailureException(onlyReads ? found : readFailedAfterCommit(revision, found));
+    new FailureException(isReadOnly ? found : readFailedAfterCommit(revision, found));
   const smallBytes = executed.reduce((sum, { entry }) => sum + (entry?.value.length ?? 0), 0);
-  const reads = new EntryReads(context, time, TOO_LARGE, smallBytes);
-  const read = async (operation: ExecutedOperation): Promise<void> => {
+  const entryReads = new EntryReads(context, time, TOO_LARGE, smallBytes);
+  const readIntoOperation = async (operation: ExecutedOperation): Promise<void> => {
     const [key, atRevision] = [bytesOf(operation.key), revisionToRead(operation)];
-    const get = { namespace, key, atRevision, ...followUp(revision) };
-    const found = await reads.get(get);
+    const getRequest = { namespace, key, atRevision, ...followUp(revision) };
+    const found = await entryReads.get(getRequest);
     if (isFailure(found)) throw readError(found);
     operation.entry = found.entry;
   };
   for (let at = 0; at < executed.length; at += READ_CONCURRENCY) {
     const part = executed.slice(at, at + READ_CONCURRENCY);
-    await Promise.all(part.filter(revisionToRead).map(read));
+    // The filter drops the operations without a large value, for which `revisionToRead` is 0.
+    await Promise.all(part.filter(revisionToRead).map(readIntoOperation));
   }
 }
 

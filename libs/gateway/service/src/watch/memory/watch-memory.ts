@@ -24,8 +24,8 @@ const ORDINARY_BYTES_MAX = 2.5 * MIB;
  * Bounds for `messageBytesMax`. `min` has room for one change with its previous value. `max` stays
  * within the longest string that a JavaScript client can hold.
  */
-const MESSAGE_BYTES = { min: 2 * ORDINARY_BYTES_MAX, max: 500 * MIB } as const;
-const READS = { min: 4, max: 64 } as const;
+const MESSAGE_BYTES_BOUNDS = { min: 2 * ORDINARY_BYTES_MAX, max: 500 * MIB } as const;
+const CONCURRENT_READS_BOUNDS = { min: 4, max: 64 } as const;
 
 export class WatchMemory {
   /** Memory for queued revisions. */
@@ -43,19 +43,24 @@ export class WatchMemory {
   readonly messageBytesMax: number;
   /** How many previous values of changed keys are read concurrently for one message. */
   readonly readsMax: number;
+  /** Limits how many snapshot pages all watches together read at a time. */
   readonly snapshotReads: Semaphore;
 
   constructor(budget: AnswerBudget) {
+    // The four pools divide the budget in the ratio 1 : 1 : 4 : 2. `messages` has extra room for
+    // one ordinary message of the largest size.
     const eighth = Math.floor(budget.bytesMax / 8);
     this.revisions = new MemoryPool(budget, eighth);
     this.messages = new MemoryPool(budget, eighth + ORDINARY_BYTES_MAX);
     this.largeMessages = new MemoryPool(budget, 4 * eighth);
     this.copies = new MemoryPool(budget, 2 * eighth);
-    this.messageBytesMax = clamp(MESSAGE_BYTES, 4 * eighth);
-    this.readsMax = clamp(READS, Math.floor(eighth / 2 / Limits.inlineBytesMax));
+    this.messageBytesMax = clamp(MESSAGE_BYTES_BOUNDS, 4 * eighth);
+    // Allow as many reads as there is room for their values in a sixteenth of the budget.
+    this.readsMax = clamp(CONCURRENT_READS_BOUNDS, Math.floor(eighth / 2 / Limits.inlineBytesMax));
     this.snapshotReads = new Semaphore(this.readsMax);
     const pools = [this.revisions, this.messages, this.largeMessages, this.copies];
     const isContended = (): boolean => budget.isContended || pools.some((pool) => pool.hasWaiters);
+    // The first argument limits the unsent bytes for which no memory was reserved.
     this.backlogs = new Backlogs(2 * eighth, isContended);
   }
 
