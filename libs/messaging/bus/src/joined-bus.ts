@@ -21,7 +21,7 @@ export class JoinedBus implements Bus {
     this.#isShared = isShared;
   }
 
-  /** The status of the remote bus: the local one is always connected. */
+  /** The status of the remote bus, because the local one is connected until it is closed. */
   get status(): BusStatus {
     return this.#local.status === 'closed' ? 'closed' : this.#remote.status;
   }

@@ -110,7 +110,7 @@ export class Archiver {
   readonly #config: ArchiverConfig;
   readonly #streams: LogStreams;
   readonly #formerStreams: FormerStreams;
-  readonly #budget: EpochBudget;
+  readonly #epochBudget: EpochBudget;
   #phase: ArchiverPhase = ArchiverPhase.stopped;
   /**
    * The state of this node's current term as leader.
@@ -140,7 +140,7 @@ export class Archiver {
       counters: this.counters,
       emit: (event) => this.#emit(event),
     });
-    this.#budget = new EpochBudget(epochPauseMsMin, epochPauseMsMax);
+    this.#epochBudget = new EpochBudget(epochPauseMsMin, epochPauseMsMax);
   }
 
   start(): void {
@@ -192,8 +192,14 @@ export class Archiver {
   }
 
   /**
-   * Runs one step. Returns the pause in milliseconds before the next step, or `WAIT_FOR_ENTRIES`. The methods
-   * that carry out a step return the same.
+   * Runs one step, which does the first of these that applies:
+   *   1. Waits, if this node does not lead or encryption is undecided.
+   *   2. Requests an epoch, if the requested one has not begun or there is none yet.
+   *   3. Inspects the epoch's stream, if its end must be found or checked.
+   *   4. Appends one message.
+   *
+   * Returns the pause in milliseconds before the next step, or `WAIT_FOR_ENTRIES`. The methods that
+   * carry out a step return the same.
    */
   async #step(): Promise<number> {
     const { state } = this.#options.source;
@@ -218,7 +224,7 @@ export class Archiver {
     // entry that it needs next has been compacted out of the log.
     return isEndKnown && knownStream.next >= state.firstIndex
       ? this.#append(tenure, knownStream, state)
-      : this.#openStream(tenure, knownStream, state);
+      : this.#inspectOrCreateStream(tenure, knownStream, state);
   }
 
   #ensureTenure(state: ArchiveState): Tenure {
@@ -231,9 +237,9 @@ export class Archiver {
 
   // --- epochs and their streams -------------------------------------------------------------------
 
-  /** Starts the first epoch, once JetStream is available. */
+  /** Starts the first epoch (the one after epoch 0), once JetStream is available. */
   async #beginFirstEpoch(tenure: Tenure): Promise<number> {
-    const waitMs = this.#budget.nextAtMs - this.#nowMs();
+    const waitMs = this.#epochBudget.nextAtMs - this.#nowMs();
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
     const probed = await this.#streams.probe();
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
@@ -247,7 +253,7 @@ export class Archiver {
    * stream.
    */
   #beginNextEpochFromTail(tenure: Tenure, epoch: number): number {
-    this.#budget.recordNewEpoch(this.#nowMs());
+    this.#epochBudget.recordNewEpoch(this.#nowMs());
     const startIndex = this.#options.source.startIndexOfLastBytes(this.#config.streamBytesMax);
     return this.#beginNextEpochAt(tenure, epoch, startIndex);
   }
@@ -266,8 +272,12 @@ export class Archiver {
     return NO_PAUSE;
   }
 
-  /** Finds the end of the epoch's stream. Creates the stream if this leader has begun the epoch. */
-  async #openStream(
+  /**
+   * Finds the end of the epoch's stream. Creates the stream if this leader has begun the epoch. If
+   * former streams still have to be deleted, this step does only that, and the next step returns
+   * here.
+   */
+  async #inspectOrCreateStream(
     tenure: Tenure,
     knownStream: OpenStream | undefined,
     state: ArchiveState,
@@ -323,11 +333,16 @@ export class Archiver {
     if (creation.kind === 'unavailable') return this.#backOff(creation);
     // A stream of this name exists, with another configuration.
     if (creation.kind === 'occupied') return this.#handleLoss(tenure, state, Loss.occupied);
+    // Only report the new stream. The next step inspects and adopts it.
     const stream = this.#streams.nameOf(state.epoch);
     this.#emit({ kind: 'stream-created', epoch: state.epoch, stream });
     return NO_PAUSE;
   }
 
+  /**
+   * Records the inspected end of the stream, where the next append continues. A takeover means that
+   * the stream already has messages when this leader first sees it.
+   */
   #adoptStream(tenure: Tenure, state: ArchiveState, end: StreamEnd): number {
     const { epoch } = state;
     const isTakeover = tenure.stream?.epoch !== epoch && end.sequence > 0;
@@ -351,7 +366,7 @@ export class Archiver {
     const nowMs = this.#nowMs();
     tenure.suspectedAtMs ??= nowMs;
     const confirmedAtMs = tenure.suspectedAtMs + this.#config.confirmLossMs;
-    const waitMs = Math.max(confirmedAtMs, this.#budget.nextAtMs) - nowMs;
+    const waitMs = Math.max(confirmedAtMs, this.#epochBudget.nextAtMs) - nowMs;
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
     this.counters.losses += 1;
     this.#emit({ kind: 'stream-lost', epoch: state.epoch, loss });

@@ -36,7 +36,7 @@ export class FormerStreams {
    */
   async deleteBefore(epoch: number): Promise<'done' | Unavailable> {
     const { counters, emit } = this.#options;
-    const failure = await this.#deleteBefore(epoch);
+    const failure = await this.#deleteObsoleteStreams(epoch);
     if (failure === undefined) {
       this.#isDenialReported = false;
       return 'done';
@@ -49,7 +49,7 @@ export class FormerStreams {
     return 'done';
   }
 
-  async #deleteBefore(epoch: number): Promise<Unavailable | undefined> {
+  async #deleteObsoleteStreams(epoch: number): Promise<Unavailable | undefined> {
     const { streams, counters, emit } = this.#options;
     const found = await streams.epochs();
     if (found.kind === 'unavailable') return found;
@@ -65,8 +65,9 @@ export class FormerStreams {
     return undefined;
   }
 
+  /** Also returns true if the size cannot be read, so that the stream is kept in case of doubt. */
   async #isWithinSizeLimit(epoch: number): Promise<boolean> {
-    const facts = await this.#options.streams.readMetadata(epoch);
-    return facts.kind !== 'stream' || facts.bytes <= this.#options.streamBytesMax;
+    const metadata = await this.#options.streams.readMetadata(epoch);
+    return metadata.kind !== 'stream' || metadata.bytes <= this.#options.streamBytesMax;
   }
 }

@@ -17,7 +17,10 @@ export interface Tenure {
    */
   begins: LogIndex;
   stream: OpenStream | undefined;
-  /** The streams of the epochs before this one have been deleted. 0 if that deletion is still to be done. */
+  /**
+   * An epoch: the streams of all earlier epochs have been deleted. 0 if that deletion is still to
+   * be done.
+   */
   tidied: number;
   /**
    * When the stream was first seen to be damaged. The stream is treated as lost only if the damage

@@ -28,6 +28,8 @@ export async function encryptDialled(
     socket,
     // No CA is trusted, so a peer that presents a certificate in place of the key is refused.
     ca: [],
+    // There is no certificate whose name could be checked. The pre-shared key authenticates the
+    // peer.
     checkServerIdentity: () => undefined,
     pskCallback: () => ({ psk, identity: 'kvstore' }),
   });

@@ -39,6 +39,7 @@ export function checkDialled(socket: TLSSocket, { ca }: NatsTls): void {
   const authorities = Array.from(ca.matchAll(CERTIFICATES), ([pem]) => new X509Certificate(pem));
   const presented = socket.getPeerX509Certificate();
   if (!isTrusted(presented, authorities, isCurrentlyValid)) {
+    // Check again without the dates. If the chain passes then, the dates were the only problem.
     throw new LinkError(isTrusted(presented, authorities, () => true) ? 'expired' : 'certificate');
   }
   // Check our own certificate too. If it has expired, the peer hangs up without giving a reason.
@@ -46,6 +47,11 @@ export function checkDialled(socket: TLSSocket, { ca }: NatsTls): void {
   if (own !== undefined && !isCurrentlyValid(own)) throw new LinkError('expired');
 }
 
+/**
+ * Follows the chain from `first` through its issuers, and returns true on reaching a certificate
+ * that one of `authorities` has signed. That authority and every certificate on the way must pass
+ * `isValid`.
+ */
 function isTrusted(
   first: X509Certificate | undefined,
   authorities: readonly X509Certificate[],

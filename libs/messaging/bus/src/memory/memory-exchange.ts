@@ -76,7 +76,7 @@ export class MemoryExchange {
     const listeners = this.#listeners.get(posted.subject);
     let wasDelivered = false;
     // Iterate over a copy, so that a handler that subscribes meanwhile gets only later messages, as
-    // on NATS.
+    // on NATS. A listener that has unsubscribed meanwhile is skipped.
     for (const each of listeners === undefined ? [] : [...listeners]) {
       if (!shouldReceive(each, posted.from) || listeners?.has(each) !== true) continue;
       wasDelivered = true;

@@ -40,6 +40,10 @@ export interface Interest {
 const HEADER = /^([prani])([0-9a-z]{0,7}):(.*)$/;
 const PEERS_MAX = 255;
 
+/**
+ * Builds the subject of a link message, such as `r1z:SUBJECT`. It is called a "name" here, to tell
+ * it from the bus subject that it contains. An `id` of 0 means none.
+ */
 export function meshName(kind: MeshKind, id = 0, subject = ''): string {
   return `${kind}${id === 0 ? '' : id.toString(36)}:${subject}`;
 }

@@ -9,14 +9,17 @@ export const PortOperation = {
   publish: 1,
   /** `id` identifies the request in `answer` or `failure`; `detail` is its timeout in milliseconds. */
   request: 2,
-  /** `id` identifies the subscription in `message`. */
+  /** `id` identifies the subscription in later `message` operations. */
   subscribe: 3,
   unsubscribe: 4,
-  /** Answers the `message` whose token is `id`. */
+  /** Answers a `message` operation. `id` is the token that the message carried in `detail`. */
   respond: 5,
   reconnect: 6,
   probe: 7,
-  /** `id` is the subscription, and `detail` is the token for `respond`, or 0 if no answer is expected. */
+  /**
+   * Delivers a message to a subscriber. `id` is the subscription. `detail` is the token for
+   * `respond`, or 0 if no answer is expected.
+   */
   message: 8,
   answer: 9,
   /** `detail` is the index of the code in `FAILURES`. */
