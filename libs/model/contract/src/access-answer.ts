@@ -1,7 +1,8 @@
 /**
- * Encodes a storage's replies to reads. If the store has access rules, a reply is prefixed with
- * their revision, because the gateway must load those rules before it returns the data. A gateway
- * too old to support access rules cannot decode these frames, and so receives no data.
+ * Encodes a storage's replies to key reads and to queries, in frames without a Raft term
+ * (`term(0)`). If the store has access rules, a reply is prefixed with their revision, because the
+ * gateway must load those rules before it returns the data. A gateway too old to support access
+ * rules cannot decode these frames, and so receives no data.
  *
  *   u64 revision of the access rules · the reply, encoded as without access rules
  */

@@ -32,6 +32,7 @@ export interface CommitNotice {
 }
 
 export function encodeCommitNotice(notice: CommitNotice): Uint8Array {
+  // Reserve 34 bytes for the fixed fields, and 98 for the two names of each route.
   const writer = ByteWriter.pooled(34 + notice.routes.length * 98)
     .u64(notice.clusterTag)
     .u64(notice.firstIndex)

@@ -47,8 +47,8 @@ function parse(text: string): unknown {
 }
 
 /**
- * Asks one process over the control plane. Undefined when no answer comes in time. The answer is
- * authenticated, but its fields are not validated, and depend on the sender's version.
+ * Like `requestControl`, but resolves to undefined for both 'not-sent' and 'no-answer'. The answer
+ * is authenticated, but its fields are not validated, and depend on the sender's version.
  */
 export async function askControl<Answer>(
   bus: Bus,
@@ -74,6 +74,7 @@ export async function requestControl<Answer>(
   timeoutMs: number,
   decode: (body: Uint8Array) => Answer = (body) => decodeControl(body) as Answer,
 ): Promise<Answer | 'not-sent' | 'no-answer'> {
+  // Every frame has a field for the sender's Raft term. 0 stands for none.
   const frame = frames.seal(FrameKind.controlRequest, term(0), encodeControl(request));
   try {
     const answer = await bus.request(subject, frame, timeoutMs);

@@ -23,13 +23,15 @@ export async function* decompressParts(
 ): AsyncGenerator<Uint8Array, void> {
   // Loaded lazily, because most processes never need zlib.
   const zlib = process.getBuiltinModule('node:zlib');
-  const create =
+  const createDecompressor =
     { gzip: zlib.createGunzip, br: zlib.createBrotliDecompress }[coding] ??
     zlib.createZstdDecompress;
   for (const frame of coding === 'zstd' ? zstdFrames(stored) : [stored]) {
-    const engine = create({ chunkSize });
-    yield* engine.end(frame) as AsyncIterable<Uint8Array>;
-    afterFrame(frame.subarray(engine.bytesWritten));
+    const decompressor = createDecompressor({ chunkSize });
+    // `end` feeds the frame to the stream and returns the stream, whose output is then iterated.
+    yield* decompressor.end(frame) as AsyncIterable<Uint8Array>;
+    // `bytesWritten` counts the input bytes that zlib has consumed.
+    afterFrame(frame.subarray(decompressor.bytesWritten));
   }
 }
 

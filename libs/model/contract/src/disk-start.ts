@@ -16,7 +16,7 @@ export interface StartMark {
 export interface OwnStart {
   /** The latest start. */
   readonly mark: StartMark;
-  /** The last start after which the member took part in Raft with this disk, if the disk records one. */
+  /** The last start that got as far as taking part in Raft with this disk, if the disk records one. */
   readonly after: StartMark | undefined;
 }
 

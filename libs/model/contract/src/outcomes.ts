@@ -40,6 +40,7 @@ export const OUTCOMES: BodyFormat<Outcomes> = {
 };
 
 export function encodeOutcomesFrame(outcomes: Outcomes): Uint8Array {
+  // The session and the count take 10 bytes. Each batch's number, status and length take 13.
   let bytes = 10;
   for (const each of outcomes.batches) bytes += 13 + each.bytes.length;
   const writer = ByteWriter.pooled(bytes).u64(outcomes.session).u16(outcomes.batches.length);
@@ -69,6 +70,7 @@ function outcomeStatus(value: number): OutcomeStatus {
 
 export interface OutcomesQuery {
   readonly session: number;
+  /** The log index that the storage must have applied before it answers. */
   readonly minIndex: LogIndex;
   readonly batches: readonly number[];
 }

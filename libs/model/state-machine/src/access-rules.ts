@@ -67,6 +67,7 @@ export class AccessRules {
   replace(document: Uint8Array, principal: string): number {
     this.#revision = Math.max(this.#revision, this.#state.idBase) + 1;
     const { logTime: changedAt } = this.#state;
+    // 300 bytes cover the fixed fields and a principal of up to 255 bytes.
     const writer = new ByteWriter(document.length + 300);
     writeStoredRules(writer, {
       revision: this.#revision,

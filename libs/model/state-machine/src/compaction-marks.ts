@@ -3,7 +3,7 @@
  * mark deletes no data, because all namespaces share one history, which only the store's retention
  * trims. The mark only makes etcd reads below it fail, as they would in etcd.
  *
- *   namespace → u64 revision
+ *   stored as: namespace → u64 revision
  *
  * Invariant: a mark never decreases.
  */
@@ -35,7 +35,8 @@ export class CompactionMarks {
   /** Why the namespace cannot be read at this revision. Undefined if it can. */
   refusalOfRead(namespace: string, at: number): Rejected | undefined {
     if (at > this.#state.revision) return this.#futureRevisionRejection(at);
-    // The current revision is always readable.
+    // Reads have the same lower bound as watches, except that the current revision is always
+    // readable.
     return at < Math.min(this.#state.revision, this.oldestWatchableRevision(namespace))
       ? this.#compactedRejection(namespace)
       : undefined;
@@ -69,7 +70,8 @@ export class CompactionMarks {
   #compactedRejection(namespace: string): Rejected {
     const oldest = this.oldestWatchableRevision(namespace);
     const detail = `the namespace ${namespace} is compacted up to revision ${oldest}`;
-    // The rejection carries the oldest revision in its `modRevision` field.
+    // The rejection carries the oldest revision in its `modRevision` field. `version` is only a
+    // placeholder.
     const actual = { modRevision: oldest, version: 0 };
     return rejected(RejectCode.revisionCompacted, this.#state.revision, detail, actual);
   }

@@ -31,24 +31,24 @@ export class ExpiryIndex {
   readonly #store: OrderedStore;
   readonly #table: ExpiryTable;
   /** Invariant: no entry is before this key. */
-  #first: Uint8Array;
+  #firstKey: Uint8Array;
   /** When the first entry is due, or Infinity if there is none. Only a lower bound unless `#isFirstExact`. */
   #earliest = 0;
-  /** Whether `#first` is the key of the first entry, or there is no entry. */
+  /** Whether `#firstKey` is the key of the first entry, or there is no entry. */
   #isFirstExact = false;
 
   constructor(store: OrderedStore, table: ExpiryTable = ExpiryTable.others) {
     this.#store = store;
     this.#table = table;
-    this.#first = expiryFrom(0, table);
+    this.#firstKey = expiryFrom(0, table);
   }
 
   insert(dueAt: number, kind: ExpiryKind, id: Uint8Array): void {
     const key = expiryKey(dueAt, kind, id, this.#table);
     this.#store.put(key, NO_VALUE);
     if (dueAt > this.#earliest) return;
-    if (dueAt === this.#earliest && compareBytes(key, this.#first) > 0) return;
-    this.#startAt(key);
+    if (dueAt === this.#earliest && compareBytes(key, this.#firstKey) > 0) return;
+    this.#cacheFirst(key);
   }
 
   remove(dueAt: number, kind: ExpiryKind, id: Uint8Array): void {
@@ -58,7 +58,7 @@ export class ExpiryIndex {
     );
     const key = expiryKey(dueAt, kind, id, this.#table);
     this.#store.delete(key);
-    if (dueAt === this.#earliest && equalBytes(key, this.#first)) this.#isFirstExact = false;
+    if (dueAt === this.#earliest && equalBytes(key, this.#firstKey)) this.#isFirstExact = false;
   }
 
   /** When the first entry is due. Undefined if there is none. */
@@ -72,10 +72,11 @@ export class ExpiryIndex {
    */
   dueItems(now: number, limit: number): readonly ExpiryItem[] {
     if (this.#earliest > now) return [];
+    // `#earliest` may have been only a lower bound. Make it exact, and check again.
     this.#findFirst();
     if (this.#earliest > now) return [];
     const items: ExpiryItem[] = [];
-    const bounds = { from: this.#first, to: expiryFrom(now + 1, this.#table) };
+    const bounds = { from: this.#firstKey, to: expiryFrom(now + 1, this.#table) };
     for (const { key } of this.#store.scan(bounds)) {
       items.push(decodeExpiryKey(key.slice()));
       if (items.length === limit) break;
@@ -85,15 +86,15 @@ export class ExpiryIndex {
 
   #findFirst(): void {
     if (this.#isFirstExact) return;
-    for (const { key } of this.#store.scan({ from: this.#first, to: expiryEnd(this.#table) })) {
-      this.#startAt(key.slice());
+    for (const { key } of this.#store.scan({ from: this.#firstKey, to: expiryEnd(this.#table) })) {
+      this.#cacheFirst(key.slice());
       return;
     }
-    this.#startAt(undefined);
+    this.#cacheFirst(undefined);
   }
 
-  #startAt(key: Uint8Array | undefined): void {
-    this.#first = key ?? expiryEnd(this.#table);
+  #cacheFirst(key: Uint8Array | undefined): void {
+    this.#firstKey = key ?? expiryEnd(this.#table);
     this.#earliest = key === undefined ? Infinity : dueAtOf(key);
     this.#isFirstExact = true;
   }

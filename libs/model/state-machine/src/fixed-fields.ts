@@ -49,6 +49,8 @@ export function readU64(bytes: Uint8Array, at: number): number {
 
 /** Length of `text` in UTF-8. A lone surrogate counts as U+FFFD, which replaces it in the encoding. */
 export function utf8Length(text: string): number {
+  // Start with one byte per UTF-16 code unit, and add the extra bytes. A surrogate pair is two
+  // units and four bytes, so it adds two, like a three-byte character.
   let length = text.length;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
@@ -68,6 +70,7 @@ function isSurrogatePair(unit: number, next: number): boolean {
 
 /** Writes `text`, whose `utf8Length` is `length`, and returns the offset after it. */
 export function writeUtf8(bytes: Uint8Array, at: number, text: string, length: number): number {
+  // The two lengths are equal only for ASCII text.
   if (length !== text.length) bytes.set(encodeUtf8(text), at);
   else for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
   return at + length;

@@ -19,6 +19,7 @@ import type { SystemState } from './system-state.ts';
 
 /** The first feature level at which keys may specify their own lifetime. */
 const OWN_LIFE_LEVEL = 4;
+/** The outcome follows the digest (at offset 0) and the expiry time (at offset 8). */
 const OUTCOME_OFFSET = 16;
 
 /**
@@ -42,7 +43,11 @@ export class IdempotencyTable {
     this.#expiry = expiry;
   }
 
-  /** Undefined if the key is new or expired. In the second case its entry is removed. */
+  /**
+   * Returns the outcome stored under `tableKey`, which encodes the principal, the namespace and the
+   * idempotency key. Returns undefined if there is none, or if it has expired. An expired entry is
+   * removed.
+   */
   find(tableKey: Uint8Array): RememberedOutcome | undefined {
     const stored = this.#store.get(tableKey);
     if (stored === undefined) return undefined;
@@ -55,8 +60,8 @@ export class IdempotencyTable {
   }
 
   /**
-   * `tableKey` encodes the principal, the namespace and the idempotency key. `key` is the
-   * idempotency key alone, whose suffix may specify a lifetime.
+   * Stores an outcome, and schedules its expiry. `key` is the idempotency key alone, whose suffix
+   * may specify a lifetime.
    */
   remember(tableKey: Uint8Array, key: string, digest: number, outcome: Uint8Array): void {
     const { logTime, featureLevel } = this.#state;

@@ -18,12 +18,14 @@ export function* keptPairs(store: OrderedStore): Iterable<KeyValue> {
    * it is a tombstone, and the older ones are skipped.
    */
   let lastOldKey: Uint8Array | undefined;
+  // `META_KEY` is the store's first key. The first byte of a key names its space: system records,
+  // versions of user keys, or the change log.
   for (const pair of store.scan({ from: META_KEY })) {
     const { key, value } = pair;
     if (key[0] === Space.versions && revisionOf(key) <= watermark) {
-      const isOlder = lastOldKey !== undefined && isSameKey(lastOldKey, key);
+      const isSuperseded = lastOldKey !== undefined && isSameKey(lastOldKey, key);
       lastOldKey = key.slice();
-      if (isOlder || !isValueRecord(value)) continue;
+      if (isSuperseded || !isValueRecord(value)) continue;
     }
     if (key[0] === Space.changes && changeOf(key).revision <= watermark) continue;
     yield pair;

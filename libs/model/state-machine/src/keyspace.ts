@@ -2,8 +2,11 @@
  * User keys and their versions. Every write adds a version and an entry in the change list, which
  * is ordered by revision. A removal is also a version (a tombstone). Nothing is overwritten, so
  * every revision from the watermark (the oldest revision kept) on can be read. A key's live version
- * is its newest version, unless that is a tombstone. A key's identity is its encoded namespace and
- * key, without a revision.
+ * is its newest version, unless that is a tombstone.
+ *
+ * Each version is stored under a "version key", which encodes the namespace, the key and the
+ * revision. Newer versions sort first, so lookups start at `newestVersionKey`, which sorts before
+ * all versions of a key. A key's "identity" is its encoded namespace and key, without a revision.
  *
  * Invariants
  *   1. The newest version of a key has the highest revision of all its versions, at most
@@ -95,6 +98,7 @@ const PLACEHOLDER_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
 
 export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly access: AccessRules;
+  /** Caches the number of keys in ranges. */
   readonly counts: CountCache;
   readonly definitions: DefinitionTable;
   readonly features: Features;
@@ -111,6 +115,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly #expiryIndex: ExpiryIndex;
   readonly leases: LeaseTable;
   readonly #slab = new Slab();
+  /** A `Scratch` is a reused buffer, whose content is valid until its next use. */
   readonly #versionKeyScratch = new Scratch();
   readonly #recordScratch = new Scratch();
   readonly #changeKeyScratch = new Scratch();
@@ -237,8 +242,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * The newest version of a key. Undefined if the key does not exist. Must be called before the key
-   * is written.
+   * Returns the decoded record of the key's live version, or undefined if the key does not exist.
+   * Must be called before the key is written.
    */
   recordOf(keyState: LoadedKey): ValueRecord | undefined {
     const bytes = this.#readLiveRecord(keyState);
@@ -278,14 +283,14 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const { chunks, checksum, restored } = content;
     const now = this.#state.logTime;
     const revision = this.#revisionForNextChange();
+    // A restored key keeps its original expiry time. If that time has passed, the key expires now.
     const ttlMs =
       restored?.expiresAt === undefined ? content.ttlMs : Math.max(restored.expiresAt - now, 0);
     const expiresAt = ttlMs === 'keep' ? live?.expiresAt : this.#expiryAfter(now, ttlMs);
     const lease = content.ttlMs === 'keep' ? live?.lease : content.lease;
     const firstVersion = restored?.version ?? 1;
-    // `version` is the key's version number. A new key starts at 1, or at its original version if
-    // it is restored. A restore over an existing key continues above both the current and the
-    // original version.
+    // A new key starts at version 1, or at its original version if it is restored. A restore over
+    // an existing key continues above both the current and the original version.
     const version = live === undefined ? firstVersion : Math.max(live.version, firstVersion) + 1;
     const createRevision = live === undefined ? revision : live.createRevision;
     const createdAt = (restored ?? live)?.createdAt ?? now;
@@ -389,8 +394,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * Sets the expiry of a key: after a time to live, with a lease, or never. Undefined if the key
-   * does not exist. `keyState` cannot be used afterwards.
+   * Sets the expiry of a key: after a time to live, with a lease, or never. With 'keep', the expiry
+   * time and lease stay as they are. Returns undefined if the key does not exist. `keyState` cannot
+   * be used afterwards.
    */
   setExpiry(
     keyState: LoadedKey,
@@ -400,6 +406,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const { live } = keyState;
     const record = this.#readLiveRecord(keyState);
     if (live === undefined || record === undefined) return undefined;
+    // The change creates a new version with the same value.
     const now = this.#state.logTime;
     const { createRevision, createdAt } = live;
     const revision = this.#revisionForNextChange();
@@ -407,7 +414,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const lease = ttlMs === 'keep' ? live.lease : newLease;
     const leaseAlias = this.leases.aliasOf(lease);
     const version = live.version + 1;
-    const successor = {
+    const changedFields = {
       modRevision: revision,
       version,
       updatedAt: now,
@@ -418,10 +425,11 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const identity = this.#writeVersion(
       this.#versionKeyOf(keyState, revision),
       revision,
-      withExpiry(record, successor),
+      withExpiry(record, changedFields),
     );
     this.#moveExpiry(identity, live.expiresAt, expiresAt);
-    // With 'keep', no work is passed, so the lease keeps the work already recorded for this key.
+    // With 'keep', the last argument is undefined, so the lease keeps the removal work that it has
+    // recorded for this key.
     this.leases.moveKey(
       identity,
       live.lease,

@@ -100,7 +100,7 @@ export function keysMaxOf({ wideId }: Lease): number {
   return wideId === undefined ? KeysMax.plain : KeysMax.wide;
 }
 
-/** An alias is an id that the client chose for a wide lease, and that differs from the assigned id. */
+/** Returns the lease's wide id if that differs from the assigned id. */
 function aliasOf({ id, wideId }: Lease): bigint | undefined {
   return wideId === undefined || wideId === BigInt(id) ? undefined : wideId;
 }
@@ -211,8 +211,9 @@ export class LeaseTable {
   }
 
   /**
-   * Returns the lease with this id, if it belongs to the namespace. A number is an assigned id, and
-   * a bigint is a wide id. A lease with an alias is not found by its assigned id as a bigint.
+   * Returns the lease with this id, if it belongs to the namespace. A number is an assigned id. A
+   * bigint is a wide id: it is looked up first as an alias, and then as the assigned id of a lease
+   * that has no alias.
    */
   findIn(namespace: string, id: LeaseId): Lease | undefined {
     if (typeof id === 'number') {
@@ -241,7 +242,7 @@ export class LeaseTable {
 
   /**
    * When the lease expires without a further `keepAlive`. Includes the extension that the last
-   * election has granted.
+   * election has granted, which counts from `openedAt`, the log time of the leader's opening entry.
    */
   expiryOf({ ttlMs, expiresAt, wideId, importedAt }: Lease): LogTimeMs {
     if (importedAt !== undefined && this.#state.openedAt <= importedAt) return expiresAt;
@@ -269,8 +270,9 @@ export class LeaseTable {
   }
 
   /**
-   * Moves a key from lease `from` to lease `to`, and records its `work` there if given. `identity`
-   * is the key's encoded namespace and name. An undefined id means no lease.
+   * Moves a key from lease `from` to lease `to`, which may be the same. If `work`, the cost of
+   * removing the key, is given, it is recorded in lease `to`. `identity` is the key's encoded
+   * namespace and name. An undefined id means no lease.
    */
   moveKey(
     identity: Uint8Array,
@@ -357,8 +359,9 @@ export class LeaseTable {
   }
 
   /**
-   * Returns the first due lease in the index if it has expired. If it was extended, moves its index
-   * entry and returns 'extended'.
+   * Examines the first lease that is due in the expiry index. Returns the lease if it has expired.
+   * If it was extended, moves its index entry and returns 'extended'. Returns undefined if no lease
+   * is due.
    */
   firstDue(): Lease | 'extended' | undefined {
     const { logTime } = this.#state;

@@ -118,7 +118,10 @@ export class Retention {
     return { ...rule, revision, oldest, oldestAt: this.#oldestAt };
   }
 
-  /** Called when log time has advanced from `before`. Applies the rule once in each period. */
+  /**
+   * Called when log time has advanced from `before`. Applies the rule if a new period of
+   * `CHECK_PERIOD_MS` has begun.
+   */
   onTimeAdvanced(before: LogTimeMs): void {
     const { logTime, featureLevel } = this.#state;
     if (periodOf(logTime) === periodOf(before)) return;
@@ -138,11 +141,14 @@ export class Retention {
     const revisionToAgeOut = (revision + this.#extraRevisions) as Revision;
     if (ageMs === 0 || revisionToAgeOut > currentRevision) return undefined;
     const agingStartsAt = revisionToAgeOut === revision ? writtenAt : this.timeOf(revisionToAgeOut);
+    // The first period that begins once the age limit has passed. The current period's check has
+    // already run, so the next period is the earliest.
     const period = Math.max(
       Math.ceil((agingStartsAt + ageMs) / CHECK_PERIOD_MS),
       periodOf(logTime) + 1,
     );
-    // The start of that period. `after` serves only to cap it at `LOG_TIME_MAX`.
+    // Return the start of that period. `after(time, ms)` adds its arguments, and is used here
+    // because it caps the sum at `LOG_TIME_MAX`.
     return after(0 as LogTimeMs, period * CHECK_PERIOD_MS);
   }
 
@@ -218,8 +224,9 @@ export class Retention {
   #revisionAt(time: number): Revision {
     let low = this.#state.watermark as number;
     let high = this.#state.revision + 1;
-    // Search with doubling steps from the watermark, because usually only a little history can be
-    // dropped.
+    // `low` is the best answer so far, and `high` is known to be too new. First narrow the range
+    // with doubling steps from the watermark, because usually only a little history can be dropped.
+    // Then bisect what is left.
     for (let step = 1; low + step < high; step *= 2) {
       if (this.timeOf((low + step) as Revision) > time) high = low + step;
       else low += step;

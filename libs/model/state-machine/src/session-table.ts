@@ -3,8 +3,13 @@
  *
  * A session belongs to one start of a gateway. The gateway numbers its batches, and reports with
  * each one `doneBelow`: the number below which it needs no more outcomes. The session keeps the
- * outcomes from there up. A batch with a stored outcome is not applied again, in whatever order
- * batches arrive. Below `doneBelow` outcomes may be gone, so such a batch is refused.
+ * outcomes from there up to `highest`, the highest applied number. A batch with a stored outcome is
+ * not applied again, in whatever order batches arrive. Below `doneBelow` outcomes may be gone, so
+ * such a batch is refused.
+ *
+ * The work budget limits how much work applying one log entry may take. A batch that uses it up
+ * pauses its session. The writes of a paused session are deferred: they are not applied, and the
+ * gateway sends them again.
  *
  * Invariants
  *   1. Outcomes are stored exactly for the applied batches from doneBelow to highest.
@@ -13,9 +18,6 @@
  *   4. After a batch that has used up its entry's work budget, the writes of the session are
  *      deferred until its gateway has that outcome. So no write overtakes a deferred one, and no
  *      heavy entries queue up in the log.
- *
- * A deferred write is not applied, and the gateway sends it again. The work budget limits how much
- * work applying one log entry may take.
  *
  * A session's header (its stored record, without the outcomes) changes with nearly every batch. So
  * headers are changed in memory and written once per entry. Between entries, memory is only a
@@ -187,11 +189,11 @@ export class SessionTable {
 
   /**
    * Called when a session is due in the expiry index. If the session was extended meanwhile, it is
-   * indexed under its new expiry. Otherwise the session is removed, with up to `workMax` (at least
+   * indexed under its new expiry. Otherwise the session is removed, with up to `removalsMax` (at least
    * 1) of its outcomes. If outcomes remain, the id stays in the index, so that a later call removes
    * them. Returns the number of removed outcomes, but at least 1.
    */
-  expire(encodedId: Uint8Array, dueAt: LogTimeMs, workMax: number): number {
+  expire(encodedId: Uint8Array, dueAt: LogTimeMs, removalsMax: number): number {
     assert(
       this.#changedSessions.length === 0,
       'sessions must expire before any batch of the entry is applied',
@@ -209,9 +211,9 @@ export class SessionTable {
       this.#store.delete(sessionKey(id));
       this.#cache.delete(id);
     }
-    const outcomeKeys = this.#outcomeKeys(id, workMax);
+    const outcomeKeys = this.#outcomeKeys(id, removalsMax);
     for (const key of outcomeKeys) this.#store.delete(key);
-    if (outcomeKeys.length < workMax)
+    if (outcomeKeys.length < removalsMax)
       this.#expiryIndex.remove(dueAt, ExpiryKind.session, encodedId);
     return Math.max(1, outcomeKeys.length);
   }
@@ -240,6 +242,10 @@ export class SessionTable {
     return session;
   }
 
+  /**
+   * Returns when the session really expires: at `expiresAt`, or later if a new leader has extended
+   * it (see `OPENING_EXTENSION_MS_MAX`).
+   */
   #expiryOf(session: Session): LogTimeMs {
     const extension = Math.min(session.ttlMs, OPENING_EXTENSION_MS_MAX);
     const expiryAfterOpening = after(this.#state.openedAt, extension);

@@ -109,18 +109,20 @@ export interface Statistics {
 export class StateMachine {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
+  /** The expiry times of everything except leases, such as keys, sessions and idempotency keys. */
   readonly #expiry: ExpiryIndex;
   readonly #leaseExpiry: ExpiryIndex;
   readonly #keyspace: Keyspace<OpenFeatures>;
-  readonly #kinds: DefinitionKinds;
+  readonly #definitionKinds: DefinitionKinds;
   readonly #sessions: SessionTable;
   readonly #idempotency: IdempotencyTable;
   readonly #expirer: Expirer;
-  readonly #lastRevision: number;
+  readonly #stopAtRevision: number;
   #isBehind = false;
   /**
    * Whether the writes of the current batch must be deferred, because an earlier batch of its
-   * session ran out of work budget (see `#mustDefer`).
+   * session ran out of work budget. A deferred write is not applied, and its gateway sends it again
+   * (see `#mustDefer`).
    */
   #isSessionPaused = false;
   #batchHasDeferred = false;
@@ -132,8 +134,10 @@ export class StateMachine {
     features: readonly ApplyFeature[],
     options: StateMachineOptions = {},
   ) {
+    // In a store that was restored from backup files, this wrapper makes the old records read as if
+    // they were written at the revision of the restore.
     const store = withRestoredRecords(baseStore);
-    this.#lastRevision = options.lastRevision ?? Infinity;
+    this.#stopAtRevision = options.lastRevision ?? Infinity;
     const cacheEntriesMax = options.sessionCacheEntriesMax ?? SESSION_CACHE_ENTRIES_MAX;
     this.#store = store;
     this.#state = SystemState.load(store);
@@ -143,7 +147,7 @@ export class StateMachine {
     this.#keyspace = new Keyspace(store, this.#state, this.#expiry, leases, (keyspace) =>
       openFeatures(features, keyspace, store, this.#state),
     );
-    this.#kinds = this.table(DefinitionKinds);
+    this.#definitionKinds = this.table(DefinitionKinds);
     this.#sessions = new SessionTable(store, this.#state, this.#expiry, cacheEntriesMax);
     this.#idempotency = new IdempotencyTable(store, this.#state, this.#expiry);
     this.#expirer = new Expirer({
@@ -245,6 +249,8 @@ export class StateMachine {
    */
   get #chunkRemovalDue(): LogTimeMs | undefined {
     const { uploads, retention } = this.#keyspace;
+    // `uploads.ended` holds the chunks that await removal, and `first` is its oldest item. That
+    // item can be removed once the watermark (the oldest readable revision) reaches its revision.
     const { first, isDue } = uploads.ended;
     if (isDue) return this.#state.logTime;
     return first && retention.timeWatermarkReaches(first.revision, first.at);
@@ -294,7 +300,10 @@ export class StateMachine {
     return this.#sessions.outcome(session, batchNo);
   }
 
-  /** Applies the entry after the last one. The bytes of its commands must not change afterwards. */
+  /**
+   * Applies the next entry: advances log time, removes what has expired, applies the batches, and
+   * saves the state. The bytes of the entry's commands must not change afterwards.
+   */
   apply(entry: AppliedEntry, observer?: WorkObserver): AppliedResult {
     const state = this.#state;
     assert(entry.index === state.appliedIndex + 1, 'entries must be applied in order, each once');
@@ -320,7 +329,8 @@ export class StateMachine {
       position += batch.commands.length;
     }
     features.endEntry(hasCommands);
-    // Check this at the end, because the oldest retained revision may have risen in this entry.
+    // Check for removable chunks only now, because this entry may have dropped the history that
+    // needed them.
     this.#isBehind ||= this.#keyspace.uploads.ended.isDue || features.hasWork();
     features.flush();
     this.#sessions.flush();
@@ -340,7 +350,8 @@ export class StateMachine {
     estimate.addExpiries(this.#expiry, logTime);
     for (const command of batches.flatMap(({ commands }) => commands)) {
       // Only write commands have a principal.
-      const isValid = 'principal' in command && invalidReason(command, this.#kinds) === undefined;
+      const isValid =
+        'principal' in command && invalidReason(command, this.#definitionKinds) === undefined;
       if (isValid) estimate.addCommand(command);
     }
     return estimate.work;
@@ -383,8 +394,9 @@ export class StateMachine {
     this.#isSessionPaused = this.#sessions.isPaused(session, batch);
     this.#batchHasDeferred = false;
     const outcomes = this.#applyCommands(batch, position);
-    // Pausing the session defers its later batches until the gateway has this batch's outcome. So
-    // later writes cannot overtake deferred ones.
+    // `#defer` has set `#batchHasDeferred` if it deferred a command of this batch. Pausing the
+    // session defers its later batches too, until the gateway has this batch's outcome. So later
+    // writes cannot overtake deferred ones.
     const shouldPauseSession = this.#batchHasDeferred || this.#keyspace.work.isStepBudgetSpent;
     this.#sessions.recordApplied(session, batch, outcomes, shouldPauseSession);
     return outcomes;
@@ -396,7 +408,7 @@ export class StateMachine {
     beginApplied(writer, commands.length);
     let position = firstPosition;
     for (const command of commands) {
-      if (this.#state.revision >= this.#lastRevision) break;
+      if (this.#state.revision >= this.#stopAtRevision) break;
       if (batch.session === 0 && command.kind !== 'register-session') {
         encodeOutcome(writer, this.#invalid('only a registration needs no session'));
       } else {
@@ -463,7 +475,7 @@ export class StateMachine {
       encodeOutcome(writer, this.#rejected(RejectCode.featureLevel, LEVEL_TOO_LOW_DETAIL));
       return;
     }
-    const invalid = invalidReason(command, this.#kinds);
+    const invalid = invalidReason(command, this.#definitionKinds);
     if (invalid !== undefined) {
       encodeOutcome(writer, this.#invalid(invalid));
       return;
@@ -509,7 +521,7 @@ export class StateMachine {
     if (command.kind !== 'change-definition') return levelOf(command) > featureLevel;
     // The level that a definition needs depends on its kind and body, so it is looked up here and
     // passed to `levelOf`.
-    const level = levelOfChange(this.#kinds, command);
+    const level = levelOfChange(this.#definitionKinds, command);
     return levelOf({ ...command, level }) > featureLevel;
   }
 

@@ -3,8 +3,8 @@
  * data. A slice begins at a key and ends after a number of pairs or bytes, so equal replicas end at
  * the same key.
  *
- * The first byte of a stored key names its space. The key-value pairs of the spaces are checksummed
- * ("summed") in turn:
+ * A checksum covers the history between two revisions, `oldest` and `revision`. The first byte of a
+ * stored key names its space. The key-value pairs of the spaces are checksummed ("summed") in turn:
  *
  *   system    All pairs. They have no revision, so replicas must be at the same log index.
  *   versions  What reads at the revisions from `oldest` to `revision` can find.
@@ -66,10 +66,11 @@ export class StateSum {
   readonly #store: OrderedStore;
   readonly #point: SumPoint;
   readonly #limits: SumLimits;
+  /** The space of this slice. A slice never spans two spaces. */
   readonly #spacePrefix: number;
   /** The next key to examine. Earlier pairs are already summed or are excluded. */
   #nextKey: Uint8Array;
-  #isDone = false;
+  #isSliceComplete = false;
   #pairCount = 0;
   #bytes = 0;
   #hash = 0;
@@ -104,7 +105,8 @@ export class StateSum {
     // Each iteration starts a scan at `#nextKey`. `#visit` may move `#nextKey` ahead of the scan, which
     // then skips pairs. The scan ends when the slice is complete, the space has no more pairs, or
     // too many were skipped. Only the last case leads to another iteration.
-    while (!this.#isDone) {
+    while (!this.#isSliceComplete) {
+      // `isOnePass` tells the store that it need not cache what is read.
       const bounds = { ...this.#bounds(), isOnePass: true };
       let skipped = 0;
       let isScanExhausted = true;
@@ -113,7 +115,7 @@ export class StateSum {
         if (examined % PAIRS_PER_CLOCK_CHECK === 0 && isTimeUp()) return false;
         if (compareBytes(key, this.#nextKey) >= 0) this.#visit(key, value);
         else skipped += 1;
-        if (!this.#isDone && skipped < SKIPPED_PAIRS_MAX) continue;
+        if (!this.#isSliceComplete && skipped < SKIPPED_PAIRS_MAX) continue;
         isScanExhausted = false;
         break;
       }
@@ -122,6 +124,7 @@ export class StateSum {
     return true;
   }
 
+  /** Returns `from`, moved forward past any pairs that are too old to be summed. */
   #startKey(from: Uint8Array): Uint8Array {
     const { oldest } = this.#point;
     if (this.#spacePrefix === Space.changes) {
@@ -140,6 +143,7 @@ export class StateSum {
       : from;
   }
 
+  /** The bounds of a scan from `#nextKey` to the last pair of this space that may be summed. */
   #bounds(): KeyBounds {
     const from = this.#nextKey;
     const { revision, oldest } = this.#point;
@@ -174,6 +178,8 @@ export class StateSum {
     }
     // Skip a tombstone at or below `oldest`, because other replicas may have compacted it away.
     if (at > oldest || isValueRecord(value)) this.#addToSum(key, value);
+    // Continue with this key's next older version, or with the next key if `oldest` has been
+    // reached.
     this.#nextKey = withRevision(key, at > oldest ? ((at - 1) as Revision) : AFTER_ALL_VERSIONS);
   }
 
@@ -182,13 +188,13 @@ export class StateSum {
     this.#pairCount += 1;
     this.#bytes += key.length + value.length;
     const { pairs, bytes } = this.#limits;
-    this.#isDone = this.#pairCount >= pairs || this.#bytes >= bytes;
+    this.#isSliceComplete = this.#pairCount >= pairs || this.#bytes >= bytes;
   }
 
   /** Ends the slice when its space has no more pairs. The next slice begins in the next space. */
   #finishSpace(): void {
     this.#nextKey = Uint8Array.of(this.#spacePrefix + 1);
-    this.#isDone = true;
+    this.#isSliceComplete = true;
   }
 }
 
@@ -202,6 +208,7 @@ function withRevision(versionKey: Uint8Array, revision: Revision): Uint8Array {
   return changed;
 }
 
+/** The smallest key after `key`: the same bytes, followed by a zero byte. */
 function successorOf(key: Uint8Array): Uint8Array {
   const successor = new Uint8Array(key.length + 1);
   successor.set(key);

@@ -6,7 +6,8 @@
  * the bytes of x. `[flag n: x]` is present only if that flag is set.
  *
  * A live version has the kind `value`, or the kind `more` if it has optional attributes such as a
- * lease. Builds of feature level 1 do not know those attributes.
+ * lease. Builds of feature level 1 do not know those attributes. A tombstone has the kind `deleted`
+ * or `expired`.
  *
  *   all kinds:  @0 u8 kind · @1 u64 mod revision
  *   tombstone:  @9 u64 log time
@@ -148,8 +149,8 @@ export function readVersion(record: Uint8Array): Version | undefined {
 }
 
 /**
- * False for a tombstone. Throws `DecodeError` for any other kind. Here and below, a record may begin
- * at `at` of a larger buffer.
+ * Returns true for a live version, and false for a tombstone. Throws `DecodeError` for an unknown
+ * kind. Here and below, a record may begin at `at` of a larger buffer.
  */
 export function isValueRecord(record: Uint8Array, at = 0): boolean {
   const kind = record[at];
@@ -193,9 +194,11 @@ export function asCreatedAt(
 ): Uint8Array {
   const bytes = slab.allocate(record.length);
   bytes.set(record);
+  // Overwrite the mod revision (offset 1) and the create revision (9).
   writeU64(bytes, 1, created);
   writeU64(bytes, 9, created);
   if (resetAt === undefined) return bytes;
+  // Overwrite the version (offset 17), "created at" (25) and "updated at" (33).
   writeU64(bytes, 17, 1);
   writeU64(bytes, 25, resetAt);
   writeU64(bytes, 33, resetAt);
@@ -441,7 +444,10 @@ export class RecordView {
     return this.#bytes.subarray(this.#valueStart, this.#valueEnd);
   }
 
-  /** Decodes `bytes[from, to)`. The bytes must never change. Throws `DecodeError`, also for a tombstone. */
+  /**
+   * Decodes `bytes[from, to)`. The bytes must never change, because `value` and the cached content
+   * type refer to them. Throws `DecodeError`, also for a tombstone.
+   */
   read(bytes: Uint8Array, from: number, to: number): this {
     if (from === to || to > bytes.length) throw new DecodeError('truncated');
     if (bytes !== this.#bytes) {
@@ -462,6 +468,8 @@ export class RecordView {
     this.contentEncoding = this.lease = this.leaseAlias = this.checksum = this.chunks = undefined;
     this.restoredAt = undefined;
     const wholeLength = this.#view.getUint32(from + 49);
+    // Step over the value, and remember where it starts. In a record of kind `more`, the attributes
+    // come first, and reading them yields the number of value bytes that follow.
     this.#valueStart = this.#advance(
       bytes[from] === RecordKind.more ? this.#readOptionalAttributes(wholeLength) : wholeLength,
     );

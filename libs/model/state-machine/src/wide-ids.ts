@@ -11,6 +11,7 @@ export type LeaseId = number | bigint;
 
 interface Leased {
   readonly lease?: number | undefined;
+  /** The wide id, if the client chose one. */
   readonly leaseAlias?: bigint | undefined;
 }
 
@@ -32,6 +33,7 @@ export function wideIdAt(bytes: Uint8Array, at: number): bigint {
 }
 
 function fromHalves(high: number, low: number): bigint {
+  // `high | 0` reads the upper half as signed, which restores the sign of the id.
   return high === 0 ? BigInt(low) : (BigInt(high | 0) << 32n) | BigInt(low);
 }
 

@@ -26,6 +26,10 @@ export interface AdvanceRevisionCommand extends Write {
 /** Half of the safe integer range, which leaves the other half for later revisions. */
 export const ADVANCED_REVISION_MAX = 2 ** 52;
 const LEASED_KEYS_LEVEL = 8;
+/**
+ * The command has no key. With an empty key and no conditions, `keyWriteBytesMax` counts only the
+ * fields that all writes share.
+ */
 const NO_KEY = new Uint8Array(0);
 
 export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
@@ -37,6 +41,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     kind: 'advance-revision',
     ...origin,
     idempotencyKey: undefined,
+    // Unused: a digest is compared only for a command with an idempotency key.
     digest: 0,
     to: revision(reader.u64()),
   }),
@@ -53,6 +58,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     // further revision.
     if (keys > 0)
       return rejected(RejectCode.notEmpty, current, `the store is not empty (keys: ${keys})`);
+    // This call both advances the revision and drops the history.
     retention.beginAt(to);
     features.startedOver('restore');
     return { kind: 'retained', ...retention.retained };

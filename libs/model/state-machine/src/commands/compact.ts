@@ -24,12 +24,14 @@ const NO_KEY = new Uint8Array(0);
 export const compact: WriteType<CompactCommand> = {
   number: 12,
   requiredLevel: () => 3,
+  // The size bound of a write without a key or conditions is enough for this command.
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision),
   decode: (reader, origin) => ({
     kind: 'compact',
     ...origin,
     idempotencyKey: undefined,
+    // The digest is unused, because it only compares requests that have the same idempotency key.
     digest: 0,
     revision: revision(reader.u64()),
   }),

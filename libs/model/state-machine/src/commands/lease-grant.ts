@@ -17,7 +17,7 @@ import {
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
-const NUMBER = 9;
+const COMMAND_NUMBER = 9;
 const NO_KEY = new Uint8Array(0);
 
 export interface LeaseGrantCommand extends Write {
@@ -31,8 +31,10 @@ export interface LeaseGrantCommand extends Write {
 }
 
 export const leaseGrant: WriteType<LeaseGrantCommand> = {
-  number: NUMBER,
+  number: COMMAND_NUMBER,
+  // Ordinary leases exist from feature level 3 on.
   requiredLevel: ({ wide }) => (wide === undefined ? 3 : WIDE_LEASES_LEVEL),
+  // The command has no key and no conditions, so the bound for a write without them is enough.
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { idempotencyKey, ttlMs, wide }, level) {
     writeIdempotencyKey(writer, idempotencyKey);
@@ -44,9 +46,10 @@ export const leaseGrant: WriteType<LeaseGrantCommand> = {
     const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const ttlMs = reader.u64();
+    // An object to spread into the command, or false for an ordinary lease, which adds no field.
     const wide = level >= WIDE_LEASES_LEVEL &&
       reader.flag() && { wide: { id: readWideId(reader) } };
-    const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
+    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
     return { kind: 'lease-grant', namespace, principal, idempotencyKey, digest, ttlMs, ...wide };
   },
   invalidReason: ({ ttlMs, wide }) => invalidLeaseTtl(ttlMs, wide !== undefined),

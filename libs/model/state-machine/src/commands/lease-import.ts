@@ -26,8 +26,11 @@ export interface LeaseImportCommand extends Write {
 const NO_KEY = new Uint8Array(0);
 
 export const leaseImport: WriteType<LeaseImportCommand> = {
+  // Identifies this kind of command on the wire.
   number: 32,
   requiredLevel: () => LEASE_IMPORT_LEVEL,
+  // The command names no key, so its size bound is that of a write with an empty key and no
+  // conditions.
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { lease, ttlMs, remainingMs }) {
     writeWideId(writer, lease).u64(ttlMs).u64(remainingMs);
@@ -36,6 +39,7 @@ export const leaseImport: WriteType<LeaseImportCommand> = {
     kind: 'lease-import',
     ...origin,
     idempotencyKey: undefined,
+    // The digest is used only with an idempotency key, and this command has none.
     digest: 0,
     lease: readWideId(reader),
     ttlMs: reader.u64(),
@@ -51,6 +55,7 @@ export const leaseImport: WriteType<LeaseImportCommand> = {
   },
   apply(keyspace, { namespace, lease: id, ttlMs, remainingMs }) {
     const { leases, revision } = keyspace;
+    // The `undefined` argument is the new lease's owner.
     const lease = leases.findIn(namespace, id) ?? leases.grant(namespace, ttlMs, undefined, id);
     // The id is taken by a lease that was not created through etcd's API.
     if (lease.wideId === undefined) {

@@ -23,8 +23,10 @@ const NO_KEY = new Uint8Array(0);
 export const markCompacted: WriteType<MarkCompactedCommand> = {
   number: 28,
   requiredLevel: () => COMPACTION_MARKS_LEVEL,
+  // The size bound of a write without a key and conditions.
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision),
+  // The digest is 0 because it matters only with an idempotency key, which this command never has.
   decode: (reader, origin) => ({
     kind: 'mark-compacted',
     ...origin,

@@ -51,15 +51,16 @@ export const put: WriteType<PutCommand> = {
     const start = reader.offset;
     const conditions = readConditions(reader);
     let content = readContent(reader);
-    // The digest is a hash of the request. It tells a retry from a different request with the same
-    // idempotency key.
-    const digested = { namespace, idempotencyKey, key };
-    let digest = digestOf(reader, start, COMMAND_NUMBER, digested);
+    // The digest is a hash of the request: of its namespace and key, and of the bytes that `reader`
+    // has read since `start`. It tells a retry from a different request with the same idempotency
+    // key.
+    const digestInput = { namespace, idempotencyKey, key };
+    let digest = digestOf(reader, start, COMMAND_NUMBER, digestInput);
     if (level > 1) {
       content = readExtras(reader, content, level);
       // Recompute the digest to include the extras, but only if the content uses them. A retry of a
       // plain put may be encoded at level 1, without extras, and must get the same digest.
-      if (contentLevel(content) > 1) digest = digestOf(reader, start, COMMAND_NUMBER, digested);
+      if (contentLevel(content) > 1) digest = digestOf(reader, start, COMMAND_NUMBER, digestInput);
     }
     return {
       kind: 'put',
@@ -81,11 +82,11 @@ export const put: WriteType<PutCommand> = {
   invalidReason: (command) => invalidKey(command.key) ?? invalidContent(command),
   apply(keyspace, command) {
     const { namespace, lease } = command;
-    const at = keyspace.loadForWrite(namespace, command.key);
+    const keyState = keyspace.loadForWrite(namespace, command.key);
     return (
-      refusedByConditions(keyspace, command.conditions, at) ??
-      refusedByChecks(keyspace, namespace, [{ at, lease, content: command }]) ??
-      keyspace.put(at, command)
+      refusedByConditions(keyspace, command.conditions, keyState) ??
+      refusedByChecks(keyspace, namespace, [{ at: keyState, lease, content: command }]) ??
+      keyspace.put(keyState, command)
     );
   },
 };

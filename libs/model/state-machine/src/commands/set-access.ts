@@ -19,6 +19,10 @@ export interface SetAccessCommand extends Write {
 }
 
 const PRINCIPAL_BYTES_MAX = 255;
+/**
+ * The command has no key. With an empty key and no conditions, `keyWriteBytesMax` counts only the
+ * fields that all writes share.
+ */
 const NO_KEY = new Uint8Array(0);
 
 export const setAccess: WriteType<SetAccessCommand> = {
@@ -30,6 +34,7 @@ export const setAccess: WriteType<SetAccessCommand> = {
     kind: 'set-access',
     ...origin,
     idempotencyKey: undefined,
+    // Unused: a digest is compared only for a command with an idempotency key.
     digest: 0,
     replaces: reader.u64(),
     document: reader.bytes32(),
@@ -45,7 +50,8 @@ export const setAccess: WriteType<SetAccessCommand> = {
     const { revision: current } = access;
     if (replaces !== current) {
       const detail = `the access rules have revision ${current}, not ${replaces}`;
-      // The rejection reports the current revision of the rules in its `version` field.
+      // A rejection normally describes a key. Here its `version` field carries the current revision
+      // of the rules, and `modRevision` is a placeholder.
       const actual = { modRevision: 0 as Revision, version: current };
       return rejected(RejectCode.conditionFailed, revision, detail, actual);
     }

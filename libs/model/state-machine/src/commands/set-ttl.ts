@@ -43,6 +43,8 @@ export const setTtl: WriteType<SetTtlCommand> = {
     const start = reader.offset;
     const conditions = readConditions(reader);
     const ttlMs = reader.u64();
+    // The digest covers the key and the bytes read since `start`. When an idempotency key is used
+    // again, the digest tells a retry from a different request.
     const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key });
     return {
       kind: 'set-ttl',

@@ -27,12 +27,14 @@ const NO_KEY = new Uint8Array(0);
 export const skipAhead: WriteType<SkipAheadCommand> = {
   number: 30,
   requiredLevel: () => ID_BASE_LEVEL,
+  // The command has no key and no conditions, so the bound for a write without them is enough.
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision).u64(command.idBase),
   decode: (reader, origin) => ({
     kind: 'skip-ahead',
     ...origin,
     idempotencyKey: undefined,
+    // A digest of the request is needed only with an idempotency key.
     digest: 0,
     revision: revision(reader.u64()),
     idBase: reader.u64(),
@@ -44,9 +46,12 @@ export const skipAhead: WriteType<SkipAheadCommand> = {
   apply(keyspace, command) {
     keyspace.skipIdsTo(command.idBase);
     if (command.revision > keyspace.revision) {
+      // Make the revision both the current and the oldest one, and notify the features that the
+      // store has started over.
       keyspace.retention.beginAt(command.revision);
       keyspace.features.startedOver('restore');
     }
+    // The outcome describes the history that the store now retains.
     return { kind: 'retained', ...keyspace.retention.retained };
   },
 };

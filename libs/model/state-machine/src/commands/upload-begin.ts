@@ -32,6 +32,8 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
     writer.u64(bytes);
   },
   decode(reader, { principal, namespace }) {
+    // The digest only serves to compare requests with the same idempotency key. This command has no
+    // such key, so 0 is a placeholder.
     const write = { namespace, principal, idempotencyKey: undefined, digest: 0 };
     const key = readKey(reader);
     const conditions = readConditions(reader);
@@ -43,10 +45,12 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
     (bytes > UPLOAD_BYTES_MAX ? `a value has at most ${UPLOAD_BYTES_MAX} bytes` : undefined),
   apply(keyspace, { namespace, key, conditions, bytes }) {
     const keyState = keyspace.loadForWrite(namespace, key);
+    // The 0 says that none of the value's bytes count against the quota yet.
     const refusal =
       refusedByConditions(keyspace, conditions, keyState) ??
       keyspace.features.refuseGrowth(namespace, growthOf(keyState, bytes), 0);
     if (refusal !== undefined) return refusal;
+    // The store's limits on unfinished uploads must allow one more upload of this size.
     if (!keyspace.uploads.hasRoom(1, bytes)) return uploadsFull(keyspace);
     // Record the size of the key's current value. The upload will replace that value, so only the
     // bytes beyond that size count against the quota.

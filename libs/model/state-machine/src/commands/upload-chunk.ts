@@ -24,11 +24,13 @@ export interface UploadChunkCommand extends Write {
 export const uploadChunk: WriteType<UploadChunkCommand> = {
   number: 15,
   requiredLevel: () => 5,
+  // The size bound of a write without a key and conditions, plus the chunk.
   bytesMax: ({ bytes }) => keyWriteBytesMax(NO_KEY, []) + bytes.length,
   encode(writer, { upload, n, bytes }) {
     writer.u64(upload).u32(n).bytes32(bytes);
   },
   decode(reader, { principal, namespace }) {
+    // The digest is 0 because it matters only with an idempotency key, which a chunk never has.
     const write = { namespace, principal, idempotencyKey: undefined, digest: 0 };
     const chunk = { upload: reader.u64(), n: reader.u32(), bytes: reader.bytes32() };
     return { kind: 'upload-chunk', ...write, ...chunk };
@@ -45,9 +47,12 @@ export const uploadChunk: WriteType<UploadChunkCommand> = {
     if (upload === undefined) return uploadNotFound(keyspace);
     if (n !== upload.chunks) return uploadOutcome(upload);
     // The bytes that this chunk adds to the namespace's quota usage.
-    const added = chargeOf({ ...upload, bytes: upload.bytes + bytes.length }) - chargeOf(upload);
-    const refusal = keyspace.features.refuseGrowth(namespace, { keys: 0, bytes: added }, 0);
+    const addedBytes =
+      chargeOf({ ...upload, bytes: upload.bytes + bytes.length }) - chargeOf(upload);
+    // The last argument is the part of the growth that already counts as usage: none.
+    const refusal = keyspace.features.refuseGrowth(namespace, { keys: 0, bytes: addedBytes }, 0);
     if (refusal !== undefined) return refusal;
+    // Check the store-wide limits on uploads. A chunk adds bytes, but no new upload, hence the 0.
     if (!uploads.hasRoom(0, bytes.length)) return uploadsFull(keyspace);
     return uploadOutcome(uploads.add(upload, bytes));
   },

@@ -6,8 +6,8 @@
  * The state and the writes must be read from the same snapshot, because the state is sent along to
  * acknowledge the peer's writes. Suppose that a local write A were read, then replaced by the
  * peer's newer write B, and only then the state were read. The peer would get A together with the
- * acknowledgement of B. It compares stamps (logical timestamps) only with its unacknowledged
- * writes, so the older A would overwrite B there.
+ * acknowledgement of B. The peer resolves a conflict by stamps (logical timestamps) only while its
+ * own write is unacknowledged. With B acknowledged, it would accept the older A, and overwrite B.
  *
  * Below, `·` separates consecutive fields, and `u16+key` is a key preceded by its length.
  *
@@ -29,7 +29,10 @@ export interface ActiveQuery {
   readonly kind: 'active';
   /** Empty means all namespaces. */
   readonly namespace: string;
-  /** The position after which writes are returned. If undefined, no writes are returned. */
+  /**
+   * The position in this region's outgoing stream after which writes are returned. If undefined, no
+   * writes are returned.
+   */
   readonly after: ActivePosition | undefined;
 }
 

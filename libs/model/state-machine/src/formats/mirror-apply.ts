@@ -28,6 +28,7 @@ export interface MirrorApplyCommand extends Write {
 const LONGEST_KEY = new Uint8Array(1_024);
 
 export const mirrorApply: WriteType<MirrorApplyCommand> = {
+  // Identifies this kind of command on the wire.
   number: 21,
   requiredLevel: () => MIRRORS_LEVEL,
   bytesMax: ({ items }) => keyWriteBytesMax(LONGEST_KEY, []) + items.length,
@@ -36,6 +37,8 @@ export const mirrorApply: WriteType<MirrorApplyCommand> = {
     kind: 'mirror-apply',
     ...origin,
     idempotencyKey: undefined,
+    // The digest is used only with an idempotency key. This command needs none, because a repeated
+    // `step` is rejected.
     digest: 0,
     turn: reader.u64(),
     step: reader.u64(),

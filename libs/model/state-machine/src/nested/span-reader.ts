@@ -44,7 +44,10 @@ export class SpanReader {
    */
   holds(compare: SpanCompare): boolean {
     if (compare.end === undefined) {
+      // `loadForWrite` removes the key if it has expired, so that it is compared as missing.
       const loadedKey = this.#keyspace.loadForWrite(this.#namespace, compare.key);
+      // `live` has the key's version and revisions. `stored` is its encoded record, or undefined if
+      // that is large and must be read separately.
       const { live, stored } = loadedKey;
       const needsNoRecord = compare.target !== 'value' && compare.target !== 'lease';
       if (live === undefined || needsNoRecord) return spanCompareHolds(compare, live, () => EMPTY);
@@ -61,12 +64,15 @@ export class SpanReader {
     return !isEmpty || spanCompareHolds(compare, undefined, () => EMPTY);
   }
 
-  /** Yields the unexpired keys of a range. The store must not be written during the iteration. */
+  /**
+   * Yields the unexpired keys of a range. An empty `end` means no upper bound. The store must not
+   * be written during the iteration.
+   */
   *liveKeys({ key: from, end = EMPTY }: Span): Iterable<LiveKey> {
     const to = end.length === 0 ? undefined : end;
     if (this.isLimitExceeded || (to !== undefined && compareBytes(from, to) >= 0)) return;
     for (const { key, isLive, record } of this.#keyspace.storedKeys(this.#namespace, from, to)) {
-      this.#spend(record?.length ?? 0);
+      this.#spendScanBudget(record?.length ?? 0);
       if (this.isLimitExceeded) return;
       if (isLive) yield { key, record: record as Uint8Array };
     }
@@ -78,13 +84,17 @@ export class SpanReader {
       if (record.chunks === undefined) return record.value;
       // The value is stored in chunks. Read only those that hold its first `length` bytes.
       const value = this.#keyspace.uploads.readLeadingBytes(record.chunks, length);
-      this.#spend(value.length);
+      this.#spendScanBudget(value.length);
       this.#keyspace.work.spend(readWork(value.length));
       return value;
     });
   }
 
-  #spend(bytes: number): void {
+  /**
+   * Charges the scan limit for one key and its bytes. This limit is separate from the work budget,
+   * `keyspace.work`.
+   */
+  #spendScanBudget(bytes: number): void {
     this.#scanBudget -= 1 + Math.floor(bytes / BYTES_PER_SCANNED_KEY);
   }
 }

@@ -4,8 +4,9 @@
  *
  * The store holds each version of a key under a "version key", made of the key and the revision.
  * The cache divides the sorted version keys into adjacent ranges, called blocks, and remembers each
- * block's count until one of its keys is created or removed. Only queries fill and read the cache,
- * so it never affects how entries are applied.
+ * block's count until one of its keys is created or removed. At first, one uncounted block covers
+ * all keys, and scans split smaller blocks off it. Only queries fill and read the cache, so it
+ * never affects how entries are applied.
  *
  * Invariant: a block has had `count` live keys at every revision from `since` to the present.
  */
@@ -94,11 +95,16 @@ export class CountCache {
   }
 
   /**
-   * Counts the live keys of a block within `bounds` by scanning them, and caches the count if it
-   * covers the whole block. After `BLOCK_KEYS` keys the scan stops, and the rest become a new
-   * block, which the caller visits next.
+   * Counts the live keys of a block within `bounds` by scanning them. The scan ends in one of three
+   * ways:
+   *   - The work budget runs out. The partial count is returned with `ahead`, and is not cached.
+   *   - `BLOCK_KEYS` keys were seen. The rest become a new block, which the caller visits next.
+   *   - `bounds.to` is reached.
+   *
+   * In the last two cases, the count is cached if it covers the whole block.
    */
   #scanBlock(block: Block, bounds: WalkBounds, revision: Revision, budget: Slice): Counted {
+    // Without a `logTime`, the walk treats expired keys as live.
     const walk = new KeyWalk(this.#store, bounds, { revision, logTime: undefined }, budget);
     try {
       let [count, scannedKeys, newestRevision] = [0, 0, 0];
@@ -118,7 +124,8 @@ export class CountCache {
         this.#splitAt(nextVersionKey);
       }
       // Cache the count only if the walk began at the block's start, and saw no write after
-      // `revision`.
+      // `revision`. After such a write, the count might not hold up to the present, as the
+      // invariant requires.
       if (bounds.from === block.from && newestRevision <= revision) {
         // If the walk has reached `bounds.to`, end the block there. The count then covers a whole
         // block, and can be cached for the next query, which likely has the same upper bound. Do

@@ -50,9 +50,9 @@ export function runDefinitions(
   query: DefinitionsQuery,
   writer: ByteWriter,
 ): void {
-  const { from: first, to } = definitionBounds(query.prefix);
-  const { resumeAt = first } = query;
-  const from = compareBytes(resumeAt, first) > 0 ? resumeAt : first;
+  const { from: prefixStart, to } = definitionBounds(query.prefix);
+  const { resumeAt = prefixStart } = query;
+  const from = compareBytes(resumeAt, prefixStart) > 0 ? resumeAt : prefixStart;
   const page: FoundDefinition[] = [];
   let next: Uint8Array = NOTHING;
   let bytes = 0;

@@ -19,6 +19,10 @@ const NO_VIEW = viewOf(NOTHING);
 
 export class ItemWriter {
   readonly #writer: ByteWriter;
+  /**
+   * The last source and target buffers are kept with their views, so that a view is created only
+   * when a buffer changes.
+   */
   #source = NOTHING;
   #sourceView = NO_VIEW;
   #target = NOTHING;
@@ -34,8 +38,8 @@ export class ItemWriter {
   }
 
   /**
-   * Writes a key with only its mod revision and version. Both are copied from the record at offset
-   * `from` of `bytes`, which must not be a tombstone.
+   * Writes a key with only its mod revision and version, of 8 bytes each. Both are copied from the
+   * record at offset `from` of `bytes`, which must not be a tombstone.
    */
   writeKey(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number): void {
     const at = this.#beginItem(ItemKind.key, key, keyLength, 16);
@@ -56,7 +60,10 @@ export class ItemWriter {
     this.#copy(bytes, from, at + 4, length);
   }
 
-  /** Writes kind and key. Returns the offset at which the caller must write `extraBytes` bytes. */
+  /**
+   * Writes the kind (u8), the key's length (u16) and the key. Returns the offset at which the
+   * caller must write `extraBytes` bytes.
+   */
   #beginItem(kind: number, key: Uint8Array, keyLength: number, extraBytes: number): number {
     const start = this.#writer.length;
     const target = this.#writer.extend(3 + keyLength + extraBytes);

@@ -45,12 +45,15 @@ export function knownCounts(
   const { store, state } = source;
   const counts: NamespaceCount[] = [];
   let largeNamespaceIndex: number | undefined;
+  // Start with the store's totals. What remains after the loop belongs to the large namespace.
   let { keys, bytes } = state;
   let from = VERSIONS_START;
   for (let name = namespaceAt(store, from); name !== undefined; name = namespaceAt(store, from)) {
     if (counts.length === NAMESPACES_MAX) return undefined;
     const slice = new Slice(isTimeUp, SMALL_VERSIONS_MAX);
     const { count, resumeAt } = countFrom(store, name, from, state, slice);
+    // A namespace is small if it was counted to its end within the budget of `slice`. The partial
+    // count of the large namespace is replaced after the loop.
     if (resumeAt === undefined) {
       keys -= count.keys;
       bytes -= count.bytes;
@@ -91,7 +94,7 @@ export function countFrom(
       bytes += userKeyLength(walk.key, walk.keyLength, keyOffset);
       bytes += readValueLength(walk.bytes, walk.recordAt);
     }
-    // `nextVersionKey` is the next version key that the walk would visit, or undefined at the end.
+    // `nextVersionKey` is undefined if the walk has reached the end of the namespace.
     const { nextVersionKey } = walk;
     const resumeAt = nextVersionKey && userKeyOf(nextVersionKey, keyOffset);
     return { count: { name, keys, bytes }, resumeAt };

@@ -13,7 +13,7 @@ import type { Slice } from './slice.ts';
 export interface LeasesQuery {
   readonly kind: 'leases';
   readonly namespace: string;
-  /** `next` of the page before, or 0. */
+  /** The lease's own id (not its wide id) at which the page begins: `next` of the previous page, or 0. */
   readonly from: number;
 }
 
@@ -43,6 +43,7 @@ export function runLeases(
   writer: ByteWriter,
 ): void {
   const countAt = writer.length;
+  // A placeholder for the count, which is filled in below.
   writer.u32(0);
   let [count, next] = [0, 0];
   for (const { id, namespace, wideId } of leases.leasesFrom(query.from)) {
@@ -51,6 +52,7 @@ export function runLeases(
       break;
     }
     if (namespace === query.namespace) {
+      // A lease without a wide id is listed under its own id.
       writeWideId(writer, wideId ?? BigInt(id));
       count += 1;
     }

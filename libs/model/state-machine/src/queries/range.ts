@@ -161,8 +161,8 @@ export function runRange(
 ): void {
   const namespaceCounts = isCountOfAll(query) ? knownCounts(source, isTimeUp) : undefined;
   if (namespaceCounts === undefined) {
-    // If the query counts keys and no key has expired, drop the log time from the read point.
-    // Counting then skips the expiry checks, on later pages too.
+    // If the query counts the current keys and no key has expired, drop the log time from the read
+    // point. Counting then skips the expiry checks, on later pages too.
     const isCounting = query.give === 'count' || query.countsRest === true;
     const skipsExpiry = isCounting && query.at === undefined && !mayHaveExpired(source);
     const point = skipsExpiry ? { revision: at.revision, logTime: undefined } : at;
@@ -206,11 +206,16 @@ class RangePage {
     this.#keyOffset = namespacePrefix(query.namespace).length;
   }
 
+  /**
+   * Writes the result: the read point, the two counts, the items, and `resumeAt`. `slice` is the
+   * page's work budget.
+   */
   fill(source: RangeSource, slice: Slice): void {
     writeReadPoint(this.#writer, this.#readPoint);
     const countsOffset = this.#writer.length;
     // Reserve room for the two counts, which are known only after the items are written.
     this.#writer.u32(0).u32(0);
+    // An invalid namespace name gives an empty page.
     const resumeAt = isNamespace(this.#query.namespace) ? this.#read(source, slice) : undefined;
     this.#writer.patchU32(countsOffset, this.#count);
     this.#writer.patchU32(countsOffset + 4, this.#itemCount);
@@ -219,9 +224,14 @@ class RangePage {
 
   /**
    * Fills the page, and returns where the next page begins, or undefined if this page is the last.
+   * There are three cases:
+   *   1. Normally, the keys are visited one by one.
+   *   2. With `countsRest`, an ascending query that only counts is answered by the cache `counts`.
+   *   3. Any other query with `countsRest` visits the keys of the page, and the cache counts the
+   *      rest.
    *
-   * With `countsRest`, keys are counted through the cache `counts`. If the work budget runs out,
-   * the cache also returns the version key of the first key that it did not count.
+   * If the work budget runs out, the cache also returns the version key of the first key that it
+   * did not count.
    */
   #read({ store, counts }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
@@ -282,6 +292,7 @@ class RangePage {
       }
     }
     const { nextVersionKey } = walk;
+    // `nextVersionKey` is set if the work budget ran out before the end of the range.
     return nextVersionKey && this.#resumePointFor(userKeyOf(nextVersionKey, this.#keyOffset));
   }
 
@@ -343,6 +354,8 @@ class RangePage {
     const next = userKeyOf(nextVersionKey, this.#keyOffset);
     if (!sharesPrefix(next, common, common.length)) return;
     const { namespace, reverse } = this.#query;
+    // Jump to just before the keys with this prefix when descending, and to just after them when
+    // ascending.
     if (reverse) walk.skipTo(newestVersionKey(namespace, common));
     else walk.skipTo(exclusiveBoundOf(namespace, prefixEnd(common, common.length)));
   }
@@ -367,7 +380,11 @@ function hasDelimiterAt(key: Uint8Array, at: number, delimiter: Uint8Array): boo
   return true;
 }
 
-/** The version keys between which a page walks. */
+/**
+ * Returns the version keys between which a page walks: the intersection of the prefix, the query's
+ * bounds, and what remains from `resumeAt` on. Versions are sorted newest first, so
+ * `newestVersionKey` is where a key's versions begin.
+ */
 export function boundsOf(
   query: Pick<RangeQuery, 'namespace' | 'prefix' | 'from' | 'to' | 'reverse' | 'resumeAt'>,
 ): { readonly from: Uint8Array; readonly to: Uint8Array } {
@@ -393,6 +410,7 @@ function later(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) < 0 ? b : a;
 }
 
+/** The lower of two upper bounds. Undefined means no bound. */
 function earlier(a: Uint8Array | undefined, b: Uint8Array | undefined): Uint8Array | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   return compareBytes(a, b) < 0 ? a : b;

@@ -47,12 +47,12 @@ export type Unreadable =
 
 /** Returns `at` if it is readable, or else the reason why not. `at` defaults to the current state. */
 export function readPointOf(
-  { revision: now, watermark, logTime }: SystemState,
+  { revision: currentRevision, watermark: oldestRevision, logTime }: SystemState,
   at: ReadPoint | undefined,
 ): ReadPoint | Unreadable {
-  if (at === undefined) return { revision: now, logTime };
-  if (at.revision > now) return { kind: 'future' };
-  return at.revision < watermark ? { kind: 'compacted', oldest: watermark } : at;
+  if (at === undefined) return { revision: currentRevision, logTime };
+  if (at.revision > currentRevision) return { kind: 'future' };
+  return at.revision < oldestRevision ? { kind: 'compacted', oldest: oldestRevision } : at;
 }
 
 /** Whether any key may have expired without having been removed yet. */

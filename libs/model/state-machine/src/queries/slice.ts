@@ -13,7 +13,7 @@ export class Slice {
   #versionsLeft: number;
   #untilClockCheck = VERSIONS_PER_CLOCK_CHECK;
   #hasProgress = false;
-  #isSpent = false;
+  #isOverBudget = false;
 
   constructor(isTimeUp: () => boolean, versionsMax = VERSIONS_MAX) {
     this.#isTimeUp = isTimeUp;
@@ -22,7 +22,7 @@ export class Slice {
 
   /** Whether the page must end before the next key. */
   get isSpent(): boolean {
-    return this.#isSpent && this.#hasProgress;
+    return this.#isOverBudget && this.#hasProgress;
   }
 
   /** Records that the page has moved past a key, whether it was returned or not. */
@@ -34,9 +34,9 @@ export class Slice {
   spend(versions: number): void {
     this.#versionsLeft -= versions;
     this.#untilClockCheck -= versions;
-    if (this.#versionsLeft <= 0) this.#isSpent = true;
+    if (this.#versionsLeft <= 0) this.#isOverBudget = true;
     if (this.#untilClockCheck > 0) return;
     this.#untilClockCheck = VERSIONS_PER_CLOCK_CHECK;
-    this.#isSpent ||= this.#isTimeUp();
+    this.#isOverBudget ||= this.#isTimeUp();
   }
 }

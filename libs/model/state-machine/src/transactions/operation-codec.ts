@@ -42,6 +42,8 @@ const OperationKind = {
 /** Returns the lowest feature level that supports all the operations. Any transaction needs level 2. */
 export function levelOfOperations(operations: readonly Operation[]): number {
   let level = 2;
+  // The early return and the plain assignment rely on the order `PATCH_LEVEL` >
+  // `TRANSACTION_UPLOADS_LEVEL` > `STAMPS_LEVEL`. Expiring adds need the same level as patches.
   for (const each of operations) {
     if (isExpiringAdd(each)) return PATCH_LEVEL;
     if (each.kind !== 'put') continue;
@@ -57,7 +59,7 @@ export function writeOperations(writer: ByteWriter, operations: readonly Operati
 }
 
 function writeOperation(writer: ByteWriter, operation: Operation): void {
-  writer.u8(numberOf(operation)).bytes16(operation.key);
+  writer.u8(kindNumberOf(operation)).bytes16(operation.key);
   if (operation.kind === 'put') {
     writeContent(writer, operation);
     writeExtras(writer, operation);
@@ -68,7 +70,7 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
   }
 }
 
-function numberOf(operation: Operation): number {
+function kindNumberOf(operation: Operation): number {
   if (isExpiringAdd(operation)) return OperationKind.expiringAdd;
   if (operation.kind !== 'put') return OperationKind[operation.kind];
   if (operation.uploaded !== undefined) return OperationKind.uploadedPut;

@@ -19,15 +19,20 @@ export function changeWork(
   keyState: LoadedKey,
   content: NewValue | undefined,
 ): number {
-  const derived = keyState.derived && keyspace.features.derivedWork(keyState, content);
+  const workOnDerivedData = keyState.derived && keyspace.features.derivedWork(keyState, content);
   const getsExpiry =
     (content?.ttlMs ?? content?.lease ?? content?.restored?.expiresAt) !== undefined;
   return (
-    pairsWork(keyspace, keyState, getsExpiry) + (content ? valueWork(content) : 0) + (derived ?? 0)
+    pairsWork(keyspace, keyState, getsExpiry) +
+    (content ? valueWork(content) : 0) +
+    (workOnDerivedData ?? 0)
   );
 }
 
-/** The work of a new version that keeps the value: the record is copied. */
+/**
+ * The work of a new version that keeps the value, as when a TTL is set: the record is copied. The
+ * estimate always assumes that the new version gets a TTL or lease.
+ */
 export function copyWork(keyspace: WithFeatures, keyState: LoadedKey): number {
   return pairsWork(keyspace, keyState, /* getsExpiry */ true) + keyState.recordBytes;
 }
@@ -41,10 +46,11 @@ export function leasedWork(
   keyState: LoadedKey,
   content?: NewValue,
 ): number {
-  const derived = keyState.derived && keyspace.features.derivedRemovalWork(keyState, content);
-  const read = readWork(content ? valueWork(content) : keyState.recordBytes);
+  const workOnDerivedData =
+    keyState.derived && keyspace.features.derivedRemovalWork(keyState, content);
+  const workOfReading = readWork(content ? valueWork(content) : keyState.recordBytes);
   // The extra pair is the one that links the key to its lease.
-  return (PAIRS_PER_CHANGE + 1) * pairWork(keyState) + read + (derived ?? 0);
+  return (PAIRS_PER_CHANGE + 1) * pairWork(keyState) + workOfReading + (workOnDerivedData ?? 0);
 }
 
 /**

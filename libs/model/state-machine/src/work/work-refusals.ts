@@ -11,13 +11,18 @@ import type { Keyspace } from '../keyspace.ts';
 import { RejectCode, type Rejected, rejected } from '../outcome.ts';
 import { changeWork, copyWork, leasedWork } from './change-work.ts';
 
-/** `otherWork` is the work of the command's changes that are not among `writes`. */
+/**
+ * Returns the refusal, or undefined if the command may be applied. `otherWork` is the work of the
+ * command's changes that are not among `writes`.
+ */
 export function refusedByWork(
   keyspace: Keyspace,
   writes: readonly KeyWrite[],
   otherWork = 0,
 ): Rejected | undefined {
   if (!keyspace.work.isEnforced) return undefined;
+  // The limit is for keys that change together. A command that changes only one key is exempt, but
+  // its lease is still checked.
   const isOneKey = writes.length === 1 && otherWork === 0;
   if (!isOneKey && exceedsLimit(keyspace, writes, otherWork)) return tooMuchWork(keyspace);
   if (!overloadsLease(keyspace, writes)) return undefined;
@@ -58,12 +63,19 @@ function overloadsLease(keyspace: Keyspace, writes: readonly KeyWrite[]): boolea
   // For each lease id, how much the writes add to the work of deleting that lease's keys.
   let growths: Map<number, number> | undefined;
   for (const { at, content, lease } of writes) {
-    const id = content?.ttlMs === 'keep' ? at.live?.lease : lease;
-    if (id === undefined) continue;
-    const before = id === at.live?.lease ? leases.workOfKey(id, at) : 0;
+    // `at.live` is the key's version before the write. With `ttlMs: 'keep'`, the key stays on the
+    // lease of that version.
+    const leaseId = content?.ttlMs === 'keep' ? at.live?.lease : lease;
+    if (leaseId === undefined) continue;
+    const workBefore = leaseId === at.live?.lease ? leases.workOfKey(leaseId, at) : 0;
     growths ??= new Map();
-    growths.set(id, (growths.get(id) ?? 0) + leasedWork(keyspace, at, content) - before);
+    growths.set(
+      leaseId,
+      (growths.get(leaseId) ?? 0) + leasedWork(keyspace, at, content) - workBefore,
+    );
   }
   if (growths === undefined) return false;
-  return [...growths].some(([id, growth]) => !leases.hasRoomFor(id, growth, work.limit.bytes));
+  return [...growths].some(
+    ([leaseId, growth]) => !leases.hasRoomFor(leaseId, growth, work.limit.bytes),
+  );
 }
