@@ -33,6 +33,7 @@ export class FileCipher {
     const cipher = createCipheriv(ALGORITHM, this.#key, nonce);
     if (aad !== undefined) cipher.setAAD(aad);
     const sealed = new Uint8Array(plain.length + TAG_BYTES);
+    // In GCM, `update` returns the whole ciphertext, and `final` only computes the tag.
     sealed.set(cipher.update(plain));
     cipher.final();
     sealed.set(cipher.getAuthTag(), plain.length);

@@ -111,8 +111,9 @@ export class RotatingKeyring implements Keyring {
   }
 
   /**
-   * Whether `key` is wrapped by the current master key. An equal name is not enough, because the
-   * master key may have been recreated under that name.
+   * Whether `key` is wrapped by the current master key, which here means the master key of the
+   * current data key. An equal name is not enough, because the master key may have been recreated
+   * under that name.
    */
   isCurrentMaster(key: WrappedKey): boolean {
     return (
@@ -120,6 +121,10 @@ export class RotatingKeyring implements Keyring {
     );
   }
 
+  /**
+   * Wraps the same data key with the current master key. Pass `from` if the key belongs to another
+   * keyring.
+   */
   async rewrap(key: WrappedKey, from: Keyring = this): Promise<WrappedKey> {
     const { master } = this.#options;
     const { secret } = await from.open(key);
@@ -199,7 +204,10 @@ export class RotatingKeyring implements Keyring {
     return secret;
   }
 
-  /** Drops the oldest secrets that no monitored file needs. */
+  /**
+   * Drops the oldest unused secrets, so that at most `CACHED_KEYS_MAX` of them remain. A secret is
+   * unused if it is not the current one and no monitored file needs it.
+   */
   #trimCache(): void {
     const stored = this.#storedKeys.all();
     const current = wrappingText(this.#currentDataKey.wrapped);
@@ -240,13 +248,19 @@ export class RotatingKeyring implements Keyring {
     const isCurrentLost = this.#storedKeys.hasFailed(current);
     for (const key of others.slice(0, CHECKED_KEYS_MAX)) {
       this.#storedKeys.record(key, await this.#unwrapRefusalOf(key));
+      // One refused key is enough to report a failure. `inCheckOrder` puts failed keys first, so
+      // the next check tries that key again.
       if (this.#storedKeys.hasFailed(key)) break;
     }
     // Do not rotate away from a lost master key while stored data depends on it (invariant 6).
+    // `failure()` covers the current data key only once `monitor` has been called, so a keyring
+    // without monitored files does rotate.
     if (isCurrentLost && this.#storedKeys.failure() !== undefined) return;
     // Use the absolute difference: a clock that was set back must not postpone the rotation.
     const isDue =
       Math.abs(freshKey.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
+    // The last test finds a new version of the master key: `freshKey` then has another `masterKey`
+    // name than the current data key.
     if (isCurrentLost || isDue || !this.isCurrentMaster(freshKey.wrapped))
       await this.#makeCurrent(freshKey);
   }

@@ -11,6 +11,8 @@ import { USER_AGENT } from './user-agent.ts';
 const CONNECTIONS_MAX = 50;
 
 export function awsOptions() {
+  // This client only supplies the agents for a proxy. `allow: 'any'` turns off its address checks
+  // for direct connections.
   const client = new HttpClient({ allow: 'any', keepAlive: true, connectionsMax: CONNECTIONS_MAX });
   // The SDK waits for `100 Continue` before an upload only if it has created the agent itself. So
   // pass just the agent's options, unless a proxy requires our agent.

@@ -27,6 +27,10 @@ export function certifiedOrigin(origin: string, certFile: string | undefined): C
   };
 }
 
+/**
+ * Returns the first host that the certificate covers. Tries `preferred`, then the certificate's own
+ * names, and last its wildcards with `kvstore` in place of the `*`.
+ */
 function certifiedHost(certFile: string, preferred: string): string | undefined {
   let certificate: X509Certificate;
   try {

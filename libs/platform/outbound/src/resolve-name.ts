@@ -40,6 +40,10 @@ export function resolveName(
   return lookups[families].resolve(name);
 }
 
+/**
+ * `hints` are the flags of `getaddrinfo`. `ADDRCONFIG` leaves out the address families that this
+ * machine lacks, and 0 leaves out none.
+ */
 async function systemLookup(name: string, hints: number): Promise<Addresses> {
   const [first, ...others] = await dns.promises.lookup(name, { all: true, hints });
   if (first === undefined) throw new Error(`${name} has no address`);
@@ -68,11 +72,11 @@ export function setDialDefaults(): void {
   setDefaultAutoSelectFamilyAttemptTimeout(ATTEMPT_MS);
   const { lookup } = dialOptions();
   dns.lookup = new Proxy(dns.lookup, {
-    apply(system, _, args: [string, LookupOptions | undefined]) {
+    apply(originalLookup, _, args: [string, LookupOptions | undefined]) {
       const [, options] = args;
       // Only outgoing connections use these options. Listeners and datagram sockets use others.
       const isDial = options?.all === true && options.hints === ADDRCONFIG && !options.family;
-      Reflect.apply(isDial ? lookup : system, undefined, args);
+      Reflect.apply(isDial ? lookup : originalLookup, undefined, args);
     },
   });
 }

@@ -20,7 +20,9 @@ const PURPOSES = [
 
 /** Returns the certificates in PEM, for the option `ca` of `node:tls`. */
 export function trustAnchors(certificates: readonly X509Certificate[]): string {
-  // Check the expiry here, because OpenSSL does not check it for a certificate marked as trusted.
+  // A CA needs the mark if its issuer is not in the file. A root is its own issuer, so it needs
+  // none. An expired CA gets no mark, because OpenSSL does not check the expiry of a certificate
+  // marked as trusted.
   const needsMark = (certificate: X509Certificate): boolean =>
     certificate.ca &&
     Date.parse(certificate.validTo) > Date.now() &&

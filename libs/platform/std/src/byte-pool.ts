@@ -21,6 +21,7 @@ export function pooledBytes(length: number): Uint8Array {
     freeBytes = SLAB_BYTES;
   }
   freeBytes -= length;
+  // The slab is used from its end, so `freeBytes` is also the offset of the new buffer.
   return new Uint8Array(slab, freeBytes, length);
 }
 

@@ -49,7 +49,20 @@ export function crc32cModule(byteTable: Int32Array): WasmFunction {
   return module;
 }
 
-/** The function's body: one loop over 16 bytes at a time, then one over the remaining single bytes. */
+/**
+ * The function's body. In pseudocode:
+ *
+ *   while (at + 16 <= end)
+ *     load four words, and xor the first with crc
+ *     crc = the xor of the table lookups for their 16 bytes
+ *     at += 16
+ *   while (at < end)
+ *     crc = table0[(crc ^ memory[at]) & 0xff] ^ (crc >>> 8)
+ *     at += 1
+ *   return crc
+ *
+ * The two zeros after `Op.loadByte` are that instruction's alignment and offset.
+ */
 const LOOPS = [
   ...whileTrue(
     binary(Op.isAtMost, binary(Op.add, AT.get, constant(SLICES)), END.get),
@@ -75,7 +88,10 @@ const LOOPS = [
   ...CRC.get,
 ];
 
-/** The table lookups for the four bytes of the `nth` word in a step. */
+/**
+ * The table lookups for the four bytes of the `nth` word in a step. A byte that is followed by k
+ * more bytes of the step uses table k.
+ */
 function lookupsOfWord(word: Code, nth: number): readonly Code[] {
   return [0, 8, 16, 24].map((shift, n) =>
     lookUp(SLICES - 1 - 4 * nth - n, lowByte(binary(Op.shiftRight, word, constant(shift)))),
@@ -86,6 +102,10 @@ function lowByte(value: Code): Code {
   return binary(Op.and, value, constant(0xff));
 }
 
+/**
+ * Loads the entry for `byte` from table number `slice`. The shift multiplies by 4, the size of an
+ * entry.
+ */
 function lookUp(slice: number, byte: Code): Code {
   return load(binary(Op.shiftLeft, byte, constant(2)), slice * SLICE_BYTES);
 }

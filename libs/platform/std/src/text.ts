@@ -26,6 +26,7 @@ export function decodeText(bytes: Uint8Array): string {
       bytes,
     );
   } catch {
+    // Decode again leniently, only to locate the error: invalid bytes become U+FFFD.
     const replaced = new TextDecoder(encoding ?? 'utf-8').decode(bytes);
     const name = encoding?.startsWith('utf-16') ? 'UTF-16' : 'UTF-8';
     throw decodeError(replaced, '\uFFFD', `is not ${name}`);

@@ -48,6 +48,7 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
     validToMs: Math.min(...chain.map(({ validTo }) => Date.parse(validTo))),
   };
   try {
+    // Called only as a check: it throws if OpenSSL finds the certificate too weak.
     createSecureContext({ cert: identity.cert, key: identity.key });
   } catch (error) {
     const remedy = 'Create one with a P-256 or 2048-bit RSA key.';

@@ -27,9 +27,14 @@ export interface ExportSettings {
   readonly gateway: string;
 }
 
+/** A message to the export thread. */
 export type ToExport =
   { readonly kind: 'spans'; readonly spans: readonly Span[] } | { readonly kind: 'stop' };
 
+/**
+ * A message from the export thread. An `event` carries the arguments of a log call, which the
+ * serving thread makes.
+ */
 export type FromExport =
   | { readonly kind: 'event'; readonly event: Parameters<ReloadLog['event']> }
   | Loss

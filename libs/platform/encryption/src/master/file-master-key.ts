@@ -69,6 +69,10 @@ function printableText(content: Uint8Array): string | undefined {
   }
 }
 
+/**
+ * Removes a final LF or CRLF after a raw key. Three bytes are examined, so that a CRLF with more
+ * data after it does not match.
+ */
 function withoutLineBreak(content: Uint8Array): Uint8Array {
   const rest = String.fromCharCode(...content.subarray(KEY_BYTES, KEY_BYTES + 3));
   return /^\r?\n$/.test(rest) ? content.subarray(0, KEY_BYTES) : content;

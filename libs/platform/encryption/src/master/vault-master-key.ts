@@ -31,7 +31,9 @@ export class VaultMasterKey implements MasterKey {
 
   async wrap(secret: Uint8Array): Promise<Wrapping> {
     const body = { plaintext: Buffer.from(secret).toString('base64') };
+    // The key's name for errors: the prefix without its final colon. The version is not known yet.
     const name = this.prefix.slice(0, -1);
+    // The result is a match of `CIPHERTEXT`: the whole ciphertext, then the key version within it.
     const [text, version] = await this.#callTransit(
       'encrypt',
       name,

@@ -39,6 +39,8 @@ export function checkAcknowledged({ statusCode: status = 0, headers }: IncomingM
   if (status === 413) throw new RefusedError('too-large', message);
   if (status >= 500 || status === 408 || status === 429) {
     const after = headers['retry-after'] ?? '';
+    // `Retry-After` is a number of seconds or a date. A missing or invalid header gives NaN, and so
+    // a plain error.
     const ms = /^\d+$/.test(after) ? Number(after) * 1_000 : Date.parse(after) - Date.now();
     throw ms > 0 ? new BusyError(message, ms) : new Error(message);
   }

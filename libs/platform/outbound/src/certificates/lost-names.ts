@@ -19,6 +19,7 @@ export function lostNames(
   const certificate = new X509Certificate(next);
   const lost = names.filter((name) => !covers(certificate, name));
   const remote = names.filter((name) => !isLoopback(name));
+  // If the old certificate has only loopback names, check whether all of those are lost.
   const hasLostAll = (remote.length > 0 ? remote : names).every((name) => lost.includes(name));
   return hasLostAll || lost.some((name) => name === host) ? lost : [];
 }
@@ -33,6 +34,7 @@ function namesOf({ subjectAltName = '' }: X509Certificate): readonly string[] {
 }
 
 function covers(certificate: X509Certificate, name: string): boolean {
+  // Test a wildcard name with an arbitrary host that it matches.
   const match =
     isIP(name) === 0 ? certificate.checkHost(name.replace('*', 'any')) : certificate.checkIP(name);
   return match !== undefined;

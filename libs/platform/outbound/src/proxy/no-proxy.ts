@@ -14,12 +14,14 @@ type Matcher = (server: Server) => boolean;
 /** Returns undefined for an invalid entry. Names are not resolved, so a range matches only addresses. */
 export function parseNoProxy(entry: string): Matcher | undefined {
   if (entry === '*') return () => true;
+  // Split off the port of `host:port` or `[IPv6]:port`. Any other entry is used whole.
   const [, hosts = entry, port] = /^(\[.*\]|[^:/]*):(\d{1,5})$/.exec(entry) ?? [];
   const matches = rangeMatcher(withoutBrackets(hosts)) ?? domainMatcher(hosts);
   if (matches === undefined || port === undefined) return matches;
   return (server) => server.port === Number(port) && matches(server);
 }
 
+/** Matches one IP address or a CIDR range. Returns undefined if `text` is neither. */
 function rangeMatcher(text: string): Matcher | undefined {
   const [, address = '', bits] = /^([\da-f:.]+)(?:\/(\d+))?$/i.exec(text) ?? [];
   const bitsMax = isIPv6(address) ? 128 : 32;
@@ -29,6 +31,7 @@ function rangeMatcher(text: string): Matcher | undefined {
   return ({ host }) => isIP(host) !== 0 && range.check(host, familyOf(host));
 }
 
+/** Matches a domain and its subdomains. A leading `.` or `*.`, and a trailing dot, make no difference. */
 function domainMatcher(text: string): Matcher | undefined {
   const [, name = ''] = /^(?:\*?\.)?([\p{L}\w.-]+?)\.?$/u.exec(text) ?? [];
   const domain = domainToASCII(name);

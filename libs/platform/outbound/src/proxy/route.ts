@@ -21,6 +21,10 @@ import type { ProxySettings } from './proxy-settings.ts';
  * never be answered.
  */
 const LOOKUP_MS_MAX = 1_000;
+/**
+ * Further spellings of this machine, beyond those that `isLoopback` knows: subdomains of
+ * `localhost`, the unspecified addresses, and 127.x.x.x mapped to IPv6 in hexadecimal.
+ */
 const THIS_MACHINE = /^((.+\.)?localhost\.?|0\.0\.0\.0|::|::ffff:7f[\da-f]{2}:[\da-f]+)$/i;
 
 /** Rejects with `AddressRefused` if a host that would be proxied has a forbidden address. */
@@ -32,13 +36,14 @@ export async function shouldUseProxy(
   const { host } = server;
   if (isLoopback(host) || THIS_MACHINE.test(host)) return false;
   if (noProxy.some((entry) => parseNoProxy(entry)?.(server))) return false;
-  const found =
+  // The list is empty if the host is already an IP address, or if the lookup fails or times out.
+  const resolvedAddresses =
     isIP(host) === 0
       ? await Promise.race([
           resolve(host).catch(() => []),
           sleep(LOOKUP_MS_MAX, [], { ref: false }),
         ])
       : [];
-  await checkHostAllowed(host, () => Promise.resolve(found));
-  return !found.some(({ address }) => isLoopback(address));
+  await checkHostAllowed(host, () => Promise.resolve(resolvedAddresses));
+  return !resolvedAddresses.some(({ address }) => isLoopback(address));
 }

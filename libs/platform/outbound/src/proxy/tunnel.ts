@@ -23,7 +23,8 @@ export class ProxyError extends Error {
 
 /**
  * Shows whether a request is still waiting for the proxy. A caller whose own timeout expires can
- * then blame the proxy instead of the target server.
+ * then blame the proxy instead of the target server. The caller passes this object as the request
+ * option `tunnel`.
  */
 export interface TunnelProgress {
   /** The error message to use on a timeout. Set only while waiting for the proxy. */
@@ -32,19 +33,21 @@ export interface TunnelProgress {
 
 /** Makes `agent` choose, for each new connection, between a tunnel and a direct connection. */
 export function routeThrough(proxy: ProxySettings, agent: Agent, protocol: string): void {
-  const connect = agent.createConnection.bind(agent) as (to: object) => Duplex;
+  const defaultConnect = agent.createConnection.bind(agent) as (connectOptions: object) => Duplex;
   const route = async ({
     tunnel = {},
-    ...to
+    ...connectOptions
   }: ClientRequestArgs & { tunnel?: TunnelProgress }): Promise<Duplex> => {
-    const server = { host: String(to.host), port: Number(to.port) };
-    if (!(await shouldUseProxy(proxy, server))) return connect(to);
+    const server = { host: String(connectOptions.host), port: Number(connectOptions.port) };
+    if (!(await shouldUseProxy(proxy, server))) return defaultConnect(connectOptions);
     tunnel.unanswered = `the proxy ${proxy.url} has not answered CONNECT ${authorityOf(server)} in time`;
     const socket = await openTunnel(proxy, server).finally(() => (tunnel.unanswered = undefined));
-    return protocol === 'https:' ? connect({ ...to, socket }) : socket;
+    // Given a `socket`, an HTTPS agent starts TLS on it instead of opening a connection.
+    return protocol === 'https:' ? defaultConnect({ ...connectOptions, socket }) : socket;
   };
-  agent.createConnection = (to, done) => {
-    callbackify(route)(to, (error, socket) => done?.(error, socket));
+  // Returning undefined makes the agent wait for `done` to deliver the socket.
+  agent.createConnection = (connectOptions, done) => {
+    callbackify(route)(connectOptions, (error, socket) => done?.(error, socket));
     return undefined;
   };
 }
@@ -65,6 +68,7 @@ async function openTunnel({ url, login }: ProxySettings, server: Server): Promis
       ...(basic !== undefined && { 'proxy-authorization': `Basic ${basic}` }),
     },
   });
+  // `once` below reports errors. The empty listener keeps a later error from crashing the process.
   request.on('error', () => undefined).end();
   const answer = await once(request, 'connect', { signal }).catch(
     (cause: NodeJS.ErrnoException) => {
