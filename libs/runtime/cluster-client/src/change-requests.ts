@@ -55,6 +55,7 @@ export class ChangeRequests {
   /** Returns undefined if the storage did not answer. */
   async #ask(home: NodeId, at: ChangePosition, waitMs: number): Promise<NextChanges | undefined> {
     const { bus, frames, subjects, routing, access } = this.#options;
+    // An empty namespace selects all keys of all namespaces.
     const query: ChangesQuery = {
       kind: 'changes',
       namespace: '',
@@ -63,6 +64,8 @@ export class ChangeRequests {
       at,
       bytesMax: BYTES_MAX,
     };
+    // `minRevision` makes this a long poll: the storage waits up to `waitMs` until it has reached
+    // the revision of the next change. No particular log index is required.
     const body = encodeQueryRequest({
       minIndex: logIndex(0),
       minRevision: at.revision,
@@ -93,7 +96,9 @@ function nextOf({ status, revision, result: bytes }: QueryReply): NextChanges {
   // The storage hit an error while reading the changes. `unreadable` makes each watcher read its
   // own key range separately, so that only the watchers whose range causes the error are closed.
   if (status === ReadStatus.failed) return { kind: 'unreadable' };
+  // The storage did not reach `minRevision` within the wait, so it has no new change.
   if (status === ReadStatus.behind) return { kind: 'none', revision };
   const result = decodeResult<ChangesQuery>('changes', bytes);
+  // Only an `Unreadable` result has a `kind`. The position is then compacted, or in the future.
   return 'kind' in result ? { kind: 'unreadable' } : { kind: 'changes', result, revision };
 }

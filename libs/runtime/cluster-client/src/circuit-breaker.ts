@@ -34,6 +34,10 @@ export class CircuitBreaker {
     this.#openUntilMs = 0;
   }
 
+  /**
+   * Failures while the breaker is open do not extend the pause. Only a success resets the count, so
+   * the first failure after the pause opens the breaker again.
+   */
   recordFailure(): void {
     this.#failures += 1;
     if (this.#failures < FAILURES_MAX || !this.allowsRequests) return;

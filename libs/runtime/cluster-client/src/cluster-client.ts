@@ -90,15 +90,15 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   /** The nodes are connected without nats-servers. */
   readonly isMesh?: boolean;
   /**
-   * Whether this client adjusts the cluster's work limit automatically. The limit follows the
-   * member with the least memory.
+   * Whether this client adjusts the cluster's work limit (how many bytes applying a command may
+   * take) automatically. The limit follows the member with the least memory.
    */
   readonly tracksWorkLimit?: boolean;
   /** This client keeps `logClock` current. */
   readonly tracksLogTime?: boolean;
   /** Undefined if this process does not need to know the access rules. */
   readonly access?: AccessView;
-  /** No other process works on this cluster's state. */
+  /** True for a single node: no other process works on this cluster's state. */
   readonly isAlone?: boolean;
   /**
    * Returns the commit index while a leader in this process has a valid lease (`LeaseBoard.read`).
@@ -134,8 +134,9 @@ const HELD_BYTES_MAX = 64 * 1024 * 1024;
 const WAITING_READS_MAX = 65_536;
 const WAITING_QUERIES_MAX = 1_024;
 const SESSION_TTL_MS = 60_000;
+/** The feature level that resealing (encrypting the stored data again) requires. */
 const ENCRYPTION_LEVEL = 9;
-const RAISE_TIMEOUT_MS = 2_000;
+const RAISE_LEVEL_TIMEOUT_MS = 2_000;
 const DEFAULT_BACKUP_NAME = 'backup-1';
 
 export class ClusterClient implements KvClient, FeedSource {
@@ -221,7 +222,7 @@ export class ClusterClient implements KvClient, FeedSource {
     this.#featureLevels = new Features({
       knows: FEATURE_LEVEL,
       isAlone: options.isAlone ?? false,
-      ownClaim: () => this.#claim,
+      ownClaim: () => this.#selfDescription,
       requestStatuses: (timeoutMs) => this.#nodeStatuses(timeoutMs),
       raiseLevel: (level, sessions) => this.#proposeLevel(level, sessions),
       onLevelRaised: () => {
@@ -430,6 +431,9 @@ export class ClusterClient implements KvClient, FeedSource {
    * For a user's write, `allowedBy` is the revision of the access rules that authorized it, and
    * such a rejection is returned to the caller. If `allowedBy` is undefined, the write comes from
    * the cluster's own services, and is retried here.
+   *
+   * `route` is set only for a traced write. The writer records in it where and when the write was
+   * sent.
    */
   async #write(
     originalRequest: WriteRequest,
@@ -510,6 +514,7 @@ export class ClusterClient implements KvClient, FeedSource {
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[]> {
     const nodes = await this.#nodeStatuses(timeoutMs);
+    // The replies also show which feature levels the other processes support.
     if (this.#options.isAlone !== true) this.#featureLevels.updateView(nodes);
     const leader = nodes.find(({ node }) => node === this.#routing.leader);
     // The leader is unknown or silent. The followers of an idle cluster may not have noticed, so
@@ -522,7 +527,8 @@ export class ClusterClient implements KvClient, FeedSource {
     request: EncryptionRequest,
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
-    // Only 'reseal', which starts the work, needs a feature level. Level 0 skips the check.
+    // Only 'reseal', which starts rewriting the data, needs a feature level. Level 0 skips the
+    // check.
     const level = request === 'reseal' ? ENCRYPTION_LEVEL : 0;
     return this.#sendOnceLevelReached(level, timeoutMs, () =>
       this.#nodeStatuses(timeoutMs, { encryption: request }),
@@ -575,7 +581,7 @@ export class ClusterClient implements KvClient, FeedSource {
    * This gateway's description of itself for other processes: its sessions, and the highest feature
    * level that it supports.
    */
-  get #claim(): GatewayClaim | undefined {
+  get #selfDescription(): GatewayClaim | undefined {
     const { session, formerSessions } = this.#writer;
     const { gateway: name } = this.#options;
     return session === undefined
@@ -598,23 +604,34 @@ export class ClusterClient implements KvClient, FeedSource {
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     return this.#featureLevels
       .waitForLevel(level, timeoutMs)
-      .then<Answer | Failure>((why) => why ?? send(Math.max(deadlineMs - clock.monotonicMs(), 0)));
+      .then<Answer | Failure>(
+        (levelFailure) => levelFailure ?? send(Math.max(deadlineMs - clock.monotonicMs(), 0)),
+      );
   }
 
+  /**
+   * Proposes to raise the feature level, and returns whether that succeeded. `sessions` lists the
+   * sessions of the gateways that support `level`. The cluster refuses if any other session is
+   * alive. 'any' skips that check.
+   */
   async #proposeLevel(level: number, sessions: readonly number[] | 'any'): Promise<boolean> {
     const command = { kind: 'raise-level', level, sessions } as const;
     const setsLimit = this.#workLimitTracker !== undefined && level >= WORK_LIMIT_LEVEL;
     const limitView = setsLimit
-      ? workLimitView(await this.#nodeStatuses(RAISE_TIMEOUT_MS))
+      ? workLimitView(await this.#nodeStatuses(RAISE_LEVEL_TIMEOUT_MS))
       : undefined;
     // From `WORK_LIMIT_LEVEL` on, the cluster enforces a work limit. Until it is set, the limit is
     // at its minimum, which could refuse writes that were accepted before. So set the limit in the
     // same batch that raises the level. The limit depends on the memory of all members, so it is
     // set only if all have answered (`silent` lists those that have not).
     const [outcome] = await Promise.all([
-      this.#writer.write(command, RAISE_TIMEOUT_MS),
+      this.#writer.write(command, RAISE_LEVEL_TIMEOUT_MS),
       limitView?.silent.length === 0
-        ? this.#writer.write(automaticLimit(limitView), RAISE_TIMEOUT_MS, this.#access.revision)
+        ? this.#writer.write(
+            automaticLimit(limitView),
+            RAISE_LEVEL_TIMEOUT_MS,
+            this.#access.revision,
+          )
         : undefined,
     ]);
     return outcome.kind === 'level-raised';
@@ -624,7 +641,7 @@ export class ClusterClient implements KvClient, FeedSource {
     timeoutMs: number,
     extraFields: StatusRequest = {},
   ): Promise<readonly NodeStatus[]> {
-    const request = { gateway: this.#claim, ...extraFields };
+    const request = { gateway: this.#selfDescription, ...extraFields };
     return Promise.all(
       this.#routing.members.map((node) => this.#nodeStatus(node, request, timeoutMs)),
     );

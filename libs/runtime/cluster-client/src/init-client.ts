@@ -22,7 +22,10 @@ export interface InitClientOptions {
 
 const REPLY_TIMEOUT_MS = 500;
 const PAUSE_MS = 100;
-/** Timeout of one attempt. After it, the caller learns which nodes are missing, and retries. */
+/**
+ * How long one call of `run` keeps asking. After that time, the caller learns which nodes are
+ * missing, and retries.
+ */
 const ATTEMPT_MS_MAX = 3_000;
 const RETRY_AFTER_MS = 500;
 
@@ -34,7 +37,7 @@ export class InitClient {
    * has timed out: the retry then sees its own id in `foundedBy`, and still reports `founded:
    * true`.
    */
-  #resultCount = 0;
+  #successCount = 0;
 
   constructor(options: InitClientOptions) {
     this.#options = options;
@@ -42,18 +45,19 @@ export class InitClient {
 
   async run(nodes: readonly NodeId[], timeoutMs: number): Promise<InitResult> {
     const { ask, clock, timers } = this.#options;
-    const lastRoundMs =
+    // Give up early enough that one more pause and round of requests still end within `timeoutMs`.
+    const giveUpAtMs =
       clock.monotonicMs() + Math.min(timeoutMs - 2 * REPLY_TIMEOUT_MS, ATTEMPT_MS_MAX);
-    const id = `${this.#options.process}/${this.#resultCount}`;
+    const id = `${this.#options.process}/${this.#successCount}`;
     for (;;) {
       const answers = await Promise.all(
         nodes.map((node) => ask(node, { init: id }, REPLY_TIMEOUT_MS)),
       );
       if (answers.some(knowsCluster)) {
-        this.#resultCount++;
+        this.#successCount++;
         return { kind: 'initialized', founded: answers.some((each) => each?.foundedBy === id) };
       }
-      if (clock.monotonicMs() >= lastRoundMs) {
+      if (clock.monotonicMs() >= giveUpAtMs) {
         const silent = nodes.filter((_, i) => answers[i] === undefined);
         const reportedMissing = answers.flatMap((answer) => answer?.founding?.missing ?? []);
         return notReady([...new Set([...silent, ...reportedMissing])]);

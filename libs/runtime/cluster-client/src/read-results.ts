@@ -12,21 +12,25 @@ import type { GetRequest, GetResult, QueryAnswer } from './kv-client.ts';
 
 export const RETRY_AFTER_MS = 1_000;
 
-export function getResultOf(answer: ReadAnswer, request: GetRequest, at: Revision): GetResult {
+export function getResultOf(
+  answer: ReadAnswer,
+  request: GetRequest,
+  storeRevision: Revision,
+): GetResult {
   switch (answer.kind) {
     case AnswerKind.found: {
       const record = decodeRecord(answer.bytes);
       assert(record.kind === 'value', 'a storage answered with a tombstone');
-      return { kind: 'found', entry: record, revision: at };
+      return { kind: 'found', entry: record, revision: storeRevision };
     }
     case AnswerKind.notFound:
-      return { kind: 'not-found', revision: at };
+      return { kind: 'not-found', revision: storeRevision };
     case AnswerKind.compacted:
       return compactedFailure(new ByteReader(answer.bytes).u64());
     case AnswerKind.failed:
       return readFailed();
     case AnswerKind.future:
-      return futureRevisionFailure(request.atRevision, at);
+      return futureRevisionFailure(request.atRevision, storeRevision);
     default:
       return assertNever(answer.kind);
   }

@@ -31,7 +31,10 @@ export class RefusedBatches {
     const pauseMs = backoffMs(RETRY_BACKOFF, batch.refusals++);
     const nextMs = nowMs + pauseMs;
     this.#refused.add(batch);
+    // Reset the writer's separate backoff for unanswered proposals, because the leader has
+    // answered.
     batch.attempts = 0;
+    // Retry only if the length of another pause remains for the answer to arrive.
     batch.nextActionMs = nextMs + pauseMs < batch.earliestDeadlineMs ? nextMs : Infinity;
   }
 
@@ -48,10 +51,10 @@ export class RefusedBatches {
   }
 
   /**
-   * Called when a batch ends. `copies` counts its attempts that may have reached the log. If there
-   * are any, a retry of an earlier batch would land after this batch, and could reorder two writes
-   * of one key. So each earlier, uncommitted batch that may share a key with this batch is marked
-   * `isOvertaken`, and is not retried if the leader refuses it.
+   * Called when a batch ends. If this batch may have reached the log (`copies` is above 0), a retry
+   * of an earlier batch would land after it, and could reorder two writes of one key. So each
+   * earlier, uncommitted batch whose writes (`waiting`) may share a key with this batch is marked
+   * `isOvertaken`. A batch with that mark is not retried if the leader refuses it.
    *
    * The comparison of keys is rarely needed, because batches nearly always end in order.
    */

@@ -61,7 +61,7 @@ export interface StorageReadsOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Where reads come from. */
+/** The component that passes reads to `StorageReads`, and runs their ReadIndex rounds. */
 export interface ReadSource {
   /** Takes back reads that no storage has answered. */
   retryLater(reads: readonly WaitingRead[], minIndex: LogIndex): void;
@@ -88,7 +88,7 @@ interface Exchange<Answer extends Reply> {
    * are current, but holding this reply would deadlock.
    */
   readonly isAboutRules?: boolean;
-  /** Whether the read takes one of the `RANGES_IN_FLIGHT_MAX` slots. */
+  /** Whether the read is a range query that takes one of the `RANGES_IN_FLIGHT_MAX` slots. */
   readonly isLimited?: boolean;
   frame(waitCondition: WaitCondition): Payload;
   /** Decodes the storage's reply. Returns undefined if its frame is refused. Throws `DecodeError`. */
@@ -171,8 +171,8 @@ export class StorageReads {
 
   /**
    * Whether range queries from a ReadIndex round are still queued. Queries that need no round, such
-   * as eventual reads, do not count: they may keep the queue filled, and the next round would then
-   * be postponed forever.
+   * as eventual reads and those that may use the leader's lease, do not count: they may keep the
+   * queue filled, and the next round would then be postponed forever.
    */
   get #hasBacklog(): boolean {
     return this.#queuedRanges.some(({ read }) => read.isLinearizable && !read.mayUseLease);
@@ -202,7 +202,7 @@ export class StorageReads {
     this.#attempt(gets, minIndex, {
       frame: ({ minRevision, waitMs }) =>
         frames.wrap(READ, routing.term, { minIndex, minRevision, waitMs, reads }),
-      open: (payload) => openAnswers(frames, payload),
+      open: (payload) => openNonEmptyReadReply(frames, payload),
       resolve: (reply) => this.#resolveGets(gets, reply, minIndex),
     });
   }
@@ -254,7 +254,8 @@ export class StorageReads {
     const { routing, onFatal } = this.#options;
     const storages = routing.storages();
     // Prefer a storage that none of these reads has tried yet. Their `tried` lists may differ,
-    // because a batch may mix retries from several attempts.
+    // because a batch may mix retries from several attempts. The last resort, `fallbackStorage`, is
+    // the local storage of a node that is cut off from the cluster.
     const untried = storages.find((each) => !reads.some(({ tried }) => tried.includes(each)));
     const storage = untried ?? storages[0] ?? routing.fallbackStorage;
     if (storage === undefined) {
@@ -334,7 +335,10 @@ export class StorageReads {
  * A successful reply must answer at least one read. Otherwise the storage would be asked for the
  * rest forever.
  */
-function openAnswers(frames: FrameCodec, payload: Payload): OpenedAnswer<ReadReply> | undefined {
+function openNonEmptyReadReply(
+  frames: FrameCodec,
+  payload: Payload,
+): OpenedAnswer<ReadReply> | undefined {
   const reply = unwrapReadReply(frames, payload);
   const isEmpty = reply?.body.status === ReadStatus.served && reply.body.answers.length === 0;
   return isEmpty ? undefined : reply;

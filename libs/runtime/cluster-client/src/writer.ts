@@ -9,7 +9,12 @@
  *
  * A batch's `copies` counts its proposals that may have reached the log, and `committedAt` is the
  * log index at which it was committed. The window is the set of outstanding batches: those that
- * were sent and have not ended.
+ * were sent and have not ended. A periodic sweep (`#sweep`) enforces deadlines, and retries each
+ * batch at its `nextActionMs`.
+ *
+ * Overload can delay a write in two ways. The leader may refuse a batch for lack of room, and the
+ * same batch is then proposed again. Or the state machine may defer some writes of a committed
+ * batch, and those writes then go into a new batch.
  *
  * Invariants
  *   1. Every request is answered exactly once, at the latest at its deadline.
@@ -217,7 +222,8 @@ export class Writer {
 
   /**
    * `allowedBy` is the revision of the access rules that allowed the write, or 0 if there were
-   * none. `route`, if given, is filled in with where and when the write was sent.
+   * none. `route` is given for a traced write, and is filled in with where and when the write was
+   * sent.
    */
   write(
     request: WriteRequest | RaiseLevelCommand | { readonly kind: 'keep-alive' },
@@ -370,8 +376,9 @@ export class Writer {
   }
 
   /**
-   * A refusal applies only to the attempt that it answers: an earlier copy of the batch may still
-   * be in the log.
+   * Updates the batch after one proposal. `copies` is decremented if this proposal certainly did
+   * not reach the log. A refusal applies only to the attempt that it answers: an earlier copy of
+   * the batch may still be in the log.
    */
   #onProposeReply(
     batch: OutstandingBatch,
@@ -379,6 +386,8 @@ export class Writer {
     reply: ProposeReply | 'not-sent' | 'no-answer',
   ): void {
     if (typeof reply === 'object' && reply.kind === 'committed') {
+      // `routes` only records the path of traced writes, so it is filled in even if the batch has
+      // ended.
       for (const route of batch.routes) route.committed ??= { leader, index: reply.index };
     }
     // Compare by identity, because a later session counts its batches from 1 again.
@@ -523,6 +532,7 @@ export class Writer {
     const storages = routing.storages().filter((storage) => storage !== batch.home);
     if (batch.home !== undefined) storages.push(batch.home);
     const storage = storages[batch.queries % storages.length];
+    // Queries do not back off: each waits as long as a first retry.
     batch.nextActionMs = clock.monotonicMs() + this.#retryDelayMs(1);
     if (storage === undefined || batch.committedAt === undefined) return;
     batch.queries += 1;
@@ -552,9 +562,9 @@ export class Writer {
     const subject = subjects.storage(storage, StorageOperation.outcomes);
     try {
       const answer = await bus.request(subject, frame, OUTCOME_QUERY_TIMEOUT_MS);
-      const opened = frames.unwrap(answer, OUTCOMES);
-      if (opened !== undefined) this.#dispatchOutcomes(opened.body);
-      return opened !== undefined;
+      const outcomesFrame = frames.unwrap(answer, OUTCOMES);
+      if (outcomesFrame !== undefined) this.#dispatchOutcomes(outcomesFrame.body);
+      return outcomesFrame !== undefined;
     } catch (error) {
       if (error instanceof BusError) return false;
       throw error;
@@ -604,9 +614,9 @@ export class Writer {
     const { leader, home } = this.#options.routing;
     if (session.isFull || leader === undefined || home === undefined) return;
     // Postpone the keep-alive while deferred or refused writes wait to be resent. A keep-alive is a
-    // batch too, and would disturb their order. For example, it reports which outcomes have
-    // arrived. The state machine would then stop deferring, and could apply a batch that is still
-    // in flight ahead of the deferred writes.
+    // batch too, and would disturb their order unless the window is empty. For example, like every
+    // batch, it reports which outcomes this gateway has received. The state machine would then stop
+    // deferring, and could apply a batch that is still in flight ahead of the deferred writes.
     const hasWritesToResend = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
     if (hasWritesToResend && this.#outstanding.size > 0) return;
     this.#isKeepAliveDue = false;
@@ -620,7 +630,10 @@ export class Writer {
 
   // --- deadlines and retries --------------------------------------------------------------------
 
-  /** Returns whether any work is pending. */
+  /**
+   * Fails overdue writes, retries batches, and registers or renews the session. Returns whether any
+   * work is pending.
+   */
   #sweep(): boolean {
     const now = this.#options.clock.monotonicMs();
     this.#sweepQueue(now);
@@ -694,6 +707,10 @@ export class Writer {
     this.#requeue(unexpired);
   }
 
+  /**
+   * Puts writes of an ending batch back at the front of the queue. Their bytes are counted again,
+   * because `#removeFromWindow` subtracts those of the whole batch.
+   */
   #requeue(writes: readonly PendingWrite[]): void {
     if (writes.length === 0) return;
     this.#heldBytes += bytesOf(writes);

@@ -18,7 +18,7 @@ export async function yamlLeaves(
 ): Promise<readonly (readonly [string, unknown])[]> {
   // Imported lazily, because most nodes have no file, and the parser costs start time.
   const { parseDocument } = await import('yaml');
-  // Why: the parser does not recognize a lone carriage return as a line ending.
+  // Normalize line endings, because the parser does not recognize a lone carriage return as one.
   const document = parseDocument(text.replaceAll(/\r\n?/g, '\n'));
   const fault = document.errors[0];
   if (fault?.code === 'MULTIPLE_DOCS') {
@@ -26,7 +26,9 @@ export async function yamlLeaves(
     throw refused(`${path}: line ${line} begins a second YAML document: put all options into one`);
   }
   if (fault !== undefined) {
+    // Keep only the first line of the parser's message.
     const message = fault.message.replace(/:?\n.*$/s, '');
+    // YAML reads an unquoted `*` as the start of an alias.
     const hint = fault.code === 'BAD_ALIAS' ? ' (write "*" in quotes)' : invisibleHint(text);
     throw refused(`${path}: ${message}${hint}`);
   }

@@ -11,12 +11,12 @@ const MINUTES_KEPT = HOUR_MINUTES + 1;
 export class HourHistory<Stats extends object> {
   readonly #measure: () => Stats;
   readonly #minutes: (Stats & { readonly atMs: number })[] = [];
-  #minute: number;
+  #currentMinute: number;
 
   /** `measure` is called at the end of each minute, and returns that minute's statistics. */
   constructor(nowMs: number, measure: () => Stats) {
     this.#measure = measure;
-    this.#minute = Math.floor(nowMs / MINUTE_MS);
+    this.#currentMinute = Math.floor(nowMs / MINUTE_MS);
   }
 
   /** The recorded minutes, oldest first. `atMs` is the beginning of a minute. */
@@ -27,9 +27,9 @@ export class HourHistory<Stats extends object> {
   /** To be called every few seconds. */
   tick(nowMs: number): void {
     const minute = Math.floor(nowMs / MINUTE_MS);
-    if (minute === this.#minute) return;
-    this.#minutes.push({ atMs: this.#minute * MINUTE_MS, ...this.#measure() });
+    if (minute === this.#currentMinute) return;
+    this.#minutes.push({ atMs: this.#currentMinute * MINUTE_MS, ...this.#measure() });
     if (this.#minutes.length > MINUTES_KEPT) this.#minutes.shift();
-    this.#minute = minute;
+    this.#currentMinute = minute;
   }
 }

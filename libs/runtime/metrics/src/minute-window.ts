@@ -35,13 +35,13 @@ export class MinuteWindow<Name extends string> {
    */
   growth(): { readonly of: Readonly<Record<Name, number>>; readonly process: ProcessUsage } {
     const [before, now] = [this.#samples[0] as Sample<Name>, this.#sample()];
-    const of: Record<Name, number> = { ...now.counters };
-    for (const name of Object.keys(of) as Name[]) {
-      of[name] = Math.max(0, of[name] - before.counters[name]);
+    const increases: Record<Name, number> = { ...now.counters };
+    for (const name of Object.keys(increases) as Name[]) {
+      increases[name] = Math.max(0, increases[name] - before.counters[name]);
     }
     const elapsedMs = Math.max(1, now.atMs - before.atMs);
     return {
-      of,
+      of: increases,
       process: {
         id: `${hostname()} ${process.pid}`,
         // Dividing by 10 combines two conversions: µs to ms (/ 1000), and ratio to percent (* 100).

@@ -20,6 +20,7 @@ export function observeRuntime(registry: MetricRegistry): () => void {
 export function observeThread(registry: MetricRegistry, labels: Labels = {}): () => void {
   const delay = monitorEventLoopDelay({ samplePerIteration: true });
   delay.enable();
+  // The delays are in nanoseconds. The factor 1e-9 below converts them to seconds.
   const recent = new RecentQuantiles(delay);
   registry.observe(
     'summary',

@@ -11,6 +11,8 @@ export function nodeIdOf({ nodeId }: Pick<Config, 'nodeId'>): NodeId {
 /** The gateway of `node-2` is `gateway-2`; that of `east` is `gateway-east`. */
 export function gatewayNameOf(node: string): string {
   const name = `gateway-${/^node-(\d+)$/.exec(node)?.[1] ?? node}`;
+  // Gateway names follow the rules of node ids. If the prefix makes the name too long, use the
+  // node's name.
   return isNodeId(name) ? name : node;
 }
 
@@ -35,7 +37,7 @@ export function initialNodes({
   return initialCluster.map((name) => asNodeId(name, 'initial_cluster'));
 }
 
-/** The nodes that `peers` names. */
+/** Returns the node ids in the option `peers`, whose items have the form `node=address`. */
 export function peerNodes({ peers = [] }: Pick<Config, 'peers'>): readonly NodeId[] {
   return peers.map((peer) => asNodeId(peer.slice(0, peer.indexOf('=')), 'peers'));
 }

@@ -17,7 +17,8 @@ export function restartForNewStore(shutdown: Shutdown): void {
 
 /**
  * Re-executes this process under the same pid, so that a service manager sees no exit. Returns only
- * on platforms where Node.js cannot re-execute.
+ * on platforms where Node.js cannot re-execute. `Shutdown` then exits with 1, so that the service
+ * manager restarts the process.
  */
 function reExec(): void {
   if (process.platform === 'win32') return;

@@ -50,6 +50,8 @@ export function startBanner(addresses: Addresses, config: Config): string {
   // outside.
   const isUnreachable = process.env['KV_IMAGE'] !== undefined && isLoopback(host);
   const certFile = addresses.rest.startsWith('https:') ? config.tlsCertFile : undefined;
+  // If the certificate does not cover the local address, `origin` names a host that it does cover,
+  // and `curlOption` makes curl connect to the local address anyway.
   const { origin, curlOption } = certifiedOrigin(addresses.nearRest, certFile);
   const tlsOptions = `${curlOption}${certificateOption(certFile && resolve(certFile))}`;
   return [

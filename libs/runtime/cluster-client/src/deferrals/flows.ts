@@ -92,6 +92,7 @@ function spansOf(command: WriteRequest): readonly Span[] {
     return [...command.compares, ...command.success, ...command.failure];
   }
   if (command.kind !== 'nested-transaction') return [];
+  // Flatten the nested transaction into its comparisons and its operations on keys (`leaves`).
   const { compares, leaves } = partsOf(command);
   return [...compares, ...leaves];
 }
@@ -112,6 +113,10 @@ class SpanSet {
     this.#spanOverEverything = boundingSpan(this.#spanOverEverything, span);
   }
 
+  /**
+   * A range is tested against the bounds of everything. A single key is tested against the hashes
+   * of the single keys, and against the bounds of the ranges.
+   */
   mayOverlap(span: Span): boolean {
     if (span.end !== undefined) return overlaps(this.#spanOverEverything, span);
     return this.#singleKeyHashes.has(xxh32(span.key, 0)) || overlaps(this.#spanOverRanges, span);
@@ -128,14 +133,14 @@ function boundingSpan(a: Span | undefined, b: Span): Span {
   const { end = b.key } = b;
   // Use the end of `a` if `b` is bounded and `a` extends at least as far. Otherwise use the end of
   // `b`.
-  return { key, end: end.length > 0 && reaches(a, end) ? (a.end ?? a.key) : end };
+  return { key, end: end.length > 0 && extendsTo(a, end) ? (a.end ?? a.key) : end };
 }
 
 function overlaps(a: Span | undefined, b: Span): boolean {
-  return a !== undefined && reaches(a, b.key) && reaches(b, a.key);
+  return a !== undefined && extendsTo(a, b.key) && extendsTo(b, a.key);
 }
 
 /** Whether the span extends at least to `other`, treating its end as inclusive. */
-function reaches({ key, end = key }: Span, other: Uint8Array): boolean {
+function extendsTo({ key, end = key }: Span, other: Uint8Array): boolean {
   return end.length === 0 || compareBytes(other, end) <= 0;
 }

@@ -27,7 +27,10 @@ export type NextChanges =
   | { readonly kind: 'changes'; readonly result: ChangesResult; readonly revision: Revision }
   /** No change occurred within `waitMs`. */
   | { readonly kind: 'none'; readonly revision: Revision }
-  /** The changes from `at` on have been compacted, or `at` is in the future. */
+  /**
+   * The changes from `at` on have been compacted, `at` is in the future, or the storage hit an
+   * error while reading.
+   */
   | { readonly kind: 'unreadable' }
-  /** No storage answered. */
+  /** No storage answered, or the storage is overloaded. */
   | { readonly kind: 'failed' };

@@ -25,6 +25,8 @@ export function boundsOf(range: WatchRange): Pick<ChangesQuery, 'namespace' | 'f
   const { namespace } = range;
   switch (range.kind) {
     case 'key': {
+      // The key followed by a zero byte is the next possible key, so the bounds cover only this
+      // key.
       const successor = new Uint8Array(range.key.length + 1);
       successor.set(range.key);
       return { namespace, from: range.key, to: successor };

@@ -39,7 +39,8 @@ export interface WatcherHub {
 
 /**
  * The next read of a watcher: the page that begins at `at`, or a revision that is larger than a
- * page. With an undefined `at`, the read only finds the store's current position.
+ * page. A `ChangePosition` is a revision, and the number of its changes that were already read
+ * (`taken`). With an undefined `at`, the read only finds the store's current position.
  */
 type Step = { readonly at: ChangePosition | undefined } | { readonly large: Revision };
 
@@ -70,6 +71,10 @@ export class Watcher implements Watch, Listener {
     this.#sink = sink;
   }
 
+  /**
+   * The revision up to which the sink has all changes. A listening watcher advances with the hub,
+   * even through revisions without changes in its range.
+   */
   get delivered(): Revision | undefined {
     if (this.#state !== 'listening' || this.#delivered === undefined) return this.#delivered;
     return Math.max(this.#delivered, this.#hub.delivered) as Revision;
@@ -84,8 +89,8 @@ export class Watcher implements Watch, Listener {
   /** Called when the hub stops feeding this watcher, which then goes back to reading by itself. */
   returnToCatchUp(): void {
     if (this.#state !== 'listening') return;
-    // While listening, the `delivered` getter advances with the hub, even without changes in this
-    // range. Store that value now: the client may have seen it, so it must not decrease.
+    // Store the getter's value while it still includes the hub's progress. The client may have seen
+    // that value, so it must not decrease.
     this.#delivered = this.delivered;
     this.#needsLinearizableRead = true;
     this.#state = 'reading';
@@ -186,8 +191,9 @@ export class Watcher implements Watch, Listener {
       const { revision } = next;
       return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
     }
-    // `taken` counts the changes of `next.revision` that were already read. Finish that revision
-    // before joining the hub.
+    // The page may also end within a revision of which it returned no change, because those read so
+    // far (`taken`) were outside the range. Nothing needs to be read again, but finish that
+    // revision before joining the hub.
     if (next.taken > 0) return { at: next };
     this.#delivered = Math.max(this.#delivered ?? 0, next.revision - 1) as Revision;
     if (this.#hub.join(range, this, this.#delivered)) {

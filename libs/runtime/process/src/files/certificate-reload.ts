@@ -28,13 +28,18 @@ export function followCertificates<Content>(options: Options<Content>): void {
   const { owner, certificatesOf, log, shutdown } = options;
   let inUse = certificatesOf(options.first);
   let mismatch: string | undefined;
-  // Returns why `next` must not replace the certificates in use, if there is a reason.
-  // `trustsItself` checks a certificate against the CAs that were loaded with it.
+  // Returns why `next` must not replace the certificates in use, or undefined if it may. There are
+  // two reasons:
+  //   - Peers trust the same CAs as this process, and would stop accepting the certificate.
+  //     `trustsItself` checks a certificate against the CAs that were loaded with it.
+  //   - `refusedReplacement` finds that the new certificate is expired or not yet valid.
   const refusalOf = (next: Certificates): string | undefined =>
     options.sharesAuthorities === true && trustsItself(inUse) && !trustsItself(next)
       ? `no authority of ${owner}.ca_file has signed the certificate`
       : refusedReplacement(inUse, next, Date.now());
-  const fault = reloadOnChange({
+  // Start polling the files. The returned function reports why they are currently unusable, if they
+  // are.
+  const getReloadFault = reloadOnChange({
     ...options,
     async read() {
       const next = await options.read();
@@ -51,6 +56,7 @@ export function followCertificates<Content>(options: Options<Content>): void {
       mismatch = options.mismatchOf?.(next);
       options.onChange(next);
     },
+    // Runs only on the main thread, so a mismatch is logged once.
     onAppliedByAllThreads(next) {
       options.onAppliedByAllThreads?.(next);
       const remedy =
@@ -58,10 +64,10 @@ export function followCertificates<Content>(options: Options<Content>): void {
       if (mismatch !== undefined) log.event('warn', mismatch, { remedy });
     },
   });
-  const remove = CertificatesInUse.of(log).add(owner, {
+  const unregister = CertificatesInUse.of(log).add(owner, {
     current: () => inUse,
-    fault,
+    fault: getReloadFault,
     mismatchReason: () => mismatch,
   });
-  shutdown.add('certificates', async () => remove());
+  shutdown.add('certificates', async () => unregister());
 }

@@ -21,6 +21,7 @@ export async function withStoredMember<Given extends MemberConfig>(
   config: Given,
   log: EventLog,
 ): Promise<Given> {
+  // `nodeId` has already been set to the name that `peers` lists for this node's address.
   const { nodeId: listed, peers, linkAddress } = config;
   if (peers === undefined || linkAddress === undefined) return config;
   const dataDir = resolve(config.dataDir);
@@ -31,8 +32,8 @@ export async function withStoredMember<Given extends MemberConfig>(
   // run at this node's address. If there is such a member, this node keeps the name `listed`.
   for (const member of storedMembers) {
     if (!peers.some((peer) => peer.startsWith(`${member}=`))) continue;
-    const last = await readPeers(new NodeDisk(join(dataDir, member)));
-    if (last.linkAddress !== linkAddress) return config;
+    const lastRun = await readPeers(new NodeDisk(join(dataDir, member)));
+    if (lastRun.linkAddress !== linkAddress) return config;
   }
   const [member] = storedMembers;
   if (member === undefined) return config;
@@ -50,6 +51,8 @@ export async function withStoredMember<Given extends MemberConfig>(
   return {
     ...config,
     nodeId: member,
+    // Drop the stored member's outdated entry, and put its name on the entry with this node's
+    // address.
     peers: peers
       .filter((peer) => !peer.startsWith(`${member}=`))
       .map((peer) => (peer.startsWith(`${listed}=`) ? member + peer.slice(listed.length) : peer)),

@@ -67,7 +67,10 @@ export interface PersistPeersOptions {
   readonly linkAddress?: string | undefined;
 }
 
-/** Writes the file now, and again after each change. */
+/**
+ * Writes the file now, and again after each change. Only one write runs at a time, and changes
+ * during a write lead to one further write.
+ */
 export function persistPeers(
   { cluster, peers, own, linkAddress }: PersistPeersOptions,
   disk: Disk,
@@ -75,11 +78,12 @@ export function persistPeers(
 ): void {
   let isWriting = false;
   let hasChanged = true;
-  const write = async (): Promise<void> => {
+  const writeUntilCurrent = async (): Promise<void> => {
     if (isWriting) return;
     isWriting = true;
     while (hasChanged) {
       hasChanged = false;
+      // Include this node: `peers.own` is its name, and `own` its address.
       const endpoints = new Map([[peers.own, own] as const, ...peers.endpoints]);
       await writePeers(disk, { cluster, endpoints, linkAddress });
     }
@@ -87,7 +91,7 @@ export function persistPeers(
   };
   const save = (): void => {
     hasChanged = true;
-    write().catch((error: unknown) => {
+    writeUntilCurrent().catch((error: unknown) => {
       isWriting = false;
       if (!(error instanceof DiskError)) throw error;
       log.event('warn', `${NAME} cannot be written: ${error.message}`, {

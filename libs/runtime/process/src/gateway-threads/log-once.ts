@@ -34,11 +34,14 @@ export function duplicateLines(
       // and thread. Another thread may have read the clock just after this one, which gives an age
       // of -1. Adding one second keeps that age from wrapping around to a huge number.
       BigInt.asUintN(24, now + 1n - slot) <= OWNED_SECONDS;
-    const seen = Atomics.load(slots, hash % SLOTS);
+    // The line is a duplicate if another thread owns it. Otherwise try to claim the slot.
+    // `compareExchange` returns the slot's previous content, which shows whether another thread has
+    // claimed the same line in the meantime.
+    const slotBeforeClaim = Atomics.load(slots, hash % SLOTS);
     const claim = (BigInt(hash) << 32n) | (threadIndex << 24n) | now;
     return (
-      isOwnedBySibling(seen) ||
-      isOwnedBySibling(Atomics.compareExchange(slots, hash % SLOTS, seen, claim))
+      isOwnedBySibling(slotBeforeClaim) ||
+      isOwnedBySibling(Atomics.compareExchange(slots, hash % SLOTS, slotBeforeClaim, claim))
     );
   };
 }

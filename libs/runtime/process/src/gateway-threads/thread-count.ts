@@ -5,7 +5,11 @@ import { errorCode } from '@kvstore/lifecycle';
 import type { ServicePart } from '../memory/memory-budget.ts';
 import { autoThreads, type Machine } from './auto-threads.ts';
 
-/** `warning` explains why only one thread is used although more were requested. */
+/**
+ * `parts` are the services that this process runs. Only a node, which has both gateway and storage,
+ * can use several threads. `warning` explains why only one thread is used although more were
+ * requested.
+ */
 export function chooseThreads(
   option: number | 'auto',
   parts: readonly ServicePart[],

@@ -24,7 +24,11 @@ export interface Collector {
   readonly collect: () => Promise<void> | void;
 }
 
-/** Returns the callback for the end of each scavenge. */
+/**
+ * Returns the callback for the end of each scavenge. If a collection is due, the callback starts it
+ * at once when the process is near its limit. Otherwise the callback checks again after
+ * `RECHECK_MS`, and starts the collection only if it is still due.
+ */
 export function checkAfterScavenge(
   monitor: GcMonitor,
   { clock, timers, heldBytes, collect }: Collector,
@@ -34,27 +38,27 @@ export function checkAfterScavenge(
   let isBusy = false;
   let followUp: Timer | undefined;
   const isDue = (): boolean => monitor.isDue(heldBytes(), clock.monotonicMs());
-  const run = async (): Promise<void> => {
+  const runCollection = async (): Promise<void> => {
     isBusy = true;
     const beganMs = clock.monotonicMs();
     await collect();
     monitor.recordCollection(beganMs, clock.monotonicMs());
     isBusy = false;
   };
-  const start = (): void => {
+  const collectWithFollowUp = (): void => {
     followUp?.cancel();
     followUp = timers.after(FOLLOW_UP_MS, () => {
-      if (!isBusy) run().catch(crash);
+      if (!isBusy) runCollection().catch(crash);
     });
-    run().catch(crash);
+    runCollection().catch(crash);
   };
   const checkAgain = (): void => {
     isBusy = false;
-    if (isDue()) start();
+    if (isDue()) collectWithFollowUp();
   };
   return () => {
     if (isBusy || !isDue()) return;
-    if (isNearLimit()) start();
+    if (isNearLimit()) collectWithFollowUp();
     else {
       isBusy = true;
       timers.after(RECHECK_MS, checkAgain);

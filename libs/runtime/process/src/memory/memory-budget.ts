@@ -10,7 +10,7 @@ import { autoThreads } from '../gateway-threads/auto-threads.ts';
 
 export type ServicePart = 'gateway' | 'consensus' | 'storage';
 
-/** Sizes that have options of their own. */
+/** The sizes that the operator can set through configuration options. */
 export interface MemorySettings {
   readonly memtableBytes: number;
   /** Sealed memtables that may wait for their flush. */
@@ -26,7 +26,7 @@ export interface MemoryBudget extends MemorySettings {
   readonly limitBytes: number;
   /** Threads that serve connections. `bodyBytes`, `requestBytes` and `sentBytes` are per thread. */
   readonly gatewayThreads: number;
-  /** The number that `gateway_threads: auto` would choose. */
+  /** The number of threads that `gateway_threads: auto` would choose. */
   readonly autoThreads: number;
   /** The lowest memory limit that fits this process and the sizes that the operator has set. */
   readonly neededBytes: number;
@@ -64,7 +64,7 @@ export interface MemoryBudget extends MemorySettings {
   readonly proposalBytes: number;
   /** Garbage allowed before a GC is started. */
   readonly garbageBytes: number;
-  /** Whether memory is tight enough that the allocator must be tuned to return freed memory. */
+  /** Whether the process is so short of memory that the allocator must be tuned to return freed memory. */
   readonly isShort: boolean;
   /** Above this resident size, the main thread pauses to collect garbage. Set only if `isShort` is true. */
   readonly pauseAboveBytes: number | undefined;
@@ -101,7 +101,10 @@ const DEFAULTS = {
   proposalBytes: 16 * MIB,
 } as const;
 
-/** Resident memory of a serving process without data. */
+/**
+ * Resident memory of a serving process without data: the amount for `process`, plus that of each
+ * service that it runs.
+ */
 const BASELINE_MIB = { process: 80, gateway: 10, consensus: 6, storage: 22 } as const;
 /** The memory of a gateway in a thread of its own, with the young generation of its heap. */
 const GATEWAY_THREAD_BYTES = 64 * MIB;
@@ -237,10 +240,11 @@ function unpooledBudget(options: MemoryBudgetOptions): MemoryBudget {
   );
   const memtables = memtablesWithin(bytesFor.memtables, configured);
   const { proposals } = bytesFor;
-  // Half is for request bodies, and half for writes.
+  // Half of this amount is for request bodies (`bodyBytes`), and half for writes (`requestBytes`).
   const requestBytesPerThread = bytesFor.requests / gatewayThreads;
   const marginBytes = PAUSE_MARGIN_BYTES + extraThreads * V8_DEFAULT_GARBAGE_BYTES;
-  const cacheSizedBy = bytesFor.blockCache < DEFAULTS.blockCacheBytes ? 'limit' : 'default';
+  const unconfiguredCacheSizedBy =
+    bytesFor.blockCache < DEFAULTS.blockCacheBytes ? 'limit' : 'default';
   return {
     ...memtables,
     limitBytes,
@@ -248,7 +252,7 @@ function unpooledBudget(options: MemoryBudgetOptions): MemoryBudget {
     autoThreads: options.parts.includes('gateway') ? autoThreads(options) : 1,
     neededBytes: Math.ceil((baselineBytes + configuredBytes) / (1 - KERNEL_SHARE)),
     poolBytes: 0,
-    cacheSizedBy: configured.blockCacheBytes === undefined ? cacheSizedBy : 'option',
+    cacheSizedBy: configured.blockCacheBytes === undefined ? unconfiguredCacheSizedBy : 'option',
     memtableLogBytes: Math.min(DEFAULTS.memtableLogBytes, memtables.memtableBytes),
     blockCacheBytes:
       configured.blockCacheBytes ?? clamp(MIB, bytesFor.blockCache, DEFAULTS.blockCacheBytes),

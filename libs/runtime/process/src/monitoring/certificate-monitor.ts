@@ -10,15 +10,17 @@ const CHECK_MS = 5_000;
 const REMEDY = 'renew it, or correct the clock';
 
 export function monitorCertificates(metrics: MetricRegistry, log: EventLog): void {
-  const list = CertificatesInUse.of(log);
-  const logChanges = changeLogger(list, log);
+  const certificates = CertificatesInUse.of(log);
+  const logChanges = changeLogger(certificates, log);
+  // Runs once, as soon as there is a certificate. Certificates that are added later only trigger
+  // `logChanges`.
   const start = (): void => {
-    list.onAdded = logChanges;
-    observe(metrics, list);
+    certificates.onAdded = logChanges;
+    registerMetrics(metrics, certificates);
     logChanges();
     setInterval(logChanges, CHECK_MS).unref();
   };
-  if (list.isEmpty) list.onAdded = start;
+  if (certificates.isEmpty) certificates.onAdded = start;
   else start();
 }
 
@@ -26,10 +28,10 @@ export function monitorCertificates(metrics: MetricRegistry, log: EventLog): voi
  * Returns a function that logs each new expiry warning, and one line when no warning is left.
  * Unusable files are not logged here, but by the code that loads them.
  */
-function changeLogger(list: CertificatesInUse, log: EventLog): () => void {
+function changeLogger(certificates: CertificatesInUse, log: EventLog): () => void {
   let logged: readonly string[] = [];
   return () => {
-    const warnings = list
+    const warnings = certificates
       .reports()
       .flatMap(({ owner, validities }) =>
         validities.flatMap((each) => expiryWarning(owner, each, Date.now()) ?? []),
@@ -43,13 +45,13 @@ function changeLogger(list: CertificatesInUse, log: EventLog): () => void {
   };
 }
 
-function observe(metrics: MetricRegistry, list: CertificatesInUse): void {
+function registerMetrics(metrics: MetricRegistry, certificates: CertificatesInUse): void {
   metrics.observe(
     'gauge',
     'kvstore_tls_expiry_timestamp_seconds',
     'When a certificate or an authority in use expires. `owner` is the option or section that configures it.',
     () =>
-      list
+      certificates
         .reports()
         .flatMap(({ owner, validities }) =>
           validities.map(({ kind, toMs }) => ({ value: toMs / 1_000, labels: { owner, kind } })),
@@ -60,7 +62,7 @@ function observe(metrics: MetricRegistry, list: CertificatesInUse): void {
     'kvstore_tls_failing',
     '1 while a certificate or an authority in use is not valid, or its file cannot be used.',
     () =>
-      list
+      certificates
         .reports()
         .map(({ owner, isFailing }) => ({ value: Number(isFailing), labels: { owner } })),
   );

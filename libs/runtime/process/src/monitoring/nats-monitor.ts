@@ -63,12 +63,18 @@ export class NatsMonitor {
         (await this.#probeAfter(PROBE_MS, probe)) && (await this.#probeAfter(CONFIRM_MS, probe));
       if (this.#isStopped) return;
       this.#record(probe, name, fault);
+      // Probing updates `probe.certificate`. Register a changed certificate, so that its expiry is
+      // monitored.
       if (probe.certificate === previousCertificate) continue;
       const presented = { cert: probe.certificate };
       CertificatesInUse.of(this.#log).add(name, { current: () => presented });
     }
   }
 
+  /**
+   * Waits for `ms`, and probes the server. Returns a description of the fault, or undefined if
+   * there is none.
+   */
   async #probeAfter(ms: number, probe: Probe): Promise<string | undefined> {
     await pause(ms, undefined, { ref: false });
     return this.#isStopped ? undefined : probe.fault();

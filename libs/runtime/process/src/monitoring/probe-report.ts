@@ -40,6 +40,7 @@ export class ProbeReport {
         remedy: `if the directory was moved, move it back; if no other member has the data, keep this process running and run kvstore export now: ${manualPage('operate/runbook')}`,
       });
     } else {
+      // The probe ticks once a second, so `STALL_TICKS` is also a number of seconds.
       this.#log.event('error', `${disk} ${PROBE_NOTES[fault]}`, {
         cause:
           fault === 'disk-stalled'

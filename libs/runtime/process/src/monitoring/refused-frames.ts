@@ -30,20 +30,21 @@ export function monitorRefusedFrames(options: RefusedFramesOptions): void {
     `kvstore_${part}_frames_refused_total`,
     'Frames from the bus that were not accepted, by reason.',
     () =>
-      Object.entries(sum(codecs)).map(([reason, value]) => ({
+      Object.entries(countsByReason(codecs)).map(([reason, value]) => ({
         value,
         labels: { ...labels, reason },
       })),
   );
   const report = new RefusalReport(log);
   let timer: NodeJS.Timeout | undefined;
-  const onRefused = (): void => {
+  const scheduleReport = (): void => {
     timer ??= setTimeout(() => {
       timer = undefined;
-      if (report.logIfDue(sum(codecs), performance.now())) onRefused();
+      // Try again later if the rate limit has held back some refusals.
+      if (report.logIfDue(countsByReason(codecs), performance.now())) scheduleReport();
     }, POLL_MS).unref();
   };
-  for (const codec of codecs) codec.onRefused = onRefused;
+  for (const codec of codecs) codec.onRefused = scheduleReport;
   shutdown.add('refused frames', async () => clearTimeout(timer));
 }
 
@@ -79,7 +80,7 @@ export class RefusalReport {
   }
 }
 
-function sum(codecs: RefusedFramesOptions['codecs']): Readonly<Record<string, number>> {
+function countsByReason(codecs: RefusedFramesOptions['codecs']): Readonly<Record<string, number>> {
   // Start every reason at zero, because `rate()` needs the series to exist before its first event.
   const total: Record<string, number> = {};
   for (const reason of Object.values(FrameRefusal)) total[reason] = 0;

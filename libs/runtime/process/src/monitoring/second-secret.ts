@@ -50,21 +50,21 @@ export class SecondSecretReport {
   /** The senders seen since the last log line. */
   readonly #recentSenders = new Set<string>();
   #lastSeenMs: number | undefined;
-  #quietUntilMs = Number.NEGATIVE_INFINITY;
+  #nextLogAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(log: EventLog) {
     this.#log = log;
   }
 
-  check(accepted: ReadonlyMap<string, number>, nowMs: number): void {
-    for (const [from, count] of accepted) {
+  check(countsBySender: ReadonlyMap<string, number>, nowMs: number): void {
+    for (const [from, count] of countsBySender) {
       if (count === this.#previousCounts.get(from)) continue;
       this.#recentSenders.add(from);
       this.#lastSeenMs = nowMs;
     }
-    this.#previousCounts = accepted;
-    if (this.#recentSenders.size > 0 && nowMs >= this.#quietUntilMs) {
-      this.#quietUntilMs = nowMs + LOG_INTERVAL_MS;
+    this.#previousCounts = countsBySender;
+    if (this.#recentSenders.size > 0 && nowMs >= this.#nextLogAtMs) {
+      this.#nextLogAtMs = nowMs + LOG_INTERVAL_MS;
       const from = [...this.#recentSenders].sort().join(', ');
       this.#log.event('info', 'cluster_secret_also is in use: keep it', { from });
       this.#recentSenders.clear();

@@ -41,6 +41,8 @@ export class SecretMonitor {
   #add(field: ConfigField, path: string, log: EventLog): void {
     const files = new PolledFiles<string>({
       pollMs: POLL_MS,
+      // An error thrown here becomes the file's `fault`. The result is always the secret from
+      // startup, because the process keeps using that one even if the file changes.
       parse(read, inUse) {
         const secret = secretIn(path, read);
         // `inUse` is the secret that was read at startup. It is undefined during that first read.

@@ -56,6 +56,7 @@ function noProxyOf(env: NodeJS.ProcessEnv, log: EventLog): readonly string[] {
       `"${entry}" in NO_PROXY is ignored: use a domain, an address or a CIDR range, there or in outbound_no_proxy`,
     );
   }
+  // Invalid entries can stay in the list, because they never match a host.
   return entries;
 }
 

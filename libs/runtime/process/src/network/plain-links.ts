@@ -42,6 +42,7 @@ export class PlainLinks {
    */
   async recordFeatureLevel(featureLevel: number): Promise<void> {
     if (this.#isMarkerWritten || featureLevel < ENCRYPTED_LINKS_LEVEL) return;
+    // Set `#isMarkerWritten` in advance, so that a concurrent call does not write the file too.
     this.#areRefused = this.#isMarkerWritten = true;
     try {
       await (await this.#disk.create(FILE)).close();

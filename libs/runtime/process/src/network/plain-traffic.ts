@@ -45,6 +45,7 @@ export function plainToBackups(config: Config, env = process.env): readonly Plai
 
 export function plainToNats(servers: readonly string[], bus: NatsBus): readonly PlainTraffic[] {
   const { tls_required: isRequired, tls_available: isOffered } = bus.connection.info ?? {};
+  // The bus uses TLS whenever the server requires or offers it.
   const remote = isRequired === true || isOffered === true ? [] : servers.flatMap(remoteAddress);
   return remote.length === 0
     ? []

@@ -34,12 +34,12 @@ export function secretReceiver(): SecretReceiver {
     publicKey: ownPublicKey.toString('base64'),
     open(sealed) {
       const bytes = Buffer.from(sealed, 'base64');
-      const sender = bytes.subarray(0, KEY_BYTES);
-      const key = publicKeyOf(sender);
+      const senderSpki = bytes.subarray(0, KEY_BYTES);
+      const key = publicKeyOf(senderSpki);
       if (key === undefined || bytes.length < KEY_BYTES + TAG_BYTES) return undefined;
       const decipher = createDecipheriv(
         CIPHER,
-        deriveKey(privateKey, key, ownPublicKey, sender),
+        deriveKey(privateKey, key, ownPublicKey, senderSpki),
         NONCE,
       );
       decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
@@ -55,14 +55,14 @@ export function secretReceiver(): SecretReceiver {
 
 /** Returns undefined if `publicKey` is invalid. */
 export function sealSecret(publicKey: string, secret: Uint8Array): string | undefined {
-  const receiver = Buffer.from(publicKey, 'base64');
-  const key = publicKeyOf(receiver);
+  const receiverSpki = Buffer.from(publicKey, 'base64');
+  const key = publicKeyOf(receiverSpki);
   if (key === undefined) return undefined;
   const pair = generateKeyPairSync('x25519');
   const ownPublicKey = spkiOf(pair.publicKey);
   const cipher = createCipheriv(
     CIPHER,
-    deriveKey(pair.privateKey, key, receiver, ownPublicKey),
+    deriveKey(pair.privateKey, key, receiverSpki, ownPublicKey),
     NONCE,
   );
   const ciphertext = Buffer.concat([cipher.update(secret), cipher.final()]);
@@ -82,8 +82,13 @@ function publicKeyOf(spki: Buffer): KeyObject | undefined {
   }
 }
 
-function deriveKey(privateKey: KeyObject, publicKey: KeyObject, receiver: Buffer, sender: Buffer) {
+function deriveKey(
+  privateKey: KeyObject,
+  publicKey: KeyObject,
+  receiverSpki: Buffer,
+  senderSpki: Buffer,
+) {
   const shared = diffieHellman({ privateKey, publicKey });
-  const salt = Buffer.concat([receiver, sender]);
+  const salt = Buffer.concat([receiverSpki, senderSpki]);
   return Buffer.from(hkdfSync('sha256', shared, salt, 'kvstore invitation', 32));
 }

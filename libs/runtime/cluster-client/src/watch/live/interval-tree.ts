@@ -54,6 +54,7 @@ export class IntervalTree<Value> {
   }
 
   delete(interval: Interval): void {
+    // `split` leaves the interval's own node out of both halves.
     this.#root = merge(...split(this.#root, interval));
   }
 

@@ -5,8 +5,9 @@
  * queries of an index. For each batch of revisions, the hub calls `prepare`, then `deliver` for
  * each revision, then `release`.
  *
- * To dismiss a listener is to stop notifying it. The listener then reads the changes by itself, or
- * learns that the index is gone.
+ * Each live query has a listener, and all listeners of one index form its "audience". To dismiss a
+ * listener is to stop notifying it. The listener then reads the changes by itself, or learns that
+ * the index is gone.
  *
  * Invariants
  *   1. Memory does not grow with the size of the queries' results.
@@ -37,10 +38,7 @@ const TIMEOUT_MS = 5_000;
 export class LiveQueries {
   readonly #source: ChangeSource;
   readonly #random: Random;
-  /**
-   * An audience holds the live queries of one index. The audiences are keyed by namespace, then by
-   * index id. None is empty.
-   */
+  /** The audiences, keyed by namespace, then by index id. None is empty. */
   readonly #audiencesByNamespace = new Map<string, Map<string, IndexAudience>>();
   readonly #readSlots = new Semaphore(READS_MAX);
   /** Caches the terms of recently changed keys. */
@@ -103,6 +101,7 @@ export class LiveQueries {
     );
   }
 
+  /** Frees the previous terms that `prepare` has read. */
   release(): void {
     for (const audience of this.#preparedAudiences) audience.previousTerms.clear();
     this.#preparedAudiences = [];
@@ -119,11 +118,14 @@ export class LiveQueries {
     if (this.isEmpty) return 0;
     const matches = new Matches();
     this.#forEachCovered(changes, (audience, change) => {
-      const hasRoom = matches.size <= MATCHES_MAX && matches.comparisons <= COMPARISONS_MAX;
-      if (!hasRoom || !audience.match(change, this.#recentTerms, matches))
+      const isWithinLimits = matches.size <= MATCHES_MAX && matches.comparisons <= COMPARISONS_MAX;
+      // `match` adds the change's events to `matches`. It returns false if it failed, not if
+      // nothing matched.
+      if (!isWithinLimits || !audience.match(change, this.#recentTerms, matches))
         this.#dismissAudience(audience);
     });
     let delivered = 0;
+    // Each group of listeners gets the same events, and shares one `WatchedRevision`.
     for (const [listeners, events] of matches.events) {
       const watched = new WatchedRevision(revision, events);
       delivered += listeners.size;
@@ -141,6 +143,8 @@ export class LiveQueries {
     if (this.#isVerifying) return;
     this.#isVerifying = true;
     for (const audience of this.#allAudiences()) {
+      // A request without versions only checks the index: `terms` is undefined if the index is
+      // gone.
       const answer = await this.#readTerms(audience, []);
       if (isFailure(answer)) break;
       if (answer.result.terms === undefined) this.#dismissAudience(audience);
@@ -171,6 +175,7 @@ export class LiveQueries {
   #dismissAudience(audience: IndexAudience): void {
     const { id, build } = audience.index;
     const audiences = this.#audiencesByNamespace.get(build.namespace);
+    // The audience was dismissed already, and a new one may have taken its place.
     if (audiences?.get(id) !== audience) return;
     audiences.delete(id);
     if (audiences.size === 0) this.#audiencesByNamespace.delete(build.namespace);
@@ -201,6 +206,7 @@ export class LiveQueries {
       for (const terms of answer.result.terms) {
         this.#heldTermBytes += termBytes(terms);
         if (this.#heldTermBytes > TERM_BYTES_MAX) return false;
+        // The answer has one list of terms per change, in the order of the request.
         audience.previousTerms.set(changes[readCount++] as Change, terms.map(mapKeyOf));
       }
     }

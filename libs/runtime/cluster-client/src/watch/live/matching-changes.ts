@@ -16,6 +16,8 @@ export async function readMatchingChanges(
   timeoutMs: number,
 ): Promise<QueryAnswer<ChangesQuery>> {
   const { build } = match.index;
+  // `readyAt` is the revision at which the index became ready. Only changes after that revision can
+  // be watched.
   if (changes.at !== undefined && changes.at.revision <= build.readyAt)
     return indexBuiltLater(build);
   const query: IndexChangesQuery = { kind: 'index-changes', build, terms: match.terms, changes };
