@@ -1,8 +1,9 @@
 /**
  * The engine: a log-structured merge tree (O'Neil et al. 1996). The replicated log is its
- * write-ahead log. Log entries are applied in order, and `endEntry` ends each one. After a crash
- * `applied` equals `durable`, and the owner (the code that uses the engine) applies the later
- * entries again.
+ * write-ahead log. Log entries are applied in order, and `endEntry` ends each one. Writes go to the
+ * active memtable. Once full or old, that memtable is sealed: it becomes read-only, and is queued
+ * to be flushed to segment files. After a crash `applied` equals `durable`, and the owner (the code
+ * that uses the engine) applies the later entries again.
  *
  * Invariants
  *   1. A memtable holds whole entries: it is sealed between two entries.
@@ -85,6 +86,7 @@ export class LsmEngine {
   #writeCount = 0;
   /** The total size of the log entries that were applied to the active memtable. */
   #logBytes = 0;
+  /** Seals the active memtable `memtableAgeMs` after its first entry, even if it is not full. */
   #ageTimer: Timer | undefined;
   /** Whether a seal had to be postponed. It is tried again after each entry, flush and compaction. */
   #sealWanted = false;
@@ -137,9 +139,9 @@ export class LsmEngine {
     };
     const live = await LiveSegments.open({ ...options, caches });
     const engine = new LsmEngine(options, caches, live);
-    // The owner's stored state says that revisions from `watermark` on can be read. The manifest
-    // says that history was dropped up to `historyFrom`. The two are consistent only if `watermark`
-    // is at least `historyFrom`.
+    // The constructor has just read `watermark` from the owner's stored state. That state says that
+    // revisions from `watermark` on can be read. The manifest says that history was dropped up to
+    // `historyFrom`. The two are consistent only if `watermark` is at least `historyFrom`.
     if (live.watermark >= recovered.historyFrom) return engine;
     await engine.discard();
     const detail = `history was dropped up to revision ${recovered.historyFrom}, but the state is older`;
@@ -189,7 +191,10 @@ export class LsmEngine {
     return this.#liveSegments.state;
   }
 
-  /** The live files, plus replaced unencrypted files that are not deleted yet. */
+  /**
+   * The live files, plus replaced unencrypted files that are not deleted yet. `reseal` needs the
+   * latter, because it waits until no plaintext is left on disk.
+   */
   get files(): readonly SegmentMetadata[] {
     return [...this.live.segments, ...this.#liveSegments.retiredFiles.filter(isPlain)];
   }
@@ -258,7 +263,10 @@ export class LsmEngine {
     return stored;
   }
 
-  /** Iterates in byte order, descending with `reverse`. Continuing after a write throws `InvariantError`. */
+  /**
+   * Iterates in byte order, descending with `reverse`. With `isOnePass`, the blocks that are read
+   * stay in the cache only briefly. Continuing after a write throws `InvariantError`.
+   */
   scan(bounds: ScanBounds): Iterable<KeyValue> {
     const pairs = pairsOf(() => this.cursor(bounds), bounds);
     return bounds.isOnePass === true ? inOnePass(pairs, this.#caches.blocks) : pairs;
@@ -381,6 +389,7 @@ export class LsmEngine {
     await this.#options.manifest.close();
     await this.#options.segments.close();
     this.#liveSegments.close();
+    // If flushing has failed, the flusher has recorded the error here through `onEnd`.
     const failure = this.#terminationReason;
     this.#terminate(failure ?? new Error('the engine is closed'));
     if (failure !== undefined) throw failure;
@@ -406,6 +415,10 @@ export class LsmEngine {
     );
   }
 
+  /**
+   * Seals the active memtable, if it has entries. In the middle of an entry or during a stall, only
+   * sets `#sealWanted`, so that the seal happens later.
+   */
   #sealWhenPossible(): void {
     this.#sealWanted = true;
     if (this.#withinEntry || this.isStalled || this.#terminationReason !== undefined) return;
@@ -469,8 +482,9 @@ export class LsmEngine {
   }
 
   /**
-   * Puts the settings from `#readOwnerState` into effect, once the state that they were read from is on
-   * disk.
+   * Puts the settings from `#readOwnerState` into effect. They are read when a memtable is sealed,
+   * but must not take effect before the state that they come from is on disk. So this method runs
+   * after that memtable's flush, and when the engine is opened.
    */
   #applyOwnerState(durable: OwnerState): void {
     this.#liveSegments.watermark = durable.watermark;
@@ -505,9 +519,9 @@ export class LsmEngine {
     this.#settleWaiters();
   }
 
-  #waitUntil(ready: () => boolean): Promise<void> {
+  #waitUntil(isReady: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#waiters.push({ isReady: ready, resolve, reject });
+      this.#waiters.push({ isReady, resolve, reject });
       this.#settleWaiters();
     });
   }

@@ -23,7 +23,10 @@ export interface WriteMemory {
   readonly isMerging: boolean;
 }
 
-/** Returns the block cache's limit in bytes, given the memory that writes are using. */
+/**
+ * Returns the block cache's limit in bytes, given the memory that writes are using. The cache gets
+ * the rest of the pool, but at least its configured size, `blockCacheBytes`.
+ */
 export function cacheLimit(config: LsmConfig, writes: WriteMemory): number {
   const fileBytes = writes.isMerging ? MERGE_COPIES * config.memtableBytes : writes.flushingBytes;
   const writeBytes = writes.memtableBytes + fileBytes;

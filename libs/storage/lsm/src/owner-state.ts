@@ -17,8 +17,8 @@ export interface OwnerState {
 }
 
 /**
- * Reads the owner's state record with `get`, and decodes it. `level` in this function is the
- * cluster's feature level, not an LSM level.
+ * Reads the owner's state record with `get`, and decodes it. `levelOfFormat2` and
+ * `levelOfEncryption` are feature levels of the cluster, not LSM levels.
  */
 export function ownerState(
   { history }: KeyRules,
@@ -26,12 +26,18 @@ export function ownerState(
 ): OwnerState {
   // An owner without history rules has no state record, so no feature level restricts the formats.
   if (history === undefined) return { watermark: 0, format: 2, mayEncrypt: true };
-  const { key, watermarkAt, levelAt, levelOfFormat2, levelOfEncryption } = history.state;
+  const {
+    key,
+    watermarkAt: watermarkOffset,
+    levelAt: featureLevelOffset,
+    levelOfFormat2,
+    levelOfEncryption,
+  } = history.state;
   const state = get(Uint8Array.from(key));
   // The record has not been written yet, so use only what every release can read.
   if (state === undefined) return { watermark: 0, format: 1, mayEncrypt: false };
-  const level = new ByteReader(state.subarray(levelAt)).u16();
-  const watermark = new ByteReader(state.subarray(watermarkAt)).u64();
-  const mayEncrypt = level >= (levelOfEncryption ?? levelOfFormat2);
-  return { watermark, format: level >= levelOfFormat2 ? 2 : 1, mayEncrypt };
+  const featureLevel = new ByteReader(state.subarray(featureLevelOffset)).u16();
+  const watermark = new ByteReader(state.subarray(watermarkOffset)).u64();
+  const mayEncrypt = featureLevel >= (levelOfEncryption ?? levelOfFormat2);
+  return { watermark, format: featureLevel >= levelOfFormat2 ? 2 : 1, mayEncrypt };
 }

@@ -41,10 +41,15 @@ export class Scrubber {
   /** Schedules the next check, after a file of size `bytes` was read. */
   #scheduleNext(bytes: number): void {
     const { timers, liveSegments } = this.#options;
+    // A pass has one pause for each segment, plus one for the step that ends the pass.
     const pauseMs = Math.max(bytes / BYTES_PER_MS, PASS_MS_MIN / (liveSegments().length + 1));
     this.#timer = timers.after(Math.ceil(pauseMs), () => void this.#scrub().catch(crash));
   }
 
+  /**
+   * Verifies the next unchecked segment, or ends the pass if none is left. Scrubbing stops for good
+   * at the first damaged file.
+   */
   async #scrub(): Promise<void> {
     // Choose the segment only after the pause, during which compactions may have deleted files.
     const segment = this.#options.liveSegments().find(({ id }) => !this.#checkedIds.has(id));

@@ -9,6 +9,10 @@ const MISMATCHING_NODES_MIN = 2;
 
 export class Accusers {
   readonly #nodes = new Set<NodeId>();
+  /**
+   * The replica's chain when `#nodes` disagreed with it. The count starts over when the chain has
+   * changed.
+   */
   #chain: Chain | undefined;
 
   /**

@@ -19,21 +19,22 @@ const WAITING_MAX = 1024;
 
 export class AnswerQueue {
   readonly #waiting: Answer[] = [];
-  readonly #time: TurnTime;
+  /** Tracks how much of the time slice is used, and calls `onRenewed` when a new slice begins. */
+  readonly #timeSlice: TurnTime;
 
   constructor(clock: Clock, timers: Timers) {
     const onRenewed = (): void => this.#runQueued();
-    this.#time = new TurnTime({ clock, timers, restingTurns: YIELDED_TURNS, onRenewed });
+    this.#timeSlice = new TurnTime({ clock, timers, restingTurns: YIELDED_TURNS, onRenewed });
   }
 
   /** Whether an answer may run now: the queue is empty, and this turn has time left. */
   get canRunNow(): boolean {
-    return this.#waiting.length === 0 && !this.#time.isUsedUp;
+    return this.#waiting.length === 0 && !this.#timeSlice.isUsedUp;
   }
 
   /** Runs an answer immediately. Allowed only while `canRunNow`. */
   runNow(answer: Answer): void {
-    this.#time.runTimed(answer);
+    this.#timeSlice.runTimed(answer);
   }
 
   /** Queues an answer for the end of this turn or a later turn. Returns false if the queue is full. */
@@ -41,15 +42,15 @@ export class AnswerQueue {
     if (this.#waiting.length >= WAITING_MAX) return false;
     this.#waiting.push(answer);
     // Schedules the next time slice, which runs the queue.
-    this.#time.scheduleRenewal();
+    this.#timeSlice.scheduleRenewal();
     return true;
   }
 
   #runQueued(): void {
-    while (!this.#time.isUsedUp) {
+    while (!this.#timeSlice.isUsedUp) {
       const next = this.#waiting.shift();
       if (next === undefined) return;
-      this.#time.runTimed(next);
+      this.#timeSlice.runTimed(next);
     }
   }
 }

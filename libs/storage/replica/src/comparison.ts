@@ -48,6 +48,7 @@ export interface ComparisonOptions extends SliceSumsOptions {
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
+  /** A short form of the cluster's id, by which requests from another cluster are refused. */
   readonly clusterTag: () => number | undefined;
   /** Number of members, this one included. */
   readonly memberCount: () => number;
@@ -76,11 +77,14 @@ interface SliceResult {
 }
 
 export interface ComparisonCounters {
-  /** Slices that a majority of the members has compared. */
+  /** Slices for which a majority of the members had the same checksum as this storage. */
   slices: number;
   /** Slices for which some member had a different checksum. */
   differences: number;
-  /** When the last pass over the whole state ended, by the wall clock. 0: none yet. */
+  /**
+   * The wall-clock time at the end of the last pass in which a majority confirmed every slice. 0:
+   * none yet.
+   */
   passedAtMs: number;
 }
 
@@ -97,8 +101,8 @@ const SLICE_LIMITS = { pairs: 10_000, bytes: 1024 * 1024 };
  */
 const NO_HISTORY_SLICE_LIMITS = { pairs: 250, bytes: 64 * 1024 };
 /**
- * The oldest part of the history is not compared: it could be dropped before the sum is complete.
- * That part is 1 / `SKIPPED_HISTORY_DIVISOR` of the history.
+ * The oldest part of the retained history is not compared: it could be dropped before the sum is
+ * complete. That part is 1 / `SKIPPED_HISTORY_DIVISOR` of the history.
  */
 const SKIPPED_HISTORY_DIVISOR = 8;
 /** A peer's timeout is `PEER_TIMEOUT_MS` plus `PEER_TIMEOUT_FACTOR` times the duration of the last local checksum. */
@@ -163,10 +167,10 @@ export class Comparison {
     const request = frames.receive(payload, FrameKind.compareRequest, decodeCompareRequest)?.body;
     if (request === undefined) return;
     if (request.clusterTag !== clusterTag()) frames.recordRefusal(FrameRefusal.foreign);
-    else this.#serve(message, request).catch((error: unknown) => served.onFailure(error));
+    else this.#handleRequest(message, request).catch((error: unknown) => served.onFailure(error));
   }
 
-  async #serve(message: BusMessage, request: CompareRequest): Promise<void> {
+  async #handleRequest(message: BusMessage, request: CompareRequest): Promise<void> {
     if (request.kind === 'look') await this.#recheck(request.from, request.revision);
     else await this.#answerSumRequest(message, request);
   }
@@ -202,7 +206,7 @@ export class Comparison {
     }
   }
 
-  /** Returns whether every slice was confirmed by a majority. */
+  /** Compares all slices in order. Returns whether every slice was confirmed by a majority. */
   async #runPass(): Promise<boolean> {
     let from: Uint8Array | undefined = STATE_START;
     let wereAllConfirmed = true;
@@ -237,11 +241,11 @@ export class Comparison {
   async #handleDifference(from: Uint8Array, atRevision: Revision): Promise<void> {
     this.counters.differences += 1;
     this.#options.onNotice?.({ kind: 'differing' });
-    this.#sendLook(from, atRevision);
+    this.#askPeersToRecheck(from, atRevision);
     await this.#recheck(from, atRevision);
   }
 
-  #sendLook(from: Uint8Array, atRevision: Revision): void {
+  #askPeersToRecheck(from: Uint8Array, atRevision: Revision): void {
     const { bus, frames, subjects, clusterTag, peers } = this.#options;
     const tag = clusterTag();
     if (tag === undefined) return;
@@ -287,7 +291,7 @@ export class Comparison {
    */
   async #remind(from: Uint8Array, atRevision: Revision): Promise<void> {
     for (let times = 0; times < REMINDERS && this.#options.hasNoMajority(); times++) {
-      this.#sendLook(from, atRevision);
+      this.#askPeersToRecheck(from, atRevision);
       await this.#pause(REMINDER_MS);
       if (this.#stopped) return;
     }
@@ -310,7 +314,10 @@ export class Comparison {
     return standing;
   }
 
-  /** Waits for another revision. Without a write, the same one is compared again. */
+  /**
+   * Waits for a revision after `seen`, for at most `NEW_REVISION_WAIT_MS`. If nothing is written in
+   * that time, the caller compares the same revision again.
+   */
   #waitForRevisionAfter(seen: Revision): Promise<void> {
     const { waiters, served } = this.#options;
     // Index 0 is always reached, so only the revision is awaited. If there are too many waiters,
@@ -322,7 +329,10 @@ export class Comparison {
     });
   }
 
-  /** Undefined if this storage cannot compute its own sum. */
+  /**
+   * Compares this storage's checksum of the slice at `from` with those of its peers. Returns
+   * undefined if this storage cannot compute its own checksum.
+   */
   async #compareOnce(from: Uint8Array): Promise<SliceResult | undefined> {
     const { peers, memberCount, clock } = this.#options;
     const request = await this.#pauseAndBuildRequest(from);
@@ -334,6 +344,7 @@ export class Comparison {
     this.#localSumMs = clock.monotonicMs() - startMs;
     const answers = await Promise.all(pendingAnswers);
     if (sum === undefined) return undefined;
+    // Checksums are compared as text, in the form that `#requestPeerSum` returns.
     const ownSum = `${sum.pairs} ${sum.hash}`;
     const peerSums = answers.filter((answer) => answer !== undefined);
     return {
@@ -399,7 +410,7 @@ export class Comparison {
     }
   }
 
-  /** Ends at once when this storage stops. */
+  /** Waits for `ms`, or until this storage stops. */
   #pause(ms: number): Promise<void> {
     if (this.#stopped) return Promise.resolve();
     return new Promise((resolve) => {

@@ -32,7 +32,7 @@ const READ_AHEAD_ENTRIES = 1_000;
 
 /** An entry with fewer keys is not sampled first: even from disk, it takes only tens of milliseconds. */
 const MANY_KEYS = 100;
-/** A smaller entry cannot have `MANY_KEYS` keys, so it is not decoded for sampling. */
+/** An entry with fewer bytes cannot have `MANY_KEYS` keys, so it is not decoded for sampling. */
 const MANY_KEYS_BYTES = 4_096;
 const SAMPLED_KEYS = 8;
 /** Reading `SAMPLED_KEYS` cached keys takes less than this. A single disk read may take more. */
@@ -93,10 +93,10 @@ export class EntryPace {
     this.#pendingReadAhead = undefined;
     this.#decoded = undefined;
     return this.#turnTime.runTimed((startMs) => {
-      const { fileReads } = this.#store;
+      const { fileReads: fileReadsAtStart } = this.#store;
       const applied = apply(content);
       const tookMs = this.#clock.monotonicMs() - startMs;
-      if (isSlow(tookMs, applied) && this.#hasReadFilesSince(fileReads)) {
+      if (isSlow(tookMs, applied) && this.#hasReadFilesSince(fileReadsAtStart)) {
         this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
       } else if (this.#entriesToReadAhead > 0) {
         // Count from the end of the previous entry, to include the files that reading ahead has
@@ -127,13 +127,15 @@ export class EntryPace {
         this.#pendingReadAhead = { chain, keys: shouldReadAhead ? keys : [] };
       }
       const { keys } = this.#pendingReadAhead;
-      const { fileReads } = this.#store;
+      const { fileReads: fileReadsAtStart } = this.#store;
       for (let next = keys.pop(); next !== undefined; next = keys.pop()) {
+        // The result is not needed: the read only fills the cache.
         machine.get(next.namespace, next.key);
         if (this.#clock.monotonicMs() - startMs < SLICE_MS) continue;
         // The time slice is used up. If files were read in it, applying would have been slow, so
         // treat this like a slow entry.
-        if (this.#hasReadFilesSince(fileReads)) this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
+        if (this.#hasReadFilesSince(fileReadsAtStart))
+          this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
         return keys.length === 0;
       }
       return true;
@@ -146,13 +148,13 @@ export class EntryPace {
   /** Samples a few evenly spaced keys, and stops as soon as reading is slow. */
   #isSlowToRead(keys: readonly UserKey[], machine: StateMachine): boolean {
     if (keys.length < MANY_KEYS) return false;
-    const { fileReads } = this.#store;
+    const { fileReads: fileReadsAtStart } = this.#store;
     const startMs = this.#clock.monotonicMs();
     for (let sample = 0; sample < SAMPLED_KEYS; sample++) {
       const { namespace, key } = keys[Math.floor((sample * keys.length) / SAMPLED_KEYS)] as UserKey;
       machine.get(namespace, key);
       if (this.#clock.monotonicMs() - startMs >= SLOW_SAMPLE_MS)
-        return this.#hasReadFilesSince(fileReads);
+        return this.#hasReadFilesSince(fileReadsAtStart);
     }
     return false;
   }

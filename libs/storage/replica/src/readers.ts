@@ -50,6 +50,8 @@ export class Readers {
   recordLeader(leader: NodeId): void {
     if (leader === this.#leader) return;
     this.#leader = leader;
+    // Active readers cause a report about every `REPORT_MS`, so a report within twice that time
+    // means that there are recent readers.
     if (this.#clock.monotonicMs() - this.#reportedAtMs < 2 * REPORT_MS) this.#report(leader);
   }
 

@@ -60,6 +60,7 @@ const REBUILD_PAUSE_MS = 10_000;
 const SNAPSHOT_TRIES_BEFORE_LOG = 2;
 
 export class Recovery {
+  /** The state of the fence in memory. `store.fence` and `store.unfence` record the fence on disk. */
   readonly fence = new Fence();
   readonly #options: RecoveryOptions;
   readonly #peers: StoragePeers;
@@ -140,6 +141,7 @@ export class Recovery {
    * `firstIndex`. Resolves after one attempt to get a snapshot.
    */
   async onOvertaken(firstIndex: LogIndex): Promise<void> {
+    // The snapshot must include all entries before `firstIndex`, so that the log can continue it.
     await this.#snapshotAttempts.attempt(logIndex(firstIndex - 1));
   }
 
@@ -261,6 +263,7 @@ export class Recovery {
     try {
       await step();
     } finally {
+      // Needed after a failure too, because the store is then reset to its durable state.
       onStoreReplaced();
       this.fence.endReplacing();
     }

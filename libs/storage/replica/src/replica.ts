@@ -4,9 +4,10 @@
  * The replica applies committed entries in order. They arrive on the subject _live_ (the leader's
  * broadcast), and lost entries are pulled. The leader announces its commit index in "marks", and
  * storages report their state in "beacons". The replica sends write outcomes to the gateways that
- * chose it as their "home". It serves reads and outcome queries once it has applied the entries
- * that they depend on. It acknowledges nothing and decides nothing. While its data cannot be
- * trusted, `Fence` says what it may do, and `Recovery` replaces the data.
+ * chose it as their "home". For that, a live entry comes with "routes", which name the gateway and
+ * the home of each batch. It serves reads and outcome queries once it has applied the entries that
+ * they depend on. It acknowledges nothing and decides nothing. While its data cannot be trusted,
+ * `Fence` says what it may do, and `Recovery` replaces the data.
  *
  * Invariants
  *   1. Entries are applied in log order, each once. Entries already applied are dropped; those
@@ -67,7 +68,7 @@ import { SnapshotSender } from './snapshot-sender.ts';
 import { NoMajorityError } from './standing.ts';
 import { type Awaited, Waiters } from './waiters.ts';
 
-const SESSIONS_MAX = 1_024;
+const REPORTED_SESSIONS_MAX = 1_024;
 const RECENT_MS = 60_000;
 
 export interface ReplicaCounters {
@@ -102,15 +103,20 @@ export class Replica {
   readonly #subjects: Subjects;
   #stateMachine: StateMachine;
   #applier: Applier;
+  /** The reads and outcome queries that wait until an index is applied or a revision is reached. */
   readonly #waiters: Waiters;
   readonly #buffer: EntryBuffer;
   /** Spreads the applying of entries over event-loop turns, so that the thread is not blocked for long. */
   readonly #pace: EntryPace;
   #pulledOutcomes = new PulledOutcomes();
   /** The consensus nodes that have sent an entry that does not continue this replica's chain. */
-  readonly #mismatches = new Accusers();
+  readonly #mismatchingNodes = new Accusers();
   readonly #sessionNames = new SessionNames();
   readonly #consensusPulls: ConsensusPulls;
+  /**
+   * Pulls missing entries. `need(index)` tells it that the entries up to `index` are committed, and
+   * it pulls those that do not arrive by themselves.
+   */
   readonly #catchUp: CatchUp;
   /** The view of this replica that `ReadServer` and `Comparison` work with. */
   readonly #servingView: Served;
@@ -174,7 +180,7 @@ export class Replica {
       if (leader !== options.node) this.#consensusPulls.reportReaders(leader);
     });
     this.#catchUp = this.#createCatchUp();
-    this.#servingView = this.#createServed();
+    this.#servingView = this.#createServingView();
     this.#readServer = new ReadServer({
       frames: this.#frames,
       waiters: this.#waiters,
@@ -264,7 +270,8 @@ export class Replica {
     this.#beacons.start();
     this.#started = true;
     // Handle failures from before the start. `store.damage` was found while opening the store, or
-    // is the reason of a fence from an earlier run.
+    // is the reason of a fence from an earlier run. The store then holds untrusted data, unless it
+    // is empty (applied index 0).
     if (this.#earlyFailure !== undefined) this.failed(this.#earlyFailure);
     else if (store.damage !== undefined) this.#fenceOff(store.damage, store.applied.index > 0);
     else this.#beacons.publish();
@@ -366,7 +373,7 @@ export class Replica {
     const status = this.status();
     if (!this.#isServing || this.#stateMachine.featureLevel >= FEATURE_LEVEL) return status;
     try {
-      const sessions = this.#stateMachine.liveSessionIds(SESSIONS_MAX);
+      const sessions = this.#stateMachine.liveSessionIds(REPORTED_SESSIONS_MAX);
       return { ...status, sessions: this.#sessionNames.of(sessions) };
     } catch (error) {
       this.#onReadError(error);
@@ -382,7 +389,6 @@ export class Replica {
       archive: this.#options.archive,
       timers: this.#options.timers,
       applied: () => this.#options.store.applied.index,
-      // `Fence.allowsPulling` says whether the fence allows pulling.
       isPaused: () => !(this.#acceptsEntries && this.#fence.allowsPulling),
       applyEntries: (entries, node) => this.#applyPulled(entries, node),
       onOvertaken: (firstIndex) => this.#recovery.onOvertaken(firstIndex),
@@ -400,8 +406,8 @@ export class Replica {
       // The entry is applied already, perhaps because it was pulled before this live message
       // arrived. A pulled entry has no routes, which say which gateway gets the outcomes of each
       // batch. So its outcomes were kept, and can be sent now.
-      const pulled = this.#pulledOutcomes.take(live.entry);
-      if (pulled !== undefined) this.#sendOutcomes(live.routes, pulled);
+      const keptOutcomes = this.#pulledOutcomes.take(live.entry);
+      if (keptOutcomes !== undefined) this.#sendOutcomes(live.routes, keptOutcomes);
       return;
     }
     if (live.entry.index === applied.index + 1 && this.#isReadyFor(live.entry)) {
@@ -424,7 +430,7 @@ export class Replica {
     // storage fetch the cluster's data, and the cluster may still refuse to admit this node, for
     // example because it lacks the master key.
     if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
-    if (!this.#acceptsMark(mark, received.frame.sender.name)) return;
+    if (!this.#checkClusterOfMark(mark, received.frame.sender.name)) return;
     const { applied } = this.#options.store;
     this.#lastMark = mark;
     this.#catchUp.recordEpoch(mark.epoch);
@@ -501,10 +507,10 @@ export class Replica {
   }
 
   /**
-   * Returns whether the mark is from this storage's cluster. A new storage adopts the cluster of
-   * its first mark.
+   * Returns whether the mark is from this storage's cluster, and updates `#hasForeignData`. A new
+   * storage adopts the cluster of its first mark.
    */
-  #acceptsMark({ clusterTag, members }: Mark, leader: string): boolean {
+  #checkClusterOfMark({ clusterTag, members }: Mark, leader: string): boolean {
     if (this.#clusterTag === undefined) {
       this.#clusterTag = clusterTag;
       this.#options.onNotice?.({ kind: 'cluster-learned', clusterTag });
@@ -591,8 +597,9 @@ export class Replica {
   }
 
   /**
-   * Returns undefined if the entry was not applied. For a pulled entry, `node` is the consensus
-   * process that sent it.
+   * Applies one entry, and returns the result, which has the outcomes of its batches.
+   * (`store.applied`, in contrast, is a log position.) Returns undefined if the entry was not
+   * applied. For a pulled entry, `node` is the consensus process that sent it.
    */
   #apply({ entry, routes }: PendingEntry, node?: NodeId): Applied | undefined {
     const { featureLevel } = this.#stateMachine;
@@ -612,7 +619,7 @@ export class Replica {
     if (this.#stateMachine.lastEntryWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
       this.#options.store.flush().catch((error: unknown) => this.failed(error));
     }
-    if (featureLevel < FEATURE_LEVEL) this.#reportFeatureLevel(featureLevel, routes, applied);
+    if (featureLevel < FEATURE_LEVEL) this.#trackUpgrade(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
     this.#waiters.reached(this.#appliedPosition());
     // More has expired than this entry could remove. A beacon prompts the leader to append another
@@ -637,11 +644,7 @@ export class Replica {
    * notice if the entry has raised the feature level above `previousLevel`. No longer called once the
    * state has the level of this build.
    */
-  #reportFeatureLevel(
-    previousLevel: number,
-    routes: readonly OutcomeRoute[],
-    applied: Applied,
-  ): void {
+  #trackUpgrade(previousLevel: number, routes: readonly OutcomeRoute[], applied: Applied): void {
     this.#sessionNames.recordEntry(routes, applied);
     const { featureLevel: level, revision } = this.#stateMachine;
     if (level === previousLevel) return;
@@ -658,10 +661,11 @@ export class Replica {
     this.#buffer.clear();
     const { chain } = this.#options.store.applied;
     // The local data is at fault once two consensus nodes, or the only one, have sent a mismatching
-    // entry.
+    // entry. Only entries pulled from consensus count: for a live or archived entry, `node` is
+    // undefined.
     const isLocalDataAtFault =
       node !== undefined &&
-      this.#mismatches.recordMismatch(node, chain, this.#consensusPulls.nodes.length);
+      this.#mismatchingNodes.recordMismatch(node, chain, this.#consensusPulls.nodes.length);
     if (isLocalDataAtFault) this.failed(why);
     else this.#catchUp.need(index);
   }
@@ -736,7 +740,7 @@ export class Replica {
 
   // --- serving ----------------------------------------------------------------------------------
 
-  #createServed(): Served {
+  #createServingView(): Served {
     return {
       isServing: () => this.#isServing,
       stateMachine: () => this.#stateMachine,

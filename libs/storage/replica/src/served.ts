@@ -12,6 +12,7 @@ export interface Served {
   isServing(): boolean;
   /** Returns a new instance after each replacement of the store. */
   stateMachine(): StateMachine;
+  /** The log index and revision that have been applied. A read waits for a position of the same form. */
   appliedPosition(): Awaited;
   /** Requests that the replica apply all entries up to `index`. */
   need(index: LogIndex): void;
@@ -55,9 +56,9 @@ export function whenReached(
     return;
   }
   // `add` returns false if too many reads are already waiting.
-  const waits = waiters.add(awaited, waitMs, (reached) => {
+  const isWaiting = waiters.add(awaited, waitMs, (reached) => {
     done(reached ? ReadStatus.served : ReadStatus.behind);
   });
-  if (waits) served.need(awaited.index);
+  if (isWaiting) served.need(awaited.index);
   else done(ReadStatus.overloaded);
 }

@@ -4,8 +4,9 @@
  *
  * The names show operators which gateways still need an upgrade.
  *
- * For a new session, the batch number of its registration is remembered instead. A gateway that
- * missed the outcome of its registration finds its session by that number.
+ * Until a new session's gateway is known, the batch number of its registration is remembered in
+ * place of the name. A gateway that missed the outcome of its registration finds its session by
+ * that number.
  */
 import type { LiveSession, OutcomeRoute } from '@kvstore/contract';
 import { decodeOutcomes } from '@kvstore/state-machine';
@@ -42,6 +43,8 @@ export class SessionNames {
 
   #add(session: LiveSession): void {
     if (this.#known.get(session.id)?.gateway !== undefined) return;
+    // Ended sessions are never removed, so start over when the map is full. The names of live
+    // sessions are learned again from their next batches.
     if (this.#known.size >= SESSIONS_MAX) this.#known.clear();
     this.#known.set(session.id, session);
   }

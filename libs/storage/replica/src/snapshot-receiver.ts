@@ -1,6 +1,7 @@
 /**
  * Fetches a snapshot from one other storage and installs it. In requests, file 0 is the manifest,
- * and the data files are numbered from 1.
+ * and the data files are numbered from 1. A snapshot's "chain" is the hash over all log entries
+ * that it covers.
  *
  * Invariants
  *   1. A snapshot is installed only if it ends above what this storage has applied, and consensus
@@ -114,7 +115,10 @@ class AttemptAborted extends Error {
 
 type Opened = Extract<SnapshotReply, { kind: 'opened' }>;
 
-/** Reads a piece of a file of the transfer: at least one byte. */
+/**
+ * Reads a piece of a file of the transfer: at least one byte. `fileIndex` is the number used in
+ * requests, where 0 is the manifest.
+ */
 type ReadPiece = (fileIndex: number, offset: number, length: number) => Promise<Uint8Array>;
 
 export class SnapshotReceiver {
@@ -196,6 +200,7 @@ export class SnapshotReceiver {
    */
   async #logBaseIfCompactedPast(index: LogIndex): Promise<LogIndex | undefined> {
     const { pulls, marked: latestMark } = this.#options;
+    // The snapshot ends at the commit index, so no later entry can be missing.
     if (latestMark()?.commitIndex === index) return undefined;
     const next = logIndex(index + 1);
     const bases: number[] = [];
@@ -207,6 +212,10 @@ export class SnapshotReceiver {
     return bases.length === 0 ? undefined : logIndex(Math.min(...bases));
   }
 
+  /**
+   * Confirms the snapshot's chain, then fetches the manifest and the files that it lists. Installs
+   * nothing.
+   */
   async #fetchFiles(
     source: NodeId,
     { position, transfer: transferId, manifestBytes }: Opened,
@@ -312,6 +321,7 @@ export class SnapshotReceiver {
   /** Throws `AttemptAborted` for a refusal, and `BusError` when there is no answer. */
   async #ask(source: NodeId, request: SnapshotRequest, timeoutMs: number): Promise<SnapshotReply> {
     const { bus, frames, subjects } = this.#options;
+    // Every frame has a field for the sender's Raft term. 0 means that the sender knows none.
     const frame = frames.seal(FrameKind.snapshotRequest, term(0), encodeSnapshotRequest(request));
     const subject = subjects.storage(source, StorageOperation.snapshot);
     const answer = await bus.request(subject, frame, timeoutMs);

@@ -1,6 +1,6 @@
 /**
  * Opens every SQLite connection. Releases before 3.51.3 can corrupt a database (WAL reset race), so
- * an older library is refused before any file is opened.
+ * an older library is refused when the first connection is opened, before that connection is used.
  */
 import Database from 'better-sqlite3';
 import { assert } from '@kvstore/std';
@@ -17,19 +17,20 @@ export type Connection = Database.Database;
 export type Statement = Database.Statement;
 
 export function openConnection(path: string, options: Database.Options = {}): Connection {
+  // With `timeout: 0`, a locked database fails at once instead of blocking the thread.
   const connection = new Database(path, { timeout: 0, ...options });
   assertRecent(connection);
   return connection;
 }
 
-let checked = false;
+let isVersionChecked = false;
 
 /** Throws `InvariantError` if the library is too old. */
 export function assertRecent(connection: Connection): void {
-  if (checked) return;
+  if (isVersionChecked) return;
   const version = connection.prepare('SELECT sqlite_version()').pluck().get() as string;
   assert(isRecent(version), `SQLite ${version} is older than ${VERSION_MIN.join('.')}`);
-  checked = true;
+  isVersionChecked = true;
 }
 
 /** The result code of a SQLite failure, e.g. `SQLITE_BUSY`. Undefined for any other error. */

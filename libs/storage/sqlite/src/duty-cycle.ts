@@ -30,6 +30,7 @@ export class WorkControl {
     Atomics.notify(this.#state, 0);
   }
 
+  /** Ends the period that `unthrottle` began. The work continues, with pauses. */
   end(): void {
     Atomics.compareExchange(this.#state, 0, UNTHROTTLED, THROTTLED);
   }

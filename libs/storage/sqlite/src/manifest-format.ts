@@ -40,12 +40,14 @@ export async function changeFormat(manager: EntityManager, format: TableFormat):
   const { queryRunner: runner } = manager;
   assert(runner !== undefined, 'the format must be changed within a transaction');
   const currentFormat = await formatOf(manager);
+  // To upgrade, run the steps above `currentFormat`, up to and including `format`.
   for (const { to, timestamp, migration } of STEPS) {
     if (to <= currentFormat || to > format) continue;
     await migration.up(runner);
     const insert = 'INSERT INTO migrations (timestamp, name) VALUES (?, ?)';
     await manager.query(insert, [timestamp, migration.name]);
   }
+  // To downgrade, undo the applied steps above `format`, newest first.
   for (const { to, migration } of STEPS.toReversed()) {
     if (to > currentFormat || to <= format) continue;
     await migration.down(runner);

@@ -9,11 +9,14 @@ import { diskErrorOf } from './sqlite-failure.ts';
 
 /** Pauses before a read is retried. They block the thread, because reads are synchronous. */
 const PAUSES_MS = [1, 4, 16, 64];
+/** Never changes, so `Atomics.wait` on it is a synchronous sleep. */
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
 /**
  * Runs `step`, which reads `what` from the file at the absolute `path`. `file` is the name used in
- * errors. Throws SEGMENT_CORRUPT, or `DiskError` if the failure proves nothing about the file.
+ * errors. There are two kinds of failure:
+ *   - Suspected damage is retried after the first try. On any later try it throws SEGMENT_CORRUPT.
+ *   - Any other `DiskError` is thrown if it is not retryable, or once `PAUSES_MS` is used up.
  */
 export function readWithRetries<Result>(
   path: string,
@@ -27,7 +30,6 @@ export function readWithRetries<Result>(
     } catch (error) {
       const failure = diskErrorOf(error, 'read', path, `${file}: ${what}`);
       // `failure` is undefined if the error is not from the file system, as with invalid content.
-      // Suspected damage is never reported on the first try.
       const isDamage = failure === undefined || isLost(failure);
       if (isDamage && tries > 0) throw corrupt(file, what, error);
       const pauseMs = PAUSES_MS[tries];

@@ -21,6 +21,9 @@ import { SEGMENT_SCHEMA } from './segment-schema.ts';
 const PIECE_BYTES = 1024 * 1024;
 
 /**
+ * Returns the built files. Format 1 gives a single file. The later format may add value files,
+ * which hold large values.
+ *
  * `workControlMemory` is the shared memory of a `WorkControl`, through which the main thread can turn off the
  * pauses or cancel the work. With `secret`, the files are encrypted.
  */

@@ -40,6 +40,7 @@ export class SegmentFile implements SegmentSource {
     return this.#row(this.#handle.ensureOpen().block, number, 'block');
   }
 
+  /** Reads the segment's index, filter or properties. */
   part(part: SegmentPart): ChecksummedBytes | undefined {
     return this.#row(this.#handle.ensureOpen().part, part, 'part');
   }
@@ -62,6 +63,7 @@ export class SegmentFile implements SegmentSource {
 function open(path: string): Opened {
   const connection = openConnection(path, { readonly: true });
   try {
+    // SQLite reads a negative size as KiB instead of pages.
     connection.pragma(`cache_size = -${PAGE_CACHE_KIB}`);
     const rows = (table: 'block' | 'part'): Statement =>
       connection.prepare(`SELECT bytes, checksum FROM ${table} WHERE id = ?`).raw();

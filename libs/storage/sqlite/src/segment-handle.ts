@@ -18,9 +18,9 @@ export class SegmentHandle<Opened> implements OpenSegment {
   readonly memoryBytes: number;
   readonly #path: string;
   readonly #openSegments: OpenSegments;
-  readonly #open: () => Opened;
-  readonly #close: (opened: Opened) => void;
-  #opened: Opened | undefined;
+  readonly #openFile: () => Opened;
+  readonly #closeFile: (opened: Opened) => void;
+  #currentFile: Opened | undefined;
   #endReason: 'closed' | 'removed' | undefined;
 
   /** Opens the file. `open` may fail, and is then retried. */
@@ -35,8 +35,8 @@ export class SegmentHandle<Opened> implements OpenSegment {
     this.memoryBytes = memoryBytes;
     this.#path = path;
     this.#openSegments = openSegments;
-    this.#open = open;
-    this.#close = close;
+    this.#openFile = open;
+    this.#closeFile = close;
     this.ensureOpen();
     openSegments.register(this);
   }
@@ -50,9 +50,9 @@ export class SegmentHandle<Opened> implements OpenSegment {
         `was read after it was ${this.#endReason}`,
       );
     }
-    this.#opened ??= this.runRead('the file', () => this.#openOrRelease());
+    this.#currentFile ??= this.runRead('the file', () => this.#openOrReleaseOthers());
     this.#openSegments.recordRead(this);
-    return this.#opened;
+    return this.#currentFile;
   }
 
   /** Runs `step`, which reads `what` from the file. */
@@ -66,6 +66,10 @@ export class SegmentHandle<Opened> implements OpenSegment {
     this.release();
   }
 
+  /**
+   * Called when the segment's file is removed. Differs from `close` only in the error message of a
+   * later read.
+   */
   removed(): void {
     this.#endReason ??= 'removed';
     this.close();
@@ -73,18 +77,18 @@ export class SegmentHandle<Opened> implements OpenSegment {
 
   /** Closes the file only until the next `ensureOpen`. In contrast, `close` is final. */
   release(): void {
-    const opened = this.#opened;
-    this.#opened = undefined;
-    if (opened !== undefined) this.#close(opened);
+    const opened = this.#currentFile;
+    this.#currentFile = undefined;
+    if (opened !== undefined) this.#closeFile(opened);
   }
 
   /**
    * Opens the file. On failure, closes the other segments to free descriptors and memory, so that a
    * retry can succeed.
    */
-  #openOrRelease(): Opened {
+  #openOrReleaseOthers(): Opened {
     try {
-      return this.#open();
+      return this.#openFile();
     } catch (error) {
       this.#openSegments.releaseAll();
       throw error;

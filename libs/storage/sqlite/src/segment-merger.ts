@@ -37,19 +37,19 @@ export function mergeSegments(
   secrets: MergeSecrets | undefined,
 ): BuiltMerge {
   assert(task.options.formatVersion === 2, 'only format 2 has levels');
-  const duty = new DutyCycle(controlMemory);
+  const dutyCycle = new DutyCycle(controlMemory);
   const openSegments = new OpenSegments(OPEN_SEGMENTS_MAX);
   const sourceOf = (segment: SegmentMetadata): SegmentSource =>
     lazySource(
       () => openSegment(directory, segment, secrets?.inputs.get(segment.file), openSegments),
-      duty,
+      dutyCycle,
     );
   const runs = task.runs.map((run) => run.map(sourceOf));
-  // Value files (segments that hold large values) that are mostly garbage. The merge copies their
-  // live values to a new file.
+  // "Worn" files are value files (segments that hold large values) that are mostly garbage. The
+  // merge copies their live values to a new file.
   const worn = task.worn.map(sourceOf);
   try {
-    const files = new SegmentFiles(task.options, duty, secrets?.output);
+    const files = new SegmentFiles(task.options, dutyCycle, secrets?.output);
     const { properties, next } = mergeRuns(task, { runs, worn }, files);
     return { segments: files.finish(properties), next };
   } finally {
@@ -62,11 +62,11 @@ export function mergeSegments(
  * segments. Also takes a due pause before each block is read. Pausing only on writes would be too
  * rare in a merge that drops most of what it reads.
  */
-function lazySource(open: () => SegmentSource, duty: DutyCycle): SegmentSource {
+function lazySource(open: () => SegmentSource, dutyCycle: DutyCycle): SegmentSource {
   let source: SegmentSource | undefined;
   return {
     block: (number) => {
-      duty.pauseIfDue();
+      dutyCycle.pauseIfDue();
       return (source ??= open()).block(number);
     },
     part: (part) => (source ??= open()).part(part),

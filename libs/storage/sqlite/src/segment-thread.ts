@@ -21,6 +21,7 @@ import type { BuiltMerge, MergeSecrets } from './segment-merger.ts';
 import type { SegmentTask, SegmentTaskResult } from './segment-worker.ts';
 
 const moduleUrl = import.meta.url;
+/** True when running from the TypeScript sources instead of the bundle. */
 const fromSource = moduleUrl.endsWith('.ts');
 
 /** The worker died, or its task failed. The task may be retried. */
@@ -55,7 +56,10 @@ export class SegmentThread {
    */
   readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
-  /** The additional workers, keyed by compaction part number, starting at 1. */
+  /**
+   * The additional workers, keyed by compaction part number, starting at 1. Each is wrapped in
+   * another `SegmentThread`, of which only the queues and the worker are used.
+   */
   readonly #threadsByPart = new Map<number, SegmentThread>();
 
   /**
@@ -67,6 +71,8 @@ export class SegmentThread {
     options: SegmentOptions,
     secret?: Uint8Array,
   ): Promise<readonly BuiltSegment[]> {
+    // The task's field `hurry` is not a flag. It is the shared memory from which the worker reads
+    // the control's state.
     const hurry = this.#buildControl.shared;
     const result = await this.#enqueue({ kind: 'build', memtable, options, secret, hurry });
     if (result.kind === 'built') return result.segments;
@@ -177,6 +183,10 @@ export class SegmentThread {
       ?.shift();
   }
 
+  /**
+   * Posts one task to the worker, which is started if needed. Resolves with the worker's answer,
+   * even if that reports a failure. Rejects if the worker dies first.
+   */
   #runInWorker(task: SegmentTask): Promise<SegmentTaskResult> {
     if (this.#closed) return Promise.reject(new SegmentThreadError('the thread is closed'));
     const worker = (this.#worker ??= this.#startWorker());

@@ -56,7 +56,10 @@ export interface CompactorOptions {
   readonly config: LsmConfig;
   readonly keys: KeyRules;
   readonly label: string;
-  /** Allocates an id for a new segment or value file. */
+  /**
+   * Allocates an id for a new segment or value file. A value file holds large values, to which
+   * segments refer.
+   */
   readonly nextId: () => number;
   /** The live segments. */
   readonly levels: () => Levels;
@@ -209,6 +212,8 @@ export class Compactor {
   async #compact(compaction: Compaction): Promise<void> {
     const { kind, from: sourceLevel, to: targetLevel, upper, lower } = compaction;
     const { watermark, onCompacted } = this.#options;
+    // The compaction may drop history below this revision. The manifest records the revision, so
+    // that older ones are no longer treated as readable.
     const historyFrom = watermark();
     if (kind === 'move') {
       await this.#commitMetadata(upper.map((segment) => ({ ...segment, level: targetLevel })));
@@ -244,6 +249,10 @@ export class Compactor {
     this.#options.onCompacted(readers, readers, edit);
   }
 
+  /**
+   * Retries until the edit is committed. Throws only on a fatal error, or when the compactor is
+   * stopping.
+   */
   async #commit(edit: ManifestEdit): Promise<void> {
     for (;;) {
       try {
@@ -282,6 +291,8 @@ export class Compactor {
    * the others stop early, and all outputs are discarded.
    *
    * `compaction.worn` lists the value files whose live values are copied to new files.
+   * `compaction.isLowest` means that no deeper level has keys of the inputs, so tombstones can be
+   * dropped.
    */
   async #merge(compaction: Compaction, watermark: number): Promise<readonly SegmentReader[]> {
     const { segments, keys, config, label, nextId, mayEncrypt } = this.#options;

@@ -29,19 +29,22 @@ export type Verdict = 'keep' | 'drop' | 'drop changes';
 export class HistoryFilter {
   /** The lower bound of the keys of all changes after the watermark. */
   readonly firstChange: Uint8Array;
+  /** Undefined if the store keeps no history. Only tombstones can then be dropped. */
   readonly #rules: HistoryRules | undefined;
   readonly #watermark: number;
+  /** Whether no lower level has older data. */
   readonly #isLowest: boolean;
   /**
-   * The key length of the "reference version". When the filter reaches a user key's newest version
-   * at or below the watermark, that version becomes the reference. Older versions of the same user
-   * key come next, and are dropped.
+   * The key length of the "reference version": the newest version at or below the watermark of the
+   * user key that is being filtered. Older versions of that user key follow the reference, and are
+   * dropped.
    */
   #referenceKeyLength = 0;
   /**
    * How many leading bytes the current key shares with the key of the reference version. If they
-   * share all but the revision, both are versions of one user key. The number is the minimum of
-   * `shared` since the reference, so the reference's key need not be kept.
+   * share all but the revision, both are versions of one user key. The reference's key need not be
+   * kept to compute this: because keys are sorted, the number is the lowest `shared` that
+   * `classifyEntry` has received since the reference.
    */
   #sharedWithReference = 0;
 

@@ -2,10 +2,13 @@
  * Iterates over one sorted run of a merge, segment by segment, without allocating an object per
  * entry.
  *
- * An entry in a block begins with three varints: the length of the prefix shared with the previous
- * key, the length of the rest of the key (plus `SEPARATED` if the value is a reference to a value
- * file), and the value length plus 1 (0 for a tombstone). A "restart" is an entry that stores its
- * whole key. A block ends with the u32 offsets of its restarts, and their count.
+ * An entry in a block begins with three varints:
+ *   1. The length of the prefix shared with the previous key.
+ *   2. The length of the rest of the key, plus `SEPARATED` if the value is in a value file.
+ *   3. The length of the value plus 1, or 0 for a tombstone.
+ *
+ * The rest of the key and the value follow. A "restart" is an entry that stores its whole key. A
+ * block ends with the u32 offsets of its restarts, and their count.
  *
  * Blocks are used only after their checksum was verified. If the layout is still invalid,
  * SEGMENT_CORRUPT is thrown: every length is checked, keys must ascend, and the restarts and the
@@ -33,6 +36,7 @@ import { KEY_BYTES_MAX } from '../stored.ts';
 export const DUPLICATE = 0;
 /** The code of an exhausted run. */
 export const END = 0x3fff_ffff;
+/** Greater than any shared length, so that `codeOf` never returns `DUPLICATE`. */
 const SHARED_MAX = KEY_BYTES_MAX + 1;
 /** The width of a code's low field, which holds the first differing byte plus 1 (0 to 256). */
 const NEXT_BYTE_BITS = 9;
@@ -121,9 +125,11 @@ export class MergeInput implements PlacedEntry {
     this.#entriesUntilRestart -= 1;
 
     const bytes = this.bytes;
-    // The three lengths are read without a bounds check. In a damaged block these reads may pass
-    // the end of the entries, but they stay within the block's trailer. The check of `end` below
-    // then throws.
+    // Read the three lengths. A one-byte varint is decoded inline. A longer one is read again by
+    // `#readVarint`, which returns its end offset in `#nextEntryAt`.
+    //
+    // The inline reads have no bounds check. In a damaged block they may pass the end of the
+    // entries, but they stay within the block's trailer. The check of `end` below then throws.
     let at = this.#nextEntryAt;
     let shared = bytes[at++] as number;
     if (shared > 0x7f) {
@@ -157,8 +163,8 @@ export class MergeInput implements PlacedEntry {
 
   /**
    * Replaces the previous key in `key` by the new entry's key, and computes `code`. `at` is the
-   * offset of the key's unshared suffix. A restart stores 0 as `shared`, so its real common prefix
-   * with the previous key is found by comparing them.
+   * offset of the key's unshared suffix. A restart stores 0 as `shared`, so the real length of the
+   * shared prefix (`common`) is found by comparing the two keys.
    */
   #setKey(at: number, shared: number, length: number, isRestart: boolean): void {
     const { key, keyLength, bytes } = this;
@@ -201,7 +207,7 @@ export class MergeInput implements PlacedEntry {
 
   /**
    * Checks that the next restart offset in the trailer points at the next entry, and moves past
-   * that offset.
+   * that offset. The offsets end 4 bytes before the end of the block, where their count is stored.
    */
   #verifyRestart(): void {
     if (this.#nextRestartSlotAt === this.bytes.length - 4)
@@ -212,7 +218,10 @@ export class MergeInput implements PlacedEntry {
     this.#entriesUntilRestart = RESTART_INTERVAL;
   }
 
-  /** Opens the next block, which may be in the next segment. Returns false at the end of the run. */
+  /**
+   * Opens the next block, which may be in the next segment. First checks that all restart offsets
+   * of the finished block were used. Returns false at the end of the run.
+   */
   #openNextBlock(): boolean {
     if (this.bytes.length > 0 && this.#nextRestartSlotAt !== this.bytes.length - 4) {
       throw this.#corruptionError('too many restarts');
@@ -252,7 +261,7 @@ export class MergeInput implements PlacedEntry {
     if (segment === undefined || compareBytes(segment.firstKey, target) >= 0) return;
     this.#blockIndex ??= this.#loadBlockIndex(segment);
     const block = this.#blockIndex.blockAtOrAfter(target);
-    // That block has already been opened, so continue from the current entry.
+    // If that block has already been opened, continue from the current entry.
     if (block < this.#nextBlock) return;
     this.#nextBlock = block;
     this.#leaveBlock();

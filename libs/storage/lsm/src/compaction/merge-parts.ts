@@ -38,6 +38,8 @@ export function mergeParts(
     // `stemOf` removes the revision from the key of a version, so the cut falls before all versions
     // of that user key.
     const until = stemOf(firstKey, keys);
+    // The versions of one key may span several segments, and so give the same boundary twice. Skip
+    // the empty part.
     if (from !== undefined && compareBytes(until, from) <= 0) continue;
     parts.push({ from, until });
     from = until;

@@ -8,9 +8,10 @@
  * constant factor.
  *
  * A version is a key's value at one revision. Changes are the records of the change log; below
- * level 0 they have their own segments. `levels.merged` lists the segments that take part in
- * merges: all except those that hold only changes. A run is a series of adjacent segments of one
- * level.
+ * level 0 they have their own segments. For each level, `LevelMetadata.all` lists every segment,
+ * and `LevelMetadata.merged` lists those that take part in merges: all except those that hold only
+ * changes. Large values are kept in separate value files, to which segments refer. A run is a
+ * series of adjacent segments of one level.
  *
  * Invariants
  *   1. A version never moves to a deeper level than an older version of its key. If a key's
@@ -26,7 +27,10 @@ import { isPlain } from './reseal.ts';
 import { referencedBytes, ValueWear } from './value-wear.ts';
 
 export interface PickerState {
-  /** Level 0 from the newest to the oldest, the others in key order. */
+  /**
+   * The segments of each level. Those of level 0 are sorted from newest to oldest, and those of
+   * other levels by key.
+   */
   readonly levels: readonly Segments[];
   readonly valueFiles: Segments;
   /** The oldest revision that can be read in the durable state. */
@@ -34,7 +38,7 @@ export interface PickerState {
   readonly keys: KeyRules;
   /** For each level, the key at which its previous compaction ended. */
   readonly cursors: readonly (Uint8Array | undefined)[];
-  /** Whether to rewrite all unencrypted files, even if no other compaction would touch them. */
+  /** Whether to rewrite all unencrypted ("plain") files, even if no other compaction would touch them. */
   readonly rewritesPlain?: boolean;
 }
 
@@ -53,7 +57,10 @@ export interface Compaction {
   readonly upper: Segments;
   /** The input segments from level `to`. */
   readonly lower: Segments;
-  /** No deeper level has keys of these segments, so tombstones can be dropped. */
+  /**
+   * True if no deeper level has keys of these segments, so that a merge may drop tombstones. False
+   * is always safe.
+   */
   readonly isLowest: boolean;
   /** "Worn" value files: those that are mostly garbage. A merge copies their live values to a new file. */
   readonly worn: Segments;
@@ -65,6 +72,7 @@ export interface Compaction {
   readonly urgency: number;
 }
 
+/** A compaction before `pickCompaction` has added its worn value files. */
 type Choice = Omit<Compaction, 'worn'>;
 
 export type WriteLimit = 'free' | 'slowed' | 'stopped';
@@ -76,8 +84,9 @@ export type WriteLimit = 'free' | 'slowed' | 'stopped';
 const LEVEL_ZERO_SHARE = 0.4;
 /** A level's target size is that of the next level in use, divided by at most this factor. */
 const LEVEL_RATIO_MAX = 5;
-/** The maximum input that one compaction takes from a level, in full-size segments. */
+/** The maximum input that one compaction takes from level 0, in full-size segments. */
 const LEVEL_ZERO_INPUTS_MAX = 64;
+/** The same limit for a deeper level that has exceeded its target size. */
 const LEVEL_INPUTS_MAX = 8;
 /** A level smaller than this many full-size segments is not worth keeping. */
 const SMALL_LEVEL_SEGMENTS = 2;
@@ -109,8 +118,10 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
   if (choice.from !== choice.to || state.rewritesPlain !== true) return { ...choice, worn };
   // A rewrite within one level also treats its unencrypted value files as worn, so that their
   // values are copied to encrypted files.
-  const referred = referencedBytes(inputs);
-  const plain = state.valueFiles.filter((file) => isPlain(file) && referred.has(file.id));
+  const referencedBytesByFile = referencedBytes(inputs);
+  const plain = state.valueFiles.filter(
+    (file) => isPlain(file) && referencedBytesByFile.has(file.id),
+  );
   return { ...choice, worn: [...new Set([...worn, ...plain])] };
 }
 
@@ -120,10 +131,12 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
  * upgrade. While any remain, writes are never stopped.
  */
 export function writeLimit(levelZero: Segments, { levelZeroSegments }: LsmConfig): WriteLimit {
-  const counted = levelZero.filter(hasHistoryMetadata).length;
-  if (counted < SLOWED_AT * levelZeroSegments) return 'free';
-  const hasFormat1Segments = counted < levelZero.length;
-  return counted < STOPPED_AT * levelZeroSegments || hasFormat1Segments ? 'slowed' : 'stopped';
+  const currentFormatCount = levelZero.filter(hasHistoryMetadata).length;
+  if (currentFormatCount < SLOWED_AT * levelZeroSegments) return 'free';
+  const hasFormat1Segments = currentFormatCount < levelZero.length;
+  return currentFormatCount < STOPPED_AT * levelZeroSegments || hasFormat1Segments
+    ? 'slowed'
+    : 'stopped';
 }
 
 /**
@@ -155,24 +168,26 @@ function mostUrgent(compactions: readonly (Choice | undefined)[]): Choice | unde
 function levelZero(levels: LevelMetadata, config: LsmConfig): Choice | undefined {
   const segments = levels.all[0] ?? [];
   if (segments.length === 0) return undefined;
-  const counted = segments.filter(hasHistoryMetadata).length;
+  const currentFormatCount = segments.filter(hasHistoryMetadata).length;
   const deeperBytes = levels.bytesOf(levels.all.slice(1).flat());
   const isLarge = levels.bytesOf(segments) >= LEVEL_ZERO_SHARE * deeperBytes;
-  const urgency = Math.max(counted / config.levelZeroSegments, isLarge ? 1 : 0);
+  const urgency = Math.max(currentFormatCount / config.levelZeroSegments, isLarge ? 1 : 0);
   if (urgency >= 1) return mergeLevelZero(levels, config, urgency);
   // Segments of format 1 are not counted above. If there are any, they are merged down with low
   // urgency.
-  return counted < segments.length ? mergeLevelZero(levels, config, LOW_URGENCY) : undefined;
+  return currentFormatCount < segments.length
+    ? mergeLevelZero(levels, config, LOW_URGENCY)
+    : undefined;
 }
 
 /** Takes the oldest segments of level 0, up to a size limit. Usually all of them fit. */
 function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: number): Choice {
   const segments = levels.all[0] ?? [];
-  const exceedsInputLimit = (taken: number): boolean =>
-    levels.bytesOf(segments.slice(-taken)) > LEVEL_ZERO_INPUTS_MAX * config.segmentBytes;
-  let taken = segments.length;
-  while (taken > 1 && exceedsInputLimit(taken)) taken -= 1;
-  const upper = segments.slice(-taken);
+  const exceedsInputLimit = (takenCount: number): boolean =>
+    levels.bytesOf(segments.slice(-takenCount)) > LEVEL_ZERO_INPUTS_MAX * config.segmentBytes;
+  let takenCount = segments.length;
+  while (takenCount > 1 && exceedsInputLimit(takenCount)) takenCount -= 1;
+  const upper = segments.slice(-takenCount);
   return planMoveOrMerge(
     levels,
     0,
@@ -319,6 +334,8 @@ function pickObsoleteHistory(
   { watermark }: PickerState,
 ): Choice | undefined {
   for (let level = LOWEST_LEVEL; level > 0; level--) {
+    // A segment is wasteful if a rewrite would drop at least `WASTE_SHARE` of it. Tombstones count
+    // only in the lowest level, because elsewhere they may still hide deeper versions.
     const isWasteful = (segment: SegmentMetadata): boolean => {
       const { historyBytes, tombstones, entries } = segment;
       const tombstoneShare = level === LOWEST_LEVEL ? tombstones / entries : 0;
@@ -377,8 +394,8 @@ function pickHiddenByTombstones(
 }
 
 /**
- * Picks segments that keep much garbage alive in value files. Level 0 is skipped, because it is
- * merged soon anyway.
+ * Picks a segment whose rewrite would free more bytes in value files than the segment's own size.
+ * Level 0 is skipped, because it is merged soon anyway.
  */
 function pickWornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefined {
   for (let level = LOWEST_LEVEL; level > 0; level--) {
@@ -399,6 +416,7 @@ function sumOf(segments: Segments, numberOf: (segment: SegmentMetadata) => numbe
   return segments.reduce((sum, segment) => sum + numberOf(segment), 0);
 }
 
+/** The intended size ratio between two neighbouring levels. */
 function levelRatioOf({ levelSizeMultiplier }: LsmConfig): number {
   return Math.min(LEVEL_RATIO_MAX, levelSizeMultiplier);
 }
@@ -408,7 +426,10 @@ function hasHistoryMetadata({ formatVersion }: SegmentMetadata): boolean {
   return formatVersion >= 2;
 }
 
-/** Whether the watermark has passed all history in the segment. */
+/**
+ * Whether the watermark has passed all history in the segment. Always false for format 1, which
+ * lacks the metadata to tell.
+ */
 function isBelowWatermark(
   { formatVersion, newestRevision }: SegmentMetadata,
   watermark: number,

@@ -15,12 +15,16 @@ import { MergeInput } from './merge-input.ts';
 const EMPTY_BYTES = new Uint8Array(0);
 
 export class WornValues {
-  readonly #files = new Map<number, MergeInput>();
+  /**
+   * A cursor for each worn file, by file id. `MergeInput` serves only as a forward cursor here. The
+   * last arguments of its constructor and of `seek` order the inputs of a merge, and do not matter.
+   */
+  readonly #cursors = new Map<number, MergeInput>();
 
   /** `sources` has an open source for each of the files. */
   constructor(files: readonly SegmentMetadata[], sources: readonly SegmentSource[]) {
     for (const [n, file] of files.entries()) {
-      this.#files.set(file.id, new MergeInput([file], [sources[n] as SegmentSource], n));
+      this.#cursors.set(file.id, new MergeInput([file], [sources[n] as SegmentSource], n));
     }
   }
 
@@ -30,17 +34,17 @@ export class WornValues {
    * call to call.
    */
   withInlinedValue(entry: PlacedEntry): PlacedEntry {
-    if (!entry.isSeparated || this.#files.size === 0) return entry;
+    if (!entry.isSeparated || this.#cursors.size === 0) return entry;
     const { key, keyLength } = entry;
     const { file, length } = readReference(entry.bytes, entry.valueAt, entry.valueLength);
-    const values = this.#files.get(file);
-    if (values === undefined) return entry;
-    values.seek(key.subarray(0, keyLength), EMPTY_BYTES);
-    if (!values.isAt(key.subarray(0, keyLength)) || values.valueLength !== length) {
+    const cursor = this.#cursors.get(file);
+    if (cursor === undefined) return entry;
+    cursor.seek(key.subarray(0, keyLength), EMPTY_BYTES);
+    if (!cursor.isAt(key.subarray(0, keyLength)) || cursor.valueLength !== length) {
       const detail = 'is missing a value that a segment refers to';
-      throw new SegmentError('SEGMENT_CORRUPT', values.segment.file, detail);
+      throw new SegmentError('SEGMENT_CORRUPT', cursor.segment.file, detail);
     }
-    const { bytes, valueAt, valueLength } = values;
+    const { bytes, valueAt, valueLength } = cursor;
     return { key, keyLength, bytes, valueAt, valueLength, isSeparated: false };
   }
 }

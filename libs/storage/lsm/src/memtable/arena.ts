@@ -28,12 +28,13 @@ export class Arena {
   readonly words: Int32Array[] = [];
   readonly bytes: Uint8Array[] = [];
   readonly #buffers: SharedArrayBuffer[] = [];
-  #chunk = -1;
+  #currentChunkIndex = -1;
   #nextWord = 0;
   /** Number of words in the current chunk. */
   #chunkWords = 0;
   #usedBytes = 0;
 
+  /** To read the arena of another thread, pass its `chunks`. */
   constructor(chunks: readonly SharedArrayBuffer[] = []) {
     for (const buffer of chunks) this.#addChunk(buffer);
   }
@@ -57,16 +58,16 @@ export class Arena {
     if (this.#nextWord + wordCount > this.#chunkWords) {
       const isFirst = this.#chunkWords === 0 && byteLength <= FIRST_CHUNK_BYTES;
       const chunkBytes = isFirst ? FIRST_CHUNK_BYTES : CHUNK_BYTES;
-      this.#chunk = this.#addChunk(new SharedArrayBuffer(chunkBytes));
+      this.#currentChunkIndex = this.#addChunk(new SharedArrayBuffer(chunkBytes));
       this.#chunkWords = chunkBytes >>> 2;
       this.#nextWord = 0;
     }
-    const address = (this.#chunk << CHUNK_WORDS_LOG2) | this.#nextWord;
+    const address = (this.#currentChunkIndex << CHUNK_WORDS_LOG2) | this.#nextWord;
     this.#nextWord += wordCount;
     return address;
   }
 
-  /** A view of allocated bytes. It stays valid. */
+  /** Returns a view of allocated bytes. The view stays valid, because chunks never move. */
   view(address: number, byteLength: number): Uint8Array {
     const start = (address & WORD_MASK) << 2;
     return (this.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array).subarray(
@@ -75,6 +76,7 @@ export class Arena {
     );
   }
 
+  /** Returns the index of the new chunk. */
   #addChunk(buffer: SharedArrayBuffer): number {
     assert(this.#buffers.length < CHUNKS_MAX, 'memtable arena is full');
     this.#buffers.push(buffer);

@@ -5,7 +5,8 @@
  * Invariants
  *   1. The links of level 0 visit every key once, ascending. Level n+1 visits a subset of level n.
  *   2. Nodes and bytes are never moved or freed. Only links and the value of a node change.
- *   3. After `share()` nothing is written, because another thread may read the same memory.
+ *   3. `share()` seals the memtable against writes, because another thread may read the same
+ *      memory.
  *
  * Each version of a user key is a node of its own. The versions are adjacent, newest first, and
  * share a "filter prefix": the leading bytes that Bloom filters cover.
@@ -57,6 +58,7 @@ const LINKS = 1;
 /** The head is the first allocation in its arena, so only its own cold words precede its address. */
 const HEAD = COLD_WORDS;
 const END = 0;
+/** Stored in a node's `VALUE_LENGTH` field to mark a tombstone. */
 const TOMBSTONE_LENGTH = -1;
 
 /** A sealed memtable in the form in which another thread receives it. */
@@ -73,13 +75,14 @@ export class Memtable implements Layer {
   readonly #measureFilterPrefix: FilterPrefixLength;
   readonly #random = new SeededRandom(0x6d65_6d74);
   readonly #hashIndex = new PrefixIndex();
+  /** All fingers, one after another. Each takes `HEIGHT_MAX` elements: one node for each level. */
   readonly #fingers = new Int32Array(FINGERS * HEIGHT_MAX);
   #height = 1;
   #entries = 0;
   #valueBytesMax = 0;
   #supersededValueBytes = 0;
   #bytes = 0;
-  #shared = false;
+  #isSealed = false;
   /**
    * The search key: the key that is being looked up or inserted. The private methods read it from
    * here, as words or as bytes.
@@ -109,7 +112,7 @@ export class Memtable implements Layer {
     this.#entries = from.entries;
     this.#bytes = from.bytes;
     this.#height = HEIGHT_MAX;
-    this.#shared = true;
+    this.#isSealed = true;
   }
 
   /** Number of keys, including tombstones. */
@@ -134,7 +137,7 @@ export class Memtable implements Layer {
 
   /** Returns the memory for another thread. Later writes here throw. */
   share(): SharedMemtable {
-    this.#shared = true;
+    this.#isSealed = true;
     return {
       nodes: this.#nodes.chunks,
       values: this.#values.chunks,
@@ -145,7 +148,7 @@ export class Memtable implements Layer {
 
   /** Inserts or overwrites an entry. Key and value are copied. */
   put(key: Uint8Array, value: Stored): void {
-    assert(!this.#shared, 'a sealed memtable must not be written');
+    assert(!this.#isSealed, 'a sealed memtable must not be written');
     assert(key.length <= KEY_BYTES_MAX, 'a key must not exceed the maximum length');
     this.#setValue(this.#findOrInsert(key), value);
     if (value !== TOMBSTONE && value.length > this.#valueBytesMax) {
@@ -213,6 +216,7 @@ export class Memtable implements Layer {
     const at = node & WORD_MASK;
     const shape = words[at + SHAPE] as number;
     const keyAt = (at + LINKS + (shape & 0xf)) << 2;
+    // The 0 keeps no bytes of the entry's previous key.
     entry.setKey(0, this.#nodes.bytes[chunk] as Uint8Array, keyAt, shape >>> 4);
     entry.valueLength = words[at + VALUE_LENGTH] as number;
     if (entry.valueLength === TOMBSTONE_LENGTH) return;
@@ -252,10 +256,12 @@ export class Memtable implements Layer {
    */
   #firstAtOrAfter(filterPrefixLen: number): number {
     if (filterPrefixLen === 0) return this.#seekAtOrAfter();
-    const first = this.#firstOfPrefix(this.#hashOf(filterPrefixLen), filterPrefixLen);
+    const first = this.#firstOfPrefix(this.#hashOfSearchPrefix(filterPrefixLen), filterPrefixLen);
     // The hash index leaves out a prefix that has too many collisions. From then on the index is
     // incomplete, and a miss requires a search.
     if (first === END) return this.#hashIndex.isComplete ? END : this.#seekAtOrAfter();
+    // The index finds only the newest version. A search key that sorts after it needs a full
+    // search.
     return this.#compare(first) <= 0 ? first : this.#seekAtOrAfter();
   }
 
@@ -286,7 +292,7 @@ export class Memtable implements Layer {
       'a filter prefix must lie within its key',
     );
     if (filterPrefixLen === 0) return this.#findOrInsertByFinger(key, filterPrefixLen);
-    const hash = this.#hashOf(filterPrefixLen);
+    const hash = this.#hashOfSearchPrefix(filterPrefixLen);
     const first = this.#firstOfPrefix(hash, filterPrefixLen);
     const order = first === END ? 1 : this.#compare(first);
     if (order === 0) return first;
@@ -303,12 +309,12 @@ export class Memtable implements Layer {
   }
 
   #findOrInsertByFinger(key: Uint8Array, filterPrefixLen: number): number {
-    const finger = fingerOf(key);
-    const found = this.#seekByFinger(finger);
+    const fingerOffset = fingerOffsetOf(key);
+    const found = this.#seekByFinger(fingerOffset);
     if (found !== END && this.#compare(found) === 0) return found;
     const height = this.#randomHeight();
     const node = this.#createNode(key, filterPrefixLen, height);
-    this.#linkAtFinger(node, height, finger);
+    this.#linkAtFinger(node, height, fingerOffset);
     return node;
   }
 
@@ -321,15 +327,18 @@ export class Memtable implements Layer {
     );
     const height = this.#randomHeight();
     const node = this.#createNode(key, filterPrefixLen, height);
+    // If `successor` has no `OLDEST` link, it counts as the oldest version itself.
     this.#setWord(node, OLDEST, this.#word(successor, OLDEST) || successor);
+    // A tombstone has the length -1, and counts as 0.
     this.#supersededValueBytes += Math.max(0, this.#word(successor, VALUE_LENGTH));
+    // On levels 0 and 1, the predecessor is found by walking back. A taller node needs a search.
     if (height <= 2) {
       this.#linkOnLevel0(node, before, successor);
       if (height === 2) this.#linkOnLevel1(node, before);
     } else {
-      const finger = fingerOf(key);
-      this.#searchFromTop(this.#fingers, finger);
-      this.#linkAtFinger(node, height, finger);
+      const fingerOffset = fingerOffsetOf(key);
+      this.#searchFromTop(this.#fingers, fingerOffset);
+      this.#linkAtFinger(node, height, fingerOffset);
     }
     return node;
   }
@@ -361,11 +370,15 @@ export class Memtable implements Layer {
     return node;
   }
 
-  /** Links `node` after the predecessors that the finger holds, and moves the finger to `node`. */
-  #linkAtFinger(node: number, height: number, finger: number): void {
+  /**
+   * Links `node`, which must hold the search key, on each of its levels, and moves the finger to
+   * `node`. The finger may lag behind, so each level first advances from the finger's node to the
+   * real predecessor.
+   */
+  #linkAtFinger(node: number, height: number, fingerOffset: number): void {
     if (height > this.#height) this.#height = height;
     for (let level = 0; level < height; level++) {
-      let before = this.#fingers[finger + level] as number;
+      let before = this.#fingers[fingerOffset + level] as number;
       let successor = this.#nextOnLevel(before, level);
       while (successor !== END && this.#compare(successor) > 0) {
         before = successor;
@@ -377,7 +390,7 @@ export class Memtable implements Layer {
         this.#setWord(node, LINKS + level, successor);
         this.#setWord(before, LINKS + level, node);
       }
-      this.#fingers[finger + level] = node;
+      this.#fingers[fingerOffset + level] = node;
     }
   }
 
@@ -411,15 +424,15 @@ export class Memtable implements Layer {
    * finger is left unchanged. Its higher levels may then lag behind, which `#linkAtFinger`
    * corrects. Otherwise a full search records the key's predecessor on each level in the finger.
    */
-  #seekByFinger(finger: number): number {
-    const before = this.#fingers[finger] as number;
+  #seekByFinger(fingerOffset: number): number {
+    const before = this.#fingers[fingerOffset] as number;
     const order = before === HEAD ? 1 : this.#compare(before);
     if (order === 0) return before;
     if (order > 0) {
       const successor = this.#nextOnLevel(before, 0);
       if (successor === END || this.#compare(successor) <= 0) return successor;
     }
-    return this.#searchFromTop(this.#fingers, finger);
+    return this.#searchFromTop(this.#fingers, fingerOffset);
   }
 
   #seekAtOrAfter(): number {
@@ -500,7 +513,7 @@ export class Memtable implements Layer {
   }
 
   /** Hash of the first `length` bytes of the search key. All its bits depend on all these bytes. */
-  #hashOf(length: number): number {
+  #hashOfSearchPrefix(length: number): number {
     const search = this.#searchWords;
     let hash = length;
     for (let word = 0; word < length >>> 2; word++) {
@@ -562,6 +575,6 @@ export class Memtable implements Layer {
 }
 
 /** The offset in `#fingers` of the finger for a key. A finger holds one node for each level. */
-function fingerOf(key: Uint8Array): number {
+function fingerOffsetOf(key: Uint8Array): number {
   return ((key[0] ?? 0) % FINGERS) * HEIGHT_MAX;
 }

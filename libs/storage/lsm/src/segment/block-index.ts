@@ -99,6 +99,7 @@ export class BlockIndex {
     return compareSlice(this.#bytes, at, this.#lengthOfKeyAt(at), key);
   }
 
+  /** Reads the u16 length that precedes the key. */
   #lengthOfKeyAt(at: number): number {
     return ((this.#bytes[at - 2] as number) << 8) | (this.#bytes[at - 1] as number);
   }

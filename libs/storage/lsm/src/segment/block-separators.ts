@@ -24,6 +24,8 @@ export class BlockSeparators {
     this.#ends = new Uint32Array(index.blocks);
     for (let block = 1; block < index.blocks; block++) {
       const first = index.firstKey(block);
+      // The separator is the block's first key, up to and including the first byte that differs
+      // from the previous block's last key.
       const length = sharedLength(index.lastKey(block - 1), first) + 1;
       writer.raw(first.subarray(this.#prefixLength, length));
       this.#ends[block] = writer.length;

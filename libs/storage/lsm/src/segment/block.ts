@@ -41,8 +41,11 @@ interface Shortcut {
 
 export class Block {
   readonly bytes: Uint8Array;
-  /** The offset at which the entries end and the list of restart offsets begins. */
-  readonly #restartsAt: number;
+  /**
+   * The offset at which the entries end and the list of restart offsets begins. A search that finds
+   * no entry returns this offset.
+   */
+  readonly #entriesEnd: number;
   readonly #restartCount: number;
   /** Cached long skips, keyed by their start offset. */
   #shortcuts: Map<number, Shortcut> | undefined;
@@ -55,14 +58,17 @@ export class Block {
   #suffixLength = 0;
   #valueLength = 0;
   #isSeparated = false;
+  /** The offset at which the decoded entry ends, and the next one begins. */
   #nextOffset = 0;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
+    // A block ends with a u32 offset for each restart, of which there is at least one, and then
+    // their u32 count.
     if (bytes.length < 8) throw new DecodeError('block too short');
     this.#restartCount = u32At(bytes, bytes.length - 4);
-    this.#restartsAt = bytes.length - 4 - 4 * this.#restartCount;
-    if (this.#restartCount === 0 || this.#restartsAt <= 0) throw new DecodeError('block restarts');
+    this.#entriesEnd = bytes.length - 4 - 4 * this.#restartCount;
+    if (this.#restartCount === 0 || this.#entriesEnd <= 0) throw new DecodeError('block restarts');
   }
 
   /**
@@ -71,7 +77,7 @@ export class Block {
    */
   find(key: Uint8Array): Placed | undefined {
     const at = this.#seek(key);
-    if (at === this.#restartsAt || !this.#decodedKeyEquals(key)) return undefined;
+    if (at === this.#entriesEnd || !this.#decodedKeyEquals(key)) return undefined;
     return this.#decodedValue();
   }
 
@@ -81,13 +87,16 @@ export class Block {
    */
   first(from: Uint8Array, prefixLength: number, entry: CursorEntry): CursorEntry | undefined {
     const isFound =
-      this.#seek(from) !== this.#restartsAt && this.#decodedKeyStartsWith(from, prefixLength);
+      this.#seek(from) !== this.#entriesEnd && this.#decodedKeyStartsWith(from, prefixLength);
     return isFound ? this.#fillFoundEntry(from, entry) : undefined;
   }
 
-  /** The cursor writes each of its entries into `entry`. */
+  /**
+   * Returns a cursor that starts at the first entry at or after `from`. The cursor writes each of
+   * its entries into `entry`.
+   */
   ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
-    if (this.#seek(from) === this.#restartsAt)
+    if (this.#seek(from) === this.#entriesEnd)
       return new BlockCursor(this, entry, NO_ENTRY, /* reverse */ false);
     return new BlockCursor(
       this,
@@ -97,14 +106,18 @@ export class Block {
     );
   }
 
+  /**
+   * Returns a cursor that moves backwards from the last entry below `before`, or from the block's
+   * last entry if `before` is undefined.
+   */
   descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
-    const end = before === undefined ? this.#restartsAt : this.#seek(before);
+    const end = before === undefined ? this.#entriesEnd : this.#seek(before);
     return new BlockCursor(this, entry, this.stepBack(end, entry), /* reverse */ true);
   }
 
   /**
    * Loads the next entry into `entry`. `end` is the offset at which the current entry ends. Returns
-   * the new entry's end offset, or `NO_ENTRY`. If the given prefix length is positive, keys that share
+   * the new entry's end offset, or `NO_ENTRY`. If `skipPrefixLength` is positive, keys that share
    * that many leading bytes with the current key are skipped.
    */
   step(end: number, entry: CursorEntry, skipPrefixLength: number): number {
@@ -114,7 +127,7 @@ export class Block {
     const offset = this.#skipPrefix(start, entry.key, skipPrefixLength);
     if (offset - start >= SHORTCUT_BYTES_MIN)
       this.#cacheShortcut(end, { sharing: skipPrefixLength, to: offset });
-    if (offset === this.#restartsAt) return NO_ENTRY;
+    if (offset === this.#entriesEnd) return NO_ENTRY;
     this.#fillEntry(entry);
     return this.#nextOffset;
   }
@@ -150,7 +163,7 @@ export class Block {
    */
   #skipPrefix(start: number, key: Uint8Array, length: number): number {
     let offset = start;
-    for (let skipped = 0; offset !== this.#restartsAt; skipped++) {
+    for (let skipped = 0; offset !== this.#entriesEnd; skipped++) {
       if (skipped === LINEAR_SKIPS_MAX) offset = this.#lastRestartWithPrefix(offset, key, length);
       this.#decode(offset);
       if (length === 0 || !this.#decodedKeyStartsWith(key, length)) break;
@@ -214,7 +227,7 @@ export class Block {
     // shares fewer bytes with "abc", such as "ad", must be above the key. An entry that shares
     // more, such as "abcx", must still be below the key.
     let matched = 0;
-    while (offset < this.#restartsAt) {
+    while (offset < this.#entriesEnd) {
       this.#decode(offset);
       if (this.#sharedLength < matched) return offset;
       if (this.#sharedLength === matched) {
@@ -239,7 +252,7 @@ export class Block {
       }
       offset = this.#nextOffset;
     }
-    return this.#restartsAt;
+    return this.#entriesEnd;
   }
 
   /** Whether the entry that `#seek(key)` has found has exactly this key. */
@@ -285,6 +298,8 @@ export class Block {
    * taken from `key`, which has it too.
    */
   #fillFoundEntry(key: Uint8Array, entry: CursorEntry): CursorEntry {
+    // The arguments of `setKey` are the number of leading bytes to keep, then the source, offset
+    // and length of the bytes to append.
     entry.setKey(0, key, 0, Math.min(this.#sharedLength, key.length));
     this.#fillEntry(entry);
     return entry;
@@ -326,14 +341,14 @@ export class Block {
     this.#valueLength = this.#readVarint() - 1;
     this.#suffixAt = this.#nextOffset;
     this.#nextOffset += this.#suffixLength + Math.max(0, this.#valueLength);
-    if (this.#nextOffset > this.#restartsAt) throw new DecodeError('block entry');
+    if (this.#nextOffset > this.#entriesEnd) throw new DecodeError('block entry');
   }
 
   /** Reads the varint at `#nextOffset`, and advances that offset. */
   #readVarint(): number {
     let value = 0;
     for (let shift = 0; shift < 35; shift += 7) {
-      if (this.#nextOffset >= this.#restartsAt) throw new DecodeError('block varint');
+      if (this.#nextOffset >= this.#entriesEnd) throw new DecodeError('block varint');
       const byte = this.bytes[this.#nextOffset++] as number;
       value = (value | ((byte & 0x7f) << shift)) >>> 0;
       if (byte < 0x80) return value;
@@ -342,8 +357,8 @@ export class Block {
   }
 
   #restartOffset(index: number): number {
-    const offset = u32At(this.bytes, this.#restartsAt + 4 * index);
-    if (offset >= this.#restartsAt) throw new DecodeError('block restart');
+    const offset = u32At(this.bytes, this.#entriesEnd + 4 * index);
+    if (offset >= this.#entriesEnd) throw new DecodeError('block restart');
     return offset;
   }
 }

@@ -20,28 +20,30 @@ export interface PrefixHash {
 }
 
 export function hashPrefix(key: Uint8Array, prefixLength: number): PrefixHash {
+  // `| 1` makes the step odd, and thus never 0.
   return { start: xxh32(key, SEED, prefixLength), step: xxh32(key, STEP_SEED, prefixLength) | 1 };
 }
 
 export class BloomFilterBuilder {
+  /** Two slots for each prefix: `start`, then `step`. */
   #hashes = new Uint32Array(1024);
-  #count = 0;
+  #usedSlots = 0;
 
   add(hash: PrefixHash): void {
-    if (this.#count === this.#hashes.length) {
+    if (this.#usedSlots === this.#hashes.length) {
       const grown = new Uint32Array(this.#hashes.length * 2);
       grown.set(this.#hashes);
       this.#hashes = grown;
     }
-    this.#hashes[this.#count++] = hash.start;
-    this.#hashes[this.#count++] = hash.step;
+    this.#hashes[this.#usedSlots++] = hash.start;
+    this.#hashes[this.#usedSlots++] = hash.step;
   }
 
   finish(): Uint8Array {
-    const prefixes = this.#count / 2;
+    const prefixes = this.#usedSlots / 2;
     const bits = Math.max(64, prefixes * BITS_PER_PREFIX);
     const array = new Uint8Array(Math.ceil(bits / 8));
-    for (let i = 0; i < this.#count; i += 2) {
+    for (let i = 0; i < this.#usedSlots; i += 2) {
       let hash = this.#hashes[i] as number;
       const step = this.#hashes[i + 1] as number;
       for (let probe = 0; probe < PROBES; probe++) {

@@ -39,8 +39,8 @@ export class HeldSnapshot {
    * The result is shorter than `length` only at the end of the file. The caller owns it. Rejects
    * with `SegmentError`.
    */
-  async read(file: number, offset: number, length: number): Promise<Uint8Array> {
-    const segment = this.#state.segments[file];
+  async read(fileIndex: number, offset: number, length: number): Promise<Uint8Array> {
+    const segment = this.#state.segments[fileIndex];
     assert(
       segment !== undefined && !this.#isReleased,
       'the snapshot must still be held, and must have the requested file',

@@ -8,7 +8,7 @@ import type { SegmentReader } from '../segment/segment-reader.ts';
 import type { Levels } from './levels.ts';
 
 export class SegmentHolds {
-  readonly #held = new Map<Levels, number>();
+  readonly #holdCounts = new Map<Levels, number>();
   readonly #retired = new Set<SegmentReader>();
   readonly #free: (segments: readonly SegmentReader[]) => void;
 
@@ -18,17 +18,17 @@ export class SegmentHolds {
   }
 
   hold(levels: Levels): void {
-    this.#held.set(levels, (this.#held.get(levels) ?? 0) + 1);
+    this.#holdCounts.set(levels, (this.#holdCounts.get(levels) ?? 0) + 1);
   }
 
   release(levels: Levels): void {
-    const count = this.#held.get(levels);
+    const count = this.#holdCounts.get(levels);
     assert(count !== undefined, 'levels are released more often than held');
     if (count > 1) {
-      this.#held.set(levels, count - 1);
+      this.#holdCounts.set(levels, count - 1);
       return;
     }
-    this.#held.delete(levels);
+    this.#holdCounts.delete(levels);
     if (this.#retired.size > 0) this.#sweep();
   }
 
@@ -44,7 +44,7 @@ export class SegmentHolds {
   }
 
   #sweep(): void {
-    const needed = new Set([...this.#held.keys()].flatMap((levels) => [...levels.all()]));
+    const needed = new Set([...this.#holdCounts.keys()].flatMap((levels) => [...levels.all()]));
     const free = [...this.#retired].filter((segment) => !needed.has(segment));
     for (const segment of free) this.#retired.delete(segment);
     if (free.length > 0) this.#free(free);
