@@ -198,7 +198,7 @@ export function anyFreePorts(count: number): Promise<readonly number[]> {
  * free one for its metrics. Throws `CommandError` when one is in use.
  */
 export async function laterGatewayPorts(
-  number,
+  number: number,
   plan: PortPlan,
   requirements: Pick<
     PortRequirements,
@@ -240,7 +240,7 @@ export async function laterGatewayPorts(
  * successor takes over the removed node's ports and position in the list. Only the successor's link
  * port stays the same, because the other nodes already know that port.
  */
-export function withoutNode(plan: PortPlan, number, successor?: number): PortPlan {
+export function withoutNode(plan: PortPlan, number: number, successor?: number): PortPlan {
   const successorPorts = plan.gateways.find((each) => each.number === successor);
   const gateways = plan.gateways.flatMap((each) => {
     if (each.number !== number) return each === successorPorts ? [] : each;
