@@ -125,18 +125,18 @@ test('a primary that comes back without its data is replaced', () => {
 });
 
 longTest().each([
-  ['a promise counts from its answer', '{ ...began, lastsMs }', '{ ...this.#now(), lastsMs }'],
+  ['a promise counts from its answer', '{ ...roundStart, lastsMs }', '{ ...this.#now(), lastsMs }'],
   [
     'only the wall clock is checked',
-    'isWithin(this.#clock.monotonicMs() - since.monotonicMs) &&',
+    'isWithin(this.#clock.monotonicMs() - lease.monotonicMs) &&',
     '',
   ],
-  ['only the monotonic clock is checked', 'isWithin(this.#clock.wallMs() - since.wallMs)', 'true'],
+  ['only the monotonic clock is checked', 'isWithin(this.#clock.wallMs() - lease.wallMs)', 'true'],
   ['the wait is too short', '< waitMs', '< waitMs / 2'],
   [
     'a gateway trusts its own times',
-    'Math.min(this.#times.promiseMs, state.times?.promiseMs ?? 0)',
-    'this.#times.promiseMs',
+    'Math.min(this.#configuredTimes.promiseMs, state.times?.promiseMs ?? 0)',
+    'this.#configuredTimes.promiseMs',
   ],
   [
     'the wait runs on the wall clock',
@@ -147,10 +147,10 @@ longTest().each([
   ['a lock promises before it is confirmed', 'isConfirmed &&\n', '\n'],
   [
     'a promoted standby does not wait',
-    "region.role === 'primary' && hasYielded(region, peer)",
+    "region.role === 'primary' && hasPeerYielded(region, peer)",
     "region.role === 'primary'",
   ],
-  ['a lock is confirmed before the standby has it', 'if (isCopied === true)', ''],
+  ['a lock is confirmed before the standby has it', 'if (isBindingAgreed === true)', ''],
 ])(
   'the simulation catches it if %s',
   async (_title, find, replacement) => {
