@@ -73,6 +73,7 @@ export interface MemberStatus {
 
 export interface StatusAnswer {
   readonly cluster_id: string | null;
+  readonly feature_level?: number;
   readonly groups: readonly {
     readonly term: number | null;
     readonly leader: string | null;

@@ -118,7 +118,7 @@ test.each(EACH_LAYOUT)(
     await eventually(
       'the upgrade is complete',
       async () => {
-        const status = (await cluster.status()) as { feature_level?: number };
+        const status = await cluster.status();
         return (status.feature_level ?? 0) >= 9;
       },
       STEP_MS,

@@ -59,7 +59,7 @@ test('from 66b2b92, under its own supervisor: nothing is lost or applied twice',
 
   expect(await upgradeUnderLoad(cluster)).toEqual(['nats-1']);
   const isRaised = async (): Promise<boolean> =>
-    ((await cluster.status()) as { feature_level?: number }).feature_level === FEATURE_LEVEL;
+    (await cluster.status()).feature_level === FEATURE_LEVEL;
   await eventually('the level rises', isRaised, 120_000);
   expect((await fetch(`${cluster.http[0]}/api/v1/keys`)).status).toBe(200);
 });
