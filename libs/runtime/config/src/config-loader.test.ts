@@ -408,6 +408,12 @@ test.each<[string, Inputs, RegExp]>([
     { files: { 'kvstore.yaml': 'host: a\ncors_origins: *\n' } },
     /at line 2, column 15 \(write "\*" in quotes\)$/,
   ],
+  ['an alias', { files: { 'kvstore.yaml': 'host: &a b\ncluster: *a' } }, /\*a is a YAML alias/],
+  [
+    'a wildcard without quotes',
+    { files: { 'kvstore.yaml': 'cors_origins: *.example.com' } },
+    /\*\.example\.com .* in quotes/,
+  ],
   ['broken YAML', { files: { 'kvstore.yaml': 'a: [1' } }, /kvstore\.yaml: /],
   [
     'a duplicated key',

@@ -17,7 +17,7 @@ export async function yamlLeaves(
   sections: ReadonlySet<string | undefined>,
 ): Promise<readonly (readonly [string, unknown])[]> {
   // Imported lazily, because most nodes have no file, and the parser costs start time.
-  const { parseDocument } = await import('yaml');
+  const { parseDocument, visit } = await import('yaml');
   // Normalize line endings, because the parser does not recognize a lone carriage return as one.
   const document = parseDocument(text.replaceAll(/\r\n?/g, '\n'));
   const fault = document.errors[0];
@@ -32,6 +32,13 @@ export async function yamlLeaves(
     const hint = fault.code === 'BAD_ALIAS' ? ' (write "*" in quotes)' : invisibleHint(text);
     throw refused(`${path}: ${message}${hint}`);
   }
+  visit(document, {
+    Alias(_key, { source }) {
+      throw refused(
+        `${path}: *${source} is a YAML alias, which is not supported: write the value out, or put the text in quotes`,
+      );
+    },
+  });
   const root: unknown = document.toJS({ maxAliasCount: 0 });
   if (root === null || root === undefined) return [];
   if (!isMapping(root)) throw refused(`${path} must be a mapping of options`);
