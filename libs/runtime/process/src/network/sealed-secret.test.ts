@@ -19,7 +19,8 @@ test('a modified or truncated secret is not opened, and an invalid key is refuse
     expect(receiver.open(changed.toString('base64'))).toBeUndefined();
   }
   expect(receiver.open(sealed.subarray(0, 50).toString('base64'))).toBeUndefined();
-  for (const text of ['', 'no key', Buffer.alloc(44).toString('base64')]) {
+  const zeroKey = Buffer.from(receiver.publicKey, 'base64').fill(0, 12).toString('base64');
+  for (const text of ['', 'no key', zeroKey, Buffer.alloc(44).toString('base64')]) {
     expect(receiver.open(text)).toBeUndefined();
     expect(sealSecret(text, secret)).toBeUndefined();
   }

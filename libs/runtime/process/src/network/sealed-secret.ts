@@ -76,7 +76,9 @@ function spkiOf(key: KeyObject): Buffer {
 function publicKeyOf(spki: Buffer): KeyObject | undefined {
   try {
     const key = createPublicKey({ key: spki, type: 'spki', format: 'der' });
-    return key.asymmetricKeyType === 'x25519' ? key : undefined;
+    // A trial exchange throws for a key of another type, and for an unusable one such as all zeros.
+    diffieHellman({ privateKey: generateKeyPairSync('x25519').privateKey, publicKey: key });
+    return key;
   } catch {
     return undefined;
   }
