@@ -30,7 +30,7 @@ import { hotKeyRoutes } from './http/keys/hot-key-routes.ts';
 import { KeyRoutes } from './http/keys/key-routes.ts';
 import { refuseSocket } from './http/watch/refused-socket.ts';
 import { WatchSocket } from './http/watch/watch-socket.ts';
-import { originOfSocket } from './http/websocket/socket-credentials.ts';
+import { identityOfSocket } from './http/websocket/socket-credentials.ts';
 import { type SocketHandlerFactory, WebSockets } from './http/websocket/web-sockets.ts';
 import type { Acceptors, PortNumbers, ServingThreads } from './threads/ports.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
@@ -271,7 +271,7 @@ function serveWebSockets(http: HttpApp, service: Service, log: KvLogger): WebSoc
       sockets.upgrade(request, socket, head, factoryAfterStoreCheck()).catch(onError);
     });
   serve('/api/v1/watch', async (request) => {
-    const caller = await service.calls.authenticateWatcher(originOfSocket(request).credentials);
+    const caller = await service.calls.authenticateWatcher(identityOfSocket(request).credentials);
     return (socket) => {
       if (caller.kind === 'caller') return new WatchSocket(socket, service);
       service.audit?.recordRefusal('websocket', 'Connect', socket.sender, caller);

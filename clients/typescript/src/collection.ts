@@ -85,8 +85,8 @@ export class Collection<Schema extends StandardSchema> {
     const pendingCheck = this.#schema.checkWrite(fullKey, value, callOptions.contentType);
     // `checkWrite` returns a promise only if the schema validates asynchronously.
     if (pendingCheck === undefined) return this.#kv.put(fullKey, value, callOptions);
-    const withSchemaCheck = pendingCheck.then(() => value);
-    return this.#putLater(fullKey, withSchemaCheck, callOptions);
+    const checkedValue = pendingCheck.then(() => value);
+    return this.#putLater(fullKey, checkedValue, callOptions);
   }
 
   /** Like `KvClient.patch`, but reads the key first, and refuses a result that does not fit the schema. */
@@ -98,8 +98,8 @@ export class Collection<Schema extends StandardSchema> {
     checkObject(options, 'options');
     const fullKey = this.#fullKeyOf(key);
     const check = (result: unknown) => this.#schema.checkWrite(fullKey, result);
-    const withSchemaCheck = { ...options, [CHECK_RESULT]: check };
-    return this.#kv.patch(fullKey, patch, withSchemaCheck);
+    const optionsWithCheck = { ...options, [CHECK_RESULT]: check };
+    return this.#kv.patch(fullKey, patch, optionsWithCheck);
   }
 
   async delete(key: string, options?: DeleteOptions): Promise<boolean> {
@@ -194,11 +194,16 @@ export class Collection<Schema extends StandardSchema> {
 
   async #toTypedEvent(event: WatchEvent): Promise<WatchEvent<OutputOf<Schema>>> {
     const key = event.key.slice(this.#prefix.length);
-    const withSchemaCheck = (entry: Entry) =>
+    const toTypedOrUnreadable = (entry: Entry) =>
       this.#toTypedEntry(entry).catch((thrown: unknown) => entry.unreadable(key, thrown));
-    const previousField = event.previous && { previous: await withSchemaCheck(event.previous) };
+    const previousField = event.previous && { previous: await toTypedOrUnreadable(event.previous) };
     if (event.type !== 'put') return { ...event, key, ...previousField };
-    return putEvent(await withSchemaCheck(event.entry), event.revision, previousField, event.order);
+    return putEvent(
+      await toTypedOrUnreadable(event.entry),
+      event.revision,
+      previousField,
+      event.order,
+    );
   }
 
   #fullKeyOf(key: string): string {

@@ -12,6 +12,8 @@ export const VALUE_HELP =
   'A value is text, - for standard input, @FILE for the bytes of a file, or @@TEXT for a text that begins with @.';
 
 const TOO_LARGE_SUFFIX = `is larger than ${Limits.valueBytesMax} bytes`;
+/** The member of an API request that holds a JSON value to store. */
+const STORED_VALUE_MEMBER = 'json';
 
 /** `what` names the value in the error if it is too large. */
 export async function readValue(word: string, what = 'the value'): Promise<string | Uint8Array> {
@@ -49,9 +51,10 @@ async function readWhole(
  * byte-order mark.
  */
 export async function readObject(word: string, what: string): Promise<object> {
-  // `refusesLoss` rejects duplicate member names, and numbers that parsing would round.
+  // Numbers inside a value to store keep all their digits, however large. Elsewhere, a number that
+  // parsing would round is rejected. Duplicate member names are rejected everywhere.
   const source = validatedJson(await readValue(word, what), what, { refusesLoss: true });
-  if (source.startsWith('{')) return parseExactJson(source, 'json') as object;
+  if (source.startsWith('{')) return parseExactJson(source, STORED_VALUE_MEMBER) as object;
   throw new UsageError(`${what} must be a JSON object: {…}`);
 }
 

@@ -23,7 +23,7 @@ import {
 } from '@kvstore/service';
 import { readMessage, timeoutOf } from '../grpc/grpc-call.ts';
 import { holdUntilSent } from '../grpc/hold-until-sent.ts';
-import { originOfCall } from '../tls/client-certificate.ts';
+import { identityOfCall } from '../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from './exchange.ts';
 import type { EtcdRoutes } from './routes.ts';
 import { rpcAttributes } from '../span-attributes.ts';
@@ -70,9 +70,9 @@ abstract class GrpcExchange<Call extends UnaryCall | StreamCall> {
     this.call = call;
     this.arrivedMs = call.arrivedMs;
     this.socket = call.socket;
-    const origin = originOfCall(call);
-    this.credentials = origin.credentials;
-    this.forwardedFor = origin.forwardedFor;
+    const identity = identityOfCall(call);
+    this.credentials = identity.credentials;
+    this.forwardedFor = identity.forwardedFor;
   }
 
   get requestId(): string {

@@ -26,7 +26,7 @@ import {
   TRACE_RESPONSE,
 } from '@kvstore/service';
 import { isBackedUp, writeParts } from '../http/node-response.ts';
-import { originOfRequest } from '../tls/client-certificate.ts';
+import { identityOfRequest } from '../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from './exchange.ts';
 import { httpAttributes } from '../span-attributes.ts';
 
@@ -64,9 +64,9 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     this.requestId = requestIdOf(this.field(REQUEST_ID_HEADER));
     this.socket = request.socket;
     this.target = request.url;
-    const origin = originOfRequest(request);
-    this.credentials = origin.credentials;
-    this.forwardedFor = origin.forwardedFor;
+    const identity = identityOfRequest(request);
+    this.credentials = identity.credentials;
+    this.forwardedFor = identity.forwardedFor;
     response.setHeader(REQUEST_ID_HEADER, this.requestId);
     response.on('drain', () => this.onDrain?.()).on('close', () => this.onEnd?.());
   }

@@ -13,7 +13,7 @@ import {
   type TraceableCall,
 } from '@kvstore/service';
 import { DecodeError } from '@kvstore/std';
-import { originOfCall } from '../tls/client-certificate.ts';
+import { identityOfCall } from '../tls/client-certificate.ts';
 import { grpcFailure } from './grpc-failure.ts';
 import { holdUntilSent } from './hold-until-sent.ts';
 import { rpcAttributes } from '../span-attributes.ts';
@@ -39,9 +39,9 @@ export class GrpcCall implements TraceableCall {
     this.#call = call;
     this.arrivedMs = call.arrivedMs;
     this.socket = call.socket;
-    const origin = originOfCall(call);
-    this.credentials = origin.credentials;
-    this.forwardedFor = origin.forwardedFor;
+    const identity = identityOfCall(call);
+    this.credentials = identity.credentials;
+    this.forwardedFor = identity.forwardedFor;
     this.timeoutMs = timeoutOf(call);
   }
 

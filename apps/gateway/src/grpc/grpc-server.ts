@@ -14,7 +14,7 @@ import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Service, STORE_ID_HEADER } from '@kvstore/service';
 import type { TlsListener } from '@kvstore/tls';
 import type { TrustedProxies } from '../proxy/trusted-proxies.ts';
-import { originOfCall } from '../tls/client-certificate.ts';
+import { identityOfCall } from '../tls/client-certificate.ts';
 import { GrpcCall } from './grpc-call.ts';
 import { unaryMethod } from './methods.ts';
 import { watchMethod } from './watch-method.ts';
@@ -126,8 +126,8 @@ export class GrpcServer {
    * Reflection skips that wait, which is harmless because the API's definition is public.
    */
   #credentialsRefusalOf(metadata: Metadata, socket: Duplex): Status | undefined {
-    const origin = originOfCall({ metadata, socket });
-    const caller = this.#service.calls.authenticate(origin.credentials);
+    const identity = identityOfCall({ metadata, socket });
+    const caller = this.#service.calls.authenticate(identity.credentials);
     // If the check fails, the method reports the error.
     if (caller instanceof Promise) return void caller.catch(() => undefined);
     if (caller.kind === 'caller') return undefined;
@@ -137,7 +137,7 @@ export class GrpcServer {
     this.#service.audit?.recordRefusal(
       'grpc',
       'POST',
-      { ...origin, requestId, socket, target },
+      { ...identity, requestId, socket, target },
       caller,
     );
     return grpcFailure(caller, requestId);

@@ -16,14 +16,14 @@ import {
   type WatchOutput,
 } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
-import { originOfCall } from '../tls/client-certificate.ts';
+import { identityOfCall } from '../tls/client-certificate.ts';
 import { grpcFailure } from './grpc-failure.ts';
 
 const { request: requestSchema, reply } = streamOf('Watch');
 
 export function watchMethod({ calls, watches }: Service): StreamHandler {
   const begin = async (message: Buffer, call: StreamCall, output: StreamOutput): Promise<void> => {
-    const sender = { ...originOfCall(call), requestId: output.requestId, socket: call.socket };
+    const sender = { ...identityOfCall(call), requestId: output.requestId, socket: call.socket };
     const caller = await calls.authenticateWatcher(sender.credentials);
     if (call.isEnded) return;
     // `caller` is not passed on, because `watches.watch` checks the credentials again, and reports

@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { isOutage, type Service } from '@kvstore/service';
 import { wantsPage } from './accept.ts';
-import { originOfRequest } from '../tls/client-certificate.ts';
+import { identityOfRequest } from '../tls/client-certificate.ts';
 import { PAGE_FILES } from './pages/page-files.ts';
 
 /**
@@ -45,8 +45,8 @@ export async function refusalBeforeRoute(
   requestId: string,
 ): Promise<Failure | undefined> {
   if (isPublic(request)) return undefined;
-  const origin = originOfRequest(request);
-  const caller = await calls.authenticate(origin.credentials);
+  const identity = identityOfRequest(request);
+  const caller = await calls.authenticate(identity.credentials);
   // An authenticated caller may proceed, because each route's operation checks the permissions. The
   // exception is `/readyz?verbose`, which lists the members without running an operation. (Plain
   // `/readyz` is public, and was let through above.) For that request, `refusalOfStatus` below
@@ -59,7 +59,13 @@ export async function refusalBeforeRoute(
   if (route === EVENT_STREAM_ROUTE && isOutage(refusal)) return undefined;
   const { method = '', url: target, socket } = request;
   const protocol = route === '/graphql' ? 'graphql' : 'rest';
-  audit?.recordRefusal(protocol, method, { ...origin, requestId, socket, target }, refusal, caller);
+  audit?.recordRefusal(
+    protocol,
+    method,
+    { ...identity, requestId, socket, target },
+    refusal,
+    caller,
+  );
   return refusal;
 }
 

@@ -9,7 +9,7 @@ import {
   TRACE_RESPONSE,
   type TraceableCall,
 } from '@kvstore/service';
-import { originOfRequest } from '../tls/client-certificate.ts';
+import { identityOfRequest } from '../tls/client-certificate.ts';
 import { isBackedUp } from './node-response.ts';
 import { httpAttributes } from '../span-attributes.ts';
 
@@ -35,9 +35,9 @@ export class HttpCall implements TraceableCall {
     this.method = request.raw.method ?? '';
     this.target = request.raw.url ?? '';
     this.socket = request.raw.socket;
-    const origin = originOfRequest(request.raw);
-    this.credentials = origin.credentials;
-    this.forwardedFor = origin.forwardedFor;
+    const identity = identityOfRequest(request.raw);
+    this.credentials = identity.credentials;
+    this.forwardedFor = identity.forwardedFor;
   }
 
   field(name: string): string | undefined {

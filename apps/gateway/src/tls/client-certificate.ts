@@ -26,7 +26,7 @@ interface CallWithCredentials {
 }
 
 /** Who has sent a request, and from where. */
-export type Origin = Required<Pick<Sender, 'credentials' | 'forwardedFor'>>;
+export type SenderIdentity = Required<Pick<Sender, 'credentials' | 'forwardedFor'>>;
 
 /**
  * The credentials of each connection that has a client certificate. `certificateOf` builds such a
@@ -66,16 +66,16 @@ export function messageCredentials(sender: Sender, authorization: string): Crede
   return withSenderAddress(clientAddressOf(sender), authorization);
 }
 
-export function originOfRequest(
+export function identityOfRequest(
   request: IncomingMessage,
   authorization = request.headers.authorization,
-): Origin {
+): SenderIdentity {
   const forwarded = forwardedOfRequest(request);
   const credentials = connectionCredentials(request.socket, authorization, forwarded);
   return { credentials, forwardedFor: forwarded?.address };
 }
 
-export function originOfCall(call: CallWithCredentials): Origin {
+export function identityOfCall(call: CallWithCredentials): SenderIdentity {
   const forwarded = forwardedOfCall(call);
   const credentials = connectionCredentials(
     call.socket,

@@ -37,7 +37,7 @@ const GROUP = 'g0';
 
 export class ClusterCalls {
   /** Whether the node listens only on loopback, with the default link port. */
-  readonly isOnLaptop: boolean;
+  readonly isLoopbackWithDefaultPort: boolean;
   readonly endpoint: LinkEndpoint;
   onCall: (call: Call) => void = () => undefined;
   /**
@@ -50,7 +50,7 @@ export class ClusterCalls {
   #last: { readonly call: Call; readonly atMs: number } | undefined;
 
   private constructor(config: Config, endpoint: LinkEndpoint) {
-    this.isOnLaptop = isOnLaptop(config);
+    this.isLoopbackWithDefaultPort = isLoopbackWithDefaultPort(config);
     this.endpoint = endpoint;
   }
 
@@ -85,7 +85,7 @@ export class ClusterCalls {
 
   /** How much longer this node has to listen until every running member has called. */
   get listenMs(): number {
-    const windowMs = this.isOnLaptop ? LOOPBACK_CALL_WINDOW_MS : CALL_WINDOW_MS;
+    const windowMs = this.isLoopbackWithDefaultPort ? LOOPBACK_CALL_WINDOW_MS : CALL_WINDOW_MS;
     return Math.max(0, this.#openedAtMs + windowMs - performance.now());
   }
 
@@ -126,6 +126,6 @@ export function describeCall({ from, address, to }: Call): string {
   return `a cluster expects ${to} at this address: its member ${from} calls from ${address}`;
 }
 
-function isOnLaptop({ linkHost, host, linkPort }: Config): boolean {
+function isLoopbackWithDefaultPort({ linkHost, host, linkPort }: Config): boolean {
   return linkPort === undefined && ['127.0.0.1', 'localhost', '::1'].includes(linkHost ?? host);
 }

@@ -50,8 +50,7 @@ export class NewStoreGuard {
     start.shutdown.add('unused store', async () => {
       if (this.#shouldSetAside) await setStoreAside(resolve(start.config.dataDir));
     });
-    // `isOnLaptop` means that the node listens only on loopback, with the default link port.
-    if (calls.isOnLaptop)
+    if (calls.isLoopbackWithDefaultPort)
       setTimeout(() => void calls.close().catch(crash), LOOPBACK_LISTEN_MS).unref();
   }
 

@@ -32,8 +32,9 @@ const pointSchema = z.object({
   position: positionSchema,
   timeMs: z.number(),
   /**
-   * The first log index of the archived file that holds the entry right after the backup. Later
-   * checks list the archived log files from this index on.
+   * The log index from which later checks list the archive. If the backup ends at entry 120, and
+   * entry 121 is in a file with the entries 100 to 150, this is 100. It is 0 until that file is
+   * found.
    */
   listFrom: z.number(),
 });
@@ -52,6 +53,7 @@ const recordSchema = z.object({
    * although its files are intact is keyed by its id.
    */
   damage: z.record(z.string(), faultSchema),
+  /** Ids of the backups that a fault in `damage` affects, or that lack a file. */
   damagedBackups: z.array(z.string()),
   /**
    * The log indexes at which the archive was found damaged. A new backup makes the latest state

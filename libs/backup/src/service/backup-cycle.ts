@@ -75,7 +75,7 @@ export class BackupCycle {
    * Whether the backup target was found missing or invalid. It may have lost data meanwhile, so the
    * service makes a backup once the target is back.
    */
-  wasAway = false;
+  wasTargetInvalid = false;
   /** The number of backups made. */
   made = 0;
   sentBytes = 0;
@@ -143,7 +143,7 @@ export class BackupCycle {
     const { repository } = await histories.verifiedCurrent();
     await health?.load(repository);
     const { record, sentBytes } = await maker.make(repository);
-    this.wasAway = false;
+    this.wasTargetInvalid = false;
     this.made += 1;
     this.sentBytes += sentBytes;
     this.last = record;

@@ -157,9 +157,9 @@ export class BackupService {
         // cannot notice an outage, so record it here.
         if (isTargetError && this.#cycle.last === undefined)
           this.#primaryHealth?.recordOutage(error);
-        // A missing or invalid target may have lost data. Setting `wasAway` makes `#onArchived`
+        // A missing or invalid target may have lost data. Setting `wasTargetInvalid` makes `#onArchived`
         // start a fresh backup once the target is back.
-        if (isTargetError && error.code === 'TARGET_INVALID') this.#cycle.wasAway = true;
+        if (isTargetError && error.code === 'TARGET_INVALID') this.#cycle.wasTargetInvalid = true;
         options.onNotice({ kind: 'archive-failed', error, againInMs });
       },
     });
@@ -408,9 +408,9 @@ export class BackupService {
   #onArchived(lastArchivedIndex: LogIndex): void {
     // `recordArchived` returns true if the archive has advanced or caught up.
     if (!this.#archiveProgress.recordArchived(lastArchivedIndex)) return;
-    // `wasAway` means that the target was invalid for a while, so a fresh backup is due. A
-    // rejection is ignored, because the job has already reported the error.
-    if (this.#cycle.wasAway && this.#jobs.isIdle) this.make().catch(() => undefined);
+    // The target may have lost data, so a fresh backup is due. A rejection is ignored, because the
+    // job has already reported the error.
+    if (this.#cycle.wasTargetInvalid && this.#jobs.isIdle) this.make().catch(() => undefined);
   }
 
   #onArchiveResumed(): void {

@@ -6,7 +6,7 @@
 import type { Entry } from '@kvstore/raft';
 import { CIPHER_OVERHEAD_BYTES } from './log-cipher.ts';
 import { encodeRecord, RECORD_BYTES_MAX, RECORD_HEADER_BYTES, recordBytes } from './log-record.ts';
-import type { RecordMarks } from './log-record.ts';
+import type { RecordCounters } from './log-record.ts';
 import type { LogSegment } from './log-segment.ts';
 
 /** The size limit of a group. The first record of a group may exceed it. */
@@ -43,7 +43,7 @@ export class GroupBuffer {
    * Appends a record for `entry`. `headerFields` are the fields of the record's header that do not come
    * from the entry.
    */
-  add(entry: Entry, headerFields: RecordMarks, segment: LogSegment): void {
+  add(entry: Entry, headerFields: RecordCounters, segment: LogSegment): void {
     const { cipher, fingerprint } = segment;
     const bytes = storedBytesOf(segment, entry);
     this.#reserve(bytes);

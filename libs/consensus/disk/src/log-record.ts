@@ -73,11 +73,8 @@ export function recordBytes(bodyBytes: number): number {
   return Math.ceil((RECORD_HEADER_BYTES + bodyBytes) / RECORD_ALIGNMENT) * RECORD_ALIGNMENT;
 }
 
-/**
- * The header fields that do not come from the entry. They are unrelated to the marks that a leader
- * announces.
- */
-export interface RecordMarks {
+/** The header fields that do not come from the entry. */
+export interface RecordCounters {
   readonly sequence: number;
   readonly synced: number;
   readonly acknowledged: number;
@@ -91,7 +88,7 @@ export function encodeRecord(
   target: Uint8Array,
   offset: number,
   entry: Entry,
-  counters: RecordMarks,
+  counters: RecordCounters,
   fingerprint: number,
 ): number {
   const bytes = recordBytes(entry.body.length);

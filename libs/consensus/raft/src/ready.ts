@@ -66,17 +66,21 @@ export interface Ready {
    *    that depends on those writes.
    */
   readonly messages: readonly Message[];
-  /** 5. The new commit index, if it moved. */
+  /** 5a. The new commit index, if it moved. */
   readonly commitIndex: LogIndex | undefined;
-  /** Newly committed entries that are still in memory, in order, ending at `commitIndex`. */
+  /** 5b. Newly committed entries that are still in memory, in order, ending at `commitIndex`. */
   readonly committed: readonly Entry[];
-  /** 6. Reads for which a majority has confirmed this leader. */
+  /** 6a. Reads for which a majority has confirmed this leader. */
   readonly reads: readonly ReadGrant[];
-  /** The contexts of reads that will never be confirmed, because leadership was lost. */
+  /** 6b. The contexts of reads that will never be confirmed, because leadership was lost. */
   readonly abandonedReads: readonly number[];
+  /** 7. Entries to read from the log for slow followers. */
   readonly loads: readonly LoadRequest[];
-  /** The new configuration in effect, if it changed. It may not be committed yet. */
+  /**
+   * Not an ordered step. The new configuration in effect, if it changed. It may not be committed
+   * yet.
+   */
   readonly configuration: ConfigurationAt | undefined;
-  /** Present if role, term or leader changed. */
+  /** Not an ordered step. Present if role, term or leader changed. */
   readonly softState: SoftState | undefined;
 }

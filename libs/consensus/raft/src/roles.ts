@@ -208,11 +208,11 @@ export class Roles {
 
   /**
    * True for a current voter, and for a former one whose removal or demotion is not known to be
-   * committed (thesis 4.2.2). Despite its name, `membership.mayLead` checks only this.
+   * committed (thesis 4.2.2).
    */
   get #mayBeVoter(): boolean {
     const { config, log, membership } = this.#state;
-    return membership.mayLead(config.id, log.commitIndex);
+    return membership.mayBeVoter(config.id, log.commitIndex);
   }
 
   /**

@@ -83,8 +83,8 @@ export class Http1Connection implements AnswerSink {
   #partialHeadReads = 0;
   #bufferedOutput = '';
   #isFlushScheduled = false;
-  /** Set by `drain()`. Unrelated to the socket's 'drain' event. */
-  #draining = false;
+  /** Set by `drain()`. */
+  #closesWhenIdle = false;
   #peerEnded = false;
   #hasReceivedData = false;
   /** When the first bytes of the current request arrived. */
@@ -108,7 +108,7 @@ export class Http1Connection implements AnswerSink {
 
   /** Closes the connection once the requests in flight are answered. */
   drain(): void {
-    this.#draining = true;
+    this.#closesWhenIdle = true;
     if (this.#state === 'open' && this.#isIdle) this.#end();
   }
 
@@ -317,7 +317,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   #writeResponse({ head, payload }: Http1Request): void {
-    const isFinalResponse = this.#draining && this.#state === 'open' && this.#hasNoRequests;
+    const isFinalResponse = this.#closesWhenIdle && this.#state === 'open' && this.#hasNoRequests;
     if (isFinalResponse) this.#state = 'ending';
     const text = this.#bufferedOutput + head + this.#owner.headEnding(isFinalResponse);
     if (typeof payload === 'string') this.#bufferedOutput = text + payload;
@@ -397,7 +397,7 @@ export class Http1Connection implements AnswerSink {
     } else if (this.#unwrittenResponses > 0 || this.#bufferedOutput !== '') return;
     else if (this.#state === 'leaving') this.#handOver();
     else if (this.#peerEnded) this.#endAfterPeerEnded();
-    else if (this.#draining && this.#hasNoRequests) this.#end();
+    else if (this.#closesWhenIdle && this.#hasNoRequests) this.#end();
   }
 
   // --- ends ---------------------------------------------------------------------------------------

@@ -231,7 +231,7 @@ export {
 export { RangeItems, type RangeResult } from './queries/range-result.ts';
 export {
   boundsOf,
-  commonPrefixLength,
+  offsetAfterDelimiter,
   type RangeProjection,
   type RangeQuery,
 } from './queries/range.ts';

@@ -52,7 +52,7 @@ export interface OutstandingBatch {
    * True if a later batch that may write the same key is already in the log. This batch must then
    * not be retried after a refusal, because that would reorder the writes.
    */
-  isOvertaken: boolean;
+  hasLaterConflict: boolean;
   /** How often a storage was asked for the batch's outcome. */
   queries: number;
   /** Earliest time of the next attempt or the next outcome query. */

@@ -54,7 +54,7 @@ export class RefusedBatches {
    * Called when a batch ends. If this batch may have reached the log (`copies` is above 0), a retry
    * of an earlier batch would land after it, and could reorder two writes of one key. So each
    * earlier, uncommitted batch whose writes (`waiting`) may share a key with this batch is marked
-   * `isOvertaken`. A batch with that mark is not retried if the leader refuses it.
+   * `hasLaterConflict`. A batch with that mark is not retried if the leader refuses it.
    *
    * The comparison of keys is rarely needed, because batches nearly always end in order.
    */
@@ -64,7 +64,7 @@ export class RefusedBatches {
     for (const earlier of this.#outstanding.values()) {
       if (earlier.batchNo > batch.batchNo) return;
       if (earlier.committedAt === undefined) {
-        earlier.isOvertaken ||= mayShareKey(earlier.waiting, batch.waiting);
+        earlier.hasLaterConflict ||= mayShareKey(earlier.waiting, batch.waiting);
       }
     }
   }

@@ -311,7 +311,7 @@ export class Writer {
       home: undefined,
       attempts: 0,
       refusals: 0,
-      isOvertaken: false,
+      hasLaterConflict: false,
       queries: 0,
       nextActionMs: 0,
       querying: false,
@@ -432,11 +432,12 @@ export class Writer {
 
   /**
    * Proposes a refused batch again when it is due, or fails it at its earliest deadline.
-   * `isOvertaken` means that a later batch, which may write the same key, is already in the log. A
-   * retry could reorder those writes, so the batch fails instead.
+   * If a later batch that may write the same key is already in the log, a retry could reorder those
+   * writes, so the batch fails instead.
    */
   #retryRefused(batch: OutstandingBatch, now: number): void {
-    if (batch.isOvertaken || batch.earliestDeadlineMs <= now) this.#endAndAnswer(batch, overloaded);
+    if (batch.hasLaterConflict || batch.earliestDeadlineMs <= now)
+      this.#endAndAnswer(batch, overloaded);
     else if (this.#refusedBatches.isDue(batch, now)) this.#propose(batch);
   }
 

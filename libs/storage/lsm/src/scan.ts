@@ -31,8 +31,8 @@ export interface ScanBounds extends KeyBounds {
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
 }
 
-/** A cursor's hold on the engine's segments. Unrelated to the leases of keys. */
-export interface CursorLease {
+/** A cursor's hold on the engine's segments. */
+export interface SegmentHold {
   /** Whether nothing was written since the cursor was opened. */
   isCurrent(): boolean;
   /** Releases the segments that the cursor reads. */
@@ -41,13 +41,13 @@ export interface CursorLease {
 
 export class PairCursor {
   readonly #merged: Cursor;
-  readonly #lease: CursorLease;
+  readonly #hold: SegmentHold;
   #hasBegun = false;
   #isClosed = false;
 
-  constructor(merged: Cursor, lease: CursorLease) {
+  constructor(merged: Cursor, hold: SegmentHold) {
     this.#merged = merged;
-    this.#lease = lease;
+    this.#hold = hold;
   }
 
   /**
@@ -57,7 +57,7 @@ export class PairCursor {
    */
   next(skippedPrefixBytes: number): CursorEntry | undefined {
     if (this.#isClosed) return undefined;
-    assert(this.#lease.isCurrent(), 'a scan must not continue after a write');
+    assert(this.#hold.isCurrent(), 'a scan must not continue after a write');
     const merged = this.#merged;
     // On the first call, `merged` is already on its first entry. A prefix length beyond the end of
     // the last key skips nothing.
@@ -74,7 +74,7 @@ export class PairCursor {
   }
 
   close(): void {
-    if (!this.#isClosed) this.#lease.release();
+    if (!this.#isClosed) this.#hold.release();
     this.#isClosed = true;
   }
 }

@@ -8,7 +8,7 @@
 import type { Duplex } from 'node:stream';
 import type { Sender, WatchConnection } from '@kvstore/service';
 import type { WebSocket } from 'ws';
-import type { Origin } from '../../tls/client-certificate.ts';
+import type { SenderIdentity } from '../../tls/client-certificate.ts';
 
 /** Implements a protocol on a socket. */
 export interface SocketHandler {
@@ -41,8 +41,8 @@ export class OpenSocket implements WatchConnection {
   readonly requestId: string;
   /** The TCP or TLS connection underneath `#socket`, the WebSocket. */
   readonly connection: Duplex;
-  /** The credentials and the forwarded address of the upgrade request. This is not the `Origin` header. */
-  readonly #origin: Origin;
+  /** The credentials and the forwarded address of the upgrade request. */
+  readonly #identity: SenderIdentity;
   readonly #socket: WebSocket;
   readonly #onError: (error: unknown) => void;
   #handler: SocketHandler | undefined;
@@ -53,12 +53,12 @@ export class OpenSocket implements WatchConnection {
     socket: WebSocket,
     connection: Duplex,
     requestId: string,
-    origin: Origin,
+    identity: SenderIdentity,
     onError: (error: unknown) => void,
   ) {
     this.#onError = onError;
     this.#socket = socket;
-    this.#origin = origin;
+    this.#identity = identity;
     this.connection = connection;
     this.requestId = requestId;
     socket
@@ -77,7 +77,7 @@ export class OpenSocket implements WatchConnection {
   }
 
   get sender(): Sender {
-    return { ...this.#origin, requestId: this.requestId, socket: this.connection };
+    return { ...this.#identity, requestId: this.requestId, socket: this.connection };
   }
 
   setHandler(handler: SocketHandler): void {

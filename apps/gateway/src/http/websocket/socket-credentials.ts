@@ -6,16 +6,13 @@
  * such as `kvstore`.
  */
 import type { IncomingMessage } from 'node:http';
-import { type Origin, originOfRequest } from '../../tls/client-certificate.ts';
+import { type SenderIdentity, identityOfRequest } from '../../tls/client-certificate.ts';
 
 const SECRET = /^kvstore\.(bearer|basic)\./;
 
-/**
- * Returns the sender's credentials and forwarded address. The result has nothing to do with the
- * `Origin` header.
- */
-export function originOfSocket(request: IncomingMessage): Origin {
-  return originOfRequest(request, authorizationOf(request));
+/** Returns the sender's credentials and forwarded address. */
+export function identityOfSocket(request: IncomingMessage): SenderIdentity {
+  return identityOfRequest(request, authorizationOf(request));
 }
 
 function authorizationOf({ headers }: IncomingMessage): string | undefined {

@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import type { WebSocketServer } from 'ws';
 import { OpenSocket, type SocketHandler } from './open-socket.ts';
-import { originOfSocket, protocolOf } from './socket-credentials.ts';
+import { identityOfSocket, protocolOf } from './socket-credentials.ts';
 
 export const GRAPHQL_PROTOCOL = 'graphql-transport-ws';
 
@@ -63,7 +63,7 @@ export class WebSockets {
           socket,
           connection,
           id,
-          originOfSocket(request),
+          identityOfSocket(request),
           this.#onError,
         );
         this.#add(openSocket);

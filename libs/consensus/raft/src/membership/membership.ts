@@ -70,7 +70,7 @@ export class Membership {
    * demotion is not known to be committed, because it may be the only node that can finish that
    * change (thesis 4.2.2).
    */
-  mayLead(node: NodeId, commitIndex: LogIndex): boolean {
+  mayBeVoter(node: NodeId, commitIndex: LogIndex): boolean {
     if (votesIn(this.configuration, node)) return true;
     return this.#configurations
       .since(commitIndex)

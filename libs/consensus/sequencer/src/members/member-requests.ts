@@ -130,8 +130,7 @@ export class MemberRequests {
     let timeoutFailure = busy('Another membership change is in progress.');
     for (;;) {
       const step = this.#nextStep(request, diskId);
-      // The kind 'so' ("it is already so") means that the requested state is reached.
-      if (step.kind === 'so') return this.#memberListReply();
+      if (step.kind === 'done') return this.#memberListReply();
       // This check must follow the success check above: a removed leader no longer leads once its
       // removal is committed.
       if (!this.#isLeader) return hasStarted ? { kind: 'unsettled' } : this.#notLeaderReply;
@@ -139,8 +138,7 @@ export class MemberRequests {
       if (this.#sequencer.clock.monotonicMs() >= deadlineMs) {
         return hasStarted ? { kind: 'unsettled' } : timeoutFailure;
       }
-      // `greet` means that the node must first report its disk id.
-      if (step.kind === 'greet') {
+      if (step.kind === 'fetch-disk-id') {
         const diskIdOrFailure = await this.#fetchDiskId(request.node);
         if (typeof diskIdOrFailure === 'object') return diskIdOrFailure;
         diskId = diskIdOrFailure;

@@ -29,13 +29,13 @@ export type ChangeRequest = Exclude<MemberRequest, { kind: 'list' | 'transfer' }
 export type Step =
   | { readonly kind: 'wait' }
   /** Nothing to do: the configuration is already as requested. */
-  | { readonly kind: 'so' }
+  | { readonly kind: 'done' }
   | { readonly kind: 'change'; readonly change: Change }
   /** The node must first report its disk id. */
-  | { readonly kind: 'greet' }
+  | { readonly kind: 'fetch-disk-id' }
   | Failure;
 
-const DONE: Step = { kind: 'so' };
+const DONE: Step = { kind: 'done' };
 const RETRY_AFTER_MS = 1_000;
 
 /**
@@ -75,7 +75,7 @@ function stepToAdd(configuration: Configuration, node: NodeId, diskId: string | 
       `${node} was removed, and an id cannot be reused: add the node under another name.`,
     );
   }
-  if (diskId === undefined) return { kind: 'greet' };
+  if (diskId === undefined) return { kind: 'fetch-disk-id' };
   return { kind: 'change', change: { kind: 'add-voter', node, disk: diskId } };
 }
 

@@ -5,7 +5,7 @@
  */
 import {
   boundsOf,
-  commonPrefixLength,
+  offsetAfterDelimiter,
   copyUserKey,
   isNamespace,
   KeyWalk,
@@ -36,6 +36,7 @@ export function runUsage(
   writeReadPoint(writer, at);
   // An invalid namespace gives an empty result: no groups, and no key to resume at.
   if (!isNamespace(query.namespace)) return void writer.u32(0).bytes16(NONE);
+  // This query has no `from` or `to` of its own. `query.prefix` and `query.resumeAt` set the bounds.
   const bounds = boundsOf({ ...query, from: NONE, to: undefined, reverse: false });
   const walk = new KeyWalk(store, { ...bounds, reverse: false }, at, slice);
   try {
@@ -58,26 +59,28 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
   let folder: Uint8Array | undefined;
   let [groupCount, groupKeys, groupBytes] = [0, 0, 0];
   while (writer.length - groupCountOffset < RESULT_BYTES_MAX - RESERVE_BYTES && walk.next()) {
+    // `walk.key` is a buffer whose first `walk.keyLength` bytes are the stored key. The user key
+    // decoded from it is shorter, so a buffer of the same capacity is enough.
     if (walk.keyLength > keyBuffer.length) keyBuffer = new Uint8Array(walk.key.length);
-    const length = copyUserKey(walk.key, walk.keyLength, userKeyOffset, keyBuffer);
-    if (folder === undefined || !isInFolder(keyBuffer, length, folder)) {
+    const userKeyLength = copyUserKey(walk.key, walk.keyLength, userKeyOffset, keyBuffer);
+    if (folder === undefined || !isInFolder(keyBuffer, userKeyLength, folder)) {
       if (groupCount > 0) writer.u32(groupKeys).u64(groupBytes);
       groupCount += 1;
       // A key's folder ends with the first delimiter after the query's prefix: under the prefix
       // `a/`, the key `a/b/c` is in the folder `a/b/`. The length is 0 if there is no such
       // delimiter.
-      const folderLength = commonPrefixLength(
+      const folderLength = offsetAfterDelimiter(
         keyBuffer,
-        length,
+        userKeyLength,
         query.prefix.length,
         query.delimiter,
       );
       folder = folderLength === 0 ? undefined : keyBuffer.slice(0, folderLength);
-      writer.bytes16(folder ?? keyBuffer.subarray(0, length));
+      writer.bytes16(folder ?? keyBuffer.subarray(0, userKeyLength));
       groupKeys = groupBytes = 0;
     }
     groupKeys += 1;
-    groupBytes += length + readValueLength(walk.bytes, walk.recordAt);
+    groupBytes += userKeyLength + readValueLength(walk.bytes, walk.recordAt);
   }
   if (groupCount > 0) writer.u32(groupKeys).u64(groupBytes);
   writer.patchU32(groupCountOffset, groupCount);

@@ -1,7 +1,6 @@
 /** etcd's Auth service, limited to logging in. Users and roles come from the store. */
 import { orThrow } from '@kvstore/contract';
 import { ANONYMOUS, type Authenticator, type OperationContext } from '@kvstore/service';
-import { LEASE_IMPORT_LEVEL } from '@kvstore/state-machine';
 import { EtcdErrors } from './errors.ts';
 import { historyOf } from './kv/history.ts';
 import type { AuthenticateRequest } from './messages.ts';
@@ -13,14 +12,18 @@ import type { Proof } from './tokens.ts';
  * the password itself. The id changes with the password, and does not reveal it.
  */
 const PASSWORD_ID_LEVEL = 22;
+/** From this feature level on, every gateway accepts tokens that contain an LDAP session. */
+const LDAP_SESSION_LEVEL = 24;
 
 export function serveAuth(registry: EtcdRegistry): void {
   const { keyspace, tokens } = registry;
   // Reads from the store before it checks whether authentication is enabled. The store may have
-  // users that this gateway does not know yet, and the read brings the gateway up to date.
+  // users that this gateway does not know yet, and the read refreshes its access rules. If they now
+  // have users, `context.client` verifies the credentials and replaces its anonymous caller, which
+  // changes `principal`.
   const readAuthStatus = async (context: OperationContext) => ({
     header: keyspace.header(
-      (await historyOf(keyspace, context, keyspace.serializableReadOptions)).present,
+      (await historyOf(keyspace, context, keyspace.serializableReadOptions)).currentRevision,
     ),
     // Callers are anonymous only while authentication is disabled.
     enabled: context.client.principal !== ANONYMOUS.principal,
@@ -50,9 +53,7 @@ async function proofOf(
   if (passwordId !== undefined) {
     return client.featureLevel < PASSWORD_ID_LEVEL ? login : { name: principal, passwordId };
   }
-  // Tokens with an LDAP session have nothing to do with lease imports. The two features only share
-  // a feature level, hence the constant's name.
-  if (ldapSessions === undefined || client.featureLevel < LEASE_IMPORT_LEVEL) return login;
+  if (ldapSessions === undefined || client.featureLevel < LDAP_SESSION_LEVEL) return login;
   const session = await ldapSessions.open({
     username: mapped?.sourceName ?? principal,
     password: login.password,

@@ -30,7 +30,9 @@ export function serveCluster(
 ): void {
   const { keyspace, alarm } = registry;
   const headerFor = async (context: OperationContext) =>
-    keyspace.header((await historyOf(keyspace, context, keyspace.serializableReadOptions)).present);
+    keyspace.header(
+      (await historyOf(keyspace, context, keyspace.serializableReadOptions)).currentRevision,
+    );
   // The action GET lists the alarm if it is on, and DEACTIVATE tries to turn it off. A response
   // with only a header lists no alarm.
   registry.unary('Alarm', async (request, context) => {

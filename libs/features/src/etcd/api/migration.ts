@@ -44,7 +44,7 @@ export function serveMigration(registry: EtcdRegistry): void {
         `An import needs ${levelRequirement(client.upgradePending)}.`,
       );
     }
-    const { present: storeRevision } = await historyOf(keyspace, context);
+    const { currentRevision: storeRevision } = await historyOf(keyspace, context);
     const header = keyspace.header(storeRevision);
     const mustBeUnused = needsJump(request.revision, storeRevision) && !request.drop_history;
     if (mustBeUnused && (await isInUse(storeRevision, context))) return STORE_IN_USE;
@@ -58,7 +58,7 @@ export function serveMigration(registry: EtcdRegistry): void {
   // with revision 0 changes nothing.
   registry.unary('AdvanceRevision', async (request, context) => {
     if (request.revision < 0) return NEGATIVE_REVISION;
-    const { present: storeRevision } = await historyOf(keyspace, context);
+    const { currentRevision: storeRevision } = await historyOf(keyspace, context);
     if (!needsJump(request.revision, storeRevision))
       return { header: keyspace.header(storeRevision) };
     if (!request.drop_history && (await isInUse(storeRevision, context))) return STORE_IN_USE;

@@ -280,7 +280,7 @@ class RangePage {
         if (walk.keyLength > this.#keyBuffer.length)
           this.#keyBuffer = new Uint8Array(walk.key.length);
         const length = copyUserKey(walk.key, walk.keyLength, this.#keyOffset, this.#keyBuffer);
-        const common = commonPrefixLength(
+        const common = offsetAfterDelimiter(
           this.#keyBuffer,
           length,
           this.#query.prefix.length,
@@ -362,7 +362,7 @@ class RangePage {
 }
 
 /** Returns the offset just past the key's first delimiter at or after `from`, or 0 if there is none. */
-export function commonPrefixLength(
+export function offsetAfterDelimiter(
   key: Uint8Array,
   keyLength: number,
   from: number,

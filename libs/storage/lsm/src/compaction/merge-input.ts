@@ -12,8 +12,9 @@
  *
  * Blocks are used only after their checksum was verified. If the layout is still invalid,
  * SEGMENT_CORRUPT is thrown: every length is checked, keys must ascend, and the restarts and the
- * first and last key of a segment must be where the segment writer puts them. Each step goes
- * forward in its block, so damage cannot cause an infinite loop.
+ * last key of a segment must be where the segment writer puts them. The first key is not checked
+ * against the segment's metadata. Each step goes forward in its block, so damage cannot cause an
+ * infinite loop.
  *
  * Keys are compared by offset-value codes (Graefe and Do 2023). An entry's code describes its key
  * relative to an earlier key: how many bytes they share, and the first byte that differs. If two

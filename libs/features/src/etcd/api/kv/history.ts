@@ -6,22 +6,22 @@ import { EtcdErrors } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { History } from '../watch/watch-source.ts';
 
-/** Returns the current revision (`present`) and the oldest readable one. Throws `FailureException`. */
+/** Returns the current revision and the oldest readable one. Throws `FailureException`. */
 export async function historyOf(
   { namespace }: EtcdKeyspace,
   { client, timeoutMs }: OperationContext,
   options = LINEARIZABLE,
 ): Promise<History> {
   const answer = orThrow(await client.query({ kind: 'compaction', namespace }, options, timeoutMs));
-  return { kind: 'history', present: answer.revision, oldest: answer.result.oldest };
+  return { kind: 'history', currentRevision: answer.revision, oldest: answer.result.oldest };
 }
 
 /**
  * Throws `FailureException` if `revision` is in the future or compacted. A value below 1 means the
  * current revision.
  */
-export function checkReadable(revision: number, { present, oldest }: History): void {
-  if (revision > present) throw new FailureException(EtcdErrors.futureRevision);
-  if (revision > 0 && revision < Math.min(oldest, present))
+export function checkReadable(revision: number, { currentRevision, oldest }: History): void {
+  if (revision > currentRevision) throw new FailureException(EtcdErrors.futureRevision);
+  if (revision > 0 && revision < Math.min(oldest, currentRevision))
     throw new FailureException(EtcdErrors.compacted);
 }

@@ -58,7 +58,7 @@ export class KvService {
       if (readPoint !== undefined) {
         const historyBounds = await historyOf(keyspace, context, options);
         checkReadable(revision, historyBounds);
-        keyReader.follow(historyBounds.present);
+        keyReader.follow(historyBounds.currentRevision);
       }
       return await readRange(
         request,
@@ -167,11 +167,11 @@ export class KvService {
     const keyReader = this.#openKeyReader(context, options);
     try {
       const historyBounds = await historyOf(keyspace, context, options);
-      keyReader.follow(historyBounds.present);
+      keyReader.follow(historyBounds.currentRevision);
       const decision = await decide(rootBranch, historyBounds, keyReader);
       return await new TxnAnswer(decision, keyReader).buildResponse(
         request,
-        keyspace.header(historyBounds.present),
+        keyspace.header(historyBounds.currentRevision),
       );
     } finally {
       keyReader.close();

@@ -19,7 +19,7 @@ export function isSerializable({ success, failure }: TxnRequest): boolean {
 /** Evaluates the compares and records which branches are taken. Throws `FailureException`. */
 export async function decide(root: Branch, history: History, reads: Reads): Promise<Decision> {
   // The state before the Txn is the present state, because the Txn writes nothing.
-  const before = { revision: history.present, logTime: undefined };
+  const before = { revision: history.currentRevision, logTime: undefined };
   const branches: boolean[] = [];
   // Appends the result of one Txn's compares to `branches`, and recurses into the nested Txns of
   // the chosen side. Ranges are not read here: only their revisions are checked.
@@ -33,7 +33,7 @@ export async function decide(root: Branch, history: History, reads: Reads): Prom
     }
   };
   await evaluateBranch(root);
-  return { before, revision: history.present, branches, deleted: [] };
+  return { before, revision: history.currentRevision, branches, deleted: [] };
 }
 
 /**

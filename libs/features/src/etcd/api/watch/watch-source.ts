@@ -7,8 +7,8 @@ import type { Revision } from '@kvstore/std';
 
 export interface History {
   readonly kind: 'history';
-  /** The current revision, from a linearizable read. */
-  readonly present: Revision;
+  /** For a watch, this comes from a linearizable read. */
+  readonly currentRevision: Revision;
   /** The oldest revision from which a watch can start. */
   readonly oldest: Revision;
 }

@@ -93,8 +93,11 @@ class Store implements WatchSource {
   }
 
   history: WatchSource['history'] = () => {
-    const [present, oldest] = [this.log.length as Revision, (this.watermark + 1) as Revision];
-    return this.#late(this.failure ?? { kind: 'history', present, oldest });
+    const [currentRevision, oldest] = [
+      this.log.length as Revision,
+      (this.watermark + 1) as Revision,
+    ];
+    return this.#late(this.failure ?? { kind: 'history', currentRevision, oldest });
   };
 
   watch: WatchSource['watch'] = (range, after, output) => {

@@ -147,7 +147,7 @@ export class WatchStream {
     const history = await this.#readHistory();
     if (this.#isClosed) return;
     if (isFailure(history)) return this.#refuseCreation(history);
-    const { present: currentRevision, oldest } = history;
+    const { currentRevision, oldest } = history;
     const range = rangeOf(this.#source.namespace, key, rangeEnd);
     // The three refusals below use etcd's own messages.
     if (request.startRevision < 0) {
@@ -339,7 +339,7 @@ export class WatchStream {
   async #readHistory(): Promise<History | Failure> {
     const history = await this.#source.history();
     if (history.kind === 'history')
-      this.#highestRevision = Math.max(this.#highestRevision, history.present);
+      this.#highestRevision = Math.max(this.#highestRevision, history.currentRevision);
     return history;
   }
 

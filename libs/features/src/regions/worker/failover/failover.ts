@@ -1,9 +1,8 @@
 /**
  * Runs the failover protocol in a gateway, one round per second by default, and reports on it in
- * the log, the status and the metrics. A round reads the local region (`home`), and asks the other
+ * the log, the status and the metrics. A round reads the local region, and asks the other
  * region (`peer`) and a third store (`witness`). Their answers renew this gateway's lease: its
- * right to serve for `promiseMs`, which the glossary calls a promise. `home` is unrelated to the
- * home storage.
+ * right to serve for `promiseMs`, which the glossary calls a promise.
  */
 import { randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';
@@ -15,7 +14,7 @@ import { ask } from './ask.ts';
 import { peerProblem, whyNotServing, witnessProblem } from './diagnosis.ts';
 import type { Answers, FailoverTimes } from './facts.ts';
 import { FencedClient } from './fenced-client.ts';
-import type { Home } from './home.ts';
+import type { LocalRegion } from './local-region.ts';
 import type { FailoverHealth } from './metrics.ts';
 import { Protocol, type Request } from './protocol.ts';
 import { decodeReport, encodeReport, type FailoverReply } from './report.ts';
@@ -23,7 +22,7 @@ import type { Witness } from './witness.ts';
 
 export interface FailoverParts {
   readonly times: FailoverTimes;
-  readonly home: Home;
+  readonly localRegion: LocalRegion;
   readonly peer: Peer;
   /** The timeout of each request of a round. */
   readonly timeoutMs: number;
@@ -85,7 +84,7 @@ export class Failover {
    * and never cached, because the reply may renew that region's lease.
    */
   async report(): Promise<FailoverReply | Failure> {
-    const region = await this.#parts.home.read();
+    const region = await this.#parts.localRegion.read();
     if (isFailure(region)) return region;
     const { peer = 'ok', witness = 'ok' } = this.#problems;
     return { ...encodeReport({ ...region, isServing: this.#protocol.isServing }), peer, witness };
@@ -151,16 +150,16 @@ export class Failover {
    * `swap` is a compare-and-set of the lock that the witness stores.
    */
   async #executeStep(request: Request): Promise<unknown> {
-    const { home, witness } = this.#parts;
+    const { localRegion, witness } = this.#parts;
     switch (request.kind) {
       case 'read': {
-        const region = await home.read();
+        const region = await localRegion.read();
         return isFailure(region) ? undefined : region;
       }
       case 'ask':
         return this.#askPeerAndWitness();
       case 'store':
-        return home.store(...request.with);
+        return localRegion.store(...request.with);
       case 'swap':
         return witness.swap(...request.with).catch((error: Error) => {
           this.#problems.witness = error.message;
@@ -168,11 +167,11 @@ export class Failover {
         });
       case 'promote':
       case 'demote':
-        return this.#logRoleChange(request.kind, await home[request.kind]());
+        return this.#logRoleChange(request.kind, await localRegion[request.kind]());
       // `advance` moves a primary to a later generation of revisions. The log calls that
       // "reinstated".
       case 'advance':
-        return this.#logRoleChange('reinstate', await home.advance(...request.with));
+        return this.#logRoleChange('reinstate', await localRegion.advance(...request.with));
     }
   }
 

@@ -5,7 +5,7 @@ import { clusterOf } from '@kvstore/service';
 import type { FeatureConfig } from '../../../options.ts';
 import { type MirrorLink, openPeer } from '../mirror/link.ts';
 import { Failover, type FailoverParts } from './failover.ts';
-import { Home } from './home.ts';
+import { LocalRegion } from './local-region.ts';
 import { observeFailover } from './metrics.ts';
 import { Witness } from './witness.ts';
 
@@ -45,8 +45,7 @@ export function openFailover(
     times,
     timeoutMs,
     peer: link.peer,
-    // `home` reads and updates the role and the failover state of the local region.
-    home: new Home(client, () => clusterOf(client), key, timeoutMs),
+    localRegion: new LocalRegion(client, () => clusterOf(client), key, timeoutMs),
     witness: new Witness(witness, key, timeoutMs),
   });
   observeFailover(metrics, () => failover.health);

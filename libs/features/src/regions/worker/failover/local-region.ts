@@ -1,7 +1,6 @@
 /**
- * Reads and updates the local region of a failover pair. (The name `Home` is unrelated to a
- * gateway's home storage.) The region's role is part of the mirror state. The region's failover
- * state is a definition with a JSON body.
+ * Reads and updates the local region of a failover pair. The region's role is part of the mirror
+ * state. The region's failover state is a definition with a JSON body.
  *
  * The name of that definition consists of the cluster id, the generation, and the key of the lock
  * at the witness (the third store, which decides a failover). A generation is a block of 2^44
@@ -16,7 +15,7 @@ import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
 import { advance, demote, generationOf, isIncomplete, promote } from '../mirror/roles.ts';
 import { BLANK, type FailoverState, type Region } from './facts.ts';
 
-export class Home {
+export class LocalRegion {
   readonly #client: DefinitionsClient;
   readonly #definitions: Definitions;
   readonly #cluster: () => string;
