@@ -104,7 +104,7 @@ type Entry implements Node {
 
 "The reason why a key was removed."
 enum Removal {
-  "The key was deleted or, in a watch with \`index\`, no longer matches the query."
+  "The key was deleted."
   DELETE
   "The key expired."
   EXPIRE

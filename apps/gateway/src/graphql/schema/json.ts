@@ -35,6 +35,9 @@ input PatchInput {
 
 export const JSON_FIELD = `"The stored value, parsed as JSON. No JSON content type is required. Null if the value is not valid JSON, if it is compressed, or if the \`pointer\` argument matches nothing."
   json(
-    "A JSON pointer to the part to return, such as /address/city. Default: the whole value."
+    """
+    A JSON pointer to the part of the key's JSON value to return, such as /address/city. Default:
+    the whole value.
+    """
     pointer: String
   ): JSON`;

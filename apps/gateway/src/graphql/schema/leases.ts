@@ -131,7 +131,10 @@ type Lock {
   text: String
   "The value stored by the lock holder, parsed as JSON. Null if the value is not valid JSON, or if the \`pointer\` argument matches nothing."
   json(
-    "A JSON pointer to the part to return, such as /host. Default: the whole value."
+    """
+    A JSON pointer to the part of the lock holder's JSON value to return, such as /host. Default:
+    the whole value.
+    """
     pointer: String
   ): JSON
   "The value stored by the lock holder, as base64-encoded bytes."

@@ -16,7 +16,9 @@ extend type Mutation {
   ): Retention!
   """
   Discards the history before a revision immediately, in all namespaces. The last two minutes of
-  history are always kept.
+  history are always kept: a revision that is too recent is lowered, not refused, and \`oldest\` in
+  the result is the oldest revision still readable. A revision of 0 or above the current one is
+  refused.
   """
   compact(
     "The revision before which history is discarded."
@@ -61,7 +63,10 @@ input SetRetentionInput {
 
 "The revision before which history is discarded."
 input CompactInput {
-  "The oldest revision to keep."
+  """
+  The oldest store revision to keep readable, from 1 to the current revision. It is lowered if
+  needed to keep the last two minutes of history, or history that the store still needs.
+  """
   revision: BigInt!
 }
 `;

@@ -54,21 +54,39 @@ type Capacity {
   not a rate limit.
   """
   limit: BigInt!
-  "The current usage, as a percentage of \`limit\`."
+  "The current usage of the node's disk space or request capacity, as a percentage."
   usedPercent: Int!
-  "The warning threshold, as a percentage of \`limit\`."
+  """
+  The usage at which the resource's alert level becomes \`warning\`, as a percentage of its
+  capacity.
+  """
   warningPercent: Int!
-  "The critical threshold, as a percentage of \`limit\`."
+  """
+  The usage at which the resource's alert level becomes \`critical\`, as a percentage of its
+  capacity.
+  """
   criticalPercent: Int!
-  "The growth rate of the usage, such as 10GB/month or 15%/quarter. Null if unknown."
+  """
+  The growth rate of the node's disk usage or request rate, such as 10GB/month or 15%/quarter. Null
+  if unknown.
+  """
   growth: String
   "The number of days that the usage projection looks ahead."
   horizonDays: Int!
-  "The projected usage after \`horizonDays\`, in the unit of \`used\`. Null if the growth rate is unknown."
+  """
+  The projected usage at the end of the period that the projection covers (\`horizonDays\`): bytes
+  for disk space, or requests per second for request capacity. Null if the growth rate is unknown.
+  """
   projected: BigInt
-  "The projected number of days until usage reaches the warning threshold. Null if unknown or beyond \`horizonDays\`."
+  """
+  The projected number of days until the resource's usage reaches the alert level \`warning\`. Null
+  if unknown or beyond the period that the projection covers (\`horizonDays\`).
+  """
   warningInDays: Int
-  "The projected number of days until usage reaches the critical threshold. Null if unknown or beyond \`horizonDays\`."
+  """
+  The projected number of days until the resource's usage reaches the alert level \`critical\`. Null
+  if unknown or beyond the period that the projection covers (\`horizonDays\`).
+  """
   criticalInDays: Int
 }
 
@@ -138,9 +156,9 @@ type LogStatus {
 
 "The status of a member's storage replica."
 type StorageStatus {
-  "The index of the last log entry that the replica has applied."
+  "The index of the last Raft log entry that the storage replica has applied."
   appliedIndex: BigInt!
-  "The index of the last log entry whose changes the replica has persisted to disk."
+  "The index of the last Raft log entry whose changes the storage replica has persisted to disk."
   durableIndex: BigInt!
   "Whether the storage replica can serve requests."
   healthy: Boolean!
@@ -158,7 +176,10 @@ type StorageStatus {
   keys: BigInt!
   "The total size of the keys and their values, in bytes."
   bytes: BigInt!
-  "A checksum of the log up to \`appliedIndex\`. Replicas at the same index have the same checksum."
+  """
+  A checksum of the Raft log up to the last entry that the storage replica has applied. Replicas
+  that have applied the same entries have the same checksum.
+  """
   chain: BigInt!
 }
 

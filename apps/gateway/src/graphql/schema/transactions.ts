@@ -17,9 +17,9 @@ input TransactionInput {
   "The namespace of the keys. Default: \`default\`."
   namespace: String
   """
-  The operations to run atomically, as an alternative to \`compare\`. If any of their conditions is
-  not met, none runs and the transaction fails with CONDITION_FAILED. Each key may be written at
-  most once.
+  The operations to run atomically. If any operation's \`conditions\` are not met, none runs and the
+  transaction fails with CONDITION_FAILED. Each key may be written at most once. Cannot be combined
+  with \`compare\`, \`success\` or \`failure\`, which form an if-then-else transaction.
   """
   operations: [OperationInput!]
   """
@@ -79,7 +79,10 @@ input OperationInput {
   so if you pass a variable, declare it non-null.
   """
   by: BigInt
-  "Preconditions on the key. If one is not met, the whole transaction fails. Cannot be combined with \`compare\`."
+  """
+  Preconditions on the key. If one is not met, the whole transaction fails. Allowed only in a
+  transaction's \`operations\` list, not in its \`success\` or \`failure\` list.
+  """
   conditions: OperationConditionsInput
 }
 
@@ -117,16 +120,19 @@ input CompareInput {
   target: CompareTarget!
   "The comparison operator."
   op: CompareOp = EQUAL
-  "The number to compare with, for every target except VALUE. For EXISTS, use 1 (exists) or 0 (does not exist)."
+  """
+  The number to compare with the key's version, creation revision, last write revision or existence,
+  as chosen by \`target\`. For EXISTS, use 1 (exists) or 0 (does not exist).
+  """
   number: BigInt
-  "The text to compare with, if the target is VALUE."
+  "The text to compare with the key's stored value, if \`target\` is VALUE."
   text: String
   """
-  The JSON to compare with, if the target is VALUE. It is serialised without white space and
-  compared with the stored bytes, so the order of members matters.
+  The JSON to compare with the key's stored value, if \`target\` is VALUE. It is serialised without
+  white space and compared with the stored bytes, so the order of members matters.
   """
   json: JSON
-  "The bytes to compare with, if the target is VALUE."
+  "The bytes to compare with the key's stored value, if \`target\` is VALUE."
   value: Bytes
 }
 
@@ -149,13 +155,22 @@ enum CompareTarget {
 
 "The comparison operator."
 enum CompareOp {
-  "The key's property equals the operand."
+  "The compared property of the key, such as its version, equals the value given in the comparison."
   EQUAL
-  "The key's property differs from the operand."
+  """
+  The compared property of the key, such as its version, differs from the value given in the
+  comparison.
+  """
   NOT_EQUAL
-  "The key's property is less than the operand."
+  """
+  The compared property of the key, such as its version, is less than the value given in the
+  comparison.
+  """
   LESS
-  "The key's property is greater than the operand."
+  """
+  The compared property of the key, such as its version, is greater than the value given in the
+  comparison.
+  """
   GREATER
 }
 

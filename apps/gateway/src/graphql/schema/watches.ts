@@ -35,19 +35,21 @@ type Subscription {
     "The name of an index, which turns the watch into a live query. A PUT event is sent when a key starts to match or a matching key changes, and a DELETE event when a key stops matching. Can be combined with \`prefix\`."
     index: String
     """
-    The values that the index's fields must equal, in order from the first field. Pass a number as a
-    string, such as \`"42"\`. If \`eq\` is omitted or its variable has no value, all indexed keys
-    match, so declare the variable non-null.
+    The values that the fields of the secondary index named by \`index\` must equal, in order from
+    the first field. Pass a number as a string, such as \`"42"\`. If \`eq\` is omitted or its
+    variable has no value, all indexed keys match, so declare the variable non-null.
     """
     eq: [String!]
     """
-    Inclusive lower bound for the index field after those matched by \`eq\`, or for the first field
-    if \`eq\` is omitted. Default: no bound.
+    Inclusive lower bound for one field of the queried secondary index: the first field for which
+    the \`eq\` argument gives no exact value. For example, with one value in \`eq\`, it bounds the
+    second field. Default: no bound.
     """
     from: String
     """
-    Exclusive upper bound for the index field after those matched by \`eq\`, or for the first field
-    if \`eq\` is omitted. Default: no bound.
+    Exclusive upper bound for one field of the queried secondary index: the first field for which
+    the \`eq\` argument gives no exact value. For example, with one value in \`eq\`, it bounds the
+    second field. Default: no bound.
     """
     to: String
     """
@@ -55,16 +57,23 @@ type Subscription {
     fails with LEASE_NOT_FOUND if the lease has expired or was revoked.
     """
     lease: BigInt
-    "If true, the subscription watches no keys and only keeps \`lease\` alive. Default: false."
+    """
+    Whether the subscription watches no keys and only keeps alive the lease given in the \`lease\`
+    argument. Default: false.
+    """
     leaseOnly: Boolean
   ): Change
 }
 
-"The changes that one revision made to the watched keys."
+"""
+One message of a watch: the changes that one revision made to the watched keys, a page of the
+existing keys (with \`current: true\`), or a progress report without events.
+"""
 type Change {
   """
   The store revision up to which all changes have been delivered. Pass it as \`fromRevision\` to
-  resume the watch. It is 0 on every page of a snapshot except the last.
+  resume the watch. While a watch with \`current: true\` sends the existing keys, it is 0 on every
+  page except the last.
   """
   revision: BigInt!
   """
@@ -73,24 +82,26 @@ type Change {
   """
   events: [KeyEvent!]!
   """
-  The position of this message in a snapshot, or null for ordinary changes. A snapshot, requested
-  with \`current: true\`, delivers the existing keys as PUT events, in key or index order.
+  The flags that tell whether this message is the first or last page of the existing keys that a
+  watch with \`current: true\` sends. Those keys arrive as PUT events, in key or index order. Null
+  if the message is not such a page.
   """
   snapshot: SnapshotPage
 }
 
 """
-The position of a page in a snapshot. A snapshot is the listing of existing keys that a watch with
-\`current: true\` sends. All pages are read at the same revision, and later changes are delivered
-only after the last page.
+The flags that mark the first and last page of the existing keys that a watch with \`current: true\`
+sends. All pages are read at the same revision, and later changes are delivered only after the last
+page.
 """
 type SnapshotPage {
   """
-  Whether this is the first page of the snapshot. If so, discard the keys received earlier from this
-  watch: the snapshot replaces them.
+  Whether this is the first page of the existing keys that a watch with \`current: true\` sends. If
+  so, discard the keys received earlier from this watch: this page and the following pages replace
+  them.
   """
   first: Boolean!
-  "Whether this is the last page of the snapshot."
+  "Whether this is the last page of the existing keys that a watch with \`current: true\` sends."
   last: Boolean!
 }
 

@@ -29,7 +29,10 @@ type Caller {
   login claims, such as \`sub\`, are replaced by the caller's values.
   """
   permissions: [String!]!
-  "Whether the caller has full access, because it sent the store's token or the store requires no authentication."
+  """
+  Whether the caller has full access, because it sent the token configured for the whole store
+  (\`auth_token_file\`) or the store requires no authentication.
+  """
   everythingAllowed: Boolean!
   """
   The key prefix that the caller's roles are restricted to, if any. It is a prefix of keys, not of

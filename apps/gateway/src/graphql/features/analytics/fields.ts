@@ -78,17 +78,26 @@ type Usage {
   keys: BigInt!
   "The total size of the keys and their values, in bytes."
   bytes: BigInt!
-  "The folders and single keys under the prefix, largest first."
+  """
+  The folders (keys with a common prefix that ends in \`delimiter\`) and single keys under the
+  prefix given to \`usage\`, largest first.
+  """
   groups: [UsageGroup!]!${PAGE_FIELDS}
 }
 
 "The usage of one folder (keys with a common prefix), or of a single key outside any folder."
 type UsageGroup {
-  "The common prefix of the folder, or the key if the group is a single key."
+  """
+  The name of this item of a \`usage\` result: the prefix that its keys share, such as users/, or
+  the key itself for a single key.
+  """
   name: String!
-  "True if the group is a folder, false if it is a single key."
+  """
+  Whether this item of a \`usage\` result is a folder (keys with a common prefix), rather than a
+  single key.
+  """
   folder: Boolean!
-  "The number of keys in the group."
+  "The number of keys in this folder (keys with a common prefix), or 1 for a single key."
   keys: BigInt!
   "The total size of the keys and their values, in bytes."
   bytes: BigInt!
@@ -123,9 +132,12 @@ type SkippedKeys {
     string of up to 256 characters.
   """
   reason: String!
-  "The number of keys skipped for this reason."
+  "The number of keys that the \`aggregate\` query skipped for one reason, given in \`reason\`."
   keys: BigInt!
-  "The first skipped key, as an example."
+  """
+  The first key that the \`aggregate\` query skipped for the reason given in \`reason\`, as an
+  example.
+  """
   firstKey: String!
 }
 
@@ -133,21 +145,30 @@ type SkippedKeys {
 type HotKeys {
   "The name of the gateway whose requests were counted. Other gateways are not included."
   gateway: String!
-  "The length of the measurement window, in seconds."
+  "The length of the recent period in which \`hotKeys\` counted reads and writes, in seconds."
   seconds: Int!
   "The most accessed keys, busiest first. Includes only keys that the caller may list."
   keys: [HotKey!]!
 }
 
-"The access counts of one key. Under load, the counts are estimated by sampling."
+"""
+The access counts of one key at the answering gateway in the last 50 to 60 seconds. Under load, the
+counts are estimated by sampling.
+"""
 type HotKey {
   "The namespace of the key."
   namespace: String!
   "The key that was accessed. It does not necessarily exist in the store."
   key: String!
-  "The number of reads of the key, including those in batches and transactions."
+  """
+  The number of reads of the key through the answering gateway in the last 50 to 60 seconds,
+  including those in batches and transactions. Under load, it is an estimate.
+  """
   reads: BigInt!
-  "The number of puts, deletes and other changes to the key."
+  """
+  The number of puts, deletes and other changes to the key through the answering gateway in the last
+  50 to 60 seconds. Range deletes are not counted. Under load, it is an estimate.
+  """
   writes: BigInt!
 }
 `;

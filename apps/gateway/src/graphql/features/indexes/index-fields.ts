@@ -15,18 +15,20 @@ extend type Query {
     """
     eq: [String!]
     """
-    Inclusive lower bound for the index field after those matched by \`eq\`, or for the first field
-    if \`eq\` is omitted. Default: no bound.
+    Inclusive lower bound for one field of the queried secondary index: the first field for which
+    the \`eq\` argument gives no exact value. For example, with one value in \`eq\`, it bounds the
+    second field. Default: no bound.
     """
     from: String
     """
-    Exclusive upper bound for the index field after those matched by \`eq\`, or for the first field
-    if \`eq\` is omitted. Default: no bound.
+    Exclusive upper bound for one field of the queried secondary index: the first field for which
+    the \`eq\` argument gives no exact value. For example, with one value in \`eq\`, it bounds the
+    second field. Default: no bound.
     """
     to: String
     """
     The prefix that matching keys must have. If set, the caller needs permissions only for keys with
-    this prefix, instead of for all keys of the index.
+    this prefix, instead of for all keys in the queried secondary index.
     """
     prefix: String
     "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
@@ -71,7 +73,7 @@ extend type Query {
     eq: [String!]!
     """
     The prefix that matching keys must have. If set, the caller needs permissions only for keys with
-    this prefix, instead of for all keys of the index.
+    this prefix, instead of for all keys in the queried secondary index.
     """
     prefix: String
     "The namespace of the index. Default: \`default\`."

@@ -146,7 +146,10 @@ input SchemaSetInput {
   compatibility: String
   "Sets the schema only if this is its current version. 0 requires that no schema exists."
   ifVersion: Int
-  "If true, skips the compatibility check against the previous version, for this change only. Default: false."
+  """
+  Whether to skip the check that the new JSON Schema is compatible with its previous version, for
+  this change only. Default: false.
+  """
   force: Boolean
   "The namespace of the schema. Default: \`default\`."
   namespace: String = "default"

@@ -12,13 +12,22 @@ extend type Query {
     from: String
     "Exclusive end of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound."
     to: String
-    "The duration of each time bucket, such as 5m. Default: raw samples are returned."
+    """
+    The length of the time intervals to divide the series into, such as 5m. The samples in each
+    interval are aggregated into one value. Default: raw samples are returned.
+    """
     step: String
-    "The function that aggregates the samples in each bucket. Requires \`step\`. Default: AVG."
+    """
+    The function that aggregates the samples in each time interval of length \`step\`. Requires
+    \`step\`. Default: AVG.
+    """
     aggregate: SeriesAggregate
-    "If true, returns the newest sample or bucket first. Default: false."
+    "Whether to return the time series newest first. Default: false."
     reverse: Boolean
-    "The maximum number of samples or buckets in a page, up to 10,000. Default: 1,000."
+    """
+    The maximum number of samples (with \`step\`, aggregated time intervals) in a page, up to
+    10,000. Default: 1,000.
+    """
     limit: Int
     "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
     cursor: String
@@ -49,27 +58,32 @@ extend type Mutation {
   ): SeriesDeleted
 }
 
-"The function that aggregates the samples in a time bucket."
+"""
+The function that aggregates the samples in each time interval of a \`series\` query with \`step\`.
+"""
 enum SeriesAggregate {
-  "The mean of the values in the bucket."
+  "The mean of the values in each time interval of a \`series\` query with \`step\`."
   AVG
-  "The smallest value in the bucket."
+  "The smallest value in each time interval of a \`series\` query with \`step\`."
   MIN
-  "The largest value in the bucket."
+  "The largest value in each time interval of a \`series\` query with \`step\`."
   MAX
-  "The sum of the values in the bucket."
+  "The sum of the values in each time interval of a \`series\` query with \`step\`."
   SUM
-  "The number of samples in the bucket."
+  "The number of samples in each time interval of a \`series\` query with \`step\`."
   COUNT
-  "The value of the earliest sample in the bucket."
+  "The value of the earliest sample in each time interval of a \`series\` query with \`step\`."
   FIRST
-  "The value of the latest sample in the bucket."
+  "The value of the latest sample in each time interval of a \`series\` query with \`step\`."
   LAST
 }
 
-"A page of the samples or buckets of a time series, in time order."
+"A page of a time series, in time order: raw samples, or one aggregate per time interval."
 type SeriesPage {
-  "The samples or buckets, in time order. Empty buckets are omitted."
+  """
+  The samples of this page, in time order. In a \`series\` query with \`step\`, each is the
+  aggregate of one time interval, and intervals without samples are omitted.
+  """
   samples: [Sample!]!
   "The store revision at which the data was read."
   revision: BigInt!
@@ -83,9 +97,15 @@ type SeriesPage {
 
 "One point of a time series: a raw sample or an aggregated time bucket."
 type Sample {
-  "The time of the sample, or the start of the bucket, as Unix time in milliseconds."
+  """
+  The time of the sample, as Unix time in milliseconds. In a \`series\` query with \`step\`, it is
+  the start of the aggregated time interval.
+  """
   timeMs: BigInt!
-  "The value of the sample, or the aggregate of the bucket."
+  """
+  The value of the sample or, in a \`series\` query with \`step\`, the aggregate of the samples in
+  one time interval.
+  """
   value: Float!
 }
 
@@ -93,7 +113,10 @@ type Sample {
 type SeriesAppended {
   "The store revision in which all the samples were written."
   revision: BigInt!
-  "True if any appended sample had \`keepOthers\` set, otherwise null."
+  """
+  Whether any appended sample set \`keepOthers\`, which keeps the samples already stored at its
+  timestamp. Null instead of false.
+  """
   keptOthers: Boolean
   "A warning if a sample's time appears to be in seconds instead of milliseconds, otherwise null."
   warning: String
