@@ -10,6 +10,6 @@ import { runService } from '@kvstore/process';
 import { serveInThread } from './serve-in-thread.ts';
 import { startBackup } from './start-backup.ts';
 
-if (isMainThread) await runService(FEATURE_OPTIONS, 'backup', [], startBackup);
+if (isMainThread) await runService(FEATURE_OPTIONS, 'backup', /* parts */ [], startBackup);
 else await runMain(serveInThread);
 flushCompileCache();

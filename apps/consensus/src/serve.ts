@@ -4,7 +4,7 @@ import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService } from '@kvstore/process';
 import { startConsensus } from './start-consensus.ts';
 
-await runService(FEATURE_OPTIONS, 'consensus', ['consensus'], async (context) => {
+await runService(FEATURE_OPTIONS, 'consensus', /* parts */ ['consensus'], async (context) => {
   await startConsensus(context);
   flushCompileCache();
 });

@@ -7,7 +7,7 @@ import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService } from '@kvstore/process';
 import { startGateway } from './start-gateway.ts';
 
-await runService(FEATURE_OPTIONS, 'gateway', ['gateway'], async (context) => {
+await runService(FEATURE_OPTIONS, 'gateway', /* parts */ ['gateway'], async (context) => {
   await startGateway(context);
   flushCompileCache();
 });

@@ -36,6 +36,8 @@ export async function foundCluster(
   const founders = { [node]: directory.identity.disk };
   const clusterId = clusterIdOf(founders);
   await directory.found(clusterId, founders);
+  // `label` is stored in the files and names their owner: cluster, Raft group and node. Consensus
+  // refuses files whose label differs from its own.
   const shared = { disk, label: `${cluster}/g0/${node}`, timers: systemTimers };
   const hardState = await openHardState({ ...shared, directory: 'consensus/g0' });
   await hardState.save({ term: position.term, vote: undefined });

@@ -7,7 +7,7 @@ import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService } from '@kvstore/process';
 import { startStorage } from './start-storage.ts';
 
-await runService(FEATURE_OPTIONS, 'storage', ['storage'], async (context) => {
+await runService(FEATURE_OPTIONS, 'storage', /* parts */ ['storage'], async (context) => {
   await startStorage(context);
   flushCompileCache();
 });

@@ -27,8 +27,8 @@ export function makeBody(length: number, seed: number): Uint8Array {
 }
 
 /** The base of a log that was cut at `position`. Its note is that of an entry with stamp 1. */
-export function makeBase({ index, term, chain }: LogPosition): LogBase {
+export function makeBase({ index, term: baseTerm, chain }: LogPosition): LogBase {
   const configuration = configurationOf([nodeId('node-1'), nodeId('node-2'), nodeId('node-3')]);
   const note = new ByteWriter(12).u64(1).u32(0).finish();
-  return { position: { index, term, chain }, configuration, note };
+  return { position: { index, term: baseTerm, chain }, configuration, note };
 }

@@ -300,8 +300,8 @@ function positionOf(entry: LogPosition | undefined): LogPosition {
 
 function spansOf(entries: readonly Entry[]): readonly TermSpan[] {
   const spans: TermSpan[] = [];
-  for (const { index, term } of entries) {
-    if (spans.at(-1)?.term !== term) spans.push({ term, firstIndex: index });
+  for (const { index, term: entryTerm } of entries) {
+    if (spans.at(-1)?.term !== entryTerm) spans.push({ term: entryTerm, firstIndex: index });
   }
   return spans;
 }

@@ -25,7 +25,7 @@ export function logStartNotice(log: EventLog, notice: StartNotice): void {
           : `${reporter} remembers a later start of it`;
       log.event('error', `the data directory is an older copy, put back: ${why}`, {
         consequence: 'this member does not vote until it has fetched what is missing',
-        remedy: 'none while all other members run',
+        remedy: 'no action is needed if all other members are running; start any that are stopped',
       });
       return;
     }

@@ -104,6 +104,8 @@ function withCopyHint(
 
 /** Whether clients need credentials even in a store without users. */
 function isProtected(config: Config & FeatureConfig): boolean {
+  // `guestRoles` counts because it limits a request without credentials to those roles. Anything
+  // beyond them needs credentials.
   const hasLogin =
     (config.authTokenFile ?? config.jwtGroupRoles ?? config.ldapGroupRoles ?? config.guestRoles) !==
     undefined;

@@ -158,7 +158,7 @@ export class SupervisedProcess {
     this.#run = run;
     this.#lastPid = child.pid;
     this.#exitStatus = null;
-    child.once('exit', (code, signal) => this.#onExit(run, code ?? signal));
+    child.once('exit', (code, exitSignal) => this.#onExit(run, code ?? exitSignal));
     this.#options.onChange();
   }
 

@@ -126,11 +126,11 @@ export function rejectStaleAppend(state: ReplicaState, to: NodeId, rejectedIndex
 }
 
 export function answerHeartbeat(state: ReplicaState, to: NodeId, round: number): void {
-  const { from, term } = addressTo(state, to);
-  state.outbox.send({ kind: 'heartbeat-response', from, to, term, round });
+  const { from, term: currentTerm } = addressTo(state, to);
+  state.outbox.send({ kind: 'heartbeat-response', from, to, term: currentTerm, round });
 }
 
 function answerAppend(state: ReplicaState, to: NodeId, result: AppendResponse['result']): void {
-  const { from, term } = addressTo(state, to);
-  state.outbox.send({ kind: 'append-response', from, to, term, result });
+  const { from, term: currentTerm } = addressTo(state, to);
+  state.outbox.send({ kind: 'append-response', from, to, term: currentTerm, result });
 }

@@ -88,12 +88,12 @@ export const regionOptions = {
   failoverKeyFile: failoverRow('key_file', path, 'Private key for `failover.cert_file`.'),
 } as const;
 
-function mirrorRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
-  return { ...optionalRow(`mirror_${name}`, type, doc), ...within('mirror', name) };
+function mirrorRow<T>(suffix: string, type: OptionType<T>, doc: string): OptionRow<T> {
+  return { ...optionalRow(`mirror_${suffix}`, type, doc), ...within('mirror', suffix) };
 }
 
-function failoverRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
-  return { ...optionalRow(`failover_${name}`, type, doc), ...within('failover', name) };
+function failoverRow<T>(suffix: string, type: OptionType<T>, doc: string): OptionRow<T> {
+  return { ...optionalRow(`failover_${suffix}`, type, doc), ...within('failover', suffix) };
 }
 
 interface RegionConfig extends Readonly<Record<keyof typeof regionOptions, unknown>> {

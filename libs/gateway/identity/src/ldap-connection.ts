@@ -35,11 +35,11 @@ export async function withConnection<Result>(
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
   // Imported lazily, because loading it would add 100 ms to every start.
-  const { Client, ResultCodeError } = await import('ldapts');
+  const { Client: LdapClient, ResultCodeError } = await import('ldapts');
   const { host, port, security, tls, timeoutMs } = server;
   const signal = AbortSignal.timeout(timeoutMs);
   const clientOn = (socket: Socket): Client =>
-    new Client({
+    new LdapClient({
       // The client uses our socket and opens none itself, so any address will do.
       url: 'ldap://localhost',
       timeout: timeoutMs,

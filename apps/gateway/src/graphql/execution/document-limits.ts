@@ -243,8 +243,13 @@ function maxEntriesOf({ name, arguments: given = [] }: FieldNode, variables: Var
   const pageSize = argument('first');
   const keys = argument('keys');
   // A batch or a transaction may return one entry for each write in its input lists.
-  const { entries, operations, success, failure } = (argument('input') ?? {}) as Variables;
-  const writes = [entries, operations, success, failure].filter((each) => Array.isArray(each));
+  const {
+    entries,
+    operations,
+    success,
+    failure: onFailure,
+  } = (argument('input') ?? {}) as Variables;
+  const writes = [entries, operations, success, onFailure].filter((each) => Array.isArray(each));
   if (writes.length > 0) return Math.max(1, ...writes.map(({ length }) => length));
   if (Array.isArray(keys)) return Math.max(1, keys.length);
   if (typeof pageSize === 'number' && pageSize >= 0) return Math.max(1, pageSize);

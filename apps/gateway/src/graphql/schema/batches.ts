@@ -110,8 +110,8 @@ type BatchPutResult {
   "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
   """
-  The entry after this write, for updating a normalised cache. Selecting this field reads the key, which
-  requires read permission.
+  The entry at the revision of this write, even if the key has changed since. Use it to update a
+  normalised cache. Selecting this field reads the key, which requires read permission.
   """
   entry: Entry
   "The reason why the write failed, or null if it succeeded."

@@ -112,8 +112,8 @@ enum Removal {
 
 """
 Preconditions on a key. If one is not met, nothing is written and the mutation fails with
-CONDITION_FAILED. A condition whose variable is null or missing is not checked, so declare such
-variables non-null, as in \`$version: BigInt!\`.
+CONDITION_FAILED. A condition whose GraphQL variable is null or missing is not checked, so declare
+such variables non-null, as in \`$version: BigInt!\`.
 """
 input ConditionsInput {
   "If true, the key must exist. If false, it must not exist."
@@ -181,8 +181,8 @@ type PutPayload {
   "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
   """
-  The entry after this write, for updating a normalised cache. Selecting this field reads the key, which
-  requires read permission.
+  The entry at the revision of this write, even if the key has changed since. Use it to update a
+  normalised cache. Selecting this field reads the key, which requires read permission.
   """
   entry: Entry
 }

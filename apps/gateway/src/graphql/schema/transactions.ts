@@ -88,8 +88,8 @@ input OperationInput {
 
 """
 Preconditions on a key. If one is not met, nothing is written and the mutation fails with
-CONDITION_FAILED. A condition whose variable is null or missing is not checked, so declare such
-variables non-null, as in \`$version: BigInt!\`.
+CONDITION_FAILED. A condition whose GraphQL variable is null or missing is not checked, so declare
+such variables non-null, as in \`$version: BigInt!\`.
 """
 input OperationConditionsInput {
   "If true, the key must exist. If false, it must not exist."
@@ -199,7 +199,8 @@ type OperationResult {
   "The entry that a GET read. Null if the key does not exist, and for other operations."
   entry: Entry
   """
-  The entry after the transaction, for updating a normalised cache. Set only for PUT and ADD.
+  The entry at the revision of the transaction, even if the key has changed since. Use it to update
+  a normalised cache. Set only for PUT and ADD.
   Selecting this field reads the key, which requires read permission.
   """
   written: Entry

@@ -170,7 +170,7 @@ interface CommonFields {
  * `common`, because V8 builds spread objects on a slow path.
  */
 function decodeFields(reader: ByteReader, kind: number, common: CommonFields): Message {
-  const { from, to, term } = common;
+  const { from, to, term: senderTerm } = common;
   switch (kind) {
     case Kind.preVoteRequest:
       return { kind: 'pre-vote-request', ...common, ...decodeLastPosition(reader) };
@@ -188,18 +188,18 @@ function decodeFields(reader: ByteReader, kind: number, common: CommonFields): M
     case Kind.appendRequest:
       return decodeAppend(reader, common);
     case Kind.appendResponse:
-      return { kind: 'append-response', from, to, term, result: decodeResult(reader) };
+      return { kind: 'append-response', from, to, term: senderTerm, result: decodeResult(reader) };
     case Kind.heartbeatRequest:
       return {
         kind: 'heartbeat-request',
         from,
         to,
-        term,
+        term: senderTerm,
         commitIndex: logIndex(reader.u64()),
         round: reader.u64(),
       };
     case Kind.heartbeatResponse:
-      return { kind: 'heartbeat-response', from, to, term, round: reader.u64() };
+      return { kind: 'heartbeat-response', from, to, term: senderTerm, round: reader.u64() };
     case Kind.baseRequest:
       return { kind: 'base-request', ...common, base: decodeLogBase(reader) };
     case Kind.timeoutNow:

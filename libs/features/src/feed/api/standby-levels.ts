@@ -1,4 +1,9 @@
-/** Warnings about definitions that need a higher feature level than a standby has. */
+/**
+ * Warnings about definitions that need a higher feature level than a standby has.
+ *
+ * Each standby has a hold in this store: a sink that retains the history it has yet to copy. The
+ * hold's contact records the standby's state at its last request, including its feature level.
+ */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { FailureException, orThrow } from '@kvstore/contract';
 import { type FoundDefinition, MIRRORS_LEVEL } from '@kvstore/state-machine';
@@ -33,6 +38,7 @@ export function levelWarning(
   { name, level }: NamedContact,
   definitions: readonly FoundDefinition[],
 ): string | undefined {
+  // A definition whose build has failed is never sent to a standby, so it cannot stop one.
   const unsupported = definitions.find(
     (each) => phaseOf(each) !== 'failed' && levelOf(each) > level,
   );

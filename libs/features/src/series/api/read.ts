@@ -83,14 +83,14 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const { samples, next } = await readPage(blocks, remainingRange, bucketing, skip + limit);
   // Report to the memory accounting that no blocks are held any more.
   scan.retain(0);
-  const { readPoint } = blocks;
+  const { readPoint: blocksReadAt } = blocks;
   return {
     samples: samples.slice(skip),
-    revision: readPoint.revision,
+    revision: blocksReadAt.revision,
     next_cursor:
       next === undefined
         ? undefined
-        : encodeCursor(cursorScope, encodePosition(readPoint, next, samples)),
+        : encodeCursor(cursorScope, encodePosition(blocksReadAt, next, samples)),
     reversed: reverse || undefined,
     warning: rangeWarning(request),
   };

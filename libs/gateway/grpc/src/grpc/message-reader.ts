@@ -78,8 +78,8 @@ export class MessageReader {
   }
 
   /**
-   * Whether the last message is compressed. Such a message is collected, because decompressing may have
-   * to wait.
+   * Whether the last message is compressed. Such a message is collected, because it may have to
+   * wait in the queue of `Decompressor`, for memory or for earlier messages.
    */
   get isCompressed(): boolean {
     return this.#prefix[0] === 1;
@@ -162,9 +162,10 @@ export class MessageReader {
   #ensureCapacity(needed: number): boolean {
     const oldBuffer = this.#messageBuffer as Buffer;
     if (needed <= oldBuffer.length) return true;
-    // Grow to the next power of two. While a request waits for memory, the peer can send only the
-    // stream's initial flow-control window, normally 64 KiB. That size is a power of two itself, so
-    // the buffer of a waiting request never grows beyond it.
+    // Grow to the next power of two. While a request waits for a memory permit (see
+    // `onLengthAnnounced` in `unary-call.ts`), its stream is paused, and the peer can send only the
+    // initial flow-control window, normally 64 KiB. That size is a power of two itself, so the
+    // buffer of a waiting request never grows beyond it.
     const size = Math.min(
       this.#messageLength,
       Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),

@@ -188,8 +188,11 @@ function retentionRow(period: 'daily' | 'weekly' | 'monthly', defaultCount: stri
 }
 
 /** Declares an option of the second destination, to which backups are copied. */
-function copyRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
-  return { ...optionalRow(`backup_copy_${name}`, type, doc), ...within('backup.copy_to', name) };
+function copyRow<T>(suffix: string, type: OptionType<T>, doc: string): OptionRow<T> {
+  return {
+    ...optionalRow(`backup_copy_${suffix}`, type, doc),
+    ...within('backup.copy_to', suffix),
+  };
 }
 
 function copyRetentionRow(period: 'daily' | 'weekly' | 'monthly') {

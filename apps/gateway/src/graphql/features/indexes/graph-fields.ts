@@ -114,8 +114,8 @@ type GraphNode {
   """
   parent: String
   """
-  The key that stores the last edge of a shortest path from a start node of the traversal to this
-  graph node. Null for a start node.
+  The key of the edge that led to this graph node. That edge ends a shortest path from a start
+  node. Null for a start node.
   """
   edge: String
 }
