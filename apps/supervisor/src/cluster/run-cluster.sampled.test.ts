@@ -120,7 +120,7 @@ describe('a cluster', () => {
     mkdirSync(next);
     const before = supervisor.entry('storage-1').pid as number;
     process.kill(before, 'SIGKILL');
-    await eventually('it is told', () => supervisor.err.includes('is behind'));
+    await eventually('the failure is reported', () => supervisor.err.includes('is out of date'));
     expect(supervisor.entry('storage-1').pid).toBe(before);
     rmdirSync(next);
     await restarted(supervisor, 'storage-1', before);
