@@ -69,7 +69,7 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
 }
 
 /**
- * Builds the new data directory in `root`: copies the survivor's storage and log, applies the rest
+ * Builds the new data directory in `buildDir`: copies the survivor's storage and log, applies the rest
  * of the log to the storage, and founds a new cluster at the resulting position.
  */
 async function build(
@@ -136,7 +136,7 @@ async function build(
 }
 
 /**
- * Copies the node's log into `root`, and opens the copy. The copy keeps the original's relative
+ * Copies the node's log into `buildDir`, and opens the copy. The copy keeps the original's relative
  * path, so that users recognize the path in errors.
  */
 async function openCopiedLog(

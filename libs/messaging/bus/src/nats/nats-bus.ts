@@ -245,7 +245,7 @@ export class NatsBus implements Bus {
   }
 
   /**
-   * Returns false if the message is dropped. `reply` is the subject for the answer, or '' if no
+   * Returns false if the message is dropped. `replySubject` is the subject for the answer, or '' if no
    * answer is expected.
    */
   #send(subject: string, replySubject: string, outgoing: Payload): boolean {

@@ -64,7 +64,7 @@ export function startTls(
 }
 
 /**
- * Diagnoses a failed connection by dialling `server` again. `read` is undefined if this process has
+ * Diagnoses a failed connection by dialling `server` again. `readTls` is undefined if this process has
  * no TLS configured. Returns undefined if TLS is not the problem, or the server does not respond.
  */
 export async function tlsFault(

@@ -325,7 +325,7 @@ class SegmentCursor implements Cursor {
   }
 
   /**
-   * Moves to the next entry in the cursor's direction, starting at block number `first`. If `bound`
+   * Moves to the next entry in the cursor's direction, starting at block number `startBlock`. If `bound`
    * is set, the entry's key must be at or after it when ascending, and before it when descending.
    */
   #seekFromBlock(startBlock: number, bound: Uint8Array | undefined): void {

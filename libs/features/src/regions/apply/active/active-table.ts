@@ -219,7 +219,7 @@ export class ActiveTable {
     const entries = this.backlogEntries(namespace, freedUpTo, acknowledgedUpTo, limit);
     for (const entry of entries) this.removeBacklogEntry(namespace, entry);
     // `freed` is the stamp up to which backlog entries are deleted. If fewer than `limit` were
-    // found, none is left up to `acknowledged`.
+    // found, none is left up to `acknowledgedUpTo`.
     this.update(namespace, { freed: entries[limit - 1]?.stamp ?? acknowledgedUpTo });
     return entries.length;
   }
