@@ -16,9 +16,8 @@ extend type Mutation {
   ): Retention!
   """
   Discards the history before a revision immediately, in all namespaces. The last two minutes of
-  history are always kept: a revision that is too recent is lowered, not refused, and \`oldest\` in
-  the result is the oldest revision still readable. A revision of 0 or above the current one is
-  refused.
+  history are always kept, so less may be discarded than you ask for. \`oldest\` in the result is the
+  oldest revision that is still readable. The given revision must be from 1 to the current one.
   """
   compact(
     "The revision before which history is discarded."

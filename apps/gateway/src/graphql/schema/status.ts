@@ -67,8 +67,8 @@ type Capacity {
   """
   criticalPercent: Int!
   """
-  The growth rate of the node's disk usage or request rate, such as 10GB/month or 15%/quarter. Null
-  if unknown.
+  The growth rate of the node's use of \`resource\`, such as 10GB/month of storage or 15%/quarter of
+  requests. Null if unknown.
   """
   growth: String
   "The number of days that the usage projection looks ahead."
