@@ -152,8 +152,8 @@ export async function openService(
     }),
     schedule,
     retention,
-    // The retention clock needs the service to list backups. It gets a function, because the
-    // service is still being constructed.
+    // The retention clock calls the service to list backups. The service is still being constructed
+    // here, so it is passed through a function.
     retentionClock: startRetentionClock(context, () => service),
     copy: copyDestination,
     verify:
@@ -181,9 +181,9 @@ export async function openService(
 }
 
 /**
- * Opens a backup destination. For a folder, the file `mountFile` in the data directory records the
- * mount on which the folder lies. If that file system is later unmounted, the service can then
- * refuse the empty mount point instead of writing backups into it.
+ * Opens a backup destination. If that is a folder, its mount is recorded in `mountFile` in the data
+ * directory. This lets the service notice an unmounted file system, instead of writing backups into
+ * the empty mount point.
  */
 async function openMonitoredTarget(
   settings: TargetSettings,

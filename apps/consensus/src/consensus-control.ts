@@ -53,11 +53,12 @@ export class ConsensusControl {
   }
 
   /**
-   * Returns the member's status. The request may also carry the fields below. Of the last five,
-   * only the first that is set is handled, and the reply then omits details such as the host and
-   * the warnings.
+   * Returns the member's status. The request may also carry these fields:
    *   - `featureLevel` reports the feature level that a gateway knows.
    *   - `init` is the permission from `kvstore init` to found the cluster.
+   *
+   * Each of the following fields gets a shorter reply, without details such as the host and the
+   * warnings. If several are set, only the first is handled.
    *   - `flushTo` makes the storages flush up to that log index.
    *   - `encryption` is an encryption command.
    *   - `clock` is the caller's clock, for clock synchronization.
@@ -75,8 +76,9 @@ export class ConsensusControl {
       return status;
     }
     if (encryption !== undefined) {
-      // A reseal arrives as up to three requests: 'check', optionally 'discard-unarchived', and
-      // then 'reseal'. So 'check' clears the flag that an earlier reseal may have set.
+      // A reseal (re-encryption of the data) arrives as up to three requests: 'check', optionally
+      // 'discard-unarchived', and then 'reseal'. So 'check' clears the flag that an earlier reseal
+      // may have set.
       if (encryption === 'check' || encryption === 'discard-unarchived') {
         this.consensus.sealedData.discardsUnarchived = encryption === 'discard-unarchived';
       }

@@ -57,8 +57,8 @@ interface Stores {
 
 const TOKEN_BYTES = 8;
 /**
- * A running consensus never replaces these files. So the check of the data directory pins them: it
- * keeps each file open, and notices if something else puts a different file at that path.
+ * A running consensus never replaces these files, so the data directory check can pin them. It
+ * keeps each pinned file open, and notices if a different file appears at that path.
  */
 const PINNED_FILES = ['hard-state', 'log/durable-mark'];
 
@@ -193,8 +193,8 @@ export class Consensus {
   async answerStart(start: DiskStart): Promise<StartMark | undefined> {
     const { clusterId } = this.#context.directory.identity;
     if (start.clusterId === clusterId) return answerStart(this.#stores.starts, start);
-    // The caller belongs to another store, which the sequencer reports. If the sequencer does not
-    // exist yet, the report is left to a later request of that caller.
+    // The caller belongs to another store. Only the sequencer can report that. If there is no
+    // sequencer yet, the caller is reported when it asks again.
     if (clusterId !== undefined) this.#sequencer?.reportForeign(start.node);
     return undefined;
   }

@@ -1,7 +1,8 @@
 /**
- * Decides whether this member may take part in the cluster. It may in three cases: its data
- * directory already belongs to the cluster, it founds the cluster now with all other initial
- * members, or an existing cluster has admitted it.
+ * Decides whether this member may take part in the cluster. That is allowed in three cases:
+ *   - The member's data directory already belongs to the cluster.
+ *   - The member founds the cluster now, with all other initial members.
+ *   - An existing cluster has admitted the member.
  *
  * Otherwise the member waits without a timeout, and reports why. Its name may have been used with
  * another disk, and voting too early could contradict that disk's votes and acknowledgements.
@@ -96,8 +97,8 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
       clock.monotonicMs() < requireAllUntilMs ? knownNodes : nodes,
     );
     // The answers were enough for a decision, for example because a node has reported an existing
-    // cluster. From now on, founding always needs answers from all known nodes, so that this member
-    // does not found a second cluster if that node later stops answering.
+    // cluster. If that node later stops answering, this member must not found a second cluster. So
+    // from now on, founding needs answers from all known nodes.
     if (decision.kind !== 'wait') {
       options.consensus.isAskingMembers = false;
       requireAllUntilMs = Infinity;

@@ -1,7 +1,7 @@
 /**
- * Encryption at rest of the log and of its archive. This file decides when encryption begins,
- * reports which data is under which key, and reseals: re-encrypts the data with the current master
- * key.
+ * Encryption at rest of the log and of its archive. This file decides when encryption begins, and
+ * reports which data is under which key. It also runs a reseal, after which all data is under the
+ * current master key.
  *
  * Invariants
  *   1. The directory is marked as encrypted before its first encrypted byte. A process that finds
@@ -88,9 +88,9 @@ export class LogEncryption implements SealedData {
   }
 
   /**
-   * Starts encrypting if the directory is new, that is, not `established` by earlier participation
-   * in the cluster. Call this method only once the master key is known to be the cluster's: files
-   * encrypted with a wrong key could not be opened after the key is corrected.
+   * Starts encrypting if the directory is new: it has never taken part in the cluster. Call this
+   * method only once the master key is known to be the cluster's: files encrypted with a wrong key
+   * could not be opened after the key is corrected.
    */
   async encryptIfNew(): Promise<void> {
     const { keyring, established } = this.#context;
@@ -181,8 +181,8 @@ export class LogEncryption implements SealedData {
     const blockingReader = sequencer.cutWithoutReserve(staleUpTo);
     const { leader } = sequencer.status();
     if (leader === undefined) return 'the cluster has no leader';
-    // `flushTo` asks the leader to have the storages flush these entries, which compaction waits
-    // for.
+    // Compaction waits until the storages have flushed these entries. Ask the leader to make them
+    // flush now.
     await this.#requestStatus(SenderRole.consensus, leader, { flushTo: staleUpTo });
     // Only a later step can see that the old files are gone. The rest of this step chooses the
     // obstacle to report.

@@ -37,16 +37,16 @@ const GROUP = 'g0';
 const ROLE = 'consensus';
 /**
  * Each start of a member is recorded on its own disk and by the other members. If its data
- * directory is replaced by an older copy, the copy lacks the latest record, and is detected by
- * that. A copy made since the last start would go unnoticed, so a running member renews the record
- * at this interval. Any copy older than the interval is then detected.
+ * directory is replaced by an older copy, the missing record reveals that. A copy made since the
+ * last start would go unnoticed, so a running member renews the record at this interval. Any copy
+ * older than the interval is then detected.
  */
 const START_RENEWAL_MS = 10 * 60_000;
 
 export interface ConsensusOptions {
   /**
-   * The connection to the other processes. Its own `lanes` are the raw buses, on which `lanes`
-   * below is built.
+   * The connection to the other processes. `connection.lanes` are the raw buses. The option `lanes`
+   * below is built on top of them.
    */
   readonly connection: ClusterConnection & { readonly plainLinks?: PlainLinks };
   /** The NATS connections. Absent if the processes are connected without nats-servers. */

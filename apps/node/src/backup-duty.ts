@@ -4,8 +4,8 @@
  * service.
  *
  * A node that cannot use its destination is "blocked". Such a node is the last choice, and hands
- * the service over to a node that can. Until the handover its service writes nothing, but holds
- * back log compaction and reports why the destination is unusable.
+ * the service over to a node that is not blocked. Until the handover its service writes nothing,
+ * but holds back log compaction and reports why the destination is unusable.
  *
  * This is not a consensus protocol: after a partition two services may run briefly, until the node
  * whose name sorts later steps down. Meanwhile the archive stays intact, because a service must
@@ -58,8 +58,8 @@ const RESTART_GRACE_MS = 20_000;
  */
 const STAGGER_MS = 4_000;
 /**
- * The delay before restarting a service that has exited on its own, which lets another node go
- * first. A blocked node gives the standby nodes the same head start.
+ * The delay before restarting a service that has exited on its own, so that another node can take
+ * over first. A blocked node also waits this long for a standby node to start the service.
  */
 const RETRY_MS = 60_000;
 /**
@@ -116,9 +116,11 @@ export class BackupDuty {
   }
 
   /**
-   * Gives up this node's service in four cases: the service has exited, this node has left the
-   * cluster, a node whose name sorts earlier also runs the service, or this node is blocked and a
-   * standby can take over.
+   * Gives up this node's service in four cases:
+   *   - The service has exited.
+   *   - This node has left the cluster.
+   *   - A node whose name sorts earlier also runs the service.
+   *   - This node is blocked, and a standby node can take over.
    */
   async #stopServiceIfNeeded({
     node: otherRunner,
@@ -162,9 +164,8 @@ export class BackupDuty {
 
   /**
    * Returns how long this node waits before starting the service, so that better candidates go
-   * first. The nodes that can run the service (`standby`) go first, in name order. The nodes that
-   * have a problem with their destination (`troubles`) follow, also in name order. This node
-   * belongs to the second group if `isBlocked` returns true.
+   * first. The nodes that can run the service (`standby`) come before the blocked nodes
+   * (`troubles`). Within each group, nodes go in name order.
    */
   #startDelayMs({ standby, troubles = [] }: BackupDuties): number {
     const { node, named: designatedNode, isBlocked } = this.#options;

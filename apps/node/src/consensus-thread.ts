@@ -6,8 +6,8 @@
  * main thread.
  *
  * Messages travel in two lanes, `data` and `control`, and a `Lanes` object has one bus for each.
- * The network lanes reach only other nodes. Consensus and the main thread each use them combined
- * with an in-process bus, and so reach local and remote services alike.
+ * The network lanes reach only other nodes. To reach local services too, consensus and the main
+ * thread each combine them with an in-process bus.
  */
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';

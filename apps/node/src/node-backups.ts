@@ -2,9 +2,9 @@
  * Backups in a cluster of nodes. One node runs the backup service, and the others stand by. In a
  * periodic review, each node decides whether to start or stop its service.
  *
- *  Each node with a destination reports on the subject
- * `backup.<node>.backup` whether it runs the backup service. The main thread sends that reply, so a
- * busy service is not mistaken for a stopped one.
+ * Each node with a destination can be asked whether it runs the service, on the subject
+ * `backup.<node>.backup`. The main thread answers, so a busy service is not mistaken for a stopped
+ * one.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';

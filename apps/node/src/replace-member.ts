@@ -31,8 +31,8 @@ export interface Replacement {
    */
   readonly membership: Membership;
   /**
-   * Returns the names, other than this node's, that members have tried to reach at this node's
-   * address. Such a name belongs to a member that had the address before.
+   * Returns the names of the members that used to have this node's address. This node learns them
+   * when other members dial the address and ask for a different name.
    */
   readonly namesDialedHere: () => Promise<readonly string[]>;
   readonly log: EventLog;

@@ -184,8 +184,8 @@ export async function startNode(
   // The steps below make this node a member, and then remove the member that it replaces, if any.
   // `lost` names that member, or is `auto` for the members that used to have this node's address.
   //
-  // The steps do not depend on the option `join`. A node that is restarted without `join` may still
-  // have to be added, because its earlier run may have exited before that happened.
+  // The steps run even without the option `join`, because an earlier run with `join` may have
+  // exited before the node was added.
   const { replaceMember: lost } = config;
   if (lost === 'auto' && !hasPeers) {
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');

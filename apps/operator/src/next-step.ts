@@ -210,8 +210,8 @@ function leave(cluster: Cluster, replica: Replica): Step {
 function clear(cluster: Cluster, replica: Replica): Step {
   const { slot, pod, claim } = replica;
   // The slot has just received its new node name, and has no recorded claim. The current claim may
-  // hold the old node's data, so record it as the claim to delete. A claim that is created later
-  // must be kept, because its pod already runs under the new name.
+  // hold the old node's data, so record it as the claim to delete. Any claim created later belongs
+  // to the new node, and must be kept.
   if (claim && slot.claim === undefined) return updateSlot(cluster, replica, { claim: claim.uid });
   // Clearing is done when a new claim has replaced the old one, or when both claim and pod are
   // gone.

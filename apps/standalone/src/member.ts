@@ -107,9 +107,8 @@ function variablesOf(
     KVSTORE_NODE_ID: node,
     KVSTORE_GATEWAY_NAME: gatewayNameOf(node),
     ...(cluster !== undefined && { KVSTORE_CLUSTER: cluster }),
-    // Configured addresses (`configuredPeers`) override the stored ones. In this node's own stored address,
-    // the host is replaced by the one that is configured now, because the node announces that
-    // address to the others.
+    // Configured addresses override the stored ones. This node announces its own address to the
+    // others, so its stored host is replaced by the currently configured one.
     KVSTORE_PEERS: [
       ...storedOnlyPeers.map((each) => withOwnHost(each, node, linkHost ?? host)),
       ...configuredPeers,

@@ -219,7 +219,7 @@ function storeUseOf(sequencer: Sequencer, replica: Replica): StoreUse {
 
 /**
  * Returns the handler for join requests. The first request restarts this node as the first member
- * of a cluster, and the joining node must retry.
+ * of a cluster. The request itself fails, and the joining node retries after the restart.
  */
 function createJoinHandler(
   config: Config,
@@ -252,8 +252,8 @@ async function openBackups(
 ): Promise<BackupThread | undefined> {
   if (!hasBackups(start.config)) return undefined;
   const { clusterId } = context.directory.identity;
-  // The `outside` bus serves to reach other processes. There are none, so an unconnected bus stands
-  // in for it.
+  // The `outside` bus is for reaching other processes. There are none here, so an unconnected bus
+  // is passed.
   const backups = new BackupThread(start, { ...context, clusterId, outside: new MemoryBus() });
   await backups.untilOpened();
   return backups;

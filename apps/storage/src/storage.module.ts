@@ -124,8 +124,8 @@ async function openReplica(
   // size, so that the nodes do not all flush at once.
   const memtableFraction = sealShare(node, nodes);
   let replica: Replica | undefined;
-  // The store is opened before the replica exists, and a failure in between is fatal. Afterwards
-  // the replica decides whether it can be rebuilt from other nodes.
+  // The store is opened before the replica exists, and a failure in between is fatal. For a later
+  // failure, the replica decides whether the data can be rebuilt from other nodes.
   const onStoreFailure = (error: Error): void => {
     if (replica === undefined) context.onFatal(error);
     else replica.failed(error);

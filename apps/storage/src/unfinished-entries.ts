@@ -1,7 +1,7 @@
 /**
  * Remembers the log entries at which this storage has crashed, so that its next start can say why.
- * An entry is recorded when applying it fails or causes a lot of work (measured in bytes), and
- * forgotten when it is durable. Ordinary entries write nothing.
+ * An entry is recorded if it fails to apply, or causes a lot of work (measured in bytes). The
+ * record is removed once the entry is durable. Ordinary entries are not recorded.
  *
  * Invariant: the records are only diagnostic. No entry is skipped, and a file that cannot be read
  * or written stops nothing.

@@ -116,8 +116,8 @@ export interface Edit {
  * Returns the options for a write that replaces exactly `base`, and keeps its tags. Without a
  * `base`, the key must not exist (revision 0), and gets the tags of `opened`.
  *
- * `ttl` is the user's input: 'none' for no expiry, a number of seconds or a duration for a new one,
- * or empty to keep the expiry or lease of `base`.
+ * `ttl` is the user's input. A duration or a number of seconds sets a new expiry, and 'none'
+ * removes the expiry. An empty string keeps the expiry or lease of `base`.
  */
 export function replaceOptions({ opened, base }: Edit, ttl: string): PutOptions {
   const tags = (base ?? opened)?.tags;

@@ -2,7 +2,7 @@
  * Decides what `kvstore start` does with a data directory that holds no cluster member.
  *
  * An empty directory may belong to a member that has lost its disk. The other members then keep
- * dialling this node's address: their cluster "calls".
+ * dialling this node's address. Below, "a cluster calls" refers to that.
  *
  *   the data directory                    what the node does
  *   holds a standalone store              runs alone
@@ -42,10 +42,10 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   const dataDir = resolve(config.dataDir);
   const waitsForInit = config.waitForInit === 'true';
   const hasStore = existsSync(join(dataDir, STANDALONE, 'identity.json'));
-  // `checkJoin` rejects the option `join` on a node that has its own store. The founder, the node
-  // that received `kvstore init`, is exempt: it has `join` set like all the other nodes, but runs
-  // its own store until they join it. A node counts as the founder only if no node listed in `join`
-  // reports a store.
+  // `checkJoin` rejects the option `join` on a node that has its own store. Skip that check on the
+  // founder, which is the node that received `kvstore init`. The founder has `join` set like all
+  // other nodes, but runs its own store until they join it. If a node listed in `join` already has
+  // a store, this node does not count as the founder.
   const isFounder = hasStore && waitsForInit && !(await isStoreElsewhere(config));
   if (!isFounder) checkJoin(config);
   if (config.join !== undefined && !waitsForInit) {

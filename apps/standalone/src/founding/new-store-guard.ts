@@ -25,11 +25,11 @@ import { setStoreAside } from './set-aside.ts';
 export type StoreUse = 'used' | 'unused' | 'replaying';
 
 const POLL_MS = 5;
-/** A wait for calls that is longer than this is explained in a log message. */
+/** If the wait for calls is longer than this, a log message explains the delay. */
 const NOTICEABLE_MS = 1_000;
 /**
- * A loopback-only node frees the link port, on which calls arrive, after this time: other programs
- * may want it.
+ * After this time, a loopback-only node stops listening for calls, because other programs may need
+ * its link port.
  */
 const LOOPBACK_LISTEN_MS = 10_000;
 

@@ -105,8 +105,8 @@ class StoreWait {
 
   /**
    * Polls the nodes listed in `join`, and asks those that have a store to admit this node. Returns
-   * true once it has joined. Asks none if they belong to different stores, if data has arrived in
-   * the directory, or while `kvstore init` is in progress.
+   * true once it has joined. Does not try to join if the nodes belong to different stores, data has
+   * arrived in the directory, or `kvstore init` is in progress.
    */
   async #tryToJoinAnyStore(): Promise<boolean> {
     const { config } = this.#startContext;

@@ -58,9 +58,9 @@ export function storageCapacity(usage: Usage, plan: GrowthPlan): Capacity {
 
 export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   const today = Math.floor(usage.nowMs / DAY_MS);
-  // Requests grow by a percentage, so the trend is fitted to the logarithm of the daily peaks.
-  // Exclude idle days, because 0 has no logarithm, and today, whose busiest minute may be still to
-  // come.
+  // Requests grow by a percentage, so the trend is fitted to the logarithm of the daily peaks. Idle
+  // days are excluded, because 0 has no logarithm. Today is excluded, because its busiest minute
+  // may still be to come.
   const days = recentDays(usage, REQUEST_DAYS.max).filter(
     ({ atMs, peakRate }) => peakRate > 0 && Math.floor(atMs / DAY_MS) < today,
   );
