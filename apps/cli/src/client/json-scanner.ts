@@ -23,8 +23,8 @@ export interface ScanOptions {
   /** Also reject what `JSON.parse` would lose: duplicate member names, and numbers that it would round. */
   readonly refusesLoss?: boolean;
   /**
-   * With `refusesLoss`, still accept integers of any length. For input whose receiver keeps all
-   * their digits.
+   * With `refusesLoss`, still accept integers of any length. Use this if the receiver of the JSON
+   * keeps all their digits.
    */
   readonly keepsIntegers?: boolean;
 }

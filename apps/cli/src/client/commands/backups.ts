@@ -72,9 +72,8 @@ const backupNow: ClientCommand = {
       before = await fetchStatus(session);
     }
     if (before.entries.length === 0 && before.trouble?.code === 'TARGET_UNREACHABLE') {
-      // The existing backups could not be listed, so give up. The new backup is recognised by an id
-      // that was not listed before, and with an empty list any old backup would pass for the new
-      // one.
+      // Give up if the existing backups cannot be listed. Without their ids, an old backup could be
+      // mistaken for the new one.
       throw errorOf(before.trouble);
     }
     const knownIds = new Set(before.entries.map(({ id }) => id));
@@ -193,7 +192,7 @@ async function verifyAll(session: Session): Promise<void> {
     if (each.state === 'gap') notice(`warning: ${formatPeriod(each)}`);
   }
   // Compare each destination with its state before the request. A new `repaired_at` means that
-  // damage was repaired, and an unchanged `verified_at` that no verification has completed.
+  // damage was repaired. An unchanged `verified_at` means that no verification has completed.
   for (const [index, old] of before.entries()) {
     const current = destinations[index] ?? old;
     if (current.repaired_at !== old.repaired_at)

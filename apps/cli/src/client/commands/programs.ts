@@ -69,9 +69,9 @@ export function warningsOf(prefix: string, entries: readonly Entry[]): readonly 
   }
   const hasFolder = suffixes.some((suffix) => suffix.startsWith('/'));
   // A neighbour is a key that probably matches by accident: the prefix `app` is meant for
-  // `app/url`, but also matches `apple`. If any key lies in the folder `app/`, every key outside it
-  // is a neighbour. Otherwise a key is a neighbour only if a letter or digit follows the prefix. A
-  // prefix that ends with a separator gets no warning.
+  // `app/url`, but also matches `apple`. If the folder `app/` has keys, every key outside it is a
+  // neighbour. If the folder is empty, a key is a neighbour only if a letter or digit follows the
+  // prefix. A prefix that ends with a separator gets no warning.
   const neighbour = suffixes.find((suffix) =>
     (hasFolder ? /^[^/]/ : /^[\p{L}\p{N}]/u).test(suffix),
   );

@@ -177,12 +177,9 @@ export class Column {
   }
 
   /**
-   * Checks a column that was detected as numbers with decimal commas, because a cell such as `1,2`
-   * may really be a list.
-   *
-   * `columnWithDecimalPoints` is another column of the file that uses decimal points, if there is one. The file
-   * would then mix two decimal marks, so this method throws `Unreadable`. Without such a column,
-   * the method returns a warning if the file's separator is also a comma.
+   * Checks a column of numbers with decimal commas, because a cell such as `1,2` may really be a
+   * list. Throws `Unreadable` if another column (`columnWithDecimalPoints`) uses decimal points.
+   * Otherwise returns a warning if the file's separator is also a comma.
    */
   checkCommas(columnWithDecimalPoints: Column | undefined): string | undefined {
     if (this.#firstWithComma === undefined || !this.hasDecimalMark('comma')) return undefined;

@@ -149,7 +149,7 @@ export class CsvFile {
           throw tooWide(line, cellsMax);
         if (cells.some((cell) => cell !== ''))
           rows.push({ line, cells: quote === 'escapes' ? cells.map(unescaped) : cells, quotes });
-        // Count the line breaks within quoted cells. `LINE_BREAK` is global, so each `test`
+        // Count the line breaks within quoted cells. `LINE_BREAK` has the flag `g`, so each `test`
         // continues after the previous match.
         for (const cell of cells) while (LINE_BREAK.test(cell)) line += 1;
         line += 1;
@@ -247,8 +247,8 @@ export function checkWidth(
   const width = Math.max(widthOf(firstRow), widthMin);
   if (row.cells.length >= width && widthOf(row) <= width) return;
   const isShort = row.cells.length < width;
-  // `--pad-rows` accepts a short row as if its last cells were empty. A row of one cell is
-  // excepted, because it is more likely a footer than a record.
+  // `--pad-rows` accepts a short row as if its last cells were empty. A row of one cell is still
+  // refused, because it is more likely a footer than a record.
   const canPad = isShort && row.cells.length > 1;
   if (canPad && padsRows) return;
   const remedies = [
@@ -266,8 +266,8 @@ export function checkWidth(
 }
 
 /**
- * Whether the row is the horizontal rule below a header, as in Markdown or the output of a database
- * shell.
+ * Whether the row is a horizontal rule (a line of dashes), as Markdown and database shells put
+ * below a header.
  */
 export function isHorizontalRule(row: Row): boolean {
   // A row such as `-,-` holds missing values, and is not a rule.

@@ -132,9 +132,11 @@ function withFirstColumn(headerInFile: Row, preview: Preview, name: string | und
 
 /**
  * The header is found by the key column's name, but a data row may contain the same text: `id` is
- * also the country code of Indonesia. This function warns if the chosen row may be such a data row:
- * if an earlier row is at least as wide, or if one of its cells looks like a value or recurs in the
- * next row.
+ * also the country code of Indonesia. This function warns at any of these signs that the chosen row
+ * is data:
+ *   - an earlier row is at least as wide
+ *   - a cell of the chosen row looks like a value
+ *   - a cell of the chosen row recurs in the next row
  */
 function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOptions): void {
   const { line, cells } = header;

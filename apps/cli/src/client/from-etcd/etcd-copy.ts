@@ -58,8 +58,8 @@ export class EtcdCopy {
     const marker = new Marker(target, cluster);
     await marker.checkTarget();
     const revisionJump = { revision, drop_history: dropsHistory };
-    // Check that the store's revision can be raised. This check comes before the check of the
-    // data's size, which is slow because it reads all keys.
+    // First check that the store's revision can be raised. Checking the data's size is slower,
+    // because that reads all keys.
     await target.call('CheckImport', revisionJump);
     // A snapshot with revision 0 reads the latest state.
     const size = await checkLimits(new Snapshot(source, 0), report);
@@ -106,7 +106,7 @@ export class EtcdCopy {
     this.revision = source.revision;
   }
 
-  /** Applies the changes that etcd has had since `revision` to the store. */
+  /** Replays in the store the changes that were made in etcd after `revision`. */
   async catchUp(): Promise<void> {
     const reachedRevision = await replayChanges(this.#source, {
       after: this.revision,

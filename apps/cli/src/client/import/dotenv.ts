@@ -98,8 +98,8 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | n
 
 /**
  * Returns the quoted value at `start`, with its quotes, or undefined if there is none. A closing
- * quote may be followed only by spaces and a comment. A quote after a backslash may either close
- * the value or belong to it, and the longest reading wins.
+ * quote may be followed only by spaces and a comment. A quote after a backslash closes the value
+ * only if no later quote does.
  */
 function quotedAt(text: string, start: number): string | undefined {
   const quote = text.charAt(start);

@@ -28,7 +28,7 @@ const [ARRAY_BRACKETS, OBJECT_BRACES] = [['[', ']'] as const, ['{', '}'] as cons
 const ETCD_FIELDS = ['header', 'kvs', 'more', 'count'] as const;
 /** An object with more members than this cannot be a record in any format. */
 const FIELDS_MAX = 32;
-/** The maximum number of member names of a JSON object that are remembered to detect duplicates. */
+/** Duplicate names in a JSON object are detected by remembering up to this many names. */
 const NAMES_MAX = 1_000_000;
 /** An etcd dump that begins with this many empty values is treated as a keys-only dump. */
 const EMPTY_VALUES_MAX = 100_000;
@@ -204,9 +204,10 @@ export class ImportFile {
     const resemblesExportField = (name: string): boolean =>
       similarName(name, KVSTORE_FIELDS) !== undefined;
     const others = names.filter((name) => name !== 'key');
-    // The file is a single object with a member `key`. On one line, it may be an export if `key`
-    // stands alone, or if any other name resembles an export field. On several lines it needs
-    // `value`, and all other names must resemble export fields.
+    // The file is a single object with a member `key`. It may still be an export in two cases:
+    //   - The object is on one line, and has either no other name, or some name that resembles an
+    //     export field.
+    //   - The object spans several lines, has `value`, and all its names resemble export fields.
     const mayBeExport = isOneLine
       ? others.length === 0 || others.some(resemblesExportField)
       : others.includes('value') && others.every(resemblesExportField);
@@ -218,9 +219,8 @@ export class ImportFile {
   }
 
   /**
-   * Yields the keys of an etcd dump. Afterwards, rejects the dump if it is partial: if `more` is
-   * true, or if `count`, the number of keys in the dumped range, exceeds the number of keys in the
-   * file.
+   * Yields the keys of an etcd dump, then rejects the dump if it is partial. In a partial dump,
+   * `more` is true, or the file has fewer keys than `count` says.
    */
   async *#readEtcdDump(
     allMembers: AsyncIterable<TopMember>,

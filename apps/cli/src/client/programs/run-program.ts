@@ -108,7 +108,8 @@ export async function runProgram(
       (resolve, reject) => {
         child = spawn(command, args, {
           // KV_SHELL is internal to the `kvstore` launcher, so the program must not inherit it.
-          // `tree.variable` is inherited by all descendants, so that orphans can be found.
+          // `tree.variable` marks all descendants, so that they can be found even after their
+          // parent has exited.
           env: {
             ...process.env,
             KV_SHELL: undefined,

@@ -138,9 +138,9 @@ export class Labels {
   }
 
   /**
-   * Guesses whether a cell is a label. Overlong cells and missing values are never labels. Times
-   * and measurements are labels only if the column's name suggests labels. Anything else is a
-   * label.
+   * Guesses whether a cell is a label. Overlong cells and missing values are never labels.
+   * Integers, times and measurements are labels only if the column's name suggests labels. Anything
+   * else is a label.
    */
   #isLabel(cell: string, column: number): boolean {
     if (/^\d{1,20}$/.test(cell)) return this.#isNamedLikeLabelColumn(column);

@@ -150,8 +150,8 @@ function isAlignedByTabs({ separator, rows }: Preview): boolean {
 }
 
 /**
- * Whether the cell is a number or a date. A trailing comma rules that out: it shows that a line
- * such as `1,<tab>2` was split at the wrong separator.
+ * Whether the cell is a number or a date. A cell that ends in a comma does not count, because it
+ * comes from splitting a line such as `1,<tab>2` at the wrong separator.
  */
 function isNumberOrDate(cell: string): boolean {
   return (isNumber(cell) || isDate(normalizeTimestamp(cell))) && !cell.endsWith(',');
@@ -221,9 +221,9 @@ function hasOnlyMissingValues(row: Row): boolean {
 }
 
 /**
- * Returns the columns that make up the time. `--time-column` may list them, separated by commas.
- * Otherwise one column is given or guessed, and `timeParts` adds any with the time of day or AM/PM.
- * The column of the values, if the user gave it, is excluded from the guess.
+ * Returns the columns that make up the time. `--time-column` may list them all, separated by
+ * commas. Otherwise one column is given or guessed, and `timeParts` adds the columns that hold the
+ * time of day or AM/PM. The guess excludes `valueIndex`, the value column that the user chose.
  */
 function timeColumns(
   table: Table,

@@ -109,9 +109,10 @@ class Hour {
     if (this.#mayAscend && jumpsIfAscending.count === 1)
       return position >= jumpsIfAscending.position;
     // In a descending file, time steps back from row to row, and the jump goes forward. The rows
-    // before the jump then belong to the second occurrence. If the surrounding rows allow both
-    // orders, the hour counts as descending only if it steps back more than once, because a single
-    // step back could be the jump of an ascending file.
+    // before the jump belong to the second occurrence.
+    //
+    // A single step back could also be the jump of an ascending file. So if the surrounding rows
+    // allow both orders, at least two steps back are required.
     const isDescending = this.#mayDescend && (!this.#mayAscend || this.#stepsBack.count > 1);
     return isDescending && jumpsIfDescending.count === 1
       ? position < jumpsIfDescending.position

@@ -1,7 +1,8 @@
 /**
- * Reads the samples of a file in three passes. The first one checks the times and finds the decimal
- * mark (point or comma), the second one checks the values and looks for duplicate times, and the
- * third one yields the appends.
+ * Reads the samples of a file in three passes:
+ *   1. Check the times, and find the decimal mark (point or comma).
+ *   2. Check the values, and look for duplicate times.
+ *   3. Yield the appends.
  */
 import type { Sample } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
@@ -254,8 +255,8 @@ class SampleFile {
   }
 
   /**
-   * Returns the row's instant. If its local time occurs twice, the order of the rows decides, or
-   * else `--repeated-hour`. Throws if neither does.
+   * Returns the row's instant. A local time that occurs twice is resolved by the order of the rows
+   * or, failing that, by `--repeated-hour`. Throws if the time remains ambiguous.
    */
   #timeOf(row: Row, series: string, position: number): number {
     const instants = this.#instantsOf(row, position);

@@ -48,8 +48,8 @@ export async function sampleRows(
     preview = await firstRecords(source);
   } catch (error) {
     // The file starts like JSON but does not parse. Try CSV, because a data logger may write its
-    // settings as JSON above a table. If that fails too, or the table's first cell itself looks
-    // like JSON, report the JSON error.
+    // settings as JSON above a table. Report the JSON error if no table is found, or if the table's
+    // first cell looks like JSON.
     const rows = await csvRows(source, options).catch(() => undefined);
     if (rows === undefined || /^[[{]/.test(rows.layout.first.cells[0] ?? '')) throw error;
     return rows;

@@ -91,9 +91,9 @@ export function checkTimeParts(
 }
 
 /**
- * Finds the time-of-day column for a date column. A duration also looks like a time of day, so the
- * column must have a fitting name or directly follow the date. The position alone is only a guess,
- * which is not made if the user gave `--time-column`.
+ * Finds the time-of-day column for a date column. The cells alone are not enough, because a
+ * duration looks like a time of day. The column must also have a fitting name, or directly follow
+ * the date. With `--time-column`, only the name counts.
  */
 function timeOfDayColumn(
   table: Table,

@@ -175,8 +175,8 @@ export class TimeReader {
     if (minute === undefined && meridiem === undefined)
       throw new BadTime('write the time of day with a colon, as in 13:00');
     const day = this.#formatDay(date.groups ?? {});
-    // Parse the time without its fraction of a second, as if it were UTC, into milliseconds. The
-    // fraction and the offset or zone are applied below.
+    // Parse the time as if it were UTC. The result is in milliseconds, but covers only whole
+    // seconds. The fraction and the offset or zone are applied below.
     const wholePart = parseTime(
       `${day}T${padded(hourOf(Number(hour), meridiem))}:${minute ?? '00'}:${second}Z`,
     );
@@ -195,8 +195,8 @@ export class TimeReader {
   }
 
   /**
-   * Returns the date as YYYY-MM-DD. The separator is captured only for dates such as 01/02/2026, in
-   * which `day` and `month` may be swapped. With dots, the day is first by default.
+   * Returns the date as YYYY-MM-DD. The separator is captured only for dates such as 01/02/2026,
+   * where the order of day and month is ambiguous. With dots, the day is first by default.
    */
   #formatDay({
     year = '',
