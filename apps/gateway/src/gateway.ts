@@ -252,7 +252,7 @@ function serveWebSockets(http: HttpApp, service: Service, log: KvLogger): WebSoc
     log.event('error', 'a WebSocket failed', { err: error });
   };
   const sockets = new WebSockets(onError);
-  // Serves WebSockets at `path`. The callback examines the upgrade request, and returns a
+  // Serves WebSockets at `path`. `factoryForRequest` examines the upgrade request, and returns a
   // function that creates the handler once the socket is open. A client that expects another store
   // is upgraded too, and then refused on the socket.
   const serve = (

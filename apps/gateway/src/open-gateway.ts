@@ -1,6 +1,7 @@
 /**
  * The single place where a gateway is assembled from the configuration. The gateway process, a node
- * and the standalone node all call it, start their other services, and then call `listen`.
+ * and the standalone node all call `openGateway`, start their other services, and then call
+ * `listen`.
  */
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
 import { type Config, hasEncryption } from '@kvstore/config';
@@ -173,7 +174,8 @@ export async function openGateway(
   // `isolated_network` declares that only this machine can reach the ports, so inbound traffic then
   // needs no warning.
   logPlainTraffic(log, isIsolated ? plainOutbound : plainInAndOut);
-  // The status also lists the traffic to backup destinations, which the backup service logs itself.
+  // The status also lists unencrypted traffic to backup destinations. That traffic is not logged
+  // here, because the backup service logs it.
   const plainTrafficForStatus = [...plainInAndOut, ...plainToBackups(config)].map(
     ({ what }) => what,
   );

@@ -69,8 +69,8 @@ export class EtcdServer {
     // If there is a standby region, `regionGate` refuses requests while this region may not serve them.
     const regionGate = regionFence(service);
     this.#streams = new OpenStreams(authenticator, keyspace, regionGate.refusal);
-    // Some etcd clients fail on an empty history, so `firstRevision` ensures that the store has one
-    // change before calls are served.
+    // Some etcd clients fail on an empty history, so `firstRevision` ensures that the store has at
+    // least one change before calls are served.
     const firstRevision = new FirstRevision(regionGate.client ?? options.client, keyspace);
     const tokens = new EtcdTokens(etcd.secret, thread);
     const alarm = new SpaceAlarm(options.client, keyspace, thread);
@@ -177,9 +177,9 @@ export class EtcdServer {
     const serve = (socket: Socket, protocol: Protocol): void => {
       proxies?.registerIfTrusted(socket);
       isStarting &&= client.notReady !== undefined && performance.now() < startupDeadlineMs;
-      // Refuse gRPC connections during startup. A client spreads its calls over all open
-      // connections, and does not retry failed writes. With a connection to this gateway, the
-      // client would send it writes that it cannot serve yet.
+      // Refuse gRPC connections during startup, because this gateway cannot serve writes yet. A
+      // connected client would send some here anyway: it spreads its calls over all open
+      // connections, and does not retry failed writes.
       if (protocol === 'h2' && isStarting) socket.destroy();
       else if (protocol === 'h2') this.#grpc.accept(socket);
       else for (const listener of httpListeners) Reflect.apply(listener, http, [socket]);

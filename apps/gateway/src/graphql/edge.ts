@@ -128,8 +128,8 @@ export class GraphqlEdge {
     stream?: GraphqlStream,
   ): Promise<Outcome> {
     const accept = exchange.field('accept');
-    // The response has the media type of `GRAPHQL_TYPES` that the client prefers. If the client
-    // names none, the response is plain JSON, or an event stream if the client accepts only that.
+    // Use whichever of `GRAPHQL_TYPES` the client prefers. If the client names none, the response
+    // is plain JSON, or an event stream if the client accepts only that.
     const requestedType = namedType(accept, GRAPHQL_TYPES);
     const takesOnlyEvents =
       stream !== undefined && requestedType === undefined && !acceptsJson(accept);
@@ -141,7 +141,7 @@ export class GraphqlEdge {
       exchange.timeoutMs = request.timeoutMs;
       // Time spent waiting for this code to load does not count against the timeout.
       const deadlineMs = Math.max(exchange.arrivedMs, this.#loadedAtMs) + request.timeoutMs;
-      // All requests of a batch share one context, and so its limits on time, values and memory.
+      // All requests of a batch share one context, including its limits on time, values and memory.
       const context = new GraphqlContext(this.#endpoints, exchange, deadlineMs, memory);
       const outcome = Array.isArray(request.body)
         ? await this.#runBatch(request, exchange, context)
@@ -192,9 +192,8 @@ export class GraphqlEdge {
     }
     const isMutation = prepared.plan.operation === OperationTypeNode.MUTATION;
     const warnings = isMutation ? this.#checkInputs(prepared) : [];
-    // `context.text` tracks the answer's text, which may turn out not to fit in memory. `isWrite`
-    // records that a mutation has begun, so that the resulting error does not claim that nothing
-    // was written.
+    // The answer's text may turn out not to fit in memory. Record that a mutation has begun, so
+    // that the error in that case does not claim that nothing was written.
     context.text.isWrite ||= isMutation;
     const executed = await execute(prepared, context, undefined, context.text);
     const errors = responseErrors(executed.errors, this.#calls, exchange.requestId);

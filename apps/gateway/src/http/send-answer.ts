@@ -6,9 +6,9 @@
  * A large JSON document is encoded twice: first to measure its `Content-Length`, and again piece by
  * piece, as fast as the client reads.
  *
- * All answers reserve memory from one budget. Once its shared part is used up, only one answer at a
- * time may reserve more. An answer calls `memory.finishGrowing()` when it needs no more, so that
- * another answer can have its turn.
+ * All answers reserve memory from one budget. One part of the budget is shared. The rest is
+ * available to only one growing answer at a time. An answer calls `memory.finishGrowing()` when it
+ * needs no more, so that another answer can have its turn.
  */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { PIECE_BYTES_MAX, PIECE_BYTES_MIN } from '@kvstore/api';

@@ -230,8 +230,8 @@ class Execution {
 
   /**
    * The fast path for a list that can encode itself. That encoding cannot pause, so it is used only
-   * if the list fits what is left of `FIELDS_PER_TURN` in this event loop turn. Returns undefined
-   * if the resolvers must run instead.
+   * if all of the list's fields fit into this turn's budget. Returns undefined if the resolvers
+   * must run instead.
    */
   #tryEncodeList(list: EncodableList, itemShape: Shape): string | undefined {
     if (itemShape.kind !== 'object') return undefined;
@@ -244,8 +244,9 @@ class Execution {
   }
 
   /**
-   * Returns the JSON of a list's items from `firstIndex` on, without brackets. If this turn's budget of
-   * fields or the memory runs out, pauses, and then calls itself for the remaining items.
+   * Returns the JSON of a list's items from `firstIndex` on, without brackets. Pauses if this
+   * turn's budget of fields is spent or the meter is full, and then calls itself for the remaining
+   * items.
    */
   #completeItems(
     items: readonly unknown[],

@@ -1,11 +1,13 @@
 /**
- * Keeps the later pages of a listing from putting outdated entries into a client's cache. Pages
- * after the first are read at the first page's revision, so their entries may be outdated. With the
- * GraphQL argument `present`, each page is read at the latest revision instead.
+ * Keeps the later pages of a listing from putting outdated entries into a client's cache.
  *
- * Clients cache entries by id, so an outdated entry could overwrite a newer one. To prevent that,
- * the keys of a later page are read again. An entry that has changed is marked as past, which gives
- * it a separate id.
+ * Later pages are read at the first page's revision, so their entries may be outdated. Clients
+ * cache entries by id, so such an entry could overwrite a newer one. To prevent that, the keys of a
+ * later page are read again. An entry that has changed is marked as past, which gives it a separate
+ * id.
+ *
+ * With the GraphQL argument `present`, every page is read at the latest revision, and needs no such
+ * check.
  */
 import { FailureException, Limits, refuse } from '@kvstore/contract';
 import type { GraphqlContext } from '../graphql-context.ts';
@@ -44,8 +46,8 @@ export async function pastMarker(
 ): Promise<(entry: ListedEntry) => ListedEntry> {
   // A listing at an explicit revision reads history, so all its entries count as past.
   if (args['revision']) return asPast;
-  // Nothing needs marking on the first page or with `present`, where the entries are current. Nor
-  // without `id`, because the mark changes only the id.
+  // Entries are current on the first page, and with `present`. A query that does not select `id`
+  // needs no marks either, because a mark changes only the id.
   if (!args['after'] || args['present'] || !selected.includes('id')) return (entry) => entry;
   const keys = page.entries?.map(({ key }) => key ?? '') ?? [];
   const present = keys.length === 0 ? [] : await readCurrent(keys).catch(noneIfFailed);

@@ -87,8 +87,8 @@ export class QueryResolver {
       ({ key }) => cursorAfterKey(request, page, key ?? ''),
     );
     // `StoredNodes` is a fast path that encodes the stored records directly. It always writes the
-    // id of a key's current version, so it cannot serve a page that may contain past versions: one
-    // that is read at a given revision, or after a cursor.
+    // id of a key's current version, which is wrong for a past version. A page may contain past
+    // versions if it is read at a given revision, or after a cursor.
     const mayHavePastIds = ofEntries.includes('id') && Boolean(args['revision'] || args['after']);
     const stored = mayHavePastIds ? undefined : page.stored;
     return {

@@ -1,8 +1,10 @@
 /**
  * Computes an upper bound on the size of a subscription's results. With aliases, a query can select
- * the same key or value many times. So the bound multiplies the JSON size of the events' names
- * (`nameJson`), values (`valueJson`), and tags and content types (`attributeJson`) by how often
- * each is selected.
+ * the same part of an event many times. So the JSON size of each part is multiplied by how often
+ * the part is selected. The parts are:
+ *   - names, such as the key (`nameJson`)
+ *   - values (`valueJson`)
+ *   - tags and content types (`attributeJson`)
  */
 import { type MessageFormat, pointerOf } from '@kvstore/service';
 import { argumentsOf } from '../execution/execute.ts';
@@ -64,8 +66,8 @@ export function resultFormat(
   // The root's own fields, such as `revision` and `events`, occur once per result. Count only what
   // is selected inside them.
   for (const field of fieldsOf(root.shape)) countCopies(field.shape, event);
-  // The sizes that `bytesOf` receives count a previous version as one more event. The two cannot be
-  // told apart there, so the bound uses the larger of their counts.
+  // `bytesOf` receives totals in which a previous version counts as one more event. So one count
+  // must cover both events and previous versions: use the larger.
   const largerCount = (name: keyof Copies): number => Math.max(event[name], previous[name]);
   const eventBytes = largerCount('fixedBytes') + largerCount('errors') * ERROR_BYTES;
   const [names, values, attributes] = [

@@ -56,7 +56,8 @@ export function answerPut(exchange: KeyExchange, outcome: PutOutcome, name: KeyN
     `content-type: application/json\r\netag: ${entityTag(outcome.revision)}\r\n` +
     `kv-revision: ${outcome.revision}\r\n${requestIdLine(exchange)}`;
   // `respond` writes a string as one byte per character, so only an ASCII body can be passed as a
-  // string. Only the key can be non-ASCII, in which case it has more bytes than characters.
+  // string. The key is the one part that may not be ASCII. Such a key has more bytes than
+  // characters.
   const isAscii = key.length === name.key.length;
   exchange.respond(outcome.version === 1 ? 201 : 200, fields, isAscii ? body : Buffer.from(body));
 }
@@ -197,8 +198,9 @@ function requestIdLine({ requestId }: KeyExchange): string {
 }
 
 /**
- * Throws if a stored attribute is invalid in a header. Such data may come from another region or a
- * backup. It should fail only this request, whereas an assertion would stop the process.
+ * Throws if a stored attribute is not valid in a header, which is possible for data from another
+ * region or a backup. An ordinary error fails only this request, whereas an assertion would stop
+ * the process.
  */
 function expectSendable(isValid: boolean, attribute: string): void {
   if (!isValid) throw new Error(`the stored ${attribute} of this key cannot be sent in a header`);

@@ -1,7 +1,7 @@
 /**
  * The request decoders and response encoders of `/api/v1/keys/{key}`, independent of any framework.
- * `KeysController` calls them for requests that come through Nest, and `Gateway` for the hot
- * routes, which bypass Nest.
+ * `KeysController` calls them for requests that come through Nest, and `Gateway` calls them for the
+ * hot routes, which bypass Nest.
  */
 import type { GetRequest, PutRequest } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';

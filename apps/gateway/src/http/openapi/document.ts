@@ -102,9 +102,8 @@ export function openApiDocument(version: string): Schema {
 }
 
 /**
- * Returns the gRPC method whose proto declaration supplies the documentation for `name`. The route
- * that `SetTtl` shares with `Patch` has the id `SetTtl`, but takes its texts and parameters from
- * `Patch`.
+ * Returns the gRPC method that supplies the texts and parameters for the operation `name`. `SetTtl`
+ * takes them from `Patch`, with which it shares a route.
  */
 const documentingNameOf = (name: OperationName): OperationName =>
   name === 'SetTtl' ? 'Patch' : name;

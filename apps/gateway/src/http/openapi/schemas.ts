@@ -112,8 +112,7 @@ export class Schemas {
       this.#sides.set(name, side);
       this.components[name] = this.#objectSchema(message, side, urlFields ?? new Set());
     }
-    // Why: one component cannot describe both the required fields of a request and those of a
-    // response.
+    // One component cannot describe both the required fields of a request and those of a response.
     assert(
       this.#sides.get(name) === side,
       `${name} must not be used in both a request and a response`,

@@ -36,7 +36,7 @@ export class EventStream implements WatchOutput {
 
   /**
    * `onOpened` is called with undefined when the stream has begun, or with the reason if the
-   * request must be refused. Only the first call counts: `end` calls it again after `open`.
+   * request must be refused. Both `open` and `end` call `onOpened`, and only the first call counts.
    */
   constructor(
     request: HttpRequest,
