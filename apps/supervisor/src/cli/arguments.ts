@@ -68,7 +68,7 @@ export interface ClusterOptions {
   readonly natsPort: number;
   /** Whether a destination for backups is configured. */
   readonly hasBackupDestination?: boolean;
-  /** Whether the backup service runs as a process of its own. */
+  /** Whether the backup service runs as a separate process. */
   readonly backups?: boolean;
   /** The absolute path from `--encryption-key-file`. */
   readonly encryptionKeyFile?: string;
@@ -210,7 +210,7 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
     commandKind !== 'members' &&
     commandKind !== 'adopt' &&
     commandKind !== 'upgrade';
-  // Find the first word too many. Only `priority` takes another word after the name.
+  // Find the first unexpected word. Only `priority` takes another word after the name.
   const excess = takesName ? wordsAfterName[commandKind === 'priority' ? 1 : 0] : name;
   if (excess !== undefined) throw new CommandError(`unexpected argument "${excess}"`);
   if (commandKind === 'upgrade') return { kind: commandKind, timeoutMs, dataDir };

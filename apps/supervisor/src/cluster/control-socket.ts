@@ -30,12 +30,15 @@ type KindWithName = (typeof KINDS_WITH_NAME)[number];
 
 export type ControlRequest =
   | { readonly kind: KindWithName; readonly name: string }
-  /** Without a name, resumes adding the pending gateway, or else uses the next free name. */
+  /**
+   * Adds a gateway. Without `name`, the request resumes a pending addition if there is one, and
+   * otherwise uses the next free name.
+   */
   | { readonly kind: 'add-gateway'; readonly name: string | undefined }
   /**
    * Adds a node. `replaces` names the node that the new one will replace, if any. Without `name`,
-   * an interrupted addition with the same `replaces` is resumed, or else the next free name is
-   * used.
+   * the request resumes a pending addition with the same `replaces` if there is one, and otherwise
+   * uses the next free name.
    */
   | {
       readonly kind: 'add-node';
@@ -43,8 +46,8 @@ export type ControlRequest =
       readonly replaces: string | undefined;
     }
   /**
-   * Selects the build for all processes that are added, or restarted by `renew`, from now on. In a
-   * `Build`, `node` is the Node.js executable, and `root` is the package root.
+   * Selects the build that later additions and `renew` requests will run. In a `Build`, `node` is
+   * the Node.js executable, and `root` is the package root.
    */
   | ({ readonly kind: 'take-build' } & Build)
   /**

@@ -237,8 +237,8 @@ export async function laterGatewayPorts(
 
 /**
  * Removes the node `number` from the plan. `successor` is the node that replaces it, if any. The
- * successor takes over the removed node's ports and position in the list. Only the successor's link
- * port stays the same, because the other nodes already know that port.
+ * successor takes over the removed node's ports and position in the list. It keeps its own link
+ * port, which the other nodes already know.
  */
 export function withoutNode(plan: PortPlan, number: number, successor?: number): PortPlan {
   const successorPorts = plan.gateways.find((each) => each.number === successor);
@@ -264,8 +264,8 @@ function linkOf(link: number | undefined): Pick<GatewayPorts, 'link'> {
 }
 
 /**
- * Adds the gateway to the plan, so that none of its ports is chosen for its metrics. `metrics: 0`
- * is a placeholder until then.
+ * Adds the gateway to the plan, so that the search for its metrics port avoids its other ports.
+ * `metrics: 0` is a placeholder.
  */
 function withGateway(plan: PortPlan, ports: Omit<GatewayPorts, 'metrics'>): PortPlan {
   return { ...plan, gateways: [...plan.gateways, { ...ports, metrics: 0 }] };

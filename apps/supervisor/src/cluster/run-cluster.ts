@@ -58,8 +58,8 @@ export async function runCluster(
   if (leftovers.length > 0)
     terminal.notice(`killed processes left over from an earlier start: ${leftovers.join(', ')}`);
   const folderWarning = oddFolderNotice(relative(process.cwd(), options.dataDir));
-  // Warn if the directory also holds a standalone node's data. The second argument names the folder
-  // that the caller serves, and the supervisor serves none.
+  // Warn if the directory also holds a standalone node's data. The empty string says that the
+  // supervisor serves no data folder of its own.
   const otherDataWarning = dataBeside(options.dataDir, '');
   for (const each of [folderWarning, otherDataWarning])
     if (each !== undefined) terminal.notice(each);

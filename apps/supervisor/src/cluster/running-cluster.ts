@@ -163,8 +163,8 @@ export class RunningCluster {
   }
 
   /**
-   * The gateways' numbers. `begun` is the pending gateway: one that was added but is not yet known
-   * to be ready.
+   * The gateways' numbers. `begun` is the pending gateway: one that was added without a name, and
+   * is not yet known to be ready.
    */
   get #gateways(): GatewayList {
     const { members, ports } = this.#topology;
@@ -180,9 +180,10 @@ export class RunningCluster {
     const replacedNumber = replaces === undefined ? undefined : this.#requireMember(replaces);
     const number =
       name === undefined ? pendingNodeFor(members, replacedNumber) : requireNodeNumber(name);
-    // There are three cases. Without a name or an addition to resume, plan a node with the next
-    // number. With a new name, plan a node of that name. A node that is already on the list needs
-    // no new plan.
+    // There are three cases:
+    //   - No name, and no addition to resume: add a node with the next number.
+    //   - A new name: add a node of that name.
+    //   - The node is already on the member list: only start it.
     if (number === undefined) await this.#planNewNode(withPendingNode(members, replacedNumber));
     else if (!members.numbers.includes(number))
       await this.#planNewNode(this.#withNewMember(number));
@@ -204,7 +205,10 @@ export class RunningCluster {
     );
   }
 
-  /** Assigns ports to the newest node in `members`, and saves the new plan. */
+  /**
+   * Assigns ports to the newest node in `members`, saves the list, and tells the supervisor about
+   * the node's processes.
+   */
   async #planNewNode(members: MemberList): Promise<void> {
     const { directory, ports, options } = this.#topology;
     const node = nodeName(members.highest);

@@ -49,7 +49,7 @@ const LOOPBACK = '127.0.0.1';
 
 export interface TopologyInput {
   readonly options: ClusterOptions;
-  /** The member at index i of this list gets the ports at index i of the lists in `ports`. */
+  /** The members, in the same order as their ports in `ports`. */
   readonly members: MemberList;
   readonly ports: PortPlan;
   readonly directory: ClusterDirectory;
@@ -76,7 +76,7 @@ export function planCluster(topology: TopologyInput): ClusterPlan {
   const { options, ports } = topology;
   const isNodesLayout = options.layout === 'nodes';
   const context = { ...topology, tls: options.isSecure ? new ClusterTls(options) : undefined };
-  // Create the client certificate even if no process needs it, because the user does.
+  // Create the client certificate for the user, even if no process needs it.
   context.tls?.client();
   if (ports.nats.length > 0) writeNatsConfigs(context);
   const host = reachableHost(options.host);
@@ -111,8 +111,8 @@ function publicUrl(port: number, { host, tls, isSecure }: ClusterOptions): strin
 
 function certificatesOf(name: string, { options, tls }: PlanContext): Partial<GatewayEntry> {
   const userSettings = options.tls;
-  // Prefer the user's certificate to a generated one. The argument `true` requests a certificate
-  // for public ports, which names the gateway's hosts.
+  // Prefer the user's certificate to a generated one. With `isGateway`, the generated certificate
+  // names the gateway's public hosts.
   const certFile =
     userSettings?.certFile ?? tls?.serviceCertificate(name, /* isGateway */ true).certFile;
   if (certFile === undefined) return {};

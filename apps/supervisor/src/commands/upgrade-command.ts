@@ -80,8 +80,8 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
   }
   const { feature_level: level, upgrade_pending: pending }: Partial<ClusterStatus> =
     await commands.status();
-  // Only KVStore's first release reports no feature level. So the restarted processes still run
-  // that release, and not this version.
+  // Every version after KVStore's first release reports a feature level. If there is none, the
+  // restarted processes still run the first release.
   if (level === undefined) {
     throw new CommandError(
       'the processes were started again, and still run the released version: the cluster runs from another checkout, so update that one and run the command there',

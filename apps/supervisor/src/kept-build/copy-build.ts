@@ -32,8 +32,8 @@ export function isInCheckout(root: string): boolean {
 }
 
 export function copyBuild({ node, root }: Build, to: string): void {
-  // Include the package's `node` executable only if this build runs on it. `scripts/kvstore.sh`
-  // downloads it into the package, so an update of the package may replace it.
+  // `scripts/kvstore.sh` may have downloaded a `node` executable into the package, where an update
+  // can replace it. Include that executable only if this build runs on it.
   const isOwnNode = node === join(root, 'node');
   for (const name of readdirSync(root)) {
     if (name !== 'node' || isOwnNode) linkAll(join(root, name), join(to, name));

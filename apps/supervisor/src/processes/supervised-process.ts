@@ -1,10 +1,10 @@
 /**
- * One process of the cluster: spawned in a process group of its own with its output appended to its
- * log, restarted with backoff when it exits, unless it was stopped.
+ * One process of the cluster. It runs in its own process group, and its output is appended to its
+ * log. If it exits without having been stopped, it is restarted with backoff.
  *
  * Invariants
- *   1. at most one child lives; `pid` is both its process id and its group id
- *   2. after `stop` or `kill` nothing is started until `start`
+ *   1. At most one child is alive. `pid` is both its process id and its group id.
+ *   2. After `stop` or `kill`, nothing is started until `start`.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -189,7 +189,6 @@ export class SupervisedProcess {
     if (this.#shouldRun) this.#reportExit(exit, uptimeMs, run.logOffset);
   }
 
-  /** The spawn failed: treated like an immediate exit. */
   #onSpawnFailed(reason: string): void {
     this.#exitStatus = null;
     this.#scheduleRestart(0);
@@ -204,8 +203,8 @@ export class SupervisedProcess {
 
   /**
    * Reports an unexpected exit. Exit code 1 after a short run is a start error, and the last log
-   * line gives its reason. A notice that would be the same at every restart is printed only once,
-   * unless the process has had a longer run since.
+   * line gives its reason. If several short runs in a row end with the same notice, it is printed
+   * only once.
    */
   #reportExit(exit: number | string | null, uptimeMs: number, logOffset: number): void {
     const wasShortRun = uptimeMs < START_ERROR_MS;

@@ -103,7 +103,7 @@ export class Supervisor {
     if (this.#find(name).pid === undefined) this.start(name);
   }
 
-  /** Spawns the processes of a node that are not running. Throws `CommandError`. */
+  /** Spawns each of the node's processes, unless it is already running. Throws `CommandError`. */
   ensureNodeStarted(node: string): void {
     for (const { plan, pid } of this.#processesOf(node))
       if (pid === undefined) this.start(plan.name);
@@ -233,7 +233,7 @@ export class Supervisor {
   }
 
   /**
-   * A full or broken disk does not stop the supervisor: the processes continue, and the file is
+   * A full or broken disk does not stop the supervisor: the processes continue, and the files are
    * written later.
    */
   #writeStateFiles(): void {
