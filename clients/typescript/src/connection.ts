@@ -124,8 +124,8 @@ export class Connection {
   }
 
   /**
-   * Sends a write, which the caller must already have queued through `order`. If a schema in the
-   * store rejects the value, the write is retried in its JSON form (`asJson`), if it has one.
+   * Sends a write, which the caller must already have queued through `order`. A write that has a
+   * JSON form (`asJson`) is retried in that form if a schema in the store rejects its value.
    */
   write(item: WriteItem): Promise<unknown> {
     const { asJson } = item;

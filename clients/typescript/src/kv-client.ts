@@ -1,9 +1,9 @@
 /**
  * The main client class: `const kv = new KvClient('http://127.0.0.1:8080')`.
  *
- * Conflicting calls run in the order in which they were made. For that, a call passes a claim to
- * `connection.order`: the keys that it uses, and whether it writes them (true) or only reads them
- * (false).
+ * Conflicting calls run in the order in which they were made. `connection.order` finds the
+ * conflicts from each call's claim, which names the keys that the call uses and says whether it
+ * writes them.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { addIndex, type IndexOptions, type ReadyIndex } from './add-index.ts';
@@ -261,10 +261,10 @@ export class KvClient implements AsyncDisposable {
     const given = { ...options };
     const read = readOf(namespacedKey, callOptionsOf(given));
     const { order, gets } = this.#connection;
-    // Calls on one key wait in a queue, and `queuePosition` is this call's place in it. `queuePosition.step`
-    // sends a request without queueing again. `queuePosition.hold` keeps the place while `change` runs,
-    // but only for a limited time: if `change` awaited another call on this key, the two would
-    // deadlock.
+    // Calls on one key wait in a queue, and `queuePosition` is this call's place in it.
+    // `queuePosition.step` sends a request without queueing again. `queuePosition.hold` keeps the
+    // place while `change` runs, but only for a limited time. Without that limit, a `change` that
+    // awaits another call on this key would deadlock.
     return order.runSteps(
       this.#claim(key, /* writes */ true),
       read.options,
@@ -333,7 +333,6 @@ export class KvClient implements AsyncDisposable {
 
   /** One page of `keys`. */
   keysPage(range: KeyRange = '', options: PageOptions = {}): Promise<Page<string>> {
-    // The last argument asks for keys only.
     const pages = (given: PageOptions) =>
       pagesOf(this.#boundCall, rangeOf(range), given, /* keysOnly */ true);
     return readPage(pages, options, ({ key }) => key);
@@ -534,8 +533,7 @@ export class KvClient implements AsyncDisposable {
     const { order, unordered, transport } = this.#connection;
     const given = callOptionsOf(options);
     const send = () => transport.run(call, given, (answer) => replyOf(name, answer));
-    // A claim names the keys that the call reads or writes, so that it waits for earlier calls that
-    // conflict. Listings, leases and locks have no claim, and are sent at once.
+    // Listings, leases and locks have no claim, so they do not wait for earlier calls.
     const claim = claimOf(name, request, this.#namespace);
     if (claim !== undefined) return order.run(claim, given, send);
     return NOT_AWAITED_BY_CLOSE.has(name) ? send() : unordered.track(send());
@@ -553,10 +551,6 @@ export class KvClient implements AsyncDisposable {
     return this.close();
   }
 
-  /**
-   * Describes a call's access to a key. `connection.order` uses such claims to run conflicting
-   * calls in the order in which they were made.
-   */
   #claim(key: string, writes: boolean): Claim {
     return { namespace: this.#namespace, keys: [key], writes };
   }

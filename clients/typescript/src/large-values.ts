@@ -111,8 +111,8 @@ export class LargeValues {
    * caller named no revision, or the version is not found there.
    *
    * This method is tried first, because `#openExactVersion` starts with a read of the current
-   * revision. That read fails in a region that is fenced (barred from acting as the primary), which
-   * serves only past revisions.
+   * revision. A fenced region (one barred from acting as the primary) refuses that read, and serves
+   * only past revisions.
    */
   async #openAtReadRevision(
     entryJson: JsonEntry,
@@ -136,9 +136,8 @@ export class LargeValues {
    */
   async #openExactVersion(entryJson: JsonEntry, options: CallOptions): Promise<OpenedVersion> {
     const { key, mod_revision: revision = 0 } = entryJson;
-    // The revision to try. Undefined stands for the current revision. That revision is tried first,
-    // because an unchanged key can be read there even if the revision that wrote the key has been
-    // compacted.
+    // The revision to try. Start with the current one (undefined): an unchanged key can be read
+    // there, even if the revision that wrote it has been compacted.
     let at: number | undefined;
     for (;;) {
       const found = await this.#open(entryJson, at, options).catch((thrown: unknown) => {

@@ -26,7 +26,7 @@ export type PatchOptions = WriteOptions;
 /** The internal option through which a collection passes its schema check. */
 export const CHECK_RESULT = Symbol('check result');
 
-/** Throws to refuse the value that a patch would result in. */
+/** Checks the patched value, and throws to refuse it. */
 type ResultCheck = (result: unknown) => unknown;
 
 const RULES: Rules = {
@@ -76,9 +76,8 @@ export class Patch {
     if (options.idempotencyKey !== undefined) {
       throw invalid('the patch of a collection does not support idempotencyKey: use kv.patch()');
     }
-    // Calls on one key wait in a queue, and `position` is this call's position in it.
-    // `position.step` sends a request from that position. `position.hold` keeps the position for a
-    // limited time while application code runs.
+    // Calls on one key wait in a queue. `position.step` sends a request from this call's place in
+    // the queue. `position.hold` keeps that place for a limited time while application code runs.
     return this.#connection.order.runSteps(this.#claim, options, async (position) => {
       let entry = await position.step(() => this.#read());
       for (;;) {

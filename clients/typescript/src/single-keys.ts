@@ -3,17 +3,15 @@
  * read has its own result. Writes are combined into one transaction, so the store keeps one
  * idempotency key for all of them, and a retry applies none twice.
  *
- * Each call becomes an item. Two fields decide whether the item shares a batch:
+ * Each call becomes an item. Three fields decide how the item is sent:
  *   scope    only items with the same scope share a batch
  *   isAlone  true if the item must never share a batch
+ *   alone    the single-key request to use whenever the item is the only one in its batch: `call`
+ *            builds the request, and `read` parses the response
  *
- * Any item may end up being sent by itself, if only because no other item is waiting. The field
- * `alone` says how to send it then, whatever the value of `isAlone`:
- *   { call, read }  as a single-key request, which `call` builds, and whose response `read` parses
- *   undefined       as a batch of one
- *
- * An increment has no single-key request. The keys `.` and `..` (dot segments) avoid it where
- * possible, because it has the key in its URL path, which cannot hold them.
+ * If `alone` is undefined, a lone item is sent as a batch of one. Increments are sent that way,
+ * because they have no single-key request. Where possible, so are calls on the keys `.` and `..`
+ * (dot segments), because the URL path of a single-key request cannot hold those keys.
  */
 import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
@@ -188,8 +186,8 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
     binaryLength > BATCHED_BYTES_MAX || codeUnits > BATCHED_CODE_UNITS_MAX;
   // A put in a batch can have a TTL only in whole seconds, and cannot keep the key's current TTL.
   const hasWholeSeconds = ttlSeconds === undefined || Number.isInteger(ttlSeconds);
-  // Whether a transaction can carry this put at all. Only the keys `.` and `..` need to know: they
-  // go as a batch of one, even with a value that is too large to share a batch.
+  // Whether a transaction can carry this put at all. This matters only for the keys `.` and `..`,
+  // which are sent as a batch of one, even with a value that is too large to share a batch.
   const isValidInTransaction = () =>
     hasWholeSeconds && !keepsTtl && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
   // A put through a `Collection` has the flag `JSON_IF_REQUIRED`. If a schema refuses its string as

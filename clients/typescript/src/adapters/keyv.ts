@@ -42,12 +42,12 @@ export class KeyvKvStore {
   #isKeyv5 = false;
   #keyvNamespace: string | undefined;
   /**
-   * Whether a `Keyv` instance uses this adapter. The flag helps to detect a second instance, which
-   * must not change the namespace that the first one uses.
+   * The next two flags detect a second `Keyv` instance on this adapter, which must not change the
+   * namespace.
    *
-   * Every new instance calls `on('error')`, and then accesses `namespace`. An access to `namespace`
-   * sets this flag once a listener is registered. So if `on('error')` finds the flag already set,
-   * its caller is a second instance (`#hasSecondKeyv`).
+   * Every new instance calls `on('error')`, and then accesses `namespace`. That access sets
+   * `#hasFirstKeyv`. A later call of `on('error')` therefore comes from a second instance, and sets
+   * `#hasSecondKeyv`.
    */
   #hasFirstKeyv = false;
   #hasSecondKeyv = false;
@@ -94,7 +94,7 @@ export class KeyvKvStore {
     try {
       return (await this.#kv.get(this.#storeKeyOf(key), this.#callOptions))?.value;
     } catch (thrown) {
-      // Keyv treats the error as a missing key and swallows it, so notify the listeners.
+      // Keyv 5 treats the error as a missing key and swallows it, so notify the listeners.
       if (this.#isKeyv5) for (const listener of this.#errorListeners) listener(thrown);
       throw thrown;
     }
@@ -119,7 +119,7 @@ export class KeyvKvStore {
     return entries.map((entry) => entry !== undefined);
   }
 
-  /** `expiry` is the expiry in milliseconds: from now for keyv 5, and since 1970 for keyv 6. */
+  /** `expiry` is in milliseconds: from now for keyv 5, and since 1970 for keyv 6. */
   async set(key: string, value: unknown, expiry?: number): Promise<boolean> {
     const ttl = this.#secondsUntil(expiry);
     if (ttl === undefined) await this.#kv.put(this.#storeKeyOf(key), value, this.#callOptions);
@@ -143,10 +143,7 @@ export class KeyvKvStore {
     return this.#isKeyv5 ? existed.every(Boolean) : existed;
   }
 
-  /**
-   * Deletes the keys of keyv's namespace. If keyv has no namespace, deletes all keys, as the range
-   * that starts at NUL, the lowest possible key.
-   */
+  /** Deletes the keys of keyv's namespace, or all keys if keyv has none. NUL is the lowest possible key. */
   async clear(): Promise<void> {
     await this.#kv.deleteRange(
       this.#prefix === '' ? { start: '\0' } : this.#prefix,

@@ -121,8 +121,8 @@ export function sessionStore<Store = object>(
     if (entry === undefined) return undefined;
     const { value: session, expiresAt } = entry;
     // Express extends a session with `touch`, which does not update the stored cookie. So take the
-    // cookie's expiry from the key. Fastify needs no such correction. With Fastify the `Store`
-    // option is omitted, and so has its default, `Object`.
+    // cookie's expiry from the key. `Store === Object` (the default) means Fastify, which needs no
+    // such correction.
     if (Store === Object || !session?.cookie?.expires || expiresAt === undefined) return session;
     return { ...session, cookie: { ...session.cookie, expires: expiresAt.toISOString() } };
   };

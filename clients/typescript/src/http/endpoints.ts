@@ -29,7 +29,10 @@ export interface Endpoint {
   readonly backoff: Backoff;
   /** The end of the cooldown: after a failure, the endpoint is skipped until this time. */
   restsUntil: number;
-  /** After a timeout, the endpoint is the last choice among those without a cooldown, until this time. */
+  /**
+   * Set after a timeout. Until this time, the endpoint is chosen only if all others are in their
+   * cooldown or are avoided too.
+   */
   avoidedUntil: number;
 }
 

@@ -82,8 +82,8 @@ export function callOf<Name extends OperationName>(
 ): HttpCall {
   if (!Object.hasOwn(routes, name)) throw invalid(`there is no operation ${shown(name)}`);
   checkObject(request, 'the request');
-  // The value '*' of `bodyField` means that all fields are sent as a JSON body, and '' means that
-  // there is no body.
+  // `bodyField` names the field that becomes the body. With '*', all remaining fields are sent as a
+  // JSON body. With '', there is no body.
   const {
     method,
     path: template,

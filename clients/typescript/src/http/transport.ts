@@ -73,9 +73,9 @@ const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
 const ATTEMPT_TIME_DIVISOR = 3;
 const ATTEMPT_MS_MIN = 500;
 /**
- * How many times a request is resent after WRONG_STORE. Two resends may be needed. If the client
- * knows no store id yet, the first refusal makes it repeat the survey. If that survey misses the
- * store id of one region, the client learns it from the second refusal.
+ * How many times a request is resent after WRONG_STORE. A client that knows no store id yet may
+ * need two resends. After the first refusal, it repeats the survey. If the survey misses a region's
+ * store id, the client learns that id from the second refusal.
  */
 const WRONG_STORE_RESENDS_MAX = 2;
 /** The assumed upload speed. A slower client must set its own timeout. */
@@ -167,9 +167,9 @@ export class Transport {
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
-        // Remember the store's last error for `withLastStoreError`. Only an error that the store itself
-        // has sent has `details.code`. WRONG_STORE counts even without that field, because the
-        // client derives this error from a gateway's refusal.
+        // Remember the store's last error for `withLastStoreError`. Errors sent by the store have
+        // `details.code`. WRONG_STORE may lack that field, because the client builds this error
+        // from a gateway's refusal.
         if (thrown.details.code !== undefined || thrown.code === 'WRONG_STORE')
           lastStoreError = thrown;
         const isOutcomeUnknown = thrown.code === 'COMMIT_UNKNOWN';
@@ -180,8 +180,7 @@ export class Transport {
         const isPrimaryElsewhere = hasOtherEndpoints && thrown.code === 'NOT_PRIMARY';
         const serverDelayMs = isPrimaryElsewhere ? 0 : retryAfterMs(thrown);
         const waitMs = Math.max(withJitter(backoff.nextMs()), serverDelayMs);
-        // `promoted` means that a newly promoted region has refused the retry, as described at the
-        // top.
+        // `promoted` means that a region has refused the retry because of its `kv-retry-age`.
         const isLastAttempt = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
         if (!retry || isLastAttempt || !(thrown.retryable || isOutcomeUnknown)) {
           const error = withLastStoreError(thrown, lastStoreError);
@@ -282,8 +281,8 @@ export class Transport {
 
   /**
    * Sends one HTTP request, and records the endpoint's health. Throws `KvError` for an error status
-   * or a network failure. A failed endpoint is avoided for a while, and one that is set aside is
-   * avoided longest.
+   * or a network failure. An endpoint is avoided for a while after a failure, and longest after
+   * NOT_PRIMARY (`setAside`).
    */
   async #attempt(
     endpoint: Endpoint,
@@ -430,8 +429,8 @@ function withLastStoreError(attemptError: KvError, answer: KvError | undefined):
 }
 
 /**
- * Turns the last attempt's error into COMMIT_UNKNOWN, for a write of which an earlier attempt may
- * have been applied.
+ * Turns the last attempt's error into COMMIT_UNKNOWN, because an earlier attempt may have applied
+ * the write.
  */
 function commitUnknownError(attemptError: KvError): KvError {
   return new KvError(

@@ -14,7 +14,7 @@ import type { LoginReader } from '../http/login.ts';
 import { rethrow } from '../rethrow.ts';
 
 export interface ViewSnapshot<Item> {
-  /** A `ready` view stays so during an outage, and catches up afterwards. A `failed` one has stopped. */
+  /** A `ready` view stays `ready` during an outage, and catches up afterwards. A `failed` one has stopped. */
   readonly status: 'loading' | 'ready' | 'failed';
   /** The result in the order of its keys or its index. An entry that has not changed stays the same object. */
   readonly entries: readonly Item[];
@@ -159,8 +159,8 @@ export class View<Item> {
       if (signal.aborted) return;
       const isRefused =
         KvError.is(error, 'PERMISSION_DENIED') || KvError.is(error, 'UNAUTHENTICATED');
-      // A failed view keeps its entries, unless access was refused, or they are from an earlier
-      // watch, which may have had another login.
+      // A failed view normally keeps its entries. They are dropped if access was refused, or if
+      // they come from an earlier watch, which may have had another login.
       const kept = isRefused || this.#awaitsFirstSnapshot ? LOADING : this.#snapshot;
       this.#watchLogin = undefined;
       this.#setSnapshot({ ...kept, status: 'failed', error });

@@ -38,7 +38,7 @@ export interface Subscription {
   store: string | undefined;
   /** True once a gateway has accepted the watch. */
   hasBegun: boolean;
-  /** Called when the watch has started or resumed after this revision. */
+  /** Called when the watch has started or resumed. The changes after `revision` follow. */
   subscribed(revision: number): void;
   changed(revision: number, events: readonly JsonEvent[], snapshot?: SnapshotMarks): void;
   /** Called when there are no further changes up to this revision. */
@@ -70,8 +70,8 @@ const RETRY = { pauseMsMin: 50, pauseMsMax: 5_000 };
 const LONG_PAUSE_MS_MIN = 1_000;
 const RATE_LIMITED_PAUSE_MS = 500;
 /**
- * The close code with which the store rejects a socket by policy, such as one from a page of
- * another origin. A quick retry would be rejected too.
+ * The close code with which the store rejects a socket by policy, for example if it comes from a
+ * web page of another origin. A quick retry would be rejected too.
  */
 const POLICY_VIOLATION = 1_008;
 /**
@@ -197,8 +197,8 @@ export class WatchSocket {
         return this.#reconnectAfterPause();
       }
       if (message.code === 'WRONG_STORE') {
-        // Record the gateway's store ids. Any error that `refused` returns is ignored, because the
-        // socket reconnects in either case.
+        // Record the gateway's store ids. `refused` may return an error, but the socket reconnects
+        // regardless.
         this.#transport.store?.refused(endpoint, message.store_ids);
         return this.#reconnectAfterPause();
       }
@@ -287,9 +287,8 @@ export class WatchSocket {
   }
 
   /**
-   * Compares the current login with the socket's. If they are equal, calls `#sendSubscription` again,
-   * which now sends the subscription. A changed login moves all watches to a new socket, where the
-   * store checks their permissions again.
+   * Sends the subscription if the current login is still the one that opened the socket. Otherwise
+   * moves all watches to a new socket, where the store checks their permissions again.
    */
   async #checkLogin(id: number, subscription: Subscription): Promise<void> {
     const socket = this.#socket;

@@ -99,14 +99,13 @@ export class Watch<Value = unknown>
    */
   readonly #subscription: Subscription;
   /**
-   * The keys delivered so far, so that a repeated snapshot yields only differences. Defined exactly
-   * if the option `current` is set, so the code also uses this field to test for that option.
+   * The keys delivered so far, so that a repeated snapshot yields only differences. Undefined means
+   * that the option `current` is off.
    */
   readonly #knownKeys: KnownKeys | undefined;
   /**
-   * Whether the existing entries (the snapshot) arrive on the socket. That is the case for a watch
-   * on an index, because a listing lacks the index order. Other watches get their snapshot by
-   * listing the range.
+   * Whether the snapshot arrives on the socket instead of being listed. A live query needs this,
+   * because a listing lacks the index order.
    */
   readonly #isSnapshotOnSocket: boolean;
   /** The revision of the last change or snapshot received on the socket. */
@@ -218,7 +217,7 @@ export class Watch<Value = unknown>
   /**
    * Delivers all events that have arrived so far as one batch, for a view that must never show half
    * of a transaction or of a snapshot. With `current`, the first batch is the whole snapshot, even
-   * an empty one. Use it instead of iterating over the watch.
+   * an empty one. Use this method instead of iterating over the watch.
    */
   async *batches(): AsyncGenerator<WatchBatch<Value>, void, undefined> {
     let events: WatchEvent<Value>[] = [];
@@ -418,11 +417,11 @@ export class Watch<Value = unknown>
   }
 
   /**
-   * Takes a snapshot by listing the range. First opens a temporary subscription, the probe, and
-   * lists only once the store has accepted it. During an outage, the listing thus waits until the
-   * store is back. The acceptance also reports the store's id, which shows whether this is still
-   * the same store. The probe stays subscribed during the listing, so that the socket stays open to
-   * the same gateway.
+   * Takes a snapshot by listing the range. The listing starts only once the store has accepted a
+   * temporary subscription, the probe. The probe has three purposes:
+   *   - During an outage, it delays the listing until the store is back.
+   *   - It gets the store's id, which shows whether this is still the same store.
+   *   - It keeps the socket open to the same gateway during the listing.
    */
   #beginListing(): void {
     if (this.#isDone) return;
