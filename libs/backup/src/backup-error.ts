@@ -1,7 +1,8 @@
 /**
- * Backup errors for operators, each with a remedy. A target, or destination, is the folder or
- * bucket that stores backups. A history is a series of backups in a target that all come from one
- * continuous log, together with the archive of that log.
+ * Backup errors for operators, each with a remedy.
+ *
+ * A target is the backup destination: a folder or a bucket. A history is the archive of one
+ * continuous log, together with the backups made from that log.
  */
 
 export type BackupErrorCode =
@@ -14,7 +15,7 @@ export type BackupErrorCode =
   | 'TARGET_FULL'
   /** The target has lost the backups that this service had written. */
   | 'ARCHIVE_LOST'
-  /** A destination lacks writes that were committed before a verification began. */
+  /** A target lacks writes that were committed before a verification began. */
   | 'ARCHIVE_BEHIND'
   /** Another service has claimed the history that this one writes to. */
   | 'SECOND_WRITER'
@@ -30,7 +31,7 @@ export type BackupErrorCode =
   /** No storage can provide a snapshot now. May be transient. */
   | 'NO_SOURCE'
   | 'INVALID_SCHEDULE'
-  /** The options of the destination or its keys are incomplete, or contradict each other. */
+  /** The options of the target or its keys are incomplete, or contradict each other. */
   | 'INVALID_SETTINGS'
   /** The requested time or revision is not in the backups, or the log lacks entries before it. */
   | 'OUT_OF_RANGE'

@@ -110,7 +110,7 @@ export class BackupMaker {
     const { bus, frames, subjects, pulls, marked } = this.#options;
     const timeMs = this.#nextTime(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs, keyring);
-    // Reuse the receiver with which storages fetch snapshots. The upload plays the part of an empty
+    // Reuse the class that storages use to fetch snapshots. The upload plays the part of an empty
     // store, so the outcome `installed` means that the snapshot was uploaded. The last three
     // callbacks are stubs, because no log is applied here.
     const receiver = new SnapshotReceiver({

@@ -108,8 +108,9 @@ export class LogTail {
   }
 
   /**
-   * Pulls entries from the first member that has `from`. If none has it, returns 'gone' if some
-   * member has compacted it away, and otherwise an empty list.
+   * Pulls entries from the first member that has entry `from`. Returns 'gone' if no member supplies
+   * that entry and at least one has compacted it away. Returns an empty list after any other
+   * failure to get it.
    */
   async #pullFromMembers(from: LogIndex): Promise<readonly LogEntry[] | 'gone'> {
     const { pulls } = this.#options;

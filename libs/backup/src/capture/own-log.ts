@@ -66,10 +66,11 @@ async function compare(
     if (reply === undefined) continue;
     const [memberEntry] = reply.entries;
     if (memberEntry?.index === index) return verdict(memberEntry.chain === chain);
-    // The archived entry is the last one that this member has compacted away. The archived chain
-    // can still be checked in two ways. If the leader's latest mark is at that index, compare with
-    // the mark's chain. Otherwise, extend the archived chain by the member's next entry: the result
-    // must equal that entry's chain.
+    // If this member's log begins right after the archived entry, the archived chain can still be
+    // checked:
+    //   - If the leader's latest mark is at the archived index, compare with the mark's chain.
+    //   - Otherwise, extend the archived chain by the member's first entry. The result must equal
+    //     that entry's chain.
     if (reply.firstIndex === index + 1 && chain !== undefined) {
       const mark = latestMark();
       if (mark?.commitIndex === index) return verdict(mark.chain === chain);

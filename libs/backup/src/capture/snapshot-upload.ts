@@ -18,7 +18,7 @@ import type { Repository } from '../repository/repository.ts';
 import { backupManifest } from './backup-manifest.ts';
 import { Handoff } from './handoff.ts';
 
-/** A snapshot that is completely uploaded to the target. */
+/** A snapshot that is completely uploaded to the repository. */
 export interface UploadedSnapshot {
   readonly id: string;
   readonly position: LogPosition;
@@ -199,8 +199,8 @@ class IncomingFiles implements IncomingSnapshot {
       () => undefined,
       (error: unknown) => (error instanceof Error ? error : new Error(String(error))),
     );
-    // Once the upload has ended, as after a failure, writes must no longer wait for it to read
-    // them. `finish` reports the error.
+    // A failed upload stops reading `parts`. Detach the reader, so that `write` does not wait for
+    // ever. `finish` reports the error.
     done.then(() => parts.detachReader()).catch(crash);
     return { parts, done };
   }

@@ -113,7 +113,7 @@ export class BackupCopier {
   #timer: Timer | undefined;
   #isStopped = false;
   #consecutiveFailures = 0;
-  /** A pending `verify` call. The next round re-reads the copy and then resolves it. */
+  /** A pending `verify` call. The call resolves once the next round has reread the copy. */
   #pendingVerification: PromiseWithResolvers<void> | undefined;
   /** Start time of the last round that skipped nothing, on the monotonic clock. */
   #caughtUpAtMs: number;
@@ -260,8 +260,8 @@ export class BackupCopier {
     // `kept` includes backups that only a forked history needs. This second call omits `sharedTo`,
     // and so returns just the backups that the retention rule itself keeps.
     const keptByRule = retainedBackups([...kept], rule, nowMs);
-    // Likewise, copy only the pieces that retention would keep. The empty set means that there are
-    // no unfinished backups to consider.
+    // Copy only the log pieces that retention would keep. The empty set means that there are no
+    // unfinished backups to consider.
     const isUnneeded = unneededObjects([...kept], new Set(), sharedTo, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
     const transfer = new Transfer(repository, copy);
@@ -313,8 +313,8 @@ export class BackupCopier {
 
   /**
    * Applies the retention rule if the copy is restorable (invariant 3). If a backup is about to be
-   * removed and the last verification is over an hour old, first reads the newest backup and its
-   * log again.
+   * removed and the last verification is over an hour old, the newest backup and its log are
+   * verified again first.
    */
   async #prune(copy: Repository, sharedTo: number): Promise<Pruned> {
     const { clock, health } = this.#options;

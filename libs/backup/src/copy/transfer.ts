@@ -16,9 +16,9 @@ import type { Repository } from '../repository/repository.ts';
 import { fileName } from '../repository/stored-files.ts';
 
 /**
- * How many of the newest pieces the next call of `copyLog` lists again. In the source, the archiver
- * keeps merging recent small pieces into larger ones, which must be copied too. One merge combines
- * fewer pieces than this, so the listing includes the merged piece.
+ * Each call of `copyLog` lists this many of the previous call's newest pieces again. The source's
+ * archiver may have merged them meanwhile, and the merged piece must be copied too. This number is
+ * larger than the number of pieces in one merge.
  */
 const RECENT_PIECES = 128;
 const UNREADABLE_CODES = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);

@@ -1,7 +1,8 @@
 /**
- * Tracks whether one backup destination can be restored from. Checks run one at a time, and each
- * result is stored in the destination as a `HealthRecord`. The damaged files are passed on to the
- * `Repository` (the cluster's backups in that destination), so that new backups upload them again.
+ * Tracks whether a restore from one backup destination would work. Checks run one at a time, and
+ * each result is stored in the destination as a `HealthRecord`. A `Repository` holds the cluster's
+ * backups in that destination. It gets the list of files that a check found damaged, so that new
+ * backups upload them again.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '@kvstore/std';
@@ -59,7 +60,6 @@ export class DestinationHealth {
     return this.#options.clock.monotonicMs() - this.#checkedAtMs >= CHECK_INTERVAL_MS;
   }
 
-  /** Makes the next check due now. */
   makeCheckDue(): void {
     this.#checkedAtMs = -Infinity;
   }
@@ -93,9 +93,8 @@ export class DestinationHealth {
   }
 
   /**
-   * Switches to `repository`, and reads its stored health record. If the previous repository had
-   * the same cluster id and a check result is still unsaved, that result is kept instead of the
-   * stored record.
+   * Switches to `repository`, and reads its stored health record. An unsaved check result for the
+   * same cluster takes precedence over the stored record.
    */
   async #switchTo(repository: Repository): Promise<void> {
     if (repository === this.#repository) return;

@@ -32,9 +32,9 @@ const pointSchema = z.object({
   position: positionSchema,
   timeMs: z.number(),
   /**
-   * The log index from which later checks list the archive. If the backup ends at entry 120, and
-   * entry 121 is in a file with the entries 100 to 150, this is 100. It is 0 until that file is
-   * found.
+   * The log index from which later checks list the archive. For example, if the backup ends at
+   * entry 120, and entry 121 is in a file with the entries 100 to 150, this is 100. It is 0 until
+   * that file is found.
    */
   listFrom: z.number(),
 });

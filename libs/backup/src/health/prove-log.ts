@@ -49,9 +49,9 @@ export async function proveLog(
         undefined,
         attempt === 1 ? point.listFrom : 0,
       )) {
-        // A step is a piece with the entries `step.first` to `step.last`, which is needed from
-        // `step.from` on. If it holds the first entry after the backup, later proofs can start
-        // listing at this piece.
+        // Each `step` is a piece that holds the entries `step.first` to `step.last`. `step.from` is
+        // the first of them that is needed. Later proofs can start their listing at the piece that
+        // holds the first entry after the backup.
         if (step.from === firstAfterBackup) point = { ...point, listFrom: step.first };
         if (step.last > point.position.index) point = await readPiece(log, step, backup, point);
         listedUpTo = step.last;

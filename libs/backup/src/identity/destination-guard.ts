@@ -54,10 +54,9 @@ export class DestinationGuard {
       this.#registryRecord &&
       (await recognize(this.#target, this.#registryRecord, location)) === 'emptied'
     ) {
-      // The destination was emptied, and backups may start over. Delete the old record now, without
-      // waiting for a new backup to replace it. Otherwise, if that backup were interrupted, the
-      // next verification would find a folder that is neither empty nor has the recorded backup,
-      // and could refuse it.
+      // The destination was emptied, so backups may start over. Delete the old record now, in case
+      // the next backup is interrupted. The folder would then be non-empty but lack the recorded
+      // backup, and the next verification could refuse it.
       await registry.delete(name).catch(ignoreBackupError);
       this.#registryRecord = undefined;
     }

@@ -47,7 +47,7 @@ export async function recognize(
   );
 }
 
-/** Lists the backup ids in all histories of a cluster. Needs no key. Throws `BackupError`. */
+/** Lists the backup ids in all histories of a cluster. Needs no encryption key. Throws `BackupError`. */
 export async function backupIdsIn(
   target: BackupTarget,
   clusterId: string,
@@ -82,7 +82,7 @@ export async function checkKeys(
  * started when the previous history cannot be continued.
  */
 async function historiesIn(target: BackupTarget, clusterId: string): Promise<Repository[]> {
-  // The empty lists are the backup keys, which the callers' reads do not need.
+  // No encryption keys are passed (`[]`), because the callers' reads need none.
   const forks = await new Forks(target, clusterId, []).list();
   return [clusterId, ...forks.map(({ id }) => id)].map((id) => new Repository(target, id, []));
 }

@@ -122,8 +122,9 @@ export class DestinationProbe {
   }
 
   /**
-   * Throws `BackupError` if the target is unusable or foreign. A target that `recognize` reports as
-   * 'emptied' (its backups are gone, but may start over) passes without further tests.
+   * Throws `BackupError` if the target is unusable, or is not the cluster's. If `recognize` returns
+   * 'emptied', the old backups are gone but new ones may be written. Such a target passes without
+   * further tests.
    */
   async #probe(
     target: BackupTarget,
@@ -131,8 +132,8 @@ export class DestinationProbe {
     shouldTestWrite: boolean,
   ): Promise<void> {
     const { clusterId, config, isEncrypted } = this.#options;
-    // Find the cluster's record of this destination. For the primary, prefer the destination that
-    // the active service uses. A record's `place` is the name of its target.
+    // Find the cluster's record of this destination. For the primary destination, prefer the one
+    // that the active service uses. A record's `place` is the name of its target.
     const expected =
       (this.#isPrimary ? inUse : undefined) ?? known.find(({ place }) => place === target.name);
     if (expected === undefined) {

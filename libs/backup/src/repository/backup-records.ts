@@ -1,10 +1,10 @@
 /**
- * The backups of a cluster. A backup exists once it has a record, `backups/<id>.json`, which is
- * written last.
+ * The backups of a cluster in the target (the backup destination). A backup exists once it has a
+ * record, `backups/<id>.json`, which is written last.
  *
- * Before the first file is sent, `unfinished/<id>.json` names all files that the backup will need,
- * including those already in the target (the backup destination), so that no process removes them
- * meanwhile.
+ * Before it uploads any file, a backup writes an in-progress marker, `unfinished/<id>.json`. The
+ * marker lists all files that the backup needs, including those already in the target. No process
+ * removes a listed file.
  */
 import * as z from 'zod';
 import { assert } from '@kvstore/std';

@@ -38,9 +38,8 @@ export class Repository {
   readonly backups: BackupRecords;
 
   /**
-   * `clusterId` is the id of the history, which for a cluster's first history is the cluster's own
-   * id. The first of `keys` encrypts, and any of them can decrypt. Without keys, nothing is
-   * encrypted.
+   * `clusterId` is the id of the history. A cluster's first history has the cluster's own id. The
+   * first of `keys` encrypts, and any of them can decrypt. Without keys, nothing is encrypted.
    */
   constructor(
     target: BackupTarget,
@@ -66,15 +65,15 @@ export class Repository {
 }
 
 /**
- * Returns the ids of the histories that have a folder in the target. A cluster's first history has
- * the cluster's id. Finding the ids takes a listing of every object in the target.
+ * Returns the ids of the histories that have a folder in the target. This lists every object in the
+ * target.
  */
 export async function clustersIn(target: BackupTarget): Promise<readonly string[]> {
   const ids = new Set<string>();
   for await (const { path } of target.list('')) {
     const [id = '', name] = path.split('/', 2);
-    // Backup records count too, because a restore needs them but can do without a lost
-    // `about.json`.
+    // A folder with backup records counts even if its `about.json` is lost, because a restore does
+    // not need that file.
     if (name === ABOUT || name === 'backups') ids.add(id);
   }
   return [...ids];

@@ -96,13 +96,13 @@ export class StoredFiles {
    * Reads a segment from byte offset `from`, verifying only the checksum of each stored chunk
    * (frame). The receiving store checks the SHA-256 of the file on disk, in another thread.
    *
-   * Two buffers alternate, so a yielded part is overwritten by the second part after it. Buffers
-   * are reused because allocating one per part causes page faults and full garbage collections.
+   * Two buffers alternate, so part n is overwritten by part n + 2. Buffers are reused because
+   * allocating one per part causes page faults and full garbage collections.
    */
   getSegment(sha256: string, from: number): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));
     // Read from offset 0, because `from` is an offset in the plain content, not in the stored form.
-    // This buffer receives the stored bytes, and the two alternating buffers receive the plain
+    // The buffer allocated here receives the stored bytes, and `doubleBuffer` receives the plain
     // content.
     const parts = this.#folder.target.get(path, 0, Buffer.allocUnsafe(FRAME_BYTES));
     return skipBytes(

@@ -71,9 +71,9 @@ export class WriterClaim implements WriteGuard {
     if (found?.token === this.#writer.token) return;
     if (found !== undefined) {
       await this.#folder.remove([name]);
-      // The other writer may have written an object of the same name, which this writer has then
-      // overwritten and removed. The history would now have a gap. Clear the token in the other
-      // writer's claim, so that the other writer checks the history again.
+      // This writer may just have overwritten and removed the other writer's object of the same
+      // name, leaving a gap in the history. Clear the token in `writer.json`, so that the other
+      // writer checks the history again.
       await this.#folder.writeJson(
         WRITER,
         { ...found, token: UNKNOWN_WRITER.token },

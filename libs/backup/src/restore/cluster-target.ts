@@ -97,7 +97,7 @@ export class ClusterTarget implements RestoreTarget {
     this.#definitions = new Definitions(client, ORIGIN.principal);
   }
 
-  /** Throws unless the store is a primary. A cluster that is too old for mirrors always is one. */
+  /** Throws unless the store is a primary. A cluster that is too old for mirrors counts as a primary. */
   async requirePrimary(): Promise<void> {
     const role = await this.#retrier.run(async () =>
       this.#isHeldBelowLevel(MIRRORS_LEVEL)
@@ -313,9 +313,9 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   /**
-   * Pauses a definition, such as a sink. Returns the expiry time of the claim of the gateway that
-   * runs it, or 0 if there is no claim. That gateway also writes its progress to the definition, so
-   * a version conflict is retried.
+   * Pauses a definition, such as a sink. If a gateway has claimed the definition, returns the
+   * expiry time of that claim. Otherwise returns 0. The gateway also writes its progress to the
+   * definition, which can cause a version conflict. The pause is then retried.
    */
   #pauseDefinition(id: DefinitionId, pause: RestorePause): Promise<number> {
     return this.#retrier.run(async () => {

@@ -82,9 +82,10 @@ async function submit(client: ClusterCalls, request: WriteRequest): Promise<Outc
 }
 
 /**
- * Returns the outcome if it has the expected kind. Otherwise throws NO_SOURCE for a temporary
- * rejection, `KeyRefusedError` for the refusal of a single key (a code with a known remedy), and a
- * general REFUSED for anything else.
+ * Returns the outcome if it has the expected kind. Otherwise throws:
+ *   - NO_SOURCE for a temporary rejection.
+ *   - `KeyRefusedError` for the refusal of a single key (a code with a known remedy).
+ *   - A general REFUSED for anything else.
  */
 function expectOutcome<Kind extends OutcomeKind>(
   client: ClusterCalls,
@@ -181,7 +182,8 @@ export async function retainedChanges(
   const { oldest, revision: currentRevision } = await ask(client, { kind: 'retention' });
   if (oldest === currentRevision) return undefined;
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 64 * 1024 };
-  // `taken` is the number of changes to skip within that revision.
+  // Start at the first change after revision `oldest`. `taken` is the number of changes to skip
+  // within the starting revision.
   const at = { revision: revision(oldest + 1), taken: 0 };
   const { changes, next } = await ask(client, { kind: 'changes', ...all, at });
   return next.revision > currentRevision ? changes : undefined;

@@ -39,10 +39,9 @@ export async function lastIssued(
   signal: AbortSignal,
 ): Promise<LastIssued> {
   const highestRecorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
-  // A backup records the revision of its last write, and so misses a jump between that write and
-  // the backup. The scan of the log must therefore begin before the write of revision `highestRecorded`.
-  // Any backup with a lower revision was made before that write, so start at the newest such
-  // backup. `source.backups` is sorted newest first.
+  // A backup records only the revision of its last write, and misses any jump after that write. To
+  // find such a jump, the scan must begin before `highestRecorded` was written. So start at the
+  // newest backup with a lower revision. `source.backups` is sorted newest first.
   const earlier = source.backups.find((each) => each.revision < highestRecorded);
   const index = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
   // `entriesSince` reads the log after a backup, so pass it a copy of the record with the index at

@@ -17,10 +17,7 @@ import type { RestoreTarget } from './restore-target.ts';
 
 export interface PrepareOptions {
   readonly cluster: RestoreTarget;
-  /**
-   * The id under which the target cluster's own backups are currently kept. Such a line of backups
-   * is called a history.
-   */
+  /** The id of the target cluster's current history, which is the series of its own backups. */
   readonly clusterId: string;
   readonly progress: RestoreProgress;
 }
@@ -53,10 +50,9 @@ export async function makeRoom(
   const firstRevision = startsOver
     ? firstRevisionAfter(Math.max(oldClusterRevision, current))
     : undefined;
-  // `base` is the revision to jump to, if any. `undo` names the cluster's state before this
-  // restore, so that an operator can go back to that state. Both values are saved in the checkpoint
-  // (`progress.note`): a first attempt uses the defaults below, and a resumed restore reuses the
-  // saved values.
+  // `base` is the revision to jump to, if any. `undo` identifies the cluster's state before this
+  // restore, so that an operator can go back to it. A first attempt uses the defaults below. A
+  // resumed restore finds both values in its checkpoint, `progress.note`.
   const { base = firstRevision, undo = { history: clusterId, revision: current } } = progress.note;
   await progress.save({ isChanging: true, undo, base });
   // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and

@@ -64,8 +64,8 @@ export async function copyDefinitions(
     return `Not restored: ${names}. The cluster refused: ${cause}. Once that is fixed, add what is missing by hand.`;
   });
   const outcomes: Record<string, SettingOutcome> = {};
-  // Adding never overwrites a definition. So compare the cluster with the backup, to find the
-  // definitions of which the cluster has kept a different version.
+  // Adding never overwrites a definition, so the cluster may have kept versions that differ from
+  // the backup's. Find those.
   const differing: FoundDefinition[] = [];
   for (const { name: kind, restore } of kinds.all) {
     // Skip the kinds that users do not define, which have no `isEquivalent`.

@@ -49,8 +49,7 @@ const EMPTY_CLUSTER_SETTINGS: Settings = {
 /** Rejects with `BackupError`. */
 export async function restoreFiles(options: RestoreFilesOptions): Promise<RestoredFiles> {
   const { target, keys, request, progress, store } = options;
-  // The cluster that is restored into does not exist yet, so it has no id and no backups of its
-  // own.
+  // The new cluster does not exist yet, so it has no id and no backups of its own.
   const newCluster = { clusterId: '', isNew: true, prefersOwn: false };
   const source = await sourceCluster({ target, keys, from: request.from, ...newCluster });
   const lastRevision = request.revision;
@@ -63,8 +62,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const rebuilt = await rebuild(scratch, { source, request, progress, signal });
     const { backup, revision: at } = rebuilt;
     expectNoWriteAfter(scratch, at);
-    // The new cluster has no definitions yet. For `planDefinitions` and `planSettings`, `true`
-    // selects a full restore.
+    // The new cluster has no definitions yet.
     const definitions = await planDefinitions(
       scratch,
       { definitions: async () => [] },

@@ -12,7 +12,7 @@ import type { RestoreTarget } from './restore-target.ts';
 import { planSettings, type Settings } from './settings-plan.ts';
 
 /**
- * Attempts to write the access rules despite concurrent changes. Such changes are made by hand, so
+ * The maximum number of attempts to write the access rules. Concurrent changes are made by hand, so
  * a few attempts are enough.
  */
 const TRIES_MAX = 10;
@@ -24,9 +24,9 @@ export async function restoreSettings(
   progress: RestoreProgress,
   definitions: DefinitionOutcomes,
 ): Promise<void> {
-  // `progress.note` is the restore's checkpoint. If an interrupted run has recorded there what it
-  // did with the settings (`before.settings`), that report is kept. A new plan would mistake the
-  // settings that were already restored for the cluster's own.
+  // `progress.note` is the restore's checkpoint. After an interruption, `before.settings` may
+  // already report what was restored. That report is kept, because a new plan would mistake the
+  // restored settings for the cluster's own.
   const { request, state: before } = progress.note;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const clusterSettings = await cluster.settings();

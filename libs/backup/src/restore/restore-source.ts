@@ -15,7 +15,10 @@ export interface SourceOptions {
   /** The folder or bucket that holds the backups. */
   readonly target: BackupTarget;
   readonly keys: readonly BackupKey[];
-  /** The id of the current history of the destination: the cluster that receives the restored data. */
+  /**
+   * Identifies the destination cluster, which receives the restored data. This is the id of its
+   * current history.
+   */
   readonly clusterId: string;
   /** True if no user has written to the destination cluster, so its own backups have nothing to restore. */
   readonly isNew: boolean;
@@ -65,7 +68,6 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
   }
   const wanted = found.filter(({ id, name }) => from === undefined || from === id || from === name);
   const [first, second] = wanted;
-  // Exactly one cluster matches. The errors below are for several matches, and for none.
   if (first !== undefined && second === undefined) {
     return { ...first, warnings: await branchWarnings(options, first, found) };
   }

@@ -63,10 +63,9 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const isRollback = state.source === undefined && looksLikeRollback(request);
   const source = await chooseSource(options, isRollback);
   /**
-   * Called when the chosen backups have nothing to restore. If the request was taken for a
-   * rollback, the user may have meant another cluster's backups after all. So choose again without
-   * preferring this cluster. That call throws SEVERAL_CLUSTERS if the backup destination also has
-   * backups of other clusters.
+   * Called when the chosen backups have nothing to restore. A request that looked like a rollback
+   * may then have meant another cluster's backups. Choosing again, without preferring this cluster,
+   * throws SEVERAL_CLUSTERS if the destination has such backups.
    */
   const throwIfSourceIsAmbiguous = async (): Promise<void> => {
     if (isRollback) await chooseSource(options, /* prefersOwn */ false);
@@ -104,14 +103,14 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     });
     // The last revision and id that the source cluster issued. This cluster must skip past them,
     // because clients may still remember them. The lookup is not needed in two cases:
-    //   - An earlier attempt has emptied the range, and skipped past them in the same step.
+    //   - An earlier attempt has already skipped ahead, when it emptied the range.
     //   - The backup is this cluster's own, and a cluster never reuses its revisions and ids.
     const issuedBySource =
       isEmptied === true || id === options.clusterId
         ? undefined
         : await lastIssued(source, backup, scratch.machine, options.signal);
     // Check again that the range is empty, because clients may have written during the rebuild.
-    // These checks are skipped if an earlier attempt may have modified the cluster: keys may
+    // This whole block is skipped if an earlier attempt may have modified the cluster: keys may
     // already be removed, and a refusal would leave them missing.
     if (isUntouched) {
       await expectEmptyUnlessReplacing(options, range);

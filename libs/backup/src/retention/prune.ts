@@ -36,8 +36,8 @@ const OBJECTS_PER_BATCH = 1_000;
 const RECENT_MS = 24 * 3_600_000;
 
 /**
- * Prunes one history, which is a sequence of backups with their archived log. If another history
- * has forked from this one, `forkIndex` is the log index of the fork, and otherwise -1. The other
+ * Prunes one history, which is a sequence of backups with their archived log. `forkIndex` is the
+ * log index at which another history has forked from this one, or -1 if there is no fork. The other
  * history still needs the backups and the log up to that index, so they are kept. Throws
  * `BackupError` if the backup destination fails.
  */
@@ -115,8 +115,8 @@ async function nextUnneeded(
   const filesOfUnfinished = await repository.backups.filesOfUnfinished(nowMs);
   const { backups, unreadable } = await repository.backups.list();
   if (unreadable.length > 0) return names;
-  // `forkIndex` is left out on purpose: a backup that is kept only for a fork does not need the log
-  // after `forkIndex`.
+  // Find the backups that would be kept even without a fork. A backup that is kept only for the
+  // fork needs no log after `forkIndex`.
   const keptIgnoringFork = retainedBackups(backups, rule, nowMs);
   const isUnneeded = unneededObjects(backups, filesOfUnfinished, forkIndex, keptIgnoringFork);
   for (const prefix of ['files/', 'log/']) {

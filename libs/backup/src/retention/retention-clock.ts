@@ -36,9 +36,9 @@ export interface RetentionClockOptions {
 }
 
 /**
- * The longest time between two readings: 5 minutes. A jump is dated at the midpoint of the readings
- * before and after it. A jump is at least 15 minutes (`JUMP_MS_MIN`), so that midpoint lies within
- * the skipped time, and separates the backups made before the jump from those made after it.
+ * The longest time between two readings. A jump is dated at the midpoint of the two readings around
+ * it. This interval is shorter than any jump (`JUMP_MS_MIN`), so the midpoint lies within the
+ * skipped time. The date thus separates the backups before the jump from those after it.
  */
 export const RETENTION_CLOCK_MS = 5 * 60_000;
 const JUMP_MS_MIN = 15 * 60_000;

@@ -1,6 +1,6 @@
 /**
- * Applies the archived log to a scratch store (the temporary store of a restore), as the storage
- * service does (`Applier`), up to the requested point.
+ * Applies the archived log to a scratch store (the temporary store of a restore), up to the
+ * requested point. Entries are applied in the same way as in the storage service (`Applier`).
  *
  * Invariants
  *   1. An entry is applied only at `applied + 1`, and only if it continues the chain of the backup. So
@@ -130,8 +130,8 @@ async function apply(scratch: ScratchStore, entry: LogEntry): Promise<void> {
 }
 
 /**
- * Checks that `entry` continues the chain. This is for the first entry past the requested time,
- * which ends the replay but is never applied, so `apply` does not check it.
+ * Checks that `entry` continues the chain. `apply` normally checks that, but the first entry past
+ * the requested time ends the replay without being applied.
  */
 function expectChained({ applied }: ScratchStore, entry: LogEntry): void {
   const { index, term, kind, body, chain } = entry;

@@ -232,17 +232,17 @@ export class ScratchStore {
     await this.#runIfUsable(() => removeOrigin(this.#disk));
     this.#content = undefined;
     const steps = startOver(store, this.#options.features, start);
-    // Each step of the conversion is recorded as a synthetic log entry, and this body is hashed
-    // into the log's chain. The body contains the new cluster's first revision, which is random. So
-    // two restores of one backup get different chains, and cannot be mistaken for each other.
+    // Each of the `steps` is recorded as a synthetic log entry, and this body is hashed into the
+    // log's chain. The body contains the new cluster's first revision, which is random. So two
+    // restores of one backup get different chains, and cannot be mistaken for each other.
     const syntheticBody = encodeUtf8(`restored at ${start.revision}`);
     try {
       let step = steps.next();
       for (; step.done !== true; step = steps.next()) {
         const { term, chain, index: last } = store.applied;
         const index = logIndex(last + 1);
-        // The first 0 is the entry's kind (`EntryKind.opening`). The second is its size in the log,
-        // to which a synthetic entry is never written.
+        // The first 0 is the entry's kind (`EntryKind.opening`). The second 0 is the entry's size
+        // in the log: a synthetic entry is never written there.
         store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, syntheticBody) }, 0);
         if (store.stalled) await this.#awaitStoreWork(store.whenWritable());
       }
@@ -288,9 +288,8 @@ export class ScratchStore {
       if (failure !== undefined) await this.#store.fence(failure).catch(() => undefined);
       await this.#store.close();
     } catch (error) {
-      // A failed flush is ignored, because the unflushed entries are applied again next time.
-      // `scratchFailure` turns such failures into a `BackupError`. Any error that it does not
-      // recognize is rethrown.
+      // Ignore the failures that `scratchFailure` recognizes, such as a failed flush: unflushed
+      // entries are applied again next time. Rethrow any other error.
       if (!(scratchFailure(this.#options.folder, error) instanceof BackupError)) throw error;
     } finally {
       this.#lock.release();

@@ -59,8 +59,8 @@ interface VerificationRetry {
 
 const FUTURE_DATE_TOLERANCE_MS = 5 * 60_000;
 /**
- * A backup that is due at once is scheduled this far in the past, so that it is also due for a
- * caller that read the clock a moment earlier, as `tick` does.
+ * A backup that is due at once is scheduled this far in the past. `tick` reads the clock just
+ * before `nextAtMs` does, and could otherwise find the backup not yet due.
  */
 const OVERDUE_MS = 250;
 /** These pauses are longer than those of other jobs, because each attempt may read the whole backup. */

@@ -3,10 +3,12 @@
  * In parallel it archives the log continuously, and copies the backups and the log to a second
  * target.
  *
- * A target, or destination, is a folder or bucket. A history is a series of backups in a target,
- * with their archived log. A cluster whose data was cloned or rolled back starts a new history,
- * called a fork. A restorable range is a stretch of the log that a backup and the archive cover
- * without a gap. A survey scans a target for these ranges.
+ * Terms
+ *   - A target, or destination, is a folder or bucket.
+ *   - A history is a series of backups in a target, with their archived log.
+ *   - A fork is the new history that a cluster starts after its data was cloned or rolled back.
+ *   - A restorable range is a stretch of the log that a backup and the archive cover without a gap.
+ *   - A survey scans a target for restorable ranges.
  *
  * `clock.wallMs` returns log time (the cluster's clock).
  */
@@ -50,8 +52,7 @@ export interface BackupServiceOptions
 
 const TICK_MS = 250;
 /**
- * How long `list` waits for a fresh scan of the restorable ranges. After that, the previous ranges
- * are used.
+ * How long `list` waits for a fresh survey. After that, the previous ranges are used.
  */
 const SURVEY_TIMEOUT_MS = 1_500;
 /**
@@ -65,13 +66,15 @@ const FORK_SCAN_MS = 30_000;
 
 /**
  * Connects the parts that do the work:
- * - `#cycle` schedules and makes backups. `#cycle.last` is the newest known backup.
- * - `#runner` runs the jobs, and records their errors.
- * - `#archive` archives the log, and `#archiveProgress` tracks how far it has come.
- * - `#histories` chooses the history to write to, and `#forkMonitor` looks for forks.
- * - `#copier` copies to the second target. Each target has a monitor of its restorable ranges.
- * - `#primaryHealth` checks the primary target. `#repairer` runs that check, and repairs any fault.
- * - `#verifier` runs the full verification of `verifyAll`.
+ *   - `#cycle` schedules and makes backups. `#cycle.last` is the newest known backup.
+ *   - `#runner` runs the jobs, and records their errors.
+ *   - `#archive` archives the log, and `#archiveProgress` tracks how far it has come.
+ *   - `#histories` chooses the history to write to, and `#forkMonitor` looks for forks.
+ *   - `#copier` copies to the second target.
+ *   - `#primaryMonitor` and `#copyMonitor` track the restorable ranges of the two targets.
+ *   - `#primaryHealth` checks the primary target.
+ *   - `#repairer` runs that check, and repairs any fault.
+ *   - `#verifier` runs the full verification of `verifyAll`.
  */
 export class BackupService {
   readonly #options: BackupServiceOptions;
@@ -101,9 +104,8 @@ export class BackupService {
     this.#jobs = options.jobs;
     this.#runner = new JobRunner({
       ...options,
-      // Chooses when to retry a failed backup. If an earlier backup exists (`#cycle.last`), the
-      // schedule decides. Otherwise the retry comes as early as possible: the archived log needs a
-      // backup to start from, so the archive keeps requesting one.
+      // When a failed backup will be retried. Normally the schedule decides. The first backup is
+      // retried as early as possible, because the archive cannot start without one.
       nextTryAtMs: (earliestMs) => (this.#cycle.last ? this.#cycle.nextAtMs : earliestMs),
     });
     this.#archiveProgress = new ArchiveProgress({
@@ -153,8 +155,7 @@ export class BackupService {
       onFailure: (error, againInMs) => {
         this.#archiveProgress.recordFailure(error);
         const isTargetError = error instanceof BackupError;
-        // Periodic health checks run only once a backup is known (`#cycle.last`). Until then they
-        // cannot notice an outage, so record it here.
+        // Periodic health checks do not run until a backup is known, so record the outage here.
         if (isTargetError && this.#cycle.last === undefined)
           this.#primaryHealth?.recordOutage(error);
         // A missing or invalid target may have lost data. Setting `wasTargetInvalid` makes `#onArchived`
@@ -273,14 +274,14 @@ export class BackupService {
       this.#copyMonitor?.survey.refresh('request'),
     ]);
     const surveyed = withTimeout(surveys.catch(crash), SURVEY_TIMEOUT_MS, this.#options.timers);
-    // `finally` waits for the scans (surveys) of the ranges, whether or not the listing succeeds.
+    // Wait for the surveys, whether or not the listing succeeds.
     return this.#cachedList.listWithTimeout().finally(() => surveyed);
   }
 
   /** Id of the history that has the cluster's own backups. */
   async ownHistoryId(): Promise<string> {
-    // Call `current` first: it chooses a history if it can, so that `lastUsed` returns it. Errors
-    // are ignored: the archive reports them, and a restore does not need write access.
+    // `current` chooses a history if it can, which `lastUsed` then returns. Errors of `current` are
+    // ignored, because the archive reports them and a restore does not need write access.
     await this.#histories.current().catch(ignoreBackupError);
     return (await this.#histories.lastUsed()).folder.clusterId;
   }
@@ -305,8 +306,9 @@ export class BackupService {
     return this.#runner.run('verification', async () => {
       const { repository } = await this.#histories.verifiedCurrent();
       const backup = await repository.backups.read(id);
-      // `#verifier` tracks only trials of the newest backup. The health check gets the result for
-      // any backup, unless the target was unreachable, which says nothing about the backup.
+      // `#verifier` tracks only trials of the newest backup, while the health check records trials
+      // of any backup. An unreachable target says nothing about the backup, so that error skips the
+      // health check.
       const isNewest = [this.#cycle.last, this.#cachedList.last?.backups[0]].some(
         (each) => each?.id === id,
       );
@@ -332,7 +334,6 @@ export class BackupService {
    * the destination if not. The result appears in `state`.
    */
   async verifyAll(): Promise<void> {
-    // Without a repairer, verification is off.
     if (this.#repairer === undefined) return;
     this.#repairer.reset();
     await this.#verifier.run().catch(this.#options.onFatal);
@@ -347,7 +348,7 @@ export class BackupService {
     await this.#primaryMonitor.survey.rescan();
   }
 
-  /** Throws `BackupError`. Starts a repair if it finds a fault. */
+  /** Checks the primary target, and starts a repair if there is a fault. Throws `BackupError`. */
   async #checkHealth(options: CheckOptions = {}): Promise<void> {
     const health = this.#primaryHealth;
     if (health === undefined) return;

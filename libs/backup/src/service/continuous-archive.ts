@@ -5,8 +5,8 @@
  * Archiving runs in rounds, each until a failure or a `restart`. A round continues the history (a
  * line of backups and their log) that `Histories` has chosen. The round starts where the archive
  * ends, even if a newer backup exists. The exception is a gap: if the cluster no longer has the
- * entry after the archive's end, the round starts from a backup that includes that entry. Such a
- * backup is made if there is none.
+ * entry after the archive's end, the round starts from a backup that includes that entry. If no
+ * backup includes it, a new one is made.
  */
 import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -36,10 +36,9 @@ interface Monitor {
 
 const CHECK_MS = 5_000;
 /**
- * A hold normally names the first entry to retain, which is the entry after the archive's end. If
- * the archive's end is still unknown this long after the start, `ensureHeld` requests a hold
- * without naming an entry. Such a hold is not requested right at the start, because it makes
- * members of earlier releases report a gap that does not exist.
+ * How long after the start to request a hold if the archive's end is still unknown. A hold normally
+ * names the entry after that end. `ensureHeld` requests a hold that names no entry. This request is
+ * delayed, because it makes members of earlier releases report a gap that does not exist.
  */
 const SLOW_START_MS = 20_000;
 

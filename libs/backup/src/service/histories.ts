@@ -7,9 +7,9 @@
  * one cluster can have several histories in a target, each in a folder of its own. The first
  * history has the id of the cluster, and later ones are called forks.
  *
- * Invariant: a history is continued only if its last entry is in the cluster's log. That cannot be
- * checked once the cluster has compacted the entry away. The history is then continued only if no
- * other service holds its claim.
+ * Invariant: a history is continued only if its last entry is in the cluster's log. The exception
+ * is a last entry that cannot be checked, because the cluster has compacted it away. Such a history
+ * may be continued if no other service holds its claim.
  */
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
@@ -207,9 +207,9 @@ export class Histories {
   }
 
   /**
-   * Returns the history to continue: of those that the invariant allows, the one with the highest
-   * last index. Without such a history, an empty one may be reused. Undefined means that a new
-   * history must be started.
+   * Returns the history to continue, or undefined if a new one must be started. Among the histories
+   * that the invariant allows, the highest last index wins. If the invariant allows none, an empty
+   * history may be reused.
    */
   #bestOf(candidates: readonly Candidate[], saved: SavedClaim | undefined): Candidate | undefined {
     const hasNoOtherWriter = ({ writer }: Candidate): boolean =>
@@ -310,8 +310,8 @@ export class Histories {
 }
 
 /**
- * Chooses the history that a new one is recorded as forking from. Prefers the history that this
- * data directory last wrote to, if it is still there.
+ * Chooses the parent of a new fork. Prefers the history that this data directory last wrote to, if
+ * it is still there.
  */
 function parentAmong(
   candidates: readonly Candidate[],

@@ -261,8 +261,8 @@ const INITIAL_STATE = {
 } as const;
 
 /**
- * The error for an interrupted restore if another node has run the backup service since. Resuming
- * is unsafe: that node may have restored the cluster, and clients may be using it again.
+ * The error for an interrupted restore if another node has run the backup service in the meantime.
+ * Resuming is unsafe: that node may have restored the cluster, and clients may be using it again.
  */
 function supersededError(): BackupError {
   return new BackupError(

@@ -64,7 +64,10 @@ export class Verifier {
    * completed verification was requested.
    */
   #requiredIndex = 0;
-  /** The error that prevented a trial restore of the newest backup, or left `#requiredIndex` unknown. */
+  /**
+   * Set if an error prevented the trial restore of the newest backup, or if no leader confirmed the
+   * commit index.
+   */
   #blockingError: BackupError | undefined;
   #failedTrials = 0;
   #retryAtMs = Infinity;
@@ -212,9 +215,9 @@ export class Verifier {
   }
 
   /**
-   * Starts `work` once, and waits for it while polling the targets. If a target hangs, stops
-   * waiting, and the work continues in the background. If one hangs already, the work is not
-   * started. A `BackupError` from the work is ignored.
+   * Runs `work`, and waits until it finishes or a target hangs. After a hang, the work continues in
+   * the background. If a target already hangs, the work is not started. A `BackupError` from the
+   * work is ignored.
    */
   async #runUnlessStalled(
     targets: readonly BackupTarget[],

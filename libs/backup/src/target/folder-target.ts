@@ -192,8 +192,8 @@ export class FolderTarget implements BackupTarget {
         throw new BackupError('TARGET_INVALID', `${this.name} is not a folder`, remedy);
       });
     } catch (error) {
-      // Unmounting would have left the mount point, so the folder was deleted. The guard may then
-      // accept a new folder at this path.
+      // A missing folder was deleted, not unmounted: unmounting leaves the mount point in place. So
+      // the guard may accept a new folder at this path.
       if (systemCodeOf(error) === 'ENOENT') this.#mountGuard?.recordMissing();
       throw error instanceof BackupError ? error : folderError(error, `cannot use ${this.name}`);
     }
@@ -230,7 +230,10 @@ export class FolderTarget implements BackupTarget {
     return [this.#root, ...paths].reverse();
   }
 
-  /** Every directory on the way to `directory`, from the first one below the folder. */
+  /**
+   * Returns the absolute path of each directory on the way to `directory`, including `directory`
+   * but not the backup folder.
+   */
   #directoriesTo(directory: string): string[] {
     const names = directory.split('/').filter((name) => name !== '' && name !== '.');
     return names.map((_, index) => join(this.#root, ...names.slice(0, index + 1)));

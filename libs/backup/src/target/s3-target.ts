@@ -93,9 +93,9 @@ class S3Target implements BackupTarget {
     try {
       etag = (await upload.done()).ETag;
     } catch (error) {
-      // An error from reading `chunks` is rethrown unchanged, and any other error is reported as an
-      // S3 error. It is not enough to test whether `sourceFailure` is set: a failed upload aborts
-      // `source`, which sets `sourceFailure` too, but to a different error.
+      // An error from reading `chunks` is rethrown unchanged. Any other error is reported as an S3
+      // error. The errors are compared because an S3 failure sets `sourceFailure` too: the upload
+      // then aborts `source` with a different error.
       throw error === sourceFailure ? error : s3Error(error, this.name);
     }
     // S3 confirms every upload with an ETag, so success without one came from another kind of
