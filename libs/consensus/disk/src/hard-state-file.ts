@@ -172,7 +172,7 @@ export class HardStateFile implements HardStateStore {
     const [payload, generation] = [this.#payloadOf(state), this.#generation];
     const extension = encodeTornTail(this.tornTail);
     // Write slot 0 first (invariant 1). Retry on a full disk, because a copy-on-write file system
-    // needs room even for an overwrite. The vote waits for the write.
+    // needs room even for an overwrite. A vote is not sent until the write succeeds.
     return this.#enqueue(() =>
       this.#fullDiskRetry.run(() => this.#slots.writeBoth(generation, payload, 0, extension)),
     );

@@ -9,11 +9,11 @@
  *      below the new base are deleted after that. So if one slot is damaged, the other never has an
  *      older base that would need deleted entries.
  *   2. `openLogBase` writes the newest copy into both slots before it resolves, because that copy
- *      may have been only in the page cache. The slot that held the copy is written first, since
- *      until then the other slot may have the only durable copy.
+ *      may have been only in the page cache. The newer slot is written first: until it is synced,
+ *      the older slot may be the only durable one, and must not be overwritten.
  *
  * The payload is the first sequence number (u64), followed by the base (`encodeLogBase`). If the
- * base's chain hash is encrypted, a seal follows: the wrapped data key and the encrypted hash
+ * log is encrypted, a seal follows: the wrapped data key and the base's encrypted chain hash
  * (`log-cipher.ts`). The payload of a log that was never cut is empty.
  */
 import type { DataKey } from '@kvstore/encryption';

@@ -52,7 +52,7 @@ import { joinPath } from './slot-file.ts';
 
 const SCAN_CHUNK_BYTES = 4 << 20;
 const REWRITE_CHUNK_BYTES = 1 << 20;
-/** `EntryIndex` remembers the file position of one record in about every this many bytes. */
+/** `EntryIndex` remembers the file positions of only some records, about this many bytes apart. */
 export const PLACE_SPACING_BYTES = 64 << 10;
 
 export interface RecoveredSegments {
@@ -117,9 +117,9 @@ class LogRecovery {
   #nextSequence: number;
   #lastAcknowledged = 0;
   /**
-   * `#lastSynced` is the `synced` field of the last accepted record. A group is the records of one
-   * write, which all have the same `synced`. `#lastGroupOffset` is the offset at which that value last
-   * changed, that is, the start of the last group.
+   * `#lastSynced` is the `synced` field of the last accepted record. The records of one write (a
+   * "group") all have the same `synced`, so a new value begins a new group. `#lastGroupOffset` is
+   * where the last group begins.
    */
   #lastSynced = 0;
   #lastGroupOffset = 0;
@@ -274,8 +274,8 @@ class LogRecovery {
         throw this.#corruptionError(segment.path, 'the record cannot be decrypted');
       // In an encrypted segment, `entry` is a decrypted copy, which replaces the stored entry.
       const record = entry === decoded.record.entry ? decoded.record : { ...decoded.record, entry };
-      // A record may go back to an earlier index: Raft's overwriting of the log's end is stored by
-      // appending the new entries.
+      // A record may go back to an earlier index. When Raft overwrites the end of the log, the new
+      // entries are simply appended to the file.
       const isNextIndex = entry.index === this.#entryIndex.last.index + 1;
       const previous = isNextIndex
         ? this.#entryIndex.last
@@ -368,9 +368,9 @@ class LogRecovery {
     await this.#rewriteLastGroup(file);
     const bytes = usedEnd - this.#offset;
     if (bytes > 0) {
-      // Compute an upper bound on the entries after the last record with a readable header. All
-      // bytes from that record's end to the last non-zero byte (`usedEnd`) may be further records,
-      // and a record is at least a header long.
+      // Compute how many more entries may follow the last record whose header is readable.
+      // Everything up to the last non-zero byte (`usedEnd`) may be records, and each takes at least
+      // `RECORD_HEADER_BYTES`.
       const unreadableEntriesMax = Math.ceil(
         Math.max(0, usedEnd - lastReadable.end) / RECORD_HEADER_BYTES,
       );

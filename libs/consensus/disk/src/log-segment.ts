@@ -5,6 +5,9 @@
  * The log is append-only: after a Raft conflict, a new record replaces an entry by repeating its
  * index. Since indexes can repeat, each record also has a unique sequence number. A segment is
  * named after the sequence number of its first record.
+ *
+ * A boundary between two segments is cuttable if no record after the boundary replaces an entry
+ * from before it.
  */
 import type { DataKey } from '@kvstore/encryption';
 import type { Disk, DiskFile, LogPosition } from '@kvstore/std';
@@ -84,12 +87,12 @@ export async function beginSegment(
 }
 
 /**
- * Returns the newest segment such that all segments before it can be deleted, or undefined. The
- * segment must meet three conditions:
- *   - The entries before it end at or below the index `maxDeletedIndex`.
- *   - It and the later segments total at least `minKeptBytes`. Of the last segment only the used part,
- *     `activeBytes`, counts.
- *   - Neither it nor a later segment overwrites (after a Raft conflict) an entry from before it.
+ * Returns the oldest segment that compaction must keep, or undefined if no segment can be deleted.
+ * The cut is at the newest boundary that meets three conditions:
+ *   - The segments after the boundary total at least `minKeptBytes`. The last segment counts only
+ *     with its used part, `activeBytes`.
+ *   - The entries before the boundary end at or below `maxDeletedIndex`.
+ *   - The boundary is cuttable.
  */
 export function firstToKeep(
   segments: readonly LogSegment[],
@@ -110,10 +113,9 @@ export function firstToKeep(
 }
 
 /**
- * Finds the earliest boundary at which the log can be cut, and returns the segment after it: the
- * oldest one, from `segments[from]` on, such that neither it nor a later segment overwrites an
- * entry from before it. Returns undefined if there is none. The segments before the boundary can be
- * deleted once their entries are committed.
+ * Returns the first segment, from `segments[from]` on, that begins at a cuttable boundary, or
+ * undefined if there is none. The segments before that boundary can be deleted once their entries
+ * are committed.
  */
 export function firstCuttable(
   segments: readonly LogSegment[],

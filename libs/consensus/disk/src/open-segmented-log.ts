@@ -74,9 +74,9 @@ async function recover(
   const durable = Math.max(mark.sequence, note.found);
   const recovered = await recoverSegments({ ...options, keys }, durable, base.stored, damage);
   if (damage.error !== undefined) {
-    // The mark and the note (its unsynced counterpart) say how far the log was durable. Lower them
-    // only now that the damaged records are truncated. If they were lowered first, a crash in
-    // between could hide the loss from the next open.
+    // The mark and the note say how far the log was durable. Lower them only now that the damaged
+    // records are truncated. If they were lowered first, a crash in between could hide the loss
+    // from the next open.
     await note.reset(recovered.nextSequence - 1);
     await mark.reset(recovered.nextSequence - 1);
   }
@@ -117,7 +117,10 @@ function belongsToUsedLog(name: string): boolean {
   return name.endsWith('.log') || name === LOG_BASE_FILE;
 }
 
-/** Undefined if the file is damaged and the caller accepts that. Then it is recreated. */
+/**
+ * Returns undefined if the file is damaged and `damage` accepts the loss. The caller then recreates
+ * the file.
+ */
 async function unlessDamaged<File>(
   opening: Promise<File>,
   damage: Damage,

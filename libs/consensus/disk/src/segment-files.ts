@@ -4,9 +4,8 @@
  * only after the base is durable.
  *
  * Records have sequence numbers, in write order, and a segment is named after the number of its
- * first record. A segment's `previous` is the position of the log's last entry at the time when the
- * segment was begun. An encrypted file has a `seal`, which holds its data key, wrapped by a master
- * key.
+ * first record. A segment's `previous` is the position at which the log ended when the segment was
+ * created. An encrypted file has a `seal`, which holds its data key, wrapped by a master key.
  */
 import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
 import { assert } from '@kvstore/std';
@@ -127,9 +126,9 @@ export class SegmentFiles {
   }
 
   /**
-   * Returns the highest index, at most `limit`, at which a cut deletes a segment and leaves at
-   * least `keptBytes`. Undefined if there is none. `activeBytes` is the used part of the newest
-   * segment.
+   * Returns the highest index, up to `limit`, at which the log can be cut, or undefined if there is
+   * none. The cut must delete a segment, and leave at least `keptBytes`. `activeBytes` is the used
+   * part of the newest segment.
    */
   findCutIndex(limit: LogIndex, keptBytes: number, activeBytes: number): LogIndex | undefined {
     const firstKept = firstToKeep(this.#segments, activeBytes, limit, keptBytes);

@@ -184,8 +184,8 @@ export class SegmentedLog implements LogStore {
   /**
    * The bytes that can be appended without running out of disk space. An entry takes its body plus
    * 72 bytes, or plus 108 with a keyring. The room is the rest of the active segment plus the next
-   * segment, minus the queued entries. A record cannot span two segments, so the last
-   * `RECORD_BYTES_MAX` before the next segment may stay unused, and are not counted.
+   * segment, minus the queued entries. A record cannot span two segments, so moving on to the next
+   * segment may waste up to `RECORD_BYTES_MAX` bytes. Those bytes are not counted.
    */
   get roomBytes(): number {
     const activeBytesLeft =
@@ -239,8 +239,8 @@ export class SegmentedLog implements LogStore {
     // A new segment is made from the spare, so try to have the spare ready.
     if (this.#files.staleUpTo === 'new-segment') await this.requestSpace();
     let segmentBegun: Promise<void> | undefined;
-    // If a new segment is needed, ask the write loop to begin it. The request is made exclusively,
-    // because no segment may begin during an installation.
+    // If a new segment is needed, ask the write loop to begin it. Ask from within
+    // `#runExclusively`, because no segment may begin during an installation.
     await this.#runExclusively(async () => {
       await this.#files.encryptBase();
       if (this.#files.staleUpTo !== 'new-segment') return;
@@ -538,8 +538,8 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * Turns the spare into the active segment, and waits for disk space if there is none. Called only
-   * when all earlier records are durable.
+   * Turns the spare into the active segment. If there is no spare, waits for the disk space to
+   * create one. Called only when all earlier records are durable.
    */
   async #beginSegment(): Promise<ActiveSegment> {
     const { disk, directory, label } = this.#options;

@@ -47,7 +47,7 @@ const NODES_MAX = 64;
 
 export interface StoredStarts {
   readonly mark: StartMark;
-  /** This disk's previous mark, if it had one. The name means that `mark` comes after it. */
+  /** This disk's previous mark, if it had one. */
   readonly after: StartMark | undefined;
   /** Whether this start has taken part in Raft. If not, the next start reuses its mark. */
   readonly tookPart: boolean;
@@ -114,7 +114,7 @@ class StartFile implements StartStore {
   readonly #slots: SlotFile | undefined;
   readonly #newToken: () => string;
   #starts: StoredStarts;
-  /** Counts the saves. Each slot is stored with this number, which tells the newer slot from the older. */
+  /** The number of saves. It is stored in each slot, to identify the newer slot. */
   #generation: number;
   #queueTail: Promise<void> = Promise.resolve();
 
@@ -153,9 +153,9 @@ class StartFile implements StartStore {
   }
 
   /**
-   * Called before a rolled-back disk is repaired. `earlierMark` belongs to a past start that the
-   * disk has forgotten, so its counter may be ahead of this start's. Raises this start's counter
-   * above it, if necessary. The stored previous mark (`after`) does not change.
+   * Raises this start's counter above that of `earlierMark`, if necessary. Called before a
+   * rolled-back disk is repaired: the disk has forgotten that earlier start, and so may have chosen
+   * too low a counter. The stored previous mark (`after`) does not change.
    */
   advanceMarkPast(earlierMark: StartMark): Promise<void> {
     if (earlierMark.at < this.#starts.mark.at) return Promise.resolve();

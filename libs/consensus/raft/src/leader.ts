@@ -157,8 +157,8 @@ export class Leader {
   }
 
   /**
-   * Prefers a voter that is not reluctant, and then the one with the longer log. A "reluctant"
-   * voter should lead only as a last resort, for example because its disk is full.
+   * A "reluctant" voter should lead only as a last resort, for example because its disk is full. So
+   * a voter that is not reluctant is better. On a tie, the longer log wins.
    */
   #isBetterSuccessor(one: Progress, other: Progress): boolean {
     const { reluctant } = this.#state;
@@ -298,8 +298,8 @@ export class Leader {
 
   #maybeStartTransfer(): void {
     const preferred = this.#leaderPreference.tick(this.#currentTick);
-    // `chooseHandoverTarget` names a successor if this leader is reluctant. That outranks `preferred`, a voter of
-    // higher priority.
+    // `chooseHandoverTarget` names a successor if this leader is reluctant. This successor takes
+    // precedence over `preferred`, a voter of higher priority.
     const handoverTarget = this.#membershipChanges.hasCommitted
       ? this.#leaderPreference.chooseHandoverTarget(this.#currentTick)
       : undefined;

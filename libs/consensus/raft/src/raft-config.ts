@@ -67,17 +67,21 @@ export interface RaftConfig {
 export interface RestoredState {
   readonly hardState: HardState;
   /**
-   * The term that this replica entered when it truncated a damaged end of its log. Entries that it
-   * acknowledged in earlier terms may be gone. So the replica is restricted until its log has an
-   * entry with a term of at least `repairTerm`: it does not campaign, and votes only for a
-   * candidate whose log has such an entry. 0: nothing was lost.
+   * The term that this replica entered when it last repaired its log, or 0 if it never has. A
+   * repair follows the loss of durable data, through damage or a rolled-back disk, so acknowledged
+   * entries may be gone.
+   *
+   * The replica is restricted until its log has an entry of this term or a later one: it does not
+   * campaign, and votes only for a candidate whose log has such an entry.
    */
   readonly repairTerm: Term;
   /**
-   * A torn tail is an unreadable end of the log, which may have held acknowledged entries
-   * (`torn-tail.ts`). This field describes the most recent torn tail: the highest index that it may
-   * have held, and the replica's term when the tail was truncated. Undefined if the log was never
-   * torn.
+   * A torn tail is an unreadable end of the log (`torn-tail.ts`). Truncating the tail does not
+   * count as a repair, because the tail may be just an unfinished write. But it may also have held
+   * acknowledged entries.
+   *
+   * This field describes the most recent torn tail: the highest index that it may have held, and
+   * the replica's term when the tail was truncated. Undefined if the log was never torn.
    */
   readonly tornTail?: LogEnd | undefined;
   readonly base: LogBase;

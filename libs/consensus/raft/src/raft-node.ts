@@ -1,7 +1,7 @@
 /**
- * One replica of one group: the Raft state machine (Ongaro's thesis, chapters 3, 4, 6.4, 9.6) as
- * its caller, the driver, sees it. The caller's manual is the header of `index.ts`; terms and
- * changes of role are in `roles.ts`.
+ * The public interface of the Raft state machine (Ongaro's thesis, chapters 3, 4, 6.4, 9.6), for
+ * one replica of one group. Its caller is known as the driver. The driver's manual is the header of
+ * `index.ts`; terms and changes of role are in `roles.ts`.
  *
  * Invariants
  *   1. Term and commit index never go down. There is one vote per term.
@@ -93,7 +93,8 @@ export class RaftNode {
 
   /**
    * Begins to hand leadership over to `to`. Proposals are refused until another leader makes
-   * contact, or until an election timeout has passed, after which this replica keeps leading.
+   * contact. If none does within an election timeout, this replica keeps leading and accepts
+   * proposals again.
    */
   transferLeadership(to: NodeId): TransferStarted {
     return this.#roles.leaderRole?.transferTo(to) ?? 'not-leader';
@@ -229,8 +230,7 @@ export class RaftNode {
 
   /**
    * True if this replica leads and nothing is in progress. The caller may then delay its next tick.
-   * The followers must know that delay and postpone their own ticks for longer, or they would start
-   * an election.
+   * The followers must then delay their own ticks even longer, or they would start an election.
    */
   get isQuiescent(): boolean {
     return this.#roles.leaderRole?.isQuiescent ?? false;

@@ -68,9 +68,9 @@ export interface MemberStatus {
    */
   readonly isReluctant: boolean;
   /**
-   * How many ticks the voter has kept up with this leader. After `yieldTicks`, leadership may move
-   * to the voter if its priority is higher than the leader's. Undefined for a lagging voter, for
-   * learners and for the leader.
+   * For how many ticks the voter has kept up with this leader. After `yieldTicks`, leadership may
+   * move to the voter if its priority is higher than the leader's. Undefined for a lagging voter,
+   * for learners and for the leader.
    */
   readonly keptUpTicks: number | undefined;
 }
@@ -113,9 +113,9 @@ export interface RaftStatus {
    */
   readonly cutPoint: LogIndex;
   /**
-   * The change point, on a leader. Before voters change, a quorum of storages must hold everything
-   * up to this index. A learner's storage must also hold that much before the learner votes. The
-   * change point is at or above the cut point of every leader so far.
+   * Meaningful only on a leader. The voters may change only when a quorum of storages holds
+   * everything up to this index. A learner may become a voter only when its own storage does too.
+   * This index is at or above the cut point of every leader so far.
    */
   readonly changePoint: LogIndex;
   readonly transferringTo: NodeId | undefined;

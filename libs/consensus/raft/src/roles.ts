@@ -11,8 +11,9 @@
  *      or `stepDown` is called. It never follows another leader in its own term.
  *   3. A voter that may still have a leader ignores candidates, unless the election is "forced",
  *      which means that the leader has asked for it.
- *   4. A replica does not campaign while its log is under repair, or may be missing acknowledged
- *      entries from a torn tail: an unreadable end of the log, cut off at startup (`torn-tail.ts`).
+ *   4. A replica does not campaign while its log is under repair, or while it may lack acknowledged
+ *      entries because of a torn tail. A torn tail is an unreadable end of the log that was cut off
+ *      at startup (`torn-tail.ts`).
  */
 import { assert, assertNever, term as asTerm, type NodeId, type Term } from '@kvstore/std';
 import { Candidate, requestPreVotes } from './candidate.ts';
@@ -80,8 +81,8 @@ export class Roles {
 
   /**
    * Advances the election timer. A leader checks that it still has a majority. Any other replica
-   * campaigns when the timer expires, if it may lead. If a voter may not campaign because of a torn
-   * tail, it reports its log end instead.
+   * campaigns when the timer expires, if it is allowed to. If a torn tail keeps a voter from
+   * campaigning, the voter reports its log end instead.
    */
   tick(nowMs: number): void {
     const { timer } = this.#state;
@@ -194,9 +195,9 @@ export class Roles {
   }
 
   /**
-   * True if this replica is the only voter, and no member was ever removed. A removed member might
-   * be a former leader whose lease is still valid. Without such a member, this replica can campaign
-   * without waiting for the election timeout.
+   * True if this replica is the only voter, and no member was ever removed. The replica can then
+   * campaign without waiting for the election timeout. After a removal it must wait, because the
+   * removed member might be a former leader whose lease is still valid.
    */
   get #wasAlwaysAlone(): boolean {
     return this.#isSoleVoter && this.#state.membership.configuration.removed.length === 0;
@@ -272,8 +273,8 @@ export class Roles {
    * Tells the other voters, and `requesters`, where this log ends. A voter with a torn tail may
    * need the log end of every other voter before an election can succeed.
    *
-   * The log end travels in pre-vote requests. So even a replica that may not campaign sends these
-   * requests, once per election timeout, and ignores the responses.
+   * The log end travels in pre-vote requests. So even a replica that is not allowed to campaign
+   * sends these requests, once per election timeout, and ignores the responses.
    */
   #reportLogEnd(requesters: readonly NodeId[]): void {
     requestPreVotes(this.#state, new Set([...otherVotersOf(this.#state), ...requesters]));
@@ -349,8 +350,8 @@ export class Roles {
     // current term.
     if (request.term >= this.#term && this.#ignoresVoteRequests) return;
     this.#voter.answerPreVote(request, this.leader);
-    // The sender may need this replica's log end. A campaign would announce it, but this replica
-    // may not campaign.
+    // The sender may need this replica's log end. A campaign would announce it, but this replica is
+    // not allowed to campaign.
     if (timer.isExpired && this.#role.kind !== 'leader' && !this.#mayCampaign)
       this.#reportLogEnd([from]);
   }
@@ -378,7 +379,7 @@ export class Roles {
 
   /**
    * Starts a forced election (invariant 3), if the request comes from the leader of this term and
-   * this replica may lead.
+   * this replica is allowed to campaign.
    */
   #onTimeoutNow({ from, term }: TimeoutNow): void {
     if (term !== this.#term || this.#role.kind !== 'follower') return;

@@ -23,8 +23,9 @@ export class TornTail {
   /** How far the torn tail may have reached. Undefined if no tail was ever cut off. */
   readonly #end: LogEnd | undefined;
   /**
-   * The log ends that other replicas have reported. Only reports from a term after the torn tail's
-   * count, because until then the old leader could still extend the reporter's log.
+   * The log ends that other replicas have reported. A report counts only if its term is higher than
+   * the torn tail's term. Until the reporter has entered such a term, the old leader can still
+   * extend the reporter's log.
    */
   readonly #reported = new Map<NodeId, LogEnd>();
 

@@ -24,7 +24,7 @@ export interface SequencerCounters {
   basesInstalled: number;
   /** Number of startups that found the log damaged or rolled back to an older copy. */
   logRepairs: number;
-  /** Times that the clocks of a majority were found more than a minute off. */
+  /** Times that the clocks of a majority were found to be off by more than a minute. */
   clockJumps: number;
 }
 

@@ -1,18 +1,21 @@
 /**
- * The sequencer drives the Raft core of one group on one node.
+ * The sequencer drives the Raft core of one group on one node. It proposes the batches of gateways
+ * (`proposer.ts`), and executes the core's effects in order. When an entry is committed, the
+ * sequencer broadcasts it to the storages and answers the gateways. Storages pull the entries that
+ * they missed. All frames go through `wire.ts`.
  *
- * It proposes the batches of gateways (`proposer.ts`) and executes the core's effects in their
- * order. Committed entries are broadcast to the storages (the "live lane"), and their proposers are
- * answered. The leader announces its commit index in periodic "marks". Storages pull the entries
- * that they missed, and report their state in "beacons". To "cut" the log is to compact it, by
- * removing its oldest entries. All frames go through `wire.ts`, where 'near' addresses the storage
- * of this process and 'far' those of other processes. The live lane is not one of `options.lanes`,
- * which are the two connections to the bus: `data` and `control`.
+ * Terms
+ *   - live lane: the broadcast of committed entries. It is not one of `options.lanes`, the two
+ *     connections to the bus (`data` and `control`).
+ *   - mark: the leader's periodic announcement of its commit index.
+ *   - beacon: a storage's report of its state.
+ *   - cut: to compact the log by removing its oldest entries.
+ *   - 'near' and 'far': the storage of this process, and the storages of other processes.
  *
  * Invariants
  *   1. Nothing is published, answered or served above this replica's commit index. That index is
  *      first written to the lease board of this process, if there is one (`lease-keeper.ts`).
- *   2. An error of the log or the hard state that is not transient stops the process.
+ *   2. An error of the log or the hard state stops the process, unless it is transient.
  */
 import {
   type BarrierRequest,
@@ -163,11 +166,12 @@ export class Sequencer {
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
     this.#reads = new ReadRequests(this.#raft);
     this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
-      // The barrier holds back read-index requests, so that several share one ReadIndex round, and
-      // calls this function when it releases them. The reads will wait until their storage has
-      // applied the commit index, so `onReadIndexRequest` sends the entries that the live lane has
-      // buffered. Sending them when a request arrives would miss the entries that are committed
-      // while the request is held.
+      // The barrier holds back read-index requests so that several share one ReadIndex round, and
+      // then passes them to this callback.
+      //
+      // The reads will wait for their storage to apply the commit index, so make the live lane send
+      // its buffered entries. Doing that when a request arrives would be too early: more entries
+      // may be committed while the request is held.
       for (const { gateway } of requests) this.#liveLane?.onReadIndexRequest(gateway);
       this.#requestReads(requests.map(({ answer }) => answer));
     });
@@ -631,8 +635,8 @@ export class Sequencer {
     // Update the lease board before any message announces the new commit index, or asks another
     // member to lead.
     this.#leaseKeeper?.publish();
-    // Handle the role change first: the new entries may overwrite proposals of an earlier
-    // leadership that are still pending, which must not be answered as committed.
+    // Handle the role change first. Proposals may still be pending from when this node led. The new
+    // entries may overwrite them, so those proposals must not be answered as committed.
     if (ready.softState !== undefined) this.#onSoftStateChange(ready.softState);
     if (ready.append.length > 0 || ready.softState !== undefined) this.#ticker.wake();
     if (ready.install !== undefined) this.#onBaseInstalled(ready.install);
@@ -853,10 +857,10 @@ export class Sequencer {
         this.#raft.reportStorageDurable(node, beacon.healthy ? beacon.durable : logIndex(0));
         if (this.#softState.role === Role.leader) this.#proposer.onBeacon();
       },
-      // Any mark is accepted, whether it is this node's own or even that of a deposed leader,
-      // because an old cut point is still safe. A cut point says that the storages of a majority
-      // hold everything up to it. That stays true when the voters change, because the change waits
-      // until a majority of the new voters' storages holds that much.
+      // Accept any mark, even this node's own or a deposed leader's, because an old cut point is
+      // still safe. A cut point says that the storages of a majority hold everything up to it. That
+      // stays true when the voters change, because the change waits until it is also true of the
+      // new voters.
       mark: ({ cutPoint, archiveFrom }) => this.#cutter.recordMark(cutPoint, archiveFrom),
       raft: (message, { wallMs, restMs, disk, feedsStorage }) => {
         // Record the sender's wall clock first. If the message is a vote, it may make this node

@@ -3,8 +3,8 @@
  * reports the last index at which the two logs may still agree. The request must be well formed and
  * of the current term.
  *
- * Entries at or below the base of this log are committed, so they equal the leader's although they
- * are compacted away.
+ * Entries at or below the base of this log are compacted away, and cannot be compared. But they are
+ * committed, so they are known to equal the leader's.
  *
  * The log is truncated only at a conflict: an entry whose term differs from the leader's. Otherwise
  * all entries stay, even those beyond the end of the request. The request may have been delayed,

@@ -58,7 +58,7 @@ export class RaftLog {
    * lost.
    */
   readonly #repairTerm: Term;
-  /** `#tail[#head]` is the entry after `#before`. */
+  /** `#tail[#tailOffset]` is the entry after `#before`. */
   #tail: (Entry | undefined)[] = [];
   #tailOffset = 0;
   #base: LogBase;
@@ -157,9 +157,11 @@ export class RaftLog {
 
   /**
    * True while entries that this replica acknowledged may be missing, because it lost the end of
-   * its log. The repair ends once the log has an entry whose term is at least `#repairTerm`. The
-   * leader that created this entry was elected without this replica, and has every committed entry.
-   * This log matches that leader's log up to the entry, so the lost committed entries are back.
+   * its log.
+   *
+   * The repair ends once the log has an entry whose term is at least `#repairTerm`. Such an entry
+   * comes from a leader that has every committed entry, because it was elected without this
+   * replica. The two logs match up to that entry, so the lost committed entries are back.
    */
   get isUnderRepair(): boolean {
     return this.#last.term < this.#repairTerm;

@@ -29,8 +29,9 @@ export interface MemberDisk {
 export interface Configuration {
   readonly voters: readonly NodeId[];
   /**
-   * In a joint configuration, all voters of the previous one, including those that stay. Decisions
-   * then need a majority of these and a majority of `voters`. Otherwise empty.
+   * Empty unless the configuration is joint. A joint configuration lists all previous voters here,
+   * including those that stay. Decisions then need a majority of `outgoing` and a majority of
+   * `voters`.
    */
   readonly outgoing: readonly NodeId[];
   /** Learners receive the log, never count towards a quorum, and are not promoted without a request. */

@@ -1,16 +1,15 @@
 /**
  * Chooses the voter to which the leader should transfer leadership. Priorities do not affect
- * elections. Any up-to-date voter may be elected; then leadership moves to a voter of higher
- * priority. So a preferred voter that is down, slow or half connected prevents no election.
+ * elections: any up-to-date voter may be elected, and leadership then moves to a voter of higher
+ * priority. So a preferred voter that is down, slow or half connected cannot block an election.
  *
- * A voter keeps up if it responds, is not reluctant (see below), and has everything that was
- * committed at the previous tick. The preferred voter must keep up for `yieldTicks` ticks in a row.
- * The count restarts after each transfer attempt and under each new leader, so leadership cannot
- * bounce.
+ * A voter is "reluctant" if it should lead only as a last resort, for example because its disk is
+ * full. A voter "keeps up" if it responds, is not reluctant, and has everything that was committed
+ * at the previous tick. The preferred voter must keep up for `yieldTicks` ticks in a row. The count
+ * restarts after each transfer attempt and under each new leader, so leadership cannot bounce.
  *
- * A reluctant leader (one that should lead only as a last resort, as with a full disk) does not
- * wait that long: it transfers leadership to any voter that keeps up. Such a transfer is called a
- * handover here. If all voters are reluctant, it keeps leading.
+ * A reluctant leader does not wait that long: it transfers leadership to any voter that keeps up.
+ * Such a transfer is called a handover here. If all voters are reluctant, the leader keeps leading.
  */
 import { logIndex, type NodeId } from '@kvstore/std';
 import type { ReplicaState } from '../replica-state.ts';

@@ -33,8 +33,8 @@ export class Steering {
   }
 
   /**
-   * Proposes to make voters of the joining learners that have caught up. A refusal is ignored,
-   * because a later tick tries again. `tick` is the current tick count.
+   * Proposes to promote the joining learners that have caught up. A refusal is ignored, because a
+   * later tick tries again. `tick` is the current tick count.
    */
   tick(tick: number): void {
     this.#tick = tick;

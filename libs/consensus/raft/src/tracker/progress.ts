@@ -1,7 +1,7 @@
 /**
- * A follower as its leader sees it (thesis 3.5, 10.2.1; etcd's `tracker.Progress`). `match` is the
- * highest index known to be durable on the follower, and `next` is the next index to send. There
- * are two modes:
+ * A follower as its leader sees it (thesis 3.5, 10.2.1; etcd's `tracker.Progress`). Below, `match`
+ * is `matchIndex`, the highest index known to be durable on the follower. `next` is `nextIndex`,
+ * the next index to send. There are two modes:
  *
  *   probe      the point where the logs agree is unknown: one append at a time, and answers move `next`
  *   replicate  that point is known: appends are pipelined, and `next` runs ahead of the answers
@@ -93,7 +93,7 @@ export class Progress {
     return this.#nextIndex <= last && this.hasRoom;
   }
 
-  /** Records that an append was sent whose entries follow `previous`. */
+  /** Records that an append was sent. `previous` is the position before its entries. */
   recordAppendSent(previous: LogPosition, entries: readonly Entry[]): void {
     assert(previous.index + 1 === this.#nextIndex, 'an append must begin at the next index');
     this.#isAppendDue = false;
@@ -175,7 +175,7 @@ export class Progress {
   }
 
   /**
-   * Records that a load of entries has finished, which began at `firstIndex`. Returns whether this
+   * Records that the load of entries from `firstIndex` on has finished. Returns whether this
    * follower was waiting for that load.
    */
   finishLoading(firstIndex: LogIndex): boolean {

@@ -27,17 +27,17 @@ const ELECTION_EVERY_MS = 60_000;
  */
 const REPLY_TIMEOUT_MS = 500;
 /**
- * The clocks are normally checked on each tick. A write triggers an extra check if the last one is
- * this old, or if the wall clock has since jumped by this much.
+ * The clocks are normally checked on each tick. A write triggers an extra check if the last check
+ * is this old, or if the wall clock has since jumped by this much.
  */
 const UNCHECKED_MS_MAX = 2_000;
 
 export interface MonitoredClocks {
   readonly raft: Pick<RaftNode, 'campaignForNextTerm'>;
   /**
-   * Provides log time. `clusterClock.aheadMs` is how far the majority's time is ahead of log time.
-   * The majority's time is the latest time that the wall clocks of a majority of the voters have
-   * reached: with three voters, that of the middle clock.
+   * Provides log time, and tracks the "majority's time": the latest time that a majority of the
+   * voters' wall clocks have reached. With three voters, that is the time of the middle clock.
+   * `clusterClock.aheadMs` is how far the majority's time is ahead of log time.
    */
   readonly clusterClock: ClusterClock;
   readonly clock: Clock;
@@ -124,9 +124,8 @@ export class ClockMonitor {
   }
 
   /**
-   * Records the clock of a gateway or of the backup service, and returns the log time. The clock is
-   * compared with the majority's time. `time.aheadMs` is how far log time is ahead of that time, so
-   * subtracting it gives the majority's time.
+   * Records how the clock of a gateway or of the backup service compares with the majority's time
+   * (`time.logTimeMs - time.aheadMs`). Returns the log time.
    */
   exchangeTime(client: ProcessClock): ClusterTime {
     const { time } = this;
@@ -173,13 +172,10 @@ export class ClockMonitor {
     const { aheadMs } = clusterClock;
     if (aheadMs > JUMP_MS) return this.#followJump(aheadMs);
     const localAheadMs = wallMs - logMs;
-    // A negative `aheadMs` means that the majority's time is behind log time. The notice is rearmed
-    // only below half the threshold, so that a difference near the threshold is not reported
-    // repeatedly.
+    // The notice is rearmed only below half the threshold, so that a difference near the threshold
+    // is not reported repeatedly.
     if (-aheadMs > JUMP_MS) this.#reportOnce({ kind: 'clocks-behind', behindMs: -aheadMs });
     else if (-aheadMs < JUMP_MS / 2) this.#rearmNotice('clocks-behind');
-    // Lower the baseline if the local clock has fallen back, and then test for a jump above the
-    // baseline.
     this.#baselineLocalAheadMs = Math.min(this.#baselineLocalAheadMs, localAheadMs);
     if (localAheadMs - this.#baselineLocalAheadMs <= JUMP_MS) return false;
     this.#askOthers().catch(crash);
@@ -204,7 +200,7 @@ export class ClockMonitor {
    * Returns true if the request for the other voters' time is still open. Closes the request once
    * enough is known.
    *
-   * If the first majority to answer confirms the jump, that is enough. Otherwise the remaining
+   * If the clocks of a majority already show the jump, that is enough. Otherwise the remaining
    * voters are awaited until the timeout. For example, three voters have slept, and the first to
    * answer has a clock that is behind, because its machine has no clock battery. That clock
    * contradicts the leader's, and only the third one can break the tie.
@@ -222,8 +218,8 @@ export class ClockMonitor {
       clusterClock.aheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
     if (!hasEnoughAnswers && !hasTimedOut) return true;
     this.#timeRequest = undefined;
-    // Accept the local clock as it is now, so that the same jump is not asked about twice. The
-    // `Math.min` in `#checkClocks` replaces this infinity with how far the clock is actually ahead.
+    // Reset the baseline, so that the same jump does not cause another request. The next
+    // `#checkClocks` lowers the baseline from infinity to its actual value.
     this.#baselineLocalAheadMs = Number.POSITIVE_INFINITY;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
     return false;

@@ -20,10 +20,11 @@ import { type Clock, logTimeMs, type LogTimeMs } from '@kvstore/std';
 const SLEW_MAX = 0.1;
 /**
  * The most elapsed time that one read adds to log time. A leader reads the clock at least once a
- * second, so a longer gap is a stall. Counting a long stall in full would expire all sessions at
- * once. Sessions last 60 s and are extended every 20 s, so each has about 40 s or more left, and
- * survives a step of this size. Instead, log time lags behind afterwards, as after a jump of the
- * wall clocks.
+ * second, so a longer gap is a stall. After a stall beyond this limit, log time lags behind, as
+ * after a jump of the wall clocks.
+ *
+ * Without the limit, a long stall would expire all sessions at once. Sessions last 60 s and are
+ * extended every 20 s, so each has about 40 s or more left, and survives a step of 30 s.
  */
 const GAP_MS_MAX = 30_000;
 

@@ -75,10 +75,11 @@ export class LogCutter {
   constructor(options: LogCutterOptions, nowMs: number) {
     this.#options = options;
     const { backupHold, config } = options;
-    // `wasHeld` says whether entries were being retained (a "hold") for a backup service before
-    // this process started. If so, or if backups are expected, the whole log is held at first,
-    // because the service's position is unknown. Undefined means that the answer was never stored.
-    // A service may then exist, so it counts as absent.
+    // `wasHeld` says whether entries were retained for a backup service before this process
+    // started.
+    //   - If it is true, or backups are expected, retain the whole log at first, because the
+    //     service's position is unknown.
+    //   - If it is undefined (never stored), a service may exist, so treat it as absent.
     const wasHeld = backupHold === undefined ? false : backupHold.wasHeld;
     if (config.expectsBackups || wasHeld === true) this.#backups.holdEverything(nowMs);
     else if (wasHeld === undefined) this.#backups.beginAbsent();

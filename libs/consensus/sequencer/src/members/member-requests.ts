@@ -1,9 +1,9 @@
 /**
  * Membership requests, answered by the leader.
  *
- * A request names the state that is desired. It is checked again after every event, until that
- * state is reached and committed, is impossible, or the request times out. If another change is
- * under way, the request waits for it.
+ * A request names a desired state, and is checked again after every event. It ends when that state
+ * is committed, when the state proves impossible, or at its timeout. If another change is under
+ * way, the request waits for it.
  *
  * Invariants
  *   1. A request is answered from a configuration only after this node was confirmed as leader by a
@@ -171,9 +171,9 @@ export class MemberRequests {
   }
 
   /**
-   * Waits for the next event, while a change is held up because too few storages of the new voters
-   * have the required entries on disk. During the wait, the leader's marks (commit announcements)
-   * ask storages to flush.
+   * Used when a change is held up because too few of the new voters' storages have the required
+   * entries on disk. Waits for the next event. Meanwhile, the leader's marks (commit announcements)
+   * ask the storages to flush.
    */
   async #waitForStorages(): Promise<void> {
     this.#awaitingStoragesCount += 1;

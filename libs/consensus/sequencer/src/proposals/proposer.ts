@@ -242,13 +242,13 @@ export class Proposer {
   }
 
   #refusalReasonFor(bytes: number): RefusalReason | undefined {
-    // Refuse if no majority can be formed without a member whose data directory is gone, because
-    // that member persists nothing.
+    // Refuse if every possible majority includes a member whose data directory is gone. Such a
+    // member persists nothing.
     if (this.#sequencer.disks.dependsOnLostDirectory) return RefusalReason.directoryLost;
     const refusal = this.#room.refusalReasonFor(bytes);
     if (refusal !== undefined) return refusal;
-    // Backpressure: refuse if the index that a majority of the storages has applied is too far
-    // behind the commit index.
+    // Backpressure: refuse if the storages are too far behind the commit index. `applied` is the
+    // index that a majority of them has reached.
     const applied = this.#sequencer.storages.medianApplied();
     const unappliedEntries = applied === undefined ? 0 : this.#sequencer.commitIndex() - applied;
     return unappliedEntries > this.#sequencer.config.unappliedEntriesMax

@@ -25,10 +25,7 @@ import type { NodeId } from '@kvstore/std';
 export interface StartStore {
   /** The marks that this disk announces for the current start. */
   readonly ownStart: OwnStart;
-  /**
-   * Whether this disk is known to lack log entries that the member has acknowledged, from evidence
-   * other than start marks.
-   */
+  /** Whether evidence other than start marks shows that this disk has lost acknowledged log entries. */
   readonly isDoubted: boolean;
   /** The last start that a member has announced. */
   of(node: NodeId): StartMark | undefined;
@@ -65,16 +62,17 @@ export async function answerStart(
 }
 
 /**
- * Whether the announcing disk has forgotten `known`, the last of its starts that this member has
- * recorded. `mark` is that disk's current start. A mark's `at` increases with each start on the
- * same disk.
+ * Whether the announcing disk has forgotten the start `known`, which is the last one that this
+ * member has recorded for it. `mark` is the disk's current start, and `after` is its previous
+ * start. A mark's `at` increases with each start on the same disk.
  */
 function isForgotten(known: StartMark, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;
   // There is no previous mark if the disk last ran an earlier release, which did not use marks.
   if (after === undefined) return known.at >= mark.at;
   // If `known` is older than the disk's previous start, this member may simply have missed some
-  // announcements. Otherwise `known` must be that previous start, or the disk has forgotten it.
+  // announcements. If `known` is not older, and yet differs from the previous start, the disk has
+  // forgotten it.
   return !isSame(known, after) && known.at >= after.at;
 }
 

@@ -50,10 +50,12 @@ export type Founding =
   | { readonly kind: 'name-is-taken'; readonly reporter: NodeId; readonly isRemoved?: true };
 
 /**
- * Decides for the empty `disk` of the node `self`. Only the configured nodes, `initial`, can found
- * a cluster. They do so once all nodes in `required` (`initial` and any other known nodes) have
- * answered. `mayFound` is false while founding has to wait for `kvstore init`. A disk that an
- * existing member lists as a founder does not wait for that.
+ * Decides what the node `self` may do with its empty `disk`. Only the configured nodes (`initial`)
+ * can found a cluster. They first need an answer from every node in `required`, which is `initial`
+ * plus any other known nodes.
+ *
+ * `mayFound` is false while founding has to wait for `kvstore init`. It is ignored if an existing
+ * member already lists this disk as a founder.
  */
 export function decideFounding(
   self: NodeId,
@@ -110,9 +112,11 @@ export type RejoinDecision =
   | { readonly kind: 'foreign'; readonly reporter: NodeId };
 
 /**
- * Decides whether a disk that already belongs to a cluster may take part ('ours'). It may if the
- * configured nodes (`initial`) are its cluster's founders. Otherwise one of the other nodes must
- * confirm that it is in the same cluster, or all must answer that they are in none.
+ * Decides whether a disk that already belongs to a cluster may take part ('ours'). A founder's disk
+ * may do so in any of these cases:
+ *   - The configured nodes (`initial`) are exactly the founders of its cluster.
+ *   - Another node confirms that it is in the same cluster.
+ *   - All other nodes answer that they are in no cluster.
  */
 export function decideRejoin(
   self: NodeId,

@@ -4,9 +4,9 @@
  *
  * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). The member may
  * have voted and acknowledged entries after the copy was made, and has forgotten that. So the
- * repair must move to a term above every term in which it did so. The member acted as part of a
- * majority, so some other member has also reached the highest of those terms. That could be any
- * member, so a repair asks all of them for their terms, and waits for every answer.
+ * member must move to a term above the highest one in which it took part. Some other member has
+ * reached that term too, but it is unknown which. A repair therefore asks all members for their
+ * terms, and waits for every answer.
  */
 import {
   type Bus,
@@ -50,9 +50,9 @@ export type StartNotice =
   /** Fewer than half of the other voters have answered, for some seconds. */
   | { readonly kind: 'start-waits'; readonly missing: readonly NodeId[] }
   /**
-   * This disk is an older copy. `reporter` is the member that remembers a later start of it. If
-   * `reporter` is undefined, the evidence is instead that this log lacks entries that this member
-   * had acknowledged to a leader.
+   * This disk is an older copy. `reporter` is the member that remembers a later start of it.
+   * `reporter` is undefined if the copy was detected because the log lacks entries that this member
+   * had acknowledged.
    */
   | { readonly kind: 'older-copy'; readonly reporter: NodeId | undefined }
   /** The `missing` members have to answer before the older copy can be repaired. */
@@ -106,8 +106,8 @@ export async function takePart(options: TakePartOptions): Promise<void> {
   const { bus, subjects, frames, clusterId, timers, starts } = options;
   const start = new StartHandshake(options);
   const clusterTag = clusterTagOf(clusterId);
-  // Learn the current members from the leader's commit announcements, because all members that this
-  // disk knows may have been replaced.
+  // Learn the current members from the leader's marks, because all members that this disk knows may
+  // have been replaced.
   const markSubscription = bus.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
     if (mark?.clusterTag === clusterTag) start.addMembers(mark.members);

@@ -27,8 +27,8 @@ import { Alarm, type Clock, type NodeId, type Timers } from '@kvstore/std';
 const READERS_PAUSE_MS = 4;
 const NO_READERS_PAUSE_MS = 25;
 /**
- * How long a storage's report of readers keeps the pause short. Several times the interval of those
- * reports.
+ * How long the pause stays short after a storage has reported readers. Several times the interval
+ * between such reports.
  */
 const READERS_REPORT_TTL_MS = 10_000;
 const BUFFERED_BYTES_MAX = 64 * 1024;
@@ -159,8 +159,8 @@ export class LiveLane {
       firstIndex: first.entry.index,
       lastIndex: last.entry.index,
       lastTerm: last.entry.term,
-      // Only the last entry's routes are needed: `publish` has already sent those of each earlier
-      // entry to the homes that they name.
+      // Only the last entry's routes are needed. The routes of each earlier entry have already gone
+      // to their home storages, in `publish`.
       routes: last.routes,
     });
   }

@@ -1,9 +1,12 @@
 /**
- * Tracks the last beacon (periodic status message) of each member's storage. The beacons tell the
- * leader when the next clock entry (an empty entry that triggers expirations) is due, and whether
- * storages lag so far that proposals must wait. This class also keeps the wall clock of each node,
- * as reported by its consensus and its storage, and computes the time that a majority has reached.
- * How much a quorum of storages holds durably is computed by the Raft core, not here.
+ * Tracks the last beacon (periodic status message) of each member's storage. The leader learns from
+ * the beacons:
+ *   - when to propose a clock entry, an empty entry that triggers expirations;
+ *   - whether storages lag so far that proposals must wait.
+ *
+ * This class also tracks each node's wall clock, as reported by the node's consensus and storage,
+ * and computes the time that a majority has reached. The Raft core, not this class, computes how
+ * much a quorum of storages holds durably.
  *
  * `nowMs` is always monotonic time.
  */
@@ -21,7 +24,7 @@ const HOLD_MS_MAX = 10 * 60_000;
 
 /**
  * Keeps the log from entry `needs` on, for a storage that is receiving a snapshot. `atMs` is the
- * time of its last beacon.
+ * time of that storage's last beacon.
  */
 interface SnapshotHold {
   readonly needs: LogIndex;
@@ -117,11 +120,12 @@ export class Storages {
   }
 
   /**
-   * Applied index of the median voting storage: a majority has applied at least this much. A
-   * storage that does not serve counts as 0, because its data may belong to another cluster or is
-   * about to be replaced. So if a majority does not serve, the result is 0, and the storages appear
-   * to lag, which makes proposals wait. That is intended, because writes would get no outcomes.
-   * Undefined until enough storages have sent a beacon.
+   * Returns the index that a majority of the voters' storages has applied. Undefined until enough
+   * of them have sent a beacon.
+   *
+   * A storage that does not serve counts as 0, because its data may belong to another cluster or is
+   * about to be replaced. If a majority does not serve, the storages therefore appear to lag, and
+   * proposals wait. That is intended, because writes would get no outcomes.
    */
   medianApplied(): LogIndex | undefined {
     const majorityValue = this.#members.reachedByMajority((voter) => {

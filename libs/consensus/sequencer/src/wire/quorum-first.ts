@@ -105,9 +105,9 @@ export class QuorumFirst {
   }
 
   /**
-   * Lets the next append to `follower` go out without delay, because a gateway waits for that
-   * node's storage to report the outcome of a write. Forgetting the time of the last send makes the
-   * next append due at once (see `#dueMs`).
+   * Lets the next append to `follower` go out without delay, by forgetting when the last one was
+   * sent (see `#dueMs`). Used when a gateway waits for that node's storage to report the outcome of
+   * a write.
    */
   expedite(follower: NodeId): void {
     this.#lastAppendSentAtMs.delete(follower);
@@ -181,9 +181,9 @@ export class QuorumFirst {
   }
 
   /**
-   * The deadline for sending the buffered entries to a spare follower: `holdMs` after the last send
-   * to it, or after the quorum was last seen to keep up, whichever is later. The deadline is at
-   * most `HOLD_MS_MAX` after that send.
+   * The deadline for sending the buffered entries to a spare follower. It is `holdMs` after the
+   * last send to that follower. The wait starts over whenever the quorum is seen to keep up, but
+   * lasts at most `HOLD_MS_MAX` in total.
    */
   #dueMs(follower: NodeId): number {
     const sentAtMs = this.#lastAppendSentAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;

@@ -1,6 +1,6 @@
 /**
  * Connects a member's sequencer to the bus: verifies and decodes incoming frames, and signs
- * outgoing frames, which carry its term. Besides Raft messages, these include marks (the leader's
+ * outgoing frames, which carry its term. Frames hold Raft messages, and also marks (the leader's
  * commit announcements) and beacons (status messages of storages). Each lane, `data` or `control`,
  * is a separate connection.
  *
@@ -97,8 +97,8 @@ const DISK_STATE_BY_CODE = new Map(
   Object.entries(DISK_CODES).map(([state, code]) => [code, state as DiskState]),
 );
 /**
- * Sent in the `restMs` field of heartbeat and append responses while the follower accepts commit
- * notices. Earlier releases ignore it.
+ * The code for `ReceivedEnvelope.feedsStorage`, sent in the `restMs` field of heartbeat and append
+ * responses. Earlier releases ignore it.
  */
 const FEEDS_STORAGE = 2;
 
@@ -168,10 +168,10 @@ export class Wire {
   }
 
   /**
-   * Sends a Raft message. Appends, their responses and base requests use the `data` lane, so that
-   * they never delay votes and heartbeats, which use `control` and the subject `vote`. `restMs` is
-   * sent with heartbeats, and says how long the leader will be silent. Responses to heartbeats
-   * carry `disk`.
+   * Sends a Raft message. Votes and heartbeats use the `control` lane and the subject `vote`.
+   * Appends, their responses and base requests use the `data` lane, so that they never delay votes
+   * and heartbeats. Heartbeats carry `restMs`, the time for which the leader will be silent.
+   * Heartbeat responses carry `disk`.
    */
   send(message: Message, restMs: number, disk: DiskState): void {
     const isBulk =
@@ -220,8 +220,8 @@ export class Wire {
   async requestHello(node: NodeId): Promise<MemberHello | undefined> {
     const bus = this.#options.lanes.control;
     const subject = this.#subjects.control(SenderRole.consensus, node, ControlOperation.hello);
-    // A process ignores hello requests that carry its own id. 'sequencer' is a placeholder for the
-    // sender's id that matches no process, so the request is never ignored.
+    // A process ignores hello requests that carry its own id. The placeholder id 'sequencer'
+    // matches no process, so this request is never ignored.
     const hello = await requestHello(bus, this.frames, subject, 'sequencer', HELLO_TIMEOUT_MS);
     return hello?.member;
   }
