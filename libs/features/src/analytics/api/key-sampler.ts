@@ -54,8 +54,8 @@ export class KeySampler implements KeyMonitor {
 
   /**
    * Counts an access for each single key that the request writes, and for each `get` of a plain
-   * transaction. Ranges and nested branches are not counted. Nor is `upload-begin`, because the put
-   * that ends the upload is.
+   * transaction. Ranges and nested branches are not counted. An upload is counted at its final put,
+   * not at `upload-begin`.
    */
   recordWrite(request: WriteRequest): void {
     const { namespace } = request;

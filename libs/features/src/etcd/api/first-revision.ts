@@ -4,8 +4,8 @@
  *
  * Two etcd clients need this. Kubernetes rejects revision 0. Patroni watches from the current
  * revision, and a new or restored store has no event for that revision. Such a store therefore gets
- * a put and a delete in an internal namespace (`ETCD_PORT_NAMESPACE`). Calls also wait until the
- * cluster reaches this API's feature level.
+ * a put and a delete in an internal namespace (`ETCD_PORT_NAMESPACE`). Calls to the port also wait
+ * until the cluster reaches the feature level `ETCD_LEVEL`.
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import {
@@ -60,8 +60,8 @@ export class FirstRevision {
   async #ensureFirstRevision(): Promise<void> {
     const { timeoutMsDefault: timeoutMs } = Limits;
     const { namespace } = this.#keyspace;
-    // The result is not used. This kind of query needs the port's feature level, so it waits for
-    // that level, or fails and names the processes that are below it.
+    // The query serves only to wait for `ETCD_LEVEL`, which this kind of query requires. If the
+    // level is not reached, the failure names the processes that are below it.
     orThrow(await this.#client.query({ kind: 'compaction', namespace }, LINEARIZABLE, timeoutMs));
     // The read must be linearizable. A weaker read could reach a storage that has yet to replay its
     // log, and an existing store would then look new.

@@ -84,9 +84,9 @@ export function serveMigration(registry: EtcdRegistry): void {
 }
 
 /**
- * Whether the store's revision must be raised (a "jump"). A jump puts the store `REVISIONS_AHEAD`
- * ahead of etcd, but being more than half that far ahead counts as enough. Otherwise a retry with a
- * slightly higher etcd revision would jump again.
+ * Whether the store's revision must be raised (a "jump"). A jump gives the store a lead of
+ * `REVISIONS_AHEAD` over etcd. No jump is needed while more than half of that lead remains.
+ * Otherwise a retry with a slightly higher etcd revision would jump again.
  */
 function needsJump(etcdRevision: number, storeRevision: Revision): boolean {
   return etcdRevision > 0 && storeRevision <= etcdRevision + REVISIONS_AHEAD / 2;
@@ -114,7 +114,7 @@ function quotaRefusal(
 /**
  * Builds the command that raises the revision. Revisions are divided into blocks of
  * `REVISIONS_APART`, called generations. A standby's own revisions must stay above its primary's,
- * so they begin in the generation after the primary's.
+ * so they begin one generation later.
  *
  * A jump within a generation uses 'advance', which keeps the lineage. Mirrors see a gap in the
  * history, and recopy the keys automatically.

@@ -89,9 +89,9 @@ export function cursorText(cluster: string, { revision, taken, snapshot }: Curso
 }
 
 /**
- * Whether `text` has one of the forms of a cursor. The id of a change event has such a form, but
- * the id of a snapshot's event does not: that id is `<cluster>:<revision>:<run>.<number>`, and
- * lacks the key at which to continue.
+ * Whether `text` has one of the forms of a cursor. The id of a change event is a valid cursor. The
+ * id of a snapshot event, `<cluster>:<revision>:<run>.<number>`, is not, because it lacks the key
+ * at which to continue.
  */
 export function isCursor(text: string): boolean {
   return CURSOR_PATTERN.test(text);

@@ -95,8 +95,8 @@ export class Feed {
   readonly #idSuffix: string;
 
   /**
-   * A sink passes `runId` after it has sent a snapshot, or when it sends earlier changes again.
-   * This random id is appended to the ids of events, so that they differ from the ids sent before.
+   * `runId` is a random suffix for the event ids, which makes them differ from ids that were sent
+   * before. A sink passes it after it has sent a snapshot, or when it sends earlier changes again.
    */
   constructor(dependencies: FeedParts, range: FeedRange, checkAccess: Refusal, runId?: string) {
     this.#idSuffix = runId === undefined ? '' : `-${runId}`;
@@ -250,13 +250,13 @@ export class Feed {
       const range = { namespace: onlyNamespace, key: prefix, mod_revision: from.revision };
       return page([{ id: idOf(0), type: 'reset', ...range }], '');
     }
-    // Read without a log time, which includes expired keys: their `expire` events follow the
+    // Read without a log time, so that expired keys are included. Their `expire` events follow the
     // snapshot.
     const at = { revision: from.revision, logTime: undefined };
     let { namespace, key } = decodePlace(encodedPlace);
-    // A snapshot of all namespaces reads them one after another. The next namespace is looked up at
-    // the start (`namespace` is empty), and whenever one is finished (`key` is `AFTER_ALL_KEYS`,
-    // which is longer than any real key).
+    // A snapshot of all namespaces reads them one after another. Look up the next namespace at the
+    // start, and whenever `key` is `AFTER_ALL_KEYS`. Comparing the length is enough, because no
+    // real key is that long.
     if (onlyNamespace !== '') namespace = onlyNamespace;
     else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
       const resumeAt = namespace === '' ? undefined : { namespace, key };

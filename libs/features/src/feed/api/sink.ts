@@ -18,8 +18,8 @@ export interface Sink {
   readonly settings: SinkSettings;
   readonly owner: Owner;
   /**
-   * A suffix for event ids, renewed with each snapshot and replay. Both may send changes that the
-   * receiver has seen before, and under their old ids it would drop them as duplicates.
+   * A suffix for event ids, renewed with each snapshot or replay. A snapshot or replay may resend
+   * changes, and without new ids the receiver would drop them as duplicates.
    */
   readonly run?: string | undefined;
   /**

@@ -47,9 +47,8 @@ export const queryIndex: Handler<'IndexQuery'> = async (request, context) => {
   const isUpgrading = client.featureLevel < INDEX_OPTIONS_LEVEL;
   if (query.prefix === undefined || !isUpgrading)
     return readReplyPage(run, query, request, context);
-  // Older storages cannot filter by prefix, so query without it and let `IndexPage` filter.
-  // Refusing the request would break the client library's collections, which send a prefix, during
-  // an upgrade.
+  // Older storages cannot filter by prefix, so query without it and let `IndexPage` filter. The
+  // client library's collections send a prefix, so a refusal would break them during an upgrade.
   return readReplyPage(run, { ...query, prefix: undefined }, request, context);
 };
 
@@ -128,8 +127,8 @@ export async function askIndex(
 }
 
 /**
- * Returns a refusal unless the caller may list and read all keys of the index. The `changes` query
- * is never run: it only stands for those permissions.
+ * Returns a refusal unless the caller may list and read all keys of the index. A `changes` query
+ * needs the same permissions, so one is checked here, but never run.
  */
 export function checkIndexKeyAccess(
   { client }: OperationContext,

@@ -27,7 +27,7 @@ export function refusedByIndex(
   writes: KeyChanges,
   namesOperations: boolean,
 ): Rejected | undefined {
-  // The terms that the writes checked so far have in unique indexes.
+  // The unique-index terms of the writes that have been checked so far.
   const claimedTerms = new Set<string>();
   const written = new WrittenKeys(writes);
   for (const [position, write] of writes.entries()) {
@@ -98,8 +98,8 @@ export function termText(term: Uint8Array): string {
  * Finds a key that has the term and is not among the writes. An expired key does not count:
  * `loadForWrite` removes that key, in a separate revision.
  *
- * Up to `written.count` of the keys with the term may be among the writes, so the lookup asks for
- * one key more.
+ * The lookup asks for `written.count + 1` keys, because up to `written.count` of them are filtered
+ * out.
  */
 export function holderOf(
   keyspace: Keyspace,

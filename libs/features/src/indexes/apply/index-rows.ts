@@ -93,9 +93,10 @@ export function rowsNamespace(id: number): string {
 /**
  * Writes the rows of all indexes. Each method takes the namespace of the rows.
  *
- * Three kinds of key appear here. `key` is the user's key. `rowKey` is that key behind a term or
- * the reverse row marker. A version key is the key in the store: it adds the namespace and a
- * revision to `rowKey`.
+ * Three kinds of key appear here:
+ *   - `key` is the user's key.
+ *   - `rowKey` is a term or the reverse row marker, followed by `key`.
+ *   - A version key is the key in the store: `rowKey` with the namespace and a revision.
  */
 export class IndexRows {
   readonly #store: OrderedStore;
@@ -152,7 +153,7 @@ export class IndexRows {
     );
   }
 
-  /** A copy of the current terms of a key with a large value. */
+  /** Returns a copy of the terms in the key's reverse row, or undefined if it has no reverse row. */
   readReverseRow(rowNamespace: string, key: Uint8Array): Uint8Array[] | undefined {
     const probe = newestVersionKey(
       rowNamespace,
@@ -285,12 +286,12 @@ export class RowWalk {
     return this.#walk.next();
   }
 
-  /** A copy of the current row's own key: the term, followed by the indexed key. */
+  /** A copy of the current row's own key: the term, followed by the user's key. */
   get rowKey(): Uint8Array {
     return userKeyOf(this.#walk.versionKey, this.#keyOffset);
   }
 
-  /** A copy of the indexed key that the current row points to. */
+  /** A copy of the user's key that the current row points to. */
   get key(): Uint8Array {
     const record = decodeRecord(this.#walk.record as Uint8Array);
     assert(record.kind === 'value', 'the walk must not stop at a removed row');

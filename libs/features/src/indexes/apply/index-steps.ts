@@ -1,11 +1,10 @@
 /**
  * Builds indexes, and removes the rows of dropped ones, in small steps. A term is the encoded form
- * of a value's indexed fields. An index stores one row for each term of a key, and a `Row` object
- * stands for all rows of one key.
+ * of a value's indexed fields. A key may have several terms, and the index stores one row for each.
+ * A `Row` object stands for all rows of one key.
  *
- *  A step runs in a log entry
- * without commands, and the leader adds such entries at its own pace while work is left. So no
- * process has to drive a build, and a build resumes after any crash.
+ * A step runs in a log entry without commands, and the leader adds such entries at its own pace
+ * while work is left. So no process has to drive a build, and a build resumes after any crash.
  *
  * Invariant: a step that writes rows takes a revision of its own. Replicas compare checksums of
  * their data up to a revision (`state-sum.ts`), so rows must never be added to a revision that
@@ -230,7 +229,7 @@ function overloadedLease(
 
 /**
  * Runs one step of removing a dropped index's rows, starting at `from`. The rows are stored as keys
- * in a namespace of their own, which `rows` names.
+ * in a namespace of their own.
  */
 function runDropStep(keyspace: Keyspace, id: number, from: Uint8Array): void {
   const rows = rowsNamespace(id);

@@ -52,7 +52,7 @@ export class IndexTable {
   /** Each list is sorted by name. */
   readonly #byNamespace = new Map<string, readonly Index[]>();
   readonly #building = new Set<Index>();
-  /** The next row to remove, by the id of each dropped index. */
+  /** Maps the id of each dropped index to its next row to remove. */
   readonly #dropCursors = new Map<number, Uint8Array>();
   /** The indexes whose state has changed in this entry. */
   readonly #dirty = new Set<Index>();
@@ -205,8 +205,7 @@ export class IndexTable {
   ): readonly IndexedKey[] | undefined {
     const indexes = this.#byNamespace.get(namespace);
     if (indexes === undefined) return undefined;
-    // `sharedLookup` is shared by all indexes that cover the key, so that the record is copied at most
-    // once.
+    // Shared by all indexes that cover the key, so that the record is copied at most once.
     let sharedLookup: LookedUpKey | undefined;
     let indexedKeys: IndexedKey[] | undefined;
     for (const index of indexes) {
@@ -227,8 +226,8 @@ export class IndexTable {
 
   /**
    * Updates a key's rows after a write. `indexed` is the result of `lookUp` from before the write,
-   * so its `row` and `isLeftOut` describe the old value. `newValue` is undefined if the key was
-   * removed.
+   * so `row` and `isLeftOut` of its elements describe the old value. `newValue` is undefined if the
+   * key was removed.
    */
   updateRows(
     indexed: readonly IndexedKey[],

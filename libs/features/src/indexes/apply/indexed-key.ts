@@ -19,9 +19,9 @@ export interface LookedUpKey {
   readonly work: WorkMeter;
   readonly key: Uint8Array;
   /**
-   * A copy of the key's record, from which its terms can be computed, or undefined if the key does
-   * not exist. For a large value, this is 'large' instead of a copy: the index stores the terms of
-   * such a key in a "reverse row" (key → terms).
+   * A copy of the key's record, from which its terms are computed. Undefined if the key does not
+   * exist. 'large' if the value is too large to copy: the terms are then read from a "reverse row"
+   * (key → terms), which the index stores for such keys.
    */
   readonly record: Uint8Array | 'large' | undefined;
 }

@@ -33,9 +33,8 @@ import type { IndexTable } from './index-table.ts';
 import { readSteps } from './match-walk.ts';
 
 /**
- * `changeFilter` tests this many changes directly, by reading the key's old and new value. For
- * further changes, it is cheaper to list the keys that can match from the index rows once, and to
- * skip all other keys.
+ * `changeFilter` tests this many changes directly, by reading the key's old and new value. Beyond
+ * that, it is cheaper to read the candidate keys from the index once, and to skip all other keys.
  */
 const DIRECT_CHANGES = 8;
 const CANDIDATE_ROWS_MAX = 512;

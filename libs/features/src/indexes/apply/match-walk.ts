@@ -38,8 +38,8 @@ export interface Selection {
 }
 
 /**
- * The cost of reading a key, in steps, the unit of the query's work budget (`Slice`). Each KiB of
- * the record costs one more step.
+ * The cost of reading a key, in steps. A step is the unit of the query's work budget (`Slice`).
+ * Each KiB of the record costs one more step.
  */
 const STEPS_PER_READ = 8;
 
@@ -50,10 +50,7 @@ export class MatchWalk {
   readonly #index: Index;
   readonly #selection: Selection;
   readonly #slice: Slice;
-  /**
-   * The keys that this walk has read, if they may repeat. The query's work budget (`Slice`) bounds
-   * their number.
-   */
+  /** The keys that this walk has read, if they may repeat. The work budget bounds their number. */
   readonly #seen: Set<string> | undefined;
 
   constructor(store: OrderedStore, index: Index, selection: Selection, slice: Slice) {
@@ -125,9 +122,11 @@ function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {
   const { from, to, reverse } = bounds;
   if (!reverse) return compareBytes(resumeAt, from) > 0 ? { ...bounds, from: resumeAt } : bounds;
   // A descending query continues below `resumeAt`, which becomes the upper bound if that narrows
-  // the range. Without `to`, the range ends where row keys begin with 0xff, so a `resumeAt` from
-  // there on is ignored. The 0xff range holds the index's key-to-term mappings (called "reverse
-  // rows", unrelated to `reverse`), which must not be visited.
+  // the range.
+  //
+  // Row keys that begin with 0xff hold the index's key-to-term mappings ("reverse rows", unrelated
+  // to `reverse`), and must not be visited. A range without `to` ends just before them, so a
+  // `resumeAt` that begins with 0xff would not narrow it.
   const narrowsRange = to === undefined ? resumeAt[0] !== 0xff : compareBytes(resumeAt, to) < 0;
   return narrowsRange ? { ...bounds, to: resumeAt } : bounds;
 }

@@ -51,9 +51,10 @@ export function runIndexQuery(
     isPartial,
   });
   const { resumeAt, prefix = NONE, equal } = query;
-  // A key has one row for each element of an array field, so it can match several times. That
-  // cannot happen if the array field is among the leading fields, whose values `equal` fixes, or if
-  // there is no array field (`findIndex` returns -1).
+  // A key has one row for each element of an array field, so the key can match several times. There
+  // are two exceptions:
+  //   - The index has no array field (`findIndex` returns -1).
+  //   - The query fixes the array field's value. `equal` holds the values of the leading fields.
   const mayRepeat = index.spec.fields.findIndex(({ isArray }) => isArray) >= equal.length;
   const walk = new MatchWalk(store, index, { bounds, resumeAt, prefix, mayRepeat, at }, slice);
   try {
@@ -61,10 +62,10 @@ export function runIndexQuery(
     const nextMatch = writeMatches(walk, query, writer);
     const nextRow = nextMatch ?? walk.rows.nextRowKey;
     writer.bytes16(resumePosition(nextRow, query.reverse));
-    // The next page resumes at a match, unless the work budget (`slice`) ran out before one was
-    // found. The page then resumes at the next unread row. In a partial query, that row's key may
-    // be outside the query's prefix. The result flags that case, because the resume position
-    // contains the key, which the caller may not be allowed to see.
+    // The next page normally resumes at a match. If the work budget (`slice`) ran out first, it
+    // resumes at the next unread row, whose key may be outside the query's prefix. A partial query
+    // flags that case: the resume position contains the key, which the caller may not be allowed to
+    // see.
     const resumesOutside = nextRow !== nextMatch;
     if (isPartial) writer.u8(resumesOutside ? 1 : 0);
   } finally {

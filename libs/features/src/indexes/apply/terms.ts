@@ -107,8 +107,8 @@ export class TermReader {
   }
 
   /**
-   * The distinct terms in ascending order, which the caller owns. The list is empty if a field is
-   * missing or null. Returns the reason as a string if the value cannot be indexed.
+   * Returns the value's distinct terms in ascending order. The caller owns them. The list is empty
+   * if a field is missing or null. Returns the reason as a string if the value cannot be indexed.
    */
   termsOf(content: Indexable): Uint8Array[] | string {
     const whyUnreadable = this.#scan(content);
@@ -145,8 +145,9 @@ export class TermReader {
   }
 
   /**
-   * Encodes the field values of a query, given as text, into the prefix of all terms that begin
-   * with them. Returns the reason as a string if a text does not fit its field.
+   * Encodes a query's field values, which are given as text. The result is the prefix that all
+   * terms with those leading values share. Returns the reason as a string if a text does not fit
+   * its field.
    */
   termOfTexts(texts: readonly string[]): Uint8Array | string {
     const term = this.#termWriter.clear();

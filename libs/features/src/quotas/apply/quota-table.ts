@@ -1,12 +1,12 @@
 /**
- * The quotas of namespaces, with their usage. The keys that a namespace already has when it gets a
- * quota are counted in steps (`counting.ts`). The counting cursor is the key at which the next step
- * begins: empty at first, and undefined once counting has finished.
+ * The quotas of namespaces, with their usage. When a namespace gets a quota, its existing keys are
+ * counted in steps (`counting.ts`). The counting cursor is the key at which the next step begins:
+ * empty at first, and undefined once counting has finished.
  *
  * Invariants
- *   1. `keys` and `bytes` count exactly the keys below the counting cursor whose newest version is
- *      a value, including expired keys that are not removed yet. Without a cursor, all keys are
- *      counted.
+ *   1. `keys` and `bytes` cover exactly the keys below the counting cursor, or all keys if there is
+ *      no cursor. A key counts if its newest version is a value, so an expired key counts until it
+ *      is removed.
  *   2. `uploadBytes` is the sum of `chargeOf` over the staged uploads of the namespace.
  *   3. Between log entries, the stored state equals the state in memory.
  */

@@ -37,7 +37,7 @@ const OLD_STANDBY_WARNING =
 /**
  * Reads the stored versions, checks the new schema against the newest one, and stores it. Only a
  * changed text gets a new version number. A change of the compatibility rule alone replaces the
- * newest version, and if neither has changed, nothing is written.
+ * newest version. If neither the text nor the rule has changed, nothing is written.
  */
 export const set: Handler<'SchemaSet'> = async (request, context) => {
   const timeLeft = new TimeLeft(context.timeoutMs);
@@ -67,8 +67,8 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
       const detail = `A condition does not hold: the schema has version ${version}, not ${request.if_version}.`;
       return failure('CONDITION_FAILED', detail, { extra: { version } });
     }
-    // `compatibility` is the rule to store. `force` turns the comparison off for this change only.
-    // The validator takes the rule to apply from `previous`.
+    // `compatibility` is the rule to store. The validator applies the rule in `previous`, which
+    // `force` sets to 'none' for this change only.
     const compatibility = requestedRule ?? newest?.compatibility ?? 'backward';
     const ruleForThisChange = request.force ? 'none' : compatibility;
     const previous = newest && { ...newest, compatibility: ruleForThisChange };

@@ -1,21 +1,22 @@
 /**
  * Validates and sends writes in namespaces that have schemas. Each write carries a digest of the
- * schemas that it was validated against. A gateway does not watch the schemas: it reads them when
- * the cluster refuses a write with an outdated digest, and then retries the write.
+ * schemas that it was validated against. A gateway does not watch the schemas. When the cluster
+ * refuses a write for an outdated digest, the gateway reloads the schemas and retries the write.
  *
- * A write that fails validation is not rejected at once, for two reasons: it may be the retry of a
- * write that succeeded under earlier schemas, or the cached schemas may be outdated. To find out,
- * the gateway sends the write without a digest. That is safe, because the state machine does not
- * apply such a write in a namespace with schemas. For a retry, the state machine returns the
- * outcome stored under the idempotency key. Otherwise it refuses the write, and reports the current
- * digest in `actualVersion`. The client gets the violation only if that digest equals the cached
- * one.
+ * A write that fails validation is not rejected at once. The cached schemas may be outdated, or the
+ * client may be repeating a write that succeeded under earlier schemas. To find out, the gateway
+ * sends the write without a digest. In a namespace with schemas, the state machine never applies
+ * such a write:
+ *   - If the write has succeeded before, it returns the outcome stored under the idempotency key.
+ *   - Otherwise it refuses the write, and reports the current digest in `actualVersion`.
+ *
+ * The client gets the violation only if the reported digest equals the cached one.
  *
  * A validation returns a `Stage`. If the validation is quick, the result is in `now`. Otherwise
  * `later` has a promise of the result, and writes of other keys may overtake this write.
  *
- * Invariant: a write carries a digest only if its values are valid under the set of schemas that
- * the digest identifies.
+ * Invariant: a write carries a digest only if its values are valid under the schemas that the
+ * digest identifies.
  */
 import {
   Definitions,
@@ -70,10 +71,7 @@ type Finding = Violation | Failure | undefined;
 interface ValidationResult {
   readonly digest: number;
   readonly finding: Finding;
-  /**
-   * The schemas against which a patch must still be validated, after the writes before it (see
-   * `deferPatch`).
-   */
+  /** Set for a patch whose validation is deferred: the schemas to validate it against (see `deferPatch`). */
   readonly deferred?: NamespaceSchemas;
 }
 
@@ -379,8 +377,8 @@ export class ValidatedWrites {
 const EMPTY_SCHEMAS: NamespaceSchemas = { digest: NO_SCHEMAS, schemas: [] };
 
 /**
- * The result of a patch depends on the writes before it. So under a schema its validation is
- * deferred, and waits for those writes.
+ * If a schema covers the patch's key, defers validation until the earlier writes have had their
+ * turn, because the patched value depends on them.
  */
 async function deferPatch(
   { key }: PatchRequest,
@@ -394,8 +392,8 @@ async function deferPatch(
   const validationResult = { digest: namespaceSchemas.digest, finding: undefined };
   if (!namespaceSchemas.schemas.some((schema) => covers(schema, key)))
     return { now: validationResult };
-  // The result is ready, but is returned as `later`, because only then does `WriteOrder` hold back
-  // later writes of the key until the patch has finished.
+  // The result is ready, but is returned in `later`. That makes `WriteOrder` hold back further
+  // writes of the key until the patch has finished.
   return { later: Promise.resolve({ ...validationResult, deferred: namespaceSchemas }) };
 }
 

@@ -1,13 +1,13 @@
 /**
  * Validates values on two threads, so that no schema and no value can stall the gateway. The quick
  * thread gives a value 25 ms. A value that overruns this limit is restarted on the slow thread,
- * where it gets 1 s and delays only other slow work.
+ * where it gets 1 s and delays only other slow work. A "flow" is the values of one sender.
  *
  * Invariants
  *   1. A value blocks the quick thread only once. If a CPU core is available, that takes at most 30
- *      ms: the limit, plus 5 ms by which the worker's timeout may exceed it.
- *   2. While three values of a flow (one sender) have overrun and still await the slow thread's
- *      verdict, the flow's further values go straight to the slow thread.
+ *      ms, because the worker's timeout may be up to 5 ms late.
+ *   2. While a flow has three overruns pending on the slow thread, its further values skip the
+ *      quick thread.
  *   3. Each queue is bounded, and work whose request has timed out is dropped.
  */
 import { once } from 'node:events';

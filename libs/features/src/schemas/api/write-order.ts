@@ -12,9 +12,8 @@ import type { WriteRequest } from '@kvstore/state-machine';
 import { crash } from '@kvstore/std';
 
 /**
- * The result of the first stage of a write's validation. All following writes wait for this stage.
- * If the validation is quick, it ends within the stage, and `now` is its result. If it is slow,
- * `later` is a promise of the result, and the write is set aside.
+ * A quick validation gives its result in `now`. A slow one gives a promise in `later`, and its
+ * write is set aside. Later writes wait until it is known whether the validation is quick or slow.
  */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
 
@@ -28,7 +27,7 @@ export class WriteOrder {
   #pendingCount = 0;
   /** Resolves when the last write has been sent or set aside. */
   #lastTurn: Promise<void> | undefined;
-  /** One promise per key, which resolves when the key's last set-aside write has been sent. */
+  /** One promise per key, which resolves when `send` has finished for the key's last set-aside write. */
   readonly #setAsideByKey = new Map<string, Promise<void>>();
 
   get isEmpty(): boolean {
@@ -36,14 +35,12 @@ export class WriteOrder {
   }
 
   /**
-   * Calls `send` when this write is next in order. The write first waits for its turn, which comes
-   * when the previous write has been sent or set aside. Then there are two cases:
-   *   - The validation has ended, and no set-aside write conflicts: the write is sent at once.
-   *   - Otherwise the write is set aside, and is sent after its validation and the conflicting
-   *     writes.
-   *
-   * Only in the second case do later writes of the same keys wait for the promise that `send`
-   * returns.
+   * Calls `send` when this write is next in order. The write first waits until the previous write
+   * has been sent or set aside. Then there are two cases:
+   *   - If the validation has ended and no set-aside write conflicts, `send` is called at once.
+   *     Later writes do not wait for it to finish.
+   *   - Otherwise the write is set aside, and waits for its validation and for the conflicting
+   *     writes. Later writes of the same keys wait until its `send` has finished.
    */
   async sendInOrder<Result>(
     request: WriteRequest,

@@ -32,8 +32,8 @@ type Digested = Pick<Definition, 'id' | 'body'>;
 
 const HASH_MODULUS = 2 ** 52;
 /**
- * The first bytes of a stored schema whose newest version uses dialect 2 of the validation rules,
- * or dialect 3, which is stored as dialect 2 with an extra flag. Gateways below
+ * The first bytes of a stored schema whose newest version uses dialect 2 or 3 of the validation
+ * rules. (Dialect 3 is stored as dialect 2 with an extra flag.) Gateways below
  * `SCHEMA_DIALECT_LEVEL` cannot enforce such a schema.
  */
 const DIALECT_2 = encodeUtf8('[{"dialect":2,');
@@ -72,15 +72,16 @@ export class SchemaDigests {
   }
 
   /**
-   * Rejects a write whose digest (`command.schemas`) is outdated. The rejection reuses the field
-   * for a key's `version` to carry the current digest. A write skips the check by passing `EXEMPT`.
+   * Rejects a write whose digest (`command.schemas`) is outdated. A write skips the check by
+   * passing `EXEMPT`.
    */
   refusalOfWrite(
     command: Write & { readonly kind: string },
     revision: Revision,
   ): Rejected | undefined {
     const { kind, namespace, schemas = NO_SCHEMAS } = command;
-    // The current digest, named after the field that carries it in the rejection.
+    // The current digest. The rejection carries it in the field that normally holds a key's
+    // version.
     const version = this.#digests.get(namespace) ?? NO_SCHEMAS;
     if (schemas === version || schemas === EXEMPT || !needsSchemaDigest(kind)) return undefined;
     const detail = `the schemas of the namespace ${namespace} have changed`;

@@ -126,8 +126,7 @@ function createAjv(unevaluated: Unevaluated, comparesExactly: boolean): Ajv2020 
   replaceKeyword(
     ajv,
     {
-      // An exact large integer is represented as an object (`ExactNumber`), so the divisor may have
-      // that type.
+      // The divisor may be an object, because large integers are represented as `ExactNumber`.
       keyword: 'multipleOf',
       type: 'number',
       schemaType: comparesExactly ? ['number', 'object'] : 'number',

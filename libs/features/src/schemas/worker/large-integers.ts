@@ -1,7 +1,7 @@
 /**
  * Preserves integers that a double would round. In schemas and values they are `ExactNumber`s,
- * which keep the JSON text. The validator, ajv, knows only doubles, so it gets a rounded copy
- * (twin) of such a document. Our own schema keywords then look up the original.
+ * which keep the JSON text. The validator, ajv, knows only doubles, so it gets a copy of the
+ * document: the rounded twin. Our own schema keywords then look up the original: the exact twin.
  *
  * Invariant: each integer has one representation. An integer that keeps its digits when parsed as a
  * double and printed again, such as 9007199254740992, is a plain number. Any other integer, such as
@@ -33,9 +33,8 @@ export function rounded<Value>(json: Value): Value {
 }
 
 /**
- * Returns the exact original of the rounded value `json`. A number cannot be the key of a
- * `WeakMap`, so its original is read from the member `name` of the exact twin of `parent`, the
- * container that holds the number.
+ * Returns the exact original of the rounded value `json`, which is `parent[name]`. A number cannot
+ * be a `WeakMap` key, so its original is read from the parent's exact twin.
  */
 export function unrounded<Value>(
   json: Value,

@@ -124,10 +124,11 @@ class Deletion {
    */
   async run(): Promise<void> {
     const [namespace, prefix] = [this.#namespace, this.#prefix];
-    // This transaction changes no key: it has no comparisons, so its failure branch, which holds
-    // the delete, never runs. But both branches are authorized, so a caller who may not write is
-    // refused here. The transaction also brings the log time of an idle store up to date.
-    // `#changeOf` needs that time to compute a block's remaining TTL.
+    // This transaction changes no key, because its delete is in the failure branch, which never
+    // runs without comparisons. The transaction has two purposes:
+    //   - It refuses a caller without write access, because access is checked for both branches.
+    //   - It brings an idle store's log time up to date, which `#changeOf` needs to compute a
+    //     block's remaining TTL.
     await this.#transact([], [], [{ kind: 'delete', key: bytesOf(prefix) }]);
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const scan = new Scan(LINEARIZABLE, this.#context, 'raise it, or delete a shorter range');

@@ -71,9 +71,9 @@ export class Merge {
   }
 
   /**
-   * Consumes all samples at `time`, newest append first. Their values go into `#ties`, up to and
-   * including the first one without `keepsOthers`, which replaces the rest. Exhausted blocks leave
-   * the heap.
+   * Consumes all samples at `time`, newest append first, and pushes their values onto `#ties`. A
+   * sample without `keepsOthers` replaces all older ones, so their values are skipped. Exhausted
+   * blocks leave the heap.
    */
   #takeAllAt(time: number): void {
     const heap = this.#heap;

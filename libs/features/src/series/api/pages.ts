@@ -43,10 +43,10 @@ export async function ascendingPage(
   limit: number,
 ): Promise<Page> {
   const buckets = new Buckets(bucketing, limit);
-  // `buckets.closed` holds the completed buckets. `openAt` is the start time of the bucket being
-  // filled, where the next page would begin. Near the deadline, the page may end early, but only if
-  // it has a completed bucket and `openAt` is past the page's own start. Otherwise the client would
-  // request the same page again.
+  // Near the deadline, the page may end early. The next page then begins at `openAt`, the start of
+  // the bucket being filled. The callback allows that only after some progress: a bucket is
+  // complete (`closed`), and `openAt` is past this page's start. Otherwise the client would request
+  // the same page again.
   const hasReadWholeRange = await fillBuckets(
     buckets,
     scan,

@@ -74,7 +74,7 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const remainingRange =
     position === undefined ? range : remainingRangeOf(range, position.time, reverse);
 
-  // The text is the advice that the caller gets if the scan exceeds the request's timeout.
+  // The last argument is advice for the error message if the scan exceeds the request's timeout.
   const scan = new Scan(request, context, 'raise it, or ask for a shorter step');
   const blocks = new BlockScan(scan, prefix, { ...query, at });
   const readPage = reverse ? descendingPage : ascendingPage;

@@ -69,8 +69,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const range = sink?.settings ?? rangeOf(request);
   // A reader that has reached this revision has caught up.
   const currentRevision = await sinkRequest.authorizeAndReadRevision(range);
-  // Unlike the check above, this one also covers the sink's owner. The feed repeats it while
-  // reading.
+  // `authorizeAndReadRevision` has checked only the caller. `checkAccess` also checks the sink's
+  // owner, and the feed calls it again while reading.
   const checkAccess = createAccessCheck(range, sink, context);
   orThrow(await checkAccess());
 
@@ -249,16 +249,16 @@ async function acknowledge(name: string, after: Cursor | undefined, sinkRequest:
     }
     const advancesCursor = after !== undefined && isAhead(after, storedSink.cursor);
     const sink = advancesCursor ? { ...storedSink, cursor: after } : storedSink;
-    // A gap means that changes after the cursor have been dropped from history. The sink then
-    // either resyncs, which starts a new snapshot, or `compacted` throws REVISION_COMPACTED.
+    // A gap means that changes after the cursor have been dropped from history. With the setting
+    // 'resync', the sink then starts a new snapshot. Otherwise `compacted` throws
+    // REVISION_COMPACTED.
     if (!hasGap(sink, oldest)) return sink;
     if (sink.settings.onGap === 'resync') return resynced(sink, revision, Date.now());
     return compacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);
   });
   await recordRead(found, sinkRequest);
   const { cursor, run } = decodeSink(found);
-  // If the sink is in a snapshot to which the reader's cursor does not belong, as after a resync,
-  // the reader's cursor is ignored.
+  // Ignore the reader's cursor if the sink has started a new snapshot, as after a resync.
   const isNewSnapshot = isInSnapshot(cursor) && cursor.snapshot?.run !== after?.snapshot?.run;
   return { from: isNewSnapshot ? cursor : (after ?? cursor), run };
 }

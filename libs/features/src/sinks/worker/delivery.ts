@@ -169,12 +169,12 @@ export class Delivery {
       if (pageOrFailure.code === 'REVISION_COMPACTED') return undefined;
       if (pageOrFailure.code === 'PERMISSION_DENIED')
         this.#setProblem({ state: 'denied', detail: pageOrFailure.detail });
-      // Give up any reservation that is still waiting for an earlier read of this page (see below),
-      // and retry after a pause.
+      // An earlier read of this page may have left a pending memory reservation (see below). Cancel
+      // it, and retry after a pause.
       this.#memory.cancelWait();
       return { next: cursor, pauseMs: CHECKPOINT_MS };
     }
-    // A page that gets no memory is discarded. Its reservation keeps waiting, and the read loop
+    // A page that gets no memory is discarded, but its reservation stays pending. The read loop
     // reads the page again after `waitForRoom`.
     const page = this.#memory.tryReserve(pageOrFailure, this.isFailing);
     if (page === undefined) return { next: cursor, pauseMs: 0 };

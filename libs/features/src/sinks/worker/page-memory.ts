@@ -1,7 +1,7 @@
 /**
- * Reserves memory for the pages (batches of events) that one sink pushes to its receiver, from when
- * they are read until the receiver has acknowledged them. Sinks that fail have a pool of their own,
- * so that they do not hold up the others.
+ * Reserves memory for the pages (batches of events) that one sink pushes to its receiver. A
+ * reservation lasts from reading the page until the receiver acknowledges it. Failing sinks use a
+ * separate pool, so that they do not hold up the others.
  */
 import { type AnswerBudget, type Hold, jsonLengthOf, MemoryPool } from '@kvstore/service';
 import type { Page } from '../../feed/api/index.ts';

@@ -32,9 +32,10 @@ export function encodeProtobuf(layout: Layout, message: object): Buffer {
  * Encodes a response that may be too large for memory ("paged"). Each piece is either finished
  * bytes, or rows that are read and encoded while the response is sent.
  *
- * A field of a paged message is one of three cases. A field with the paged rows becomes one piece
- * that is encoded later. A scalar field is encoded now. A nested message is split recursively,
- * because it may contain paged rows itself.
+ * The fields of a paged message are handled as follows:
+ *   - The field with the paged rows becomes one piece that is encoded later.
+ *   - A scalar field is encoded now.
+ *   - A nested message is split recursively, because it may contain paged rows itself.
  */
 export function protobufPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [encodeProtobuf(layout, message)];
@@ -52,7 +53,7 @@ export function protobufPieces(layout: Layout, message: Message): Piece[] {
       ];
     }
     if (nestedLayout === undefined) return [encode(message[name])];
-    // Treat a missing message, a single one and a list alike, as a list.
+    // The field may be missing, a single message or a list. Treat all three as a list.
     return [message[name] ?? []].flat().flatMap((item) => {
       const pieces = protobufPieces(nestedLayout, item as Message);
       return [fieldHead(fieldNumber, protobufLength(pieces)), ...pieces];

@@ -90,8 +90,8 @@ async function pagedByKey(
       count += page.count;
       matchCount += matching.length;
       yield request.keys_only ? rows.map(withoutValue) : rows;
-      // Empty the arrays, so that the rows can be garbage collected while the read of the next page
-      // waits for memory.
+      // Empty the arrays, so that the rows can be garbage collected. Reading the next page may have
+      // to wait for memory.
       matching.length = rows.length = 0;
     }
   });
@@ -120,8 +120,8 @@ async function pagedByAttribute(
 }
 
 /**
- * Sorts the values in memory if they fit. Otherwise keeps only the keys in memory, and streams the
- * values to sort them.
+ * Serves a large range that is sorted by value. Sorts the values in memory if they fit. Otherwise
+ * keeps only the keys in memory, and streams the values to sort them.
  */
 async function pagedByValue(
   request: RangeRequest,

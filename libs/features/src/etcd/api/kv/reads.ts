@@ -4,8 +4,9 @@
  *
  * A span is one key or a range of keys. A row is one key with its value, and a page holds the rows
  * that one read from a storage returns. A large value is stored in chunks, which are read
- * separately from its row. A `ReadPoint` is the revision and log time at which data is read. A
- * small response is built in memory. A large one is "paged": its rows are read once to measure
+ * separately from its row. A `ReadPoint` is the revision and log time at which data is read.
+ *
+ * A small response is built in memory. A large one is "paged": its rows are read once to measure
  * their size, and again while they are sent.
  *
  * Invariant: all data that a request holds is reserved in its `AnswerMemory`. A large range holds
@@ -476,9 +477,10 @@ export class Reads {
           const row = rows[0] as Row;
           const { chunked } = row;
           // Reserve the memory for sending this batch. A chunked value has yet to be read, so wait
-          // until there is room for its chunks. Other rows are in memory already, and need room
-          // only for their encoded copy. Reserve that at once, even beyond the limit: waiting would
-          // keep the rows in memory, whereas sending frees both the rows and the copy.
+          // until there is room for its chunks.
+          //
+          // Other rows are in memory already, and need room only for their encoded copy. Take that
+          // room even beyond the limit, because sending the rows is what frees them.
           const heldBytes = chunked ? 2 * Limits.inlineBytesMax : bytes;
           if (chunked) await this.reserve(heldBytes);
           else this.#memory.forceReserve(heldBytes);

@@ -5,7 +5,8 @@
  * for up to `batchEvents` queued events at a time, called a batch.
  *
  * An event moves from `#queue` into a batch, and then into `#partialEvents` until its response is
- * complete. An event of a past revision then also waits in `#gathered`.
+ * complete. An event from before its watch was created then also waits in `#gathered` (invariant
+ * 4).
  *
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
@@ -151,7 +152,7 @@ export class Outbox<Watch extends Recipient> {
     return !this.#isSending && this.#drainWaiter === undefined;
   }
 
-  /** Queues a response. If the response is for a watch that fails first, it is dropped. */
+  /** Queues a response. The response is dropped if `recipient` fails before it is sent. */
   add(response: StreamResponse, recipient?: Watch): void {
     if (this.isIdle) return this.#send(response);
     this.#enqueue({ to: recipient, response });
@@ -172,10 +173,9 @@ export class Outbox<Watch extends Recipient> {
       this.#send({ id: recipient.id, revision, events });
       return true;
     }
-    // A revision counts for at most `waitingBytes` in the queue, even if it is larger. The excess
-    // is still accounted for: such a revision fills the queue, a full queue pauses the watch, and a
-    // paused watch keeps its own memory reservation for the whole revision. All streams share that
-    // reservation.
+    // Count at most `waitingBytes` for a revision. A larger revision fills the queue and so pauses
+    // its watch. The paused watch keeps memory reserved for the whole revision, so the excess is
+    // counted there. All streams share that reservation.
     this.#enqueue({
       to: recipient,
       revision,
@@ -294,8 +294,8 @@ export class Outbox<Watch extends Recipient> {
   /**
    * Adds the events of one item to `#partialEvents`, and sends fragments on the way if the watch
    * allows them. After the last slice of a revision, a past revision is gathered, and a new one is
-   * sent. The second argument has the result of `#readPrevious` for each change. A failed read or
-   * an oversized response fails the watch.
+   * sent. `previousResults` has the result of `#readPrevious` for each change. A failed read or an
+   * oversized response fails the watch.
    */
   async #sendEvents(
     { to: recipient, revision, changes, isLast }: RevisionEvents<Watch>,
@@ -441,7 +441,7 @@ function bytesOf(changes: readonly Pick<Change, 'key' | 'record'>[]): number {
   return bytes;
 }
 
-/** The size of an event in a response, with values that are stored in chunks. */
+/** The size of an event in a response, including any values that are stored in chunks. */
 function eventBytesOf({ key, record }: Change, previousEntry: KvEntry | undefined): number {
   const valueBytes = ({ chunks, value }: KvEntry): number => chunks?.bytes ?? value.length;
   const changeBytes =

@@ -99,8 +99,8 @@ export class WatchStream {
   }
 
   /**
-   * Queues a request. Requests are handled one at a time, each once the outbox has room. The answer
-   * to a progress request is not awaited, so it does not hold up the later requests.
+   * Queues a request. Requests are handled one at a time, and only when the outbox has room. The
+   * answer to a progress request is not awaited, so it does not hold up the later requests.
    */
   receive(request: StreamRequest): void {
     const keyBytes = request.kind === 'create' ? request.key.length + request.rangeEnd.length : 0;
@@ -282,9 +282,9 @@ export class WatchStream {
   }
 
   /**
-   * Queues the periodic progress response of one watch, if the client has asked for these. Progress
-   * requests, which cover the whole stream, go to `#answerProgress` instead. The reported revision
-   * must not be 0 (invariant 2), or move the client's resume position back.
+   * Queues the periodic progress response of one watch, if the client has enabled such responses.
+   * Progress requests cover the whole stream, and go to `#answerProgress` instead. The reported
+   * revision must not be 0 (invariant 2), and must not move the client's resume position back.
    */
   #notifyProgress(watch: StreamWatch, revision: Revision): void {
     if (!watch.withProgress || this.#outbox.isFull) return;
@@ -460,10 +460,9 @@ export function rangeOf(
 }
 
 /**
- * Returns the first revision at which a new watch can start, after reading revision
- * `firstUndelivered` has failed with `REVISION_COMPACTED`. The start must lie after the failed
- * revision, and also after the store's `oldest`, because only the changes after that revision can
- * be watched.
+ * Returns the first revision at which a new watch can start. Called when reading `firstUndelivered`
+ * has failed with `REVISION_COMPACTED`, so the result is above that revision. The result is also
+ * above the store's `oldest`, because only later changes can be watched.
  */
 function oldestWatchableRevision({ extra }: Failure, firstUndelivered: number): number {
   return Math.max(firstUndelivered, Number(extra?.['oldest'] ?? 0)) + 1;

@@ -54,8 +54,8 @@ const DIRECTIONS = {
 
 /**
  * Checks a schema change in the directions that `rule` requires. In the result, `loss` says why
- * `next` may not replace `previous`. `assumed` has a warning for each added optional property that
- * values are assumed not to have.
+ * `next` may not replace `previous`. `assumed` has a warning for each added property that passes
+ * only by the exception to the invariant.
  */
 export function compare(
   previous: NormalForm,
@@ -149,8 +149,8 @@ class Comparison {
 
   #compareOneConstraint(writer: Constraints, reader: Constraint, pointer: string): Loss {
     const { kind, keywords } = reader;
-    // A constraint refuses nothing if it concerns only types that the writer excludes, as `minimum`
-    // does for a writer of strings.
+    // Skip a constraint that concerns only types that the writer excludes. For example, `minimum`
+    // refuses nothing if the writer allows only strings.
     if (!constraintApplies(kind, writer)) return undefined;
     // Assertions are keywords without subschemas, such as `type` or `minimum`. `narrowing`
     // describes how the reader's assertion is stricter than the writer, if it is.
@@ -222,10 +222,11 @@ class Comparison {
 
   /**
    * Compares the schemas of an object's properties: first the named properties, then each pattern,
-   * then `additionalProperties`. A group is the `properties`, `patternProperties` and
-   * `additionalProperties` of one subschema. The regular expressions of `patternProperties` are
-   * compared only as text. So the result is undecidable unless one of the writer's groups has
-   * exactly the reader's patterns.
+   * then `additionalProperties`.
+   *
+   * A group is the `properties`, `patternProperties` and `additionalProperties` of one subschema.
+   * Patterns are compared only as text, so one of the writer's groups must have exactly the
+   * reader's patterns. Otherwise the result is undecidable.
    */
   #compareProperties(writer: Constraints, reader: Keywords, pointer: string): Loss {
     const groups = ofKind(writer, 'properties');

@@ -1,6 +1,7 @@
 /**
- * Checks whether a constraint without subschemas is stricter in the schema that reads a value
- * (`reader`) than in the schema that it was written under (`writer`).
+ * Checks whether a constraint has become stricter between two schemas. `writer` is the schema that
+ * a value was written under, and `reader` is the schema that reads it. Only constraints without
+ * subschemas are compared here.
  */
 import { isExactNumber } from '@kvstore/std';
 import { type Json, type JsonNumber, quoted, shortName } from '../json.ts';
@@ -114,8 +115,8 @@ export function numbersOf(constraints: Constraints, kind: string): readonly Json
  * divisor 1, this tests whether `writer` allows only integers.
  */
 function impliesMultiple(writer: Constraints, divisor: JsonNumber): boolean {
-  // Without the type `number`, the writer's numbers are integers. They are all multiples of
-  // `divisor` if 1 is.
+  // Without the type `number`, the writer's numbers are integers. If 1 is a multiple of `divisor`,
+  // so is every integer.
   if (!typesOf(writer).includes('number') && isMultiple(1, divisor)) return true;
   return numbersOf(writer, 'multipleOf').some((each) => isMultiple(each, divisor));
 }

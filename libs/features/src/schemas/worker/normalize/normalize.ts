@@ -51,8 +51,9 @@ const KEYWORDS_WITH_SUBSCHEMAS = new Set([
 ]);
 const COUNT_KEYWORD = /^(?:min|max)(?:Length|Items|Properties|Contains)$/;
 /**
- * In a schema that uses `unevaluatedItems` or `unevaluatedProperties`, `keywords/unevaluated.ts`
- * evaluates the subschemas of these keywords separately. So they have to be definitions.
+ * The keywords whose subschemas `keywords/unevaluated.ts` checks one by one. That module asks the
+ * validator to check a subschema by name, and only definitions have names. So the subschemas become
+ * definitions if the schema uses `unevaluatedItems` or `unevaluatedProperties`.
  */
 const EVALUATED_ALONE = new Set([
   'anyOf',
@@ -157,9 +158,8 @@ class Normalizer implements Normalized {
       if (typeof value !== 'string')
         throw new UnusableSchema(`${shortPointer(located.pointer)} must be string`);
       const isDynamic = keyword === '$dynamicRef';
-      // A resource is the root schema, or a subschema with an `$id` of its own. The only reference
-      // that dialect 1 supports is a `$ref` in the root resource whose value is a JSON pointer (`#`
-      // or `#/…`).
+      // Dialect 1 supports only a `$ref` that is a JSON pointer (`#` or `#/…`) and lies in the root
+      // resource. A subschema with its own `$id` is a separate resource.
       const isInRoot = parent.resource === this.#references.root.resource;
       this.hasNewReferences ||= isDynamic || !isInRoot || !/^#(\/|$)/.test(value);
       return this.#referenceTo(

@@ -178,8 +178,8 @@ export class StreamPublisher implements Connection {
       for (const each of Object.keys(state.subjects ?? {})) subjects.add(each);
     }
     for (const each of subjects) {
-      // Append the subject's namespace part to the id, or the server would drop all copies but the
-      // first as duplicates.
+      // Give each copy its own id, by appending the namespace from its subject. Otherwise the
+      // server would drop all copies but the first as duplicates.
       this.#unsent.push({ subject: each, id: id + each.slice(subject.length), json });
     }
     await this.#flush();

@@ -89,8 +89,7 @@ export const kafka: DestinationType = {
           }
         };
         try {
-          // Check the brokers' hosts, without forcing an update of the metadata. The count is not
-          // needed here.
+          // Check the brokers' hosts. The partition count is not needed here.
           await abortable(
             checkBrokersAndCountPartitions(/* forceUpdate */ false).catch(throwFailure),
             signal,
@@ -187,8 +186,8 @@ function messagesOf({ type, namespace, key, json }: SinkEvent, topic: string, pa
   const value = Buffer.from(json);
   if (type !== 'reset') return [{ topic, key: recordKey, value, headers: HEADERS }];
   // The `key` of a reset is the sink's prefix, which may also be the name of a real key. A
-  // compacted topic keeps only the last record of each key, so without `reset:` in front, the reset
-  // would replace the real key's record.
+  // compacted topic keeps only the last record of each key. Prepending `reset:` keeps the reset
+  // from replacing the real key's record.
   const message = { topic, key: Buffer.from(`reset:${namespace}/${key}`), value, headers: HEADERS };
   return Array.from({ length: partitions }, (_, partition) => ({ ...message, partition }));
 }
