@@ -5,9 +5,9 @@
  * `context.client` checks the caller's permissions, while `gateway.client` does not. The members
  * named `refusalOf…` only check a permission, and give a failure if the caller lacks it.
  *
- * The name `mirror` has three uses. In `regionOf(context)`, it holds this gateway's link to the
- * peer and its follower. In a reply, it is the status document. In a `MirrorRead` request, it is
- * the requester's cluster id.
+ * The name `mirror` has three uses. In `regionOf(context)`, it holds this gateway's follower and
+ * the link to the peer. In a reply, it is the status document. In a `MirrorRead` request, it is the
+ * requester's cluster id.
  */
 import type { MirrorPlan } from '@kvstore/api';
 import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
@@ -46,7 +46,8 @@ import { regionOf } from './region-worker.ts';
 export const status: Handler<'MirrorStatus'> = async (_request, context) => {
   const read = () => mirrorState(context.client, context.timeoutMs);
   const state = orThrow(await read());
-  // Asking the peer may have demoted this store, so the state is then read again.
+  // `checkBeforeStatus` may ask the peer, whose answer can demote this store. If the peer was
+  // asked, read the state again.
   const hasAskedPeer = await regionOf(context).mirror?.follower.monitor.checkBeforeStatus(state);
   return mirrorReply(hasAskedPeer === true ? await read() : state, context);
 };
@@ -96,8 +97,8 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
   }
   const timeLeft = new TimeLeft(timeoutMs);
   const promoted = orThrow(await switchOver(gateway.client, linkOf(context).peer, options));
-  // Wait until the other region has recorded this promotion. If this region is lost next and the
-  // other is promoted by force, that record shows which promotion is the later one.
+  // Wait until the other region has recorded this promotion. The other region may later be promoted
+  // by force, if this one is lost. The record then shows which of the two promotions is newer.
   await failover?.untilPeerYields(timeLeft.ms / 2);
   return promotionReply(promoted, context);
 };

@@ -64,9 +64,9 @@ function executeAction(
 ): string | undefined {
   const activeTable = keyspace.table(ActiveTable);
   const { namespace, step } = state;
-  // The action `offer` is applied before local writes are sent to the peer. It records `clock`, the
-  // highest write timestamp so far, so the peer cannot have received a higher one. If the peer
-  // later asks to continue after a higher timestamp, this store must have lost writes.
+  // The action `offer` is applied before local writes are sent to the peer, and records the highest
+  // write timestamp so far (`clock`). So the peer never receives a timestamp above `offered`. If
+  // the peer later asks to continue after a higher timestamp, this store must have lost writes.
   if (action.kind === 'offer') {
     activeTable.update(namespace, { offered: state.clock });
     return undefined;

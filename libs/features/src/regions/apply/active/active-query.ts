@@ -78,9 +78,9 @@ class Page {
   }
 
   /**
-   * Reads the writes with stamps above `acknowledged` and up to `clock`. The peer has confirmed all
-   * writes up to `acknowledged`, and `clock` is the highest stamp so far. Asks for one write more
-   * than a page holds, to find out whether `more` must be set.
+   * Reads the backlog: the writes with stamps above `acknowledged`, up to `clock`, which is the
+   * highest stamp so far. Asks for one write more than a page holds, to find out whether `more`
+   * must be set.
    */
   readBacklog({ namespace, acknowledged, clock }: ActiveState): void {
     const { active, store } = this.#source;
@@ -107,7 +107,8 @@ class Page {
    * have stamp 0, because they predate all stamped writes.
    */
   readCopy({ namespace, isSeed, since }: ActiveState, from: Uint8Array, slice: Slice): void {
-    // Here `state` is that of the whole store, and makes the walk read at the current revision.
+    // `state` describes the whole store, not the namespace. The walk takes the current revision
+    // from it.
     const { store, state } = this.#source;
     // Unless keys remain to be copied, the next page begins at the start of the backlog.
     this.next = { stamp: 0, key: undefined };

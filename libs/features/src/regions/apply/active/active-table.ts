@@ -44,7 +44,10 @@ const TIME_MS_MAX = 2 ** 42;
  * capped time, and stays below 2^53.
  */
 export const STAMP_MAX = 1.5 * TIME_MS_MAX * STAMPS_PER_MS;
-/** The most backlog entries that are freed per log entry, for a log entry with commands and one without. */
+/**
+ * How many backlog entries may be freed while one log entry is applied. The limit is lower if the
+ * log entry has commands.
+ */
 const FREED_MAX = { withCommands: 200, without: 1_000 } as const;
 /** The extra key-value pairs that each write stores: key → stamp, and stamp → key. */
 export const PAIRS_PER_WRITE = 2;
@@ -113,8 +116,8 @@ export class ActiveTable {
 
   /**
    * Stops the namespace's replication, and discards its backlog by acknowledging everything up to
-   * `clock`, the highest stamp. `step` is a counter that rises with each replication command for
-   * the namespace, and stopping raises it too.
+   * `clock`, the highest stamp. Also increments the counter `step`, as each replication command
+   * does.
    */
   stop({ namespace, clock, step }: ActiveState, phase: ActiveState['phase']): void {
     this.update(namespace, { phase, acknowledged: clock, step: step + 1 });

@@ -3,9 +3,9 @@
  * logical timestamp.
  *
  * The backlog lists the local writes that the peer has not acknowledged. A write of the peer is a
- * conflict only if its key is in the backlog. The higher stamp then wins, and with equal stamps the
- * region that has `winsTies`. Without a conflict the peer's write always wins, because the peer
- * already knew the local value. As with mirroring, conditions, quotas and schemas are not checked.
+ * conflict only if its key is in the backlog. The higher stamp then wins. A tie goes to the region
+ * that has `winsTies`. Without a conflict the peer's write always wins, because the peer already
+ * knew the local value. As with mirroring, conditions, quotas and schemas are not checked.
  */
 import {
   type ActivePosition,
@@ -60,8 +60,7 @@ export function merge(
     return addChunk(keyspace, namespace, firstItem.bytes, uploadSlot);
 
   const stepBudget = new ChangeRoom(keyspace, STEP_WORK);
-  // `stepBudget` collects in its `changes` the writes that fit the work budget of one step, and
-  // returns the rest.
+  // The writes that fit into one step go to `stepBudget.changes`. The call returns the rest.
   const [firstOmitted] = stepBudget.acceptWhileFitting(part.items as readonly MirroredChange[]);
   const writes = stepBudget.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
@@ -95,11 +94,11 @@ export function merge(
 }
 
 /**
- * Returns the position from which to continue when a part was only partly applied. `writes` is the
- * number of applied writes, and `next` is the first omitted one. The peer would have sent the same
- * position if it had ended the part there. The last applied stamp is normally enough. But all
- * writes of the namespace's initial copy have stamp 0, so a position within that copy also needs
- * the next key.
+ * Returns the position that the peer would have sent if it had ended the part after the applied
+ * writes. `writes` is their number, and `next` is the first omitted write.
+ *
+ * The last applied stamp is normally enough. Within the namespace's initial copy, all writes have
+ * stamp 0, so the position also needs the next key.
  */
 function positionAfter({ stamps }: Part, writes: number, next: MirroredChange): ActivePosition {
   const stamp = stamps[writes - 1] as number;
@@ -135,10 +134,9 @@ function refusalOf(state: ActiveState, part: Part): string | undefined {
     return 'the namespace was removed and added again here, but not in the other region';
   }
   if (part.isSeed && state.isSeed) return 'both regions had keys when the namespace was added';
-  // The peer has received this region's writes up to the stamp `part.acknowledged`. `state.offered`
-  // is the highest stamp that this region may have sent (where that is not recorded yet,
-  // `state.clock` is an upper bound). If the peer has received more, this region must have lost
-  // writes after sending them.
+  // This region has lost writes if the peer acknowledges a stamp above `state.offered`, the highest
+  // that this region may have sent. Until `offered` is recorded, `state.clock` serves as the upper
+  // bound.
   if (part.acknowledged > (state.offered ?? state.clock)) return ROLLED_BACK;
   // A peer that acknowledges less than it did before must have lost writes itself.
   if (part.acknowledged < state.acknowledged) return 'the other region has lost writes';

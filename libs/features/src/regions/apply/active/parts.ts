@@ -3,9 +3,10 @@
  * gateway puts each part into one command without decoding it, so this is both the log format and
  * the wire format between clusters.
  *
- * A stamp is a write's hybrid logical timestamp. An epoch, in this file, is a random id that a
- * region picks when it makes the namespace active-active. The seed is the region that already had
- * keys in the namespace when it made the namespace active-active.
+ * Terms in this file:
+ *   stamp   a write's hybrid logical timestamp
+ *   epoch   a random id that a region picks when it makes the namespace active-active
+ *   seed    the region whose namespace already had keys when it became active-active
  *
  * The fields, in order:
  *   u64        the sender's epoch
@@ -37,8 +38,8 @@ export interface Part extends Pick<ActiveState, 'epoch' | 'peerEpoch' | 'isSeed'
 }
 
 /**
- * Encodes the result of an `active` query, which reads the writes to send from the position
- * `after`. The result must include the namespace's state.
+ * Encodes the result of an `active` query, which has read the outgoing writes that follow the
+ * position `after`. The result must include the namespace's state.
  *
  * If the last write has a large value, `chunks` are that value's chunks. Each chunk becomes a part
  * of its own, ahead of the part with the writes. Only that final part advances the receiver's

@@ -98,8 +98,8 @@ export function attachChunks(
 }
 
 /**
- * Drops the chunks and the staged (stored but not yet applied) changes of a revision whose closing
- * `commit` item has not arrived.
+ * Discards a revision whose closing `commit` item has not arrived: drops its chunks and its staged
+ * (stored but not yet applied) changes.
  */
 export function discardIncomplete(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
@@ -139,9 +139,11 @@ function uploadOfChange(
 }
 
 /**
- * Writes one change. There are four cases: a delete; a value that expired in transit, which
- * normally becomes a delete; an inline value; and a large value, whose upload `whyChangesAreInvalid` has
- * already checked.
+ * Writes one change. The cases are:
+ *   - A delete.
+ *   - A value that expired in transit, which normally becomes a delete.
+ *   - An inline value.
+ *   - A large value. `whyChangesAreInvalid` has already checked that its upload exists.
  */
 function writeChange(
   keyspace: Keyspace,

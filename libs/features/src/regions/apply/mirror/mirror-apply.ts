@@ -48,8 +48,8 @@ import { type Backlog, MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
 
 /**
  * The maximum number of staged parts of one revision. The limit rises at
- * `TRANSACTION_UPLOADS_LEVEL`, which is 17. Up to level 16, 64 is ample: the largest revision has
- * 512 values with 16 tags each, which takes fewer than 20 parts.
+ * `TRANSACTION_UPLOADS_LEVEL`, which is 17. Below that level, 64 parts are ample: the largest
+ * revision has 512 values with 16 tags each, which takes fewer than 20 parts.
  */
 const StagedPartsMax = { upToLevel16: 64, later: 255 } as const;
 /**
@@ -140,12 +140,12 @@ class StepApplier {
   }
 
   /**
-   * Applies the items in order, then stages the changes that are still pending. If the entry's work
-   * budget runs out (`isStepBudgetSpent`, whose "step" is unrelated to the mirror's), the remaining
-   * items become the backlog. The first item is tried regardless of the budget, so that every entry
-   * makes progress.
+   * Applies the items in order, then stages the changes that are still pending. Stops at the first
+   * invalid item, and returns the reason.
    *
-   * Stops at the first invalid item, and returns the reason.
+   * If the entry's work budget runs out, the remaining items become the backlog. The first item is
+   * always tried, so that every entry makes progress. The "step" in `isStepBudgetSpent` is not a
+   * mirror step.
    */
   #applyItems(items: readonly MirrorItem[]): string | undefined {
     for (const [itemIndex, item] of items.entries()) {

@@ -87,16 +87,16 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
     return `revision ${base} is not above the present one, ${currentRevision}`;
   retention.beginAt(base);
   leases.skipIdsTo(base);
-  // From this feature level on, `leases.skipIdsTo` is not enough to keep this store's ids apart
-  // from the source's. An id is then the store's id base plus an offset that grows with log time
-  // (`ids.ts`), so the lease ids of both stores already exceed `base`. `keyspace.skipIdsTo` raises
-  // the id base itself, which separates ids of all kinds.
+  // From this feature level on, an id is the store's id base plus an offset that grows with log
+  // time (`ids.ts`). The lease ids of both stores then already exceed `base`, so the call above
+  // does not keep them apart. This call raises the id base itself, which separates ids of all
+  // kinds.
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startNewLineage();
   const range = { namespace, prefix: action.prefix.slice() };
-  // Begin a full copy. The copy rewrites every key of the source at a revision above `notAfter`. So
-  // a key whose revision is still at most `notAfter` when the copy ends does not exist at the
-  // source. `place` is the position at which the source continues the copy; '' is the beginning.
+  // Begin a full copy, which rewrites every key of the source at a revision above `notAfter`. Any
+  // key that is not above `notAfter` at the end thus does not exist at the source. The empty
+  // `place` makes the source start the copy at the beginning.
   const fullCopy = { notAfter: base, place: '' };
   changeRole(keyspace, { role, source, sourceLineage, ...range, copy: fullCopy });
   return undefined;
@@ -135,10 +135,9 @@ function promote(keyspace: Keyspace, promotion: Promotion): string | undefined {
   if (role === 'edge') return 'an edge has only a part of the keys';
   if (fullCopy !== undefined && promotion.kind !== 'incomplete')
     return 'its copy of the keys is incomplete';
-  // A planned promotion (kind 'drained') requires that this store has copied every write that the
-  // source made before it was demoted. A demotion is identified by the source's turn number.
-  // `promotion.turn` names the demotion that the caller expects. `drainedTurn` names the demotion
-  // up to which all writes are copied, and is 0 until they are.
+  // A planned promotion (kind 'drained') requires that all writes of the demoted source are copied.
+  // Once they are, `drainedTurn` changes from 0 to the turn in which the source was demoted. That
+  // turn must be the one that the caller expects.
   if (promotion.kind === 'drained' && (drainedTurn === 0 || drainedTurn !== promotion.turn)) {
     return 'it has not copied all writes of its source';
   }

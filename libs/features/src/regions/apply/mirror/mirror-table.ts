@@ -62,7 +62,7 @@ export const NO_MIRROR: MirrorState = {
 };
 
 /**
- * The rest of an accepted step, which exceeded the work limit of its entry. A change is a kind of
+ * The unprocessed rest of a step that exceeded its log entry's work limit. A change is a kind of
  * item, so both lists are stored in the same encoding.
  */
 export interface Backlog {

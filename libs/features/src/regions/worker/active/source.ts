@@ -107,9 +107,9 @@ export async function readActivePage(
       continue;
     room.finish(bytes);
     // The peer must never receive a stamp above `state.offered`, because `checkPairing` takes that
-    // as proof that this store has lost writes. So before such a page is sent, an `offer` command
-    // raises `offered` to the highest stamp so far. `offered` is undefined until the first `offer`,
-    // which needs `REGION_CHECKS_LEVEL`.
+    // as proof that this store has lost writes. So if this page has a higher stamp, an `offer`
+    // command first raises `offered` to the highest stamp so far. `offered` is undefined until the
+    // first `offer`, which needs `REGION_CHECKS_LEVEL`.
     const { offered } = state;
     const needsOffer =
       offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;

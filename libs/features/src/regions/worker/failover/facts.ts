@@ -37,8 +37,8 @@ export interface FailoverState {
   /** A random id for this pair of regions. The first primary chooses it, and each standby copies it once. */
   readonly pair?: string | undefined;
   /**
-   * The timings of the pair's first primary. Each gateway may be configured with other timings, but
-   * the values that it uses are bounded by these.
+   * The timings of the pair's first primary. If a gateway is configured with other timings, the
+   * stored ones limit the values that it uses.
    */
   readonly times?: FailoverTimes | undefined;
   readonly binding?: Binding | undefined;

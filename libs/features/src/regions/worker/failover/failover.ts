@@ -1,8 +1,8 @@
 /**
  * Runs the failover protocol in a gateway, one round per second by default, and reports on it in
- * the log, the status and the metrics. A round reads the local region, and asks the other
- * region (`peer`) and a third store (`witness`). Their answers renew this gateway's lease: its
- * right to serve for `promiseMs`, which the glossary calls a promise.
+ * the log, the status and the metrics. A round reads the local region, and asks the other region
+ * (`peer`) and a third store (`witness`). Their answers renew this gateway's lease (a "promise" in
+ * the glossary), which lets it serve for `promiseMs`.
  */
 import { randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';
@@ -97,9 +97,8 @@ export class Failover {
   }
 
   /**
-   * Waits up to `timeoutMs` for the other region to give up the primary role. The wait ends when
-   * that region no longer reports `established`, the phase in which a region may serve as the
-   * primary. A region leaves that phase when it records that it was replaced.
+   * Waits up to `timeoutMs` for the other region to leave the phase `established`, in which it may
+   * serve as the primary. A region leaves that phase once it records that it was replaced.
    */
   async untilPeerYields(timeoutMs: number): Promise<void> {
     const { clock, timers } = this.#parts;

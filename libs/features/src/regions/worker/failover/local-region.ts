@@ -35,11 +35,12 @@ export class LocalRegion {
   }
 
   /**
-   * Reads the failover state first and the role second. A region gives way to its peer in the same
-   * order: it stores the phase 'yielded', and is then demoted. The peer takes 'yielded' together
-   * with the role 'demoted' as proof that writes here have stopped. If the role were read first,
-   * 'demoted' could be left from an earlier demotion, and the region might be accepting writes
-   * again.
+   * Reads the failover state before the role. The order matters.
+   *
+   * To give way to its peer, a region first stores the phase 'yielded', and is then demoted. When
+   * the peer sees both 'yielded' and 'demoted', it concludes that writes here have stopped. A role
+   * that was read first could show an earlier demotion, although the region has since accepted
+   * writes again.
    */
   async read(): Promise<Region | Failure> {
     const all = await this.#definitions.list(FAILOVER_KIND, this.#timeoutMs);
@@ -95,9 +96,9 @@ export class LocalRegion {
   }
 
   /**
-   * Moves the region to `generation`. That generation's state is stored before the move, so that
-   * the region is never without the id that pairs it with its peer. The write expects version 0, so
-   * CONDITION_FAILED means that the state is stored already.
+   * Moves the region to `generation`. The failover state holds the id that pairs the region with
+   * its peer, and must never be missing. So the state for the new generation is stored before the
+   * move. That write expects version 0, so CONDITION_FAILED means that the state is stored already.
    */
   async advance(
     region: Region,

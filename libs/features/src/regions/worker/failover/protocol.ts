@@ -51,7 +51,7 @@ export interface Requests {
   read(): Region | undefined;
   /**
    * Asks the peer and the witness. Both reads are linearizable. `peer` or `lock` is undefined if no
-   * reply arrived in time, and `lock` is 'missing' if the witness has none.
+   * reply arrived in time, and `lock` is 'missing' if the witness has no lock.
    */
   ask(): Answers;
   /** Stores `state` if the stored version is still `region.version`. Returns the new version. */
@@ -87,12 +87,13 @@ export class Protocol {
   readonly #randomId: () => string;
   #lease: (Moment & { readonly lastsMs: number }) | undefined;
   /**
-   * `#takeoverWait` is the start of a takeover's wait. `#silentSinceMs` is the primary's last sign of life,
-   * and `#lockChangedAtMs` is when the lock was last seen to change. All three use the monotonic clock,
-   * and are reset by a restart.
+   * When the takeover's wait began. This time and the next two use the monotonic clock, and are
+   * reset by a restart.
    */
   #takeoverWait: { readonly generation: number; readonly sinceMs: number } | undefined;
+  /** The time of the primary's last sign of life. */
   #silentSinceMs: number;
+  /** When the lock was last seen to change. */
   #lockChangedAtMs: number;
 
   constructor(times: FailoverTimes, clock: Clock, randomId: () => string) {
@@ -179,12 +180,12 @@ export class Protocol {
     const successor = successorGeneration(region, answers);
     const isPeerNewer = isPairedWith(region, peer) && peer.generation > region.generation;
     const { binding } = isPeerNewer ? peer.state : state;
-    // `yieldedTurn` is the turn in which this region yielded, or the current turn if it yields only
-    // now. A primary in a later turn has been promoted by an operator since (invariant 5).
+    // If the role has changed since this region yielded, and is now 'primary', an operator has
+    // promoted the region (invariant 5).
     if (role === 'primary' && turn > yieldedTurn) {
-      // A region that becomes a standby takes the first generation above both its own and its
-      // source's. So the other region, now at `successor`, gets `successor + 1` if it starts to
-      // follow this one meanwhile. Adding 2 keeps the regions from sharing a generation.
+      // Skip `successor + 1`, because the peer may take that generation meanwhile. The peer is now
+      // at `successor`, and would move up by one on becoming this region's standby. The two regions
+      // must not share a generation.
       yield* request('advance', region, successor + 2, { phase: 'new', pair, times, binding });
       return;
     }
@@ -257,8 +258,8 @@ export class Protocol {
     // A promoted region may skip the wait once the old primary has yielded. A standby always waits,
     // because it may still copy the last writes in that time.
     const maySkipWait = region.role === 'primary' && hasPeerYielded(region, peer);
-    // Gateways may be configured differently, so the pair's stored `times` bound them all: no wait
-    // is shorter than stored there, and no lease is longer.
+    // Gateways may be configured differently. So each waits at least as long as the pair's stored
+    // `times` say, and each limits its leases to the stored length.
     const waitMs = Math.max(this.#configuredTimes.waitMs, region.state.times?.waitMs ?? 0);
     if (this.#startOrMeasureWait(region) < waitMs && !maySkipWait) return;
     if (region.role === 'standby' && !(yield* request('promote', region))) return;

@@ -10,7 +10,7 @@ import type { Status } from './status.ts';
 
 /**
  * Builds the status that the API returns. `commonRevision` is the last revision that both regions
- * are known to have. Only a store that was demoted, or promoted by force, uses it.
+ * are known to have. That revision matters only after a demotion or a forced promotion.
  */
 export function mirrorDocument(
   state: MirrorState,
@@ -99,8 +99,8 @@ function demotedFields({ cursor, changedRevision }: MirrorState, commonRevision 
   // this store began.
   //
   // A store always begins at a multiple of `REVISIONS_APART` (2^44): an original primary at 0, and
-  // a standby at the next multiple above its source's revisions. So rounding down gives that
-  // revision.
+  // a standby at the next multiple above its source's revisions. So rounding `changedRevision` down
+  // gives this store's starting revision.
   const copied = cursor || commonRevision || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
     return { detail: 'This store does not accept writes. All its writes were copied.' };

@@ -1,11 +1,10 @@
 /**
  * Runs a gateway's part of the replication between regions (a `Follower` is not a Raft follower).
- * It polls the store's role twice a second, and does the work for that role.
+ * The gateway polls the store's role twice a second, and does the work for that role.
  *
- *  In a mirror (a
- * standby or an edge), the gateway claims the job of copying the source, and the store grants the
- * job to one gateway at a time. In a primary, or a former primary that was demoted, the gateway
- * watches the other region with the `PeerMonitor`. Only a node's main thread copies.
+ * In a mirror (a standby or an edge), the gateway claims the job of copying the source. The store
+ * grants that job to one gateway at a time, and only a node's main thread copies. In a primary or a
+ * demoted store, the gateway watches the other region with the `PeerMonitor`.
  *
  * A "turn" lasts from one claim or role change to the next, and a `Turn` object does the copying
  * for one turn. A "step" is one write of the copying gateway within its turn.
@@ -253,9 +252,9 @@ export class Follower {
   }
 
   /**
-   * Returns the last revision of a demoted store that the other region is known to have. Once the
-   * successor has copied this store, that is `cursor`. While `cursor` is still 0, it is the last
-   * revision that every standby has acknowledged. Throws `FailureException`.
+   * For a demoted store, returns the last revision that the other region is known to have copied.
+   * That is `cursor`, which is set once the successor has copied this store. Until then, the result
+   * is the last revision that every standby has acknowledged. Throws `FailureException`.
    */
   async copiedRevision({ cursor }: MirrorState): Promise<number> {
     return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
@@ -272,10 +271,7 @@ export class Follower {
       : performance.now() - this.#roleChangedMs;
   }
 
-  /**
-   * Returns `state` with its `problem` replaced by the alarm or problem that only this gateway
-   * knows, if there is one.
-   */
+  /** Returns `state`, but replaces its `problem` if this gateway has an alarm or a local problem. */
   withProblem(state: MirrorState): MirrorState {
     const problem = this.monitor.currentAlarm(state) ?? this.#localProblem;
     return problem === '' ? state : { ...state, problem };
@@ -363,7 +359,7 @@ export class Follower {
         return this.#setLocalProblem(isFailure(refusal) ? '' : refusal.cause);
       // `source` is empty until the edge has first reached the store that it copies.
       if (state.source !== '') return this.#claimAndCopy(state);
-      // `discards: false` forbids replacing keys whose writes the source lacks. `isProtected` is
+      // `discards: false` protects any local writes that the source does not have. `isProtected` is
       // checked only for standbys, so its value does not matter here.
       const followResult = await follow(client, link, {
         discards: false,
@@ -453,7 +449,7 @@ export class Follower {
     let state: MirrorState | Failure = found.result;
     if (state.role === 'primary') {
       // The edge's own revisions continue above `base`, which must exceed the current revision. The
-      // source is left empty until `#runRole` has reached it.
+      // source is left empty until `#runRole` has contacted the other store.
       const range = { namespace, prefix: encodeUtf8(prefix), base: revision(found.revision + 1) };
       const unknownSource = { source: '', sourceLineage: 0, discards: false };
       state = await control(

@@ -1,8 +1,10 @@
 /**
- * A store that is not a primary records here what it last learned about its peer, the store of the
- * other region. The store can still read the record after its promotion. The record is JSON, in a
- * definition that mirrors do not copy. The record is valid until the store follows another source
- * or is set up again. The asynchronous functions throw `FailureException`.
+ * A record of what this store last learned about its peer, the store of the other region. The store
+ * writes the record while it is not a primary, and can still read it after a promotion. The record
+ * is valid until the store follows another source or is set up again.
+ *
+ * The record is stored as JSON, in a definition that mirrors do not copy. The asynchronous
+ * functions throw `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
@@ -33,10 +35,10 @@ export async function knownPeer(
   const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
   if (found === undefined) return undefined;
   const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as Stored;
-  // Normally, the record is valid only if this store wrote it in its current lineage, which the
-  // last line checks. The exception is a promoted standby's record of its former source. That
-  // record stays valid after a restore, which raises this store's lineage, but does not change how
-  // far the store had copied the source.
+  // The record is valid in two cases:
+  //   1. This store is a promoted standby, and the record describes its former source. Even a
+  //      restore of this store does not change how far it had copied that source.
+  //   2. This store wrote the record, and has not started over since (see `historyId`).
   const describesSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
   if (state.role === 'primary' && describesSource) return peer;
   return writer === historyId(clusterOf(client), state.lineage) ? peer : undefined;
@@ -54,9 +56,9 @@ export async function rememberPeer(
 }
 
 /**
- * Records the `turn` (count of role changes) of this store's former source, once that source's
- * status (`other`) shows that it is demoted. This is needed only if the source runs an earlier
- * release. Later releases send their `turn` while the standby copies.
+ * `other` is the status of this store's former source. If that source is demoted, records its
+ * `turn` (count of role changes). This is needed only if the source runs an earlier release. Later
+ * releases send their `turn` while the standby copies.
  */
 export async function rememberDemotion(
   client: MirrorClient,

@@ -32,10 +32,9 @@ interface Parts {
 }
 
 /**
- * Says which region's store was recreated, and is therefore no longer the store that the other
- * region was paired with. Undefined if neither was recreated. Finding this out requires the sinks
- * of both regions, because a primary keeps a sink for its standby. `unknown` means that the sinks
- * could not be read.
+ * The region whose store was recreated after the two regions were paired, or undefined if neither
+ * was. The pairing is read from both regions' sinks, because a primary keeps a sink for its
+ * standby. `unknown` means that the sinks could not be read.
  */
 type RecreatedRegion = 'own' | 'peer' | 'unknown' | undefined;
 
@@ -127,8 +126,8 @@ export class PeerMonitor {
   async checkBeforeStatus(state: MirrorState): Promise<boolean> {
     // A promoted standby is a primary with a `source`: the cluster that it used to follow.
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
-    // `knownPeer` is this store's record of the peer. A peer on an earlier release leaves the
-    // record's fingerprint empty, so any other result means that there is no risk.
+    // The risk exists only if this store's record of the peer has an empty fingerprint, as it does
+    // for a peer on an earlier release.
     if ((await knownPeer(this.#parts.client, state))?.fingerprint !== '') return false;
     await Promise.race([
       this.#startOrJoinCheck(state),
@@ -184,12 +183,11 @@ export class PeerMonitor {
       const recreated = await this.#recreatedRegion(peerReply, state);
       if (recreated === 'own' && (await this.#demoteIfNew(state))) return;
       const isPeerRivalPrimary = isRivalPrimary(peerReply, state, clusterOf(client));
-      // A primary may always yield to another primary. For a store that is already demoted,
-      // yielding only records that it knows of the peer's promotion.
+      // Yielding demotes this store, and records the peer's promotion. A primary may always yield.
       //
-      // A demoted store must not record that if either region was recreated, because the peer is
-      // then unrelated. After a forced promotion of this store, the record would make the unrelated
-      // peer step down.
+      // A store that is already demoted must not yield if either region was recreated, because the
+      // peer is then an unrelated store. If this store were later promoted by force, the record
+      // would make that peer step down.
       const mayYield = isPeerRivalPrimary && (recreated === undefined || state.role === 'primary');
       if (mayYield && (await this.#isSucceededBy(peerReply, state)))
         return this.#yieldTo(peerReply, state);
@@ -212,9 +210,9 @@ export class PeerMonitor {
   }
 
   /**
-   * Demotes a new store, and returns whether it did. A store with keys is spared, because users
-   * rely on it. So is a store with a failover witness, because it cannot serve anyway until the
-   * failover protocol allows that.
+   * Demotes this store if it is new, and returns whether it did. A store with keys is not demoted,
+   * because users rely on it. A store with a witness needs no demotion, because it serves only when
+   * the failover protocol allows it.
    */
   async #demoteIfNew(state: MirrorState): Promise<boolean> {
     const { client, hasWitness = false } = this.#parts;
@@ -254,10 +252,12 @@ export class PeerMonitor {
     };
     if (!mustYield(ownStatus, peerReply)) return false;
     if (!hasWitness) return true;
-    // With a witness, the failover protocol itself deals with two primaries that it has paired: the
-    // one with the higher generation wins. (A generation is a block of revision numbers, and a
-    // standby's is higher than its source's.) If the winner stepped down here, neither region would
-    // serve. So step down only if the peer is not paired, or has the higher generation.
+    // If the failover protocol has paired the two primaries, the one with the higher generation
+    // wins. The winner must not step down here, or neither region would serve. So step down only if
+    // the peer is not paired, or has the higher generation.
+    //
+    // A generation is a block of revision numbers. A standby's generation is higher than its
+    // source's.
     const { pair, generation } = orThrow(
       await link.peer.call<ReplyOf<'FailoverStatus'>>(
         'GET',
@@ -281,9 +281,9 @@ export class PeerMonitor {
     const { cluster = '', lineage = 0, turn = 0 } = peerReply;
     const isPrimary = state.role === 'primary';
     this.#lastConfirmation = undefined;
-    // Find the last revision of this store that the other region has. If `copiedBy` does not know
-    // it, and this store was that region's standby, use the revision of this store's promotion:
-    // everything before came from that region.
+    // Find the last revision of this store that the other region has. `inheritedRevision` is the
+    // fallback: if this store was that region's standby, everything up to its promotion came from
+    // there.
     const inheritedRevision =
       state.source === cluster && state.sourceLineage === lineage ? state.changedRevision : 0;
     const copiedRevision = (await copiedBy(client, peerReply)) ?? inheritedRevision;

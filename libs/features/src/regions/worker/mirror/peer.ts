@@ -164,8 +164,8 @@ function failureOf(
     );
   }
   const peerMessage = `${origin} answers: ${detail.slice(0, DETAIL_LENGTH_MAX)}`;
-  // A peer that finds that it was rolled back reports a revision that both stores still have in
-  // common.
+  // If the peer detects that it was rolled back, it sends `common_revision`: a revision that both
+  // stores still share.
   if (typeof common_revision === 'number')
     return failure(code, peerMessage, { extra: { common_revision } });
   // Do not pass the peer's authentication and permission codes on. The caller would think that its

@@ -29,11 +29,12 @@ type Client = Pick<KvClient, 'query' | 'write'>;
 type StateResult = Promise<MirrorState | Failure>;
 
 export interface FollowOptions {
-  /** Allows this store's keys to be replaced, even if the source does not have their writes. */
+  /** Allows this store's keys to be replaced, even if that loses writes that the source does not have. */
   readonly discards: boolean;
   /**
-   * Whether this gateway requires credentials by its own configuration, even when the store has no
-   * users. A standby must do so if its source does, or it would serve the source's keys to anyone.
+   * Whether this gateway's configuration requires credentials, even when the store has no users.
+   * The standby of a protected source must be protected too, or it would serve the source's keys to
+   * anyone.
    */
   readonly isProtected: boolean;
   readonly timeoutMs: number;
@@ -101,9 +102,10 @@ export function advance(client: Client, generation: number, timeoutMs: number): 
   // `base` becomes the oldest readable revision. The + 1 makes the generation's first revision
   // unreadable, on purpose.
   //
-  // If two regions have diverged and their last common revision is unknown, the generation's first
-  // revision is used in its place. An export of the changes since then would silently miss the keys
-  // written in earlier generations. With that revision unreadable, the export fails instead.
+  // When two regions have diverged, an export lists the changes since their last common revision.
+  // If that is unknown, the export starts at the generation's first revision, and so would silently
+  // miss the keys written in earlier generations. With that revision unreadable, the export fails
+  // instead.
   const base = revision(generation * REVISIONS_APART + 1);
   return control(client, { kind: 'advance', base }, timeoutMs);
 }

@@ -1,16 +1,17 @@
 /**
  * Decides which of two primaries must yield (step down). Both regions decide from the same two
- * status documents. In a region's status, `turn` is a counter that increases with each change of
- * its role. `known_peer` has the last turn that this region saw of the other one. `source` is the
- * cluster that this region has followed as a standby.
+ * status documents. The main fields of a region's status are:
+ *   - `turn`: a counter that increases with each change of the region's role.
+ *   - `known_peer`: the other region's turn, as this region last saw it.
+ *   - `source`: the cluster that this region has followed as a standby.
  *
  * Invariants
  *   1. Region A yields to region B only if B's promotion is known to be the later one: B knew of
  *      A's promotion, and A did not know of B's. So at most one region yields.
- *   2. If A runs an earlier release, it lacks invariant 1, and yields whenever its former standby B
- *      reports the primary role. To keep both from yielding, B normally stays the primary. B yields
- *      only if it has seen A demoted, which proves that A's promotion is the later one. B then
- *      yields before it reports its own role (`PeerMonitor.checkBeforeStatus`).
+ *   2. If A runs an earlier release, it ignores invariant 1, and yields whenever its former standby
+ *      B reports the primary role. To keep both from yielding, B normally stays the primary.
+ *   3. The exception is when B has seen A demoted, which proves that A's promotion is the later
+ *      one. B then yields before it reports its own role (`PeerMonitor.checkBeforeStatus`).
  */
 import type { Status } from './status.ts';
 
@@ -43,19 +44,19 @@ function knewOf(region: Status, other: Status): boolean {
   if (isSuccessor(region, other)) {
     if (!isReinstated(other)) return true;
     // `other` was reinstated, possibly after `region` stopped following it. If `region` runs an
-    // earlier release, its replication position (`cursor`) serves as evidence. `region` knew of the
-    // new promotion if it has copied past `changed_revision`, at which `other` took its role.
+    // earlier release, use its replication position (`cursor`) as evidence. `other` was promoted
+    // again at `changed_revision`, so `region` knew of that promotion if it has copied past that
+    // revision.
     return runsEarlierRelease(region) && (region.cursor ?? 0) > (other.changed_revision ?? 0);
   }
-  // Case 3: a region that handed over in a planned switch knew of the other's promotion, even if it
-  // never saw the result. Three things must hold:
+  // Case 3: if `region` handed over in a planned switch, it knew that `other` would be promoted.
+  // That is the case if:
   //   - `other` is the successor of `region`.
   //   - `region` was demoted for the switch. A forced promotion would have set `other.lost_from`.
-  //   - `region` became the primary again afterwards: its turn is above the one that `other`
-  //     recorded.
+  //   - `region` has changed its role since: its turn is above the one that `other` recorded.
   //
-  // If `region` runs an earlier release, `lost_from` is not needed. `other` records the turn of
-  // such a region only on seeing it demoted, so the third condition implies the second.
+  // If `region` runs an earlier release, `lost_from` is not checked. `other` records the turn of
+  // such a region only on seeing it demoted, so a recorded turn already proves the demotion.
   const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
   const hasHandedOver = isSuccessor(other, region) && wasDemoted;
   const hasChangedRoleSince = (region.turn ?? 0) > (knownTurn(other, region) ?? Infinity);

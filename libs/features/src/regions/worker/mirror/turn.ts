@@ -92,9 +92,9 @@ export class Turn {
   #lastStepNumber = 0;
   #progress: Progress;
   /**
-   * The revision of the source's access rules, and the digest of its settings (such as
-   * definitions), as last received in this turn. Both are sent with each request for a page, so
-   * that the source can omit rules and settings that have not changed.
+   * The versions that this turn last received from the source: the revision of its access rules,
+   * and the digest of its settings (such as definitions). Each request for a page includes both, so
+   * that the source can omit what has not changed.
    */
   #accessRevision = 0;
   #settingsDigest = '';
@@ -102,7 +102,7 @@ export class Turn {
   #appliedRevision: number;
   #acknowledgedAtMs = -Infinity;
   #fingerprint = '';
-  /** The record about the source that was last stored. */
+  /** The `KnownPeer` record that was last stored for the source. */
   #knownSource: KnownPeer | undefined;
 
   /** `state` is the mirror state right after the claim. */
@@ -198,8 +198,8 @@ export class Turn {
   }
 
   /**
-   * A source that has lost writes reports `common_revision`, up to which both stores have the same
-   * history. Stores that revision, if the failure has one.
+   * Stores the failure's `common_revision`, if it has one. A source that has lost writes reports
+   * this revision, up to which both stores have the same history.
    */
   async #rememberDivergence({ extra }: Failure): Promise<void> {
     const common = extra?.['common_revision'];
@@ -215,10 +215,9 @@ export class Turn {
     const { signal } = this.#abortController;
     if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
     // An acknowledgement tells the source which revision this mirror has applied, and is normally
-    // sent every `ACKNOWLEDGE_MS`. Until the source's settings have arrived (the digest is still
-    // empty), every request carries an acknowledgement. The reason is that the source sends its
-    // settings only in reply to such a request, and a standby must not count as complete without
-    // the settings.
+    // sent every `ACKNOWLEDGE_MS`. The source sends its settings only in reply to an
+    // acknowledgement, and a standby is not complete without them. So every request acknowledges
+    // until the settings have arrived.
     const isAcknowledgementDue =
       this.#settingsDigest === '' || performance.now() - this.#acknowledgedAtMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;

@@ -23,16 +23,17 @@ export async function copiedBy(client: MirrorClient, other: Status): Promise<num
   const { result, revision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
-  // `cursor` is the revision up to which the other region has copied its source. The cursor refers
-  // to this store's revisions only if that region followed this store until its promotion, and this
-  // store has not started over since (`isSuccessor`). `known_peer` is what that region last learned
-  // about this store.
+  // `cursor` is the revision up to which the other region has copied its source, and `known_peer`
+  // is what it last learned about this store.
+  //
+  // `isSuccessor` checks that the cursor counts this store's revisions: the other region must have
+  // followed this store until its own promotion, and this store must not have started over since.
   const { cursor = 0, known_peer: known } = other;
   if (!isSuccessor(other, { cluster: clusterOf(client), lineage: result.lineage }))
     return undefined;
-  // The other region may have copied writes that this store has since lost: its cursor is ahead, or
-  // its fingerprint of the copied history does not match (`isForeign`). Revisions may then have
-  // been reused here, so the cursor proves nothing.
+  // This store has lost writes if the cursor is beyond its revision, or if the fingerprint of the
+  // copied history does not match (`isForeign`). The store may then have reused revisions, so the
+  // cursor proves nothing.
   const hasLostWrites =
     cursor > revision || (await isForeign(client, known?.fingerprint ?? '', revision));
   return hasLostWrites ? undefined : cursor;

@@ -8,7 +8,7 @@
  *   revision  the last revision that was read completely, or the revision of the full copy
  *   taken     how many changes of the following revision were read
  *   chunk     the next chunk of a large value
- *   place     where a full copy continues: `END` once all keys are read, empty without a copy
+ *   place     where a full copy continues: `END` once all keys are read, empty when reading changes
  *
  * Invariant: successive pages have every change of the range once, in order. If a change is missing
  * from history, the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or
@@ -99,8 +99,9 @@ export class PageReader {
   }
 
   /**
-   * Whether the page has reached its size limit, or there is no memory for another read. Otherwise
-   * that memory is reserved as a side effect. Only a standby reads all namespaces.
+   * Whether the page has reached its size limit, or there is no memory for another read. If the
+   * page is not full, that memory is reserved as a side effect. An empty `#namespace` (all
+   * namespaces) means that the mirror is a standby.
    */
   get #isFull(): boolean {
     const { bytes } = this.parts;
@@ -126,10 +127,10 @@ export class PageReader {
       const { modRevision } = change.record;
       if (modRevision !== revision) [revision, taken] = [modRevision, 0];
       const lastComplete = (revision - 1) as Revision;
-      // The first change of a revision shows that all earlier revisions are complete. Send a
-      // 'commit' item for them in two cases: this change is about to be sent, or earlier changes
-      // still await their 'commit' item. The second case cannot be put off, because the page may
-      // end in the middle of this revision, where no 'commit' item is added.
+      // The first change of a revision shows that all earlier revisions are complete. Add a
+      // 'commit' item for them before sending this change. Even if this change is outside the
+      // range, add the item now if earlier changes still need one: the page may end in the middle
+      // of this revision, and then gets no final 'commit' item.
       if (taken === 0 && (this.#needsCommitItem || this.#isInRange(change)))
         this.#addCommitItem(lastComplete);
       const nextChunk = this.#isInRange(change) ? await this.#addChange(change, chunk) : undefined;

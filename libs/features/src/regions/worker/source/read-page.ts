@@ -81,7 +81,7 @@ export async function readPage(
   // A mirror that does not follow any store yet leaves `source` empty.
   if (request.source === '')
     return { ...sourceFields, ...(await handshakeReply(client, request, state, isStandby)) };
-  // The details of the requester that are stored in its hold, if it is a standby.
+  // If the mirror is a standby, these details are stored in its hold.
   const contact = { lineage: state.lineage, level: request.level };
   const standby = { cluster: request.mirror, owner, contact };
   const reader = new PageReader(client, range, room);
@@ -117,9 +117,9 @@ export async function readPage(
   // An edge of a demoted store always gets `more`, so that it never considers itself up to date
   // (invariant 3).
   const more = isEdgeOfDemoted || next.place !== '' || next.revision < currentRevision;
-  // The settings are the retention rule and the definitions. They are checked for changes only when
-  // the standby has caught up, and only along with an update of the hold. A demoted store does not
-  // wait for such an update, because `drained` below depends on the check.
+  // Once the standby has caught up, check the settings (the retention rule and the definitions) for
+  // changes. A primary checks only when it updates the hold. A demoted store checks on every
+  // request, because `drained` below depends on it.
   const checksSettings = isStandby && !more && (isDemoted || revisionToHold !== undefined);
   const definitions = checksSettings ? await sharedDefinitions(client) : [];
   // A standby builds an index without checking the keys against it. So send an index only once its
@@ -156,9 +156,9 @@ export async function readPage(
 }
 
 /**
- * Answers a requester that does not follow this store yet. The reply has no keys. If the requester
- * is making a dry run, it also gets this store's settings and access rules, to compare them with
- * its own. A dry run is marked by setting `acknowledged` to any number.
+ * Answers a mirror that does not follow this store yet. The reply has no keys. A standby can set
+ * `acknowledged` to any number to make a dry run. It then also gets this store's settings and
+ * access rules, to compare them with its own.
  */
 async function handshakeReply(
   client: MirrorClient,

@@ -46,9 +46,9 @@ export async function recordRollback(
   if (!isRecorded) {
     await pauseSinks(client);
     const contact = { ...standby.contact, provedRollback: true } as const;
-    // If this store was rolled back to a disk that predates the standby, there is no hold, so one
-    // is created. The mode `restored` pauses a sink, and here also shows that the standby never
-    // acknowledged the hold's cursor.
+    // There is no hold if this store was rolled back to a time before the standby existed. In that
+    // case, create one in the paused mode `restored`. That mode tells the check below that the
+    // standby never acknowledged the hold's cursor.
     const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(present) } as const);
     await storeHold(client, { ...standby, contact }, position);
   }

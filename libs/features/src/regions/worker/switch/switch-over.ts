@@ -109,8 +109,8 @@ async function waitForBuildsAndSinks(
     return failure('CONDITION_FAILED', detail, { extra: { reason: 'index-building' } });
   }
   if (skipsSinks) return undefined;
-  // The revision that the sinks must reach. The first poll fixes it, because the primary keeps
-  // accepting writes.
+  // The revision that the sinks must reach. It is set only by the first poll, because the primary's
+  // revision keeps rising.
   let targetRevision: number | undefined;
   const sinkBacklogs = await obstaclesLeftAfterWaiting(async () => {
     const sinks = await sinksAt(peer);
@@ -136,9 +136,9 @@ async function takeOver(
   const demotedStatus = orThrow(
     await peer.call<Status>('POST', '/admin/mirror/demote', { if_cluster: source }, TIMEOUT_MS),
   );
-  // The source's `turn` increases with every change of its role, and so identifies this demotion.
-  // Once this store has copied all of the source's writes, the field `drained` of its mirror state
-  // is set to that number.
+  // `turn` counts the role changes of the source, so its value identifies this demotion. This store
+  // sets `drained` in its mirror state to the same value once it has copied all of the source's
+  // writes.
   const { turn: demotionTurn = 0 } = demotedStatus;
   // A primary that runs an earlier release does not report the revision at which it was demoted.
   const lastRevision = demotedStatus.changed_revision ?? revisionOf(await sinksAt(peer));
