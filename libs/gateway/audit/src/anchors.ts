@@ -69,8 +69,8 @@ export class Anchors {
 
 /**
  * Returns one anchor per chain: the one with the highest sequence number. `running` has the heads
- * of the chains being written now. They go last, so that only older chains are dropped beyond
- * `CHAINS_MAX`.
+ * of the chains being written now. They go last, because only the last `CHAINS_MAX` anchors are
+ * kept.
  */
 function merged(earlier: readonly Anchor[], running: readonly Anchor[]): readonly Anchor[] {
   const highestByChain = new Map<string, Anchor>();

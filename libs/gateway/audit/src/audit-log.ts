@@ -70,7 +70,6 @@ export class AuditLog {
   }
 
   start(): void {
-    // `true` marks the entry as important, so that it may use the queue's reserve space.
     this.record(
       { event: 'audit', operation: 'start', events: [...this.events] },
       /* isImportant */ true,

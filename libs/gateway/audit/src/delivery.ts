@@ -27,7 +27,7 @@ const RESERVE_BYTES = 256 * 1024;
 
 export class Delivery {
   readonly name: ChainName;
-  /** Entries that were dropped since the start. */
+  /** The number of entries dropped since the start. */
   dropped = 0;
   /** The error of the last write, or undefined if it succeeded. */
   #writeFailure: string | undefined;
@@ -41,8 +41,8 @@ export class Delivery {
   #queueBytes = 0;
   #dequeuedCount = 0;
   /**
-   * The pending `flush` calls: maps the function that resolves each call to the value of `#dequeuedCount`
-   * that the call waits for.
+   * The pending `flush` calls. Maps each call's `resolve` function to the `#dequeuedCount` that it
+   * waits for.
    */
   readonly #flushWaiters = new Map<() => void, number>();
   /** The sequence number and HMAC of the last record that the destination has accepted. */
@@ -74,7 +74,7 @@ export class Delivery {
     return reason && `audit records do not reach ${this.#place}: ${reason}`;
   }
 
-  /** Records that the destination has accepted. */
+  /** The number of records that the destination has accepted. */
   get writtenCount(): number {
     return this.#lastAcceptedRecord.seq;
   }

@@ -74,8 +74,8 @@ interface Run {
   readonly first: SignedRecord;
   last: SignedRecord;
   /**
-   * Set if the sequence numbers go back or repeat at the start of this run: the number of the
-   * chain's preceding record in the file.
+   * The sequence number of the chain's preceding record in the file. Set only if this run begins
+   * with the same or a lower number.
    */
   readonly stepsBackFrom: number | undefined;
 }
@@ -88,8 +88,8 @@ const FINDINGS_MAX = 1_000;
 const RECORD_END = /,"chain":"([\da-f-]+)","seq":\d+,"prev":"[\da-f]*"(,"mac":"([\da-f]+)"\})$/;
 
 /**
- * The files must contain records of all `gateways`. The default is every gateway with an anchor for
- * a destination that occurs in the files.
+ * `gateways` names the gateways that must have records in the files. By default, a gateway is
+ * expected if it has an anchor for one of the files' destinations.
  */
 export async function verifyFiles(
   files: readonly AuditFile[],
@@ -260,9 +260,9 @@ class Verifier {
   }
 
   /**
-   * Checks a run at whose start the sequence numbers go back. In a file that a gateway wrote, this
-   * is always a fault. In the log of a receiving server, the run may be a resent batch. The run
-   * must then catch up: if the numbers go back from 9 to 5, the run must reach at least 9.
+   * Checks a run that begins with a step back in the sequence numbers. In a file that a gateway
+   * wrote, this is always a fault. In the log of a receiving server, the run may be a resent batch.
+   * The run must then catch up: if the numbers go back from 9 to 5, the run must reach at least 9.
    */
   #checkStepBack({ place, first, last, stepsBackFrom }: Run): void {
     if (stepsBackFrom === undefined || (!isFileDestination(first) && last.seq >= stepsBackFrom))

@@ -32,7 +32,7 @@ export interface ConnectionOwner {
   readonly head: HeadParser;
   /**
    * Whether the fast path serves a request, judged by its head. If not, the connection is handed
-   * over. `servesBody` decides again once the body has arrived.
+   * over. `servesBody` makes a second check once the body has arrived.
    */
   readonly serves: (target: string, head: RequestHead) => boolean;
   readonly servesBody: (target: string, head: RequestHead, body: Buffer) => boolean;
@@ -262,8 +262,8 @@ export class Http1Connection implements AnswerSink {
   }
 
   /**
-   * Pauses the socket and puts `unread` back, which starts at a request boundary. The socket's
-   * 'end' event then comes only after these bytes.
+   * Pauses the socket, and puts `unread` back into it. `unread` starts at a request boundary. The
+   * socket's 'end' event comes only after these bytes have been read again.
    */
   #pauseAndPutBack(unread: Buffer): void {
     this.socket.pause();
@@ -485,9 +485,9 @@ export class Http1Connection implements AnswerSink {
   readonly #onClose = (): void => {
     this.#state = 'gone';
     this.#dropRequestChunks();
-    // Call `answered` for each queued request. In the state 'gone', that only ends the request's
-    // streamed response, if it has one. Skip a response that is already streaming:
-    // `#wakeStreamedResponse` wakes its loop, which then ends.
+    // End the streamed responses that are still queued: in the state 'gone', `answered` does
+    // nothing else. Skip a response that is already streaming, because `#wakeStreamedResponse` ends
+    // that one.
     let waiting = this.#isStreaming ? this.#oldestRequest?.next : this.#oldestRequest;
     for (; waiting !== undefined; waiting = waiting.next) this.answered(waiting);
     this.#oldestRequest = undefined;

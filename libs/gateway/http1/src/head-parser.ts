@@ -3,14 +3,14 @@
  * 5).
  *
  * The parser accepts an unambiguous subset of what Node's parser accepts. An accepted head gets the
- * verdict `whole`, and an incomplete one `mayStillMatch`. Anything else gets `unusual`, never an error
- * response, and is handed over to Node's server. One parser serves all connections of a hot edge;
- * its public properties hold the last complete head until the next call.
+ * verdict `whole`, and an incomplete one `partial`. Anything else is `unusual`, and is handed over
+ * to Node's server instead of being rejected. One parser serves all connections of a hot edge; its
+ * public properties hold the last complete head until the next call.
  *
  * Invariants
  *   1. Node's parser reads a `whole` head the same way: same target, fields and body length.
  *   2. No byte is read before `start`, or past the end of the head or its size limit.
- *   3. A head is `mayStillMatch` only if further bytes can still make it `whole`.
+ *   3. A head is `partial` only if further bytes can still make it `whole`.
  */
 import { FieldNames, FieldRole } from './field-names.ts';
 
@@ -89,7 +89,7 @@ export class HeadParser implements RequestHead {
     this.#bodyBytesMax = bodyBytesMax;
   }
 
-  /** Parses the head of the request that begins at `start`, which may continue beyond the end of `bytes`. */
+  /** Parses the request head that begins at `start`. The head may continue beyond the end of `bytes`. */
   parse(bytes: Buffer, start: number): HeadVerdict {
     this.#bytes = bytes;
     this.#offset = start;

@@ -37,7 +37,7 @@ export class Http1Request {
    * request is answered.
    */
   head = '';
-  /** The response body: Latin-1 text, or bytes that are large enough to be written separately. */
+  /** The response body, as Latin-1 text or bytes. */
   payload: AnswerBody = '';
   /** A streamed response body, used instead of `payload`. */
   parts: AnswerParts | undefined;
@@ -60,12 +60,11 @@ export class Http1Request {
     this.arrivedMs = arrivedMs;
   }
 
-  /** The socket of the request's connection. */
   get socket(): Socket {
     return this.#sink.socket;
   }
 
-  /** Whether earlier answers on its connection are still unsent. */
+  /** Whether earlier responses on the request's connection are still unsent. */
   get isBackedUp(): boolean {
     return this.#sink.isBackedUp(this);
   }

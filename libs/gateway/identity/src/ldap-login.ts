@@ -1,8 +1,8 @@
 /**
  * Verifies a password against an LDAP directory by binding as the user (RFC 4513).
  *
- * Invariant: only a bind that the server has accepted for this user is a success, and only one that it has refused is
- * a wrong password. Everything else is a `Failure`.
+ * Invariant: a login succeeds only if the server accepts the user's bind. A bind that the server
+ * refuses means a wrong password. Any other error is a `Failure`.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { errorCode, StartError } from '@kvstore/lifecycle';
@@ -163,8 +163,8 @@ function checkGroupOptions({ groups = [], userBase }: LdapOptions, { isDn }: Bin
 }
 
 function serverOf({ url, startTls, tls, timeoutMs = TIMEOUT_MS }: LdapOptions): LdapServer {
-  // The last argument allows `ldap://` to another machine, which is safe unless StartTLS is turned
-  // off. `addressProblem` is also set whenever `target` is undefined.
+  // The last argument allows `ldap://` to another machine only if StartTLS is on. Whenever `target`
+  // is undefined, `addressProblem` says why.
   const addressProblem = refusedAddress(url, ['ldaps', 'ldap'], startTls !== false);
   const target = targetOf(url);
   if (addressProblem !== undefined || target === undefined) {

@@ -33,8 +33,8 @@ interface MemberWriter {
 }
 
 /**
- * If the caller asks for the `ValueForm` 'json', a stored JSON value is embedded as it is, in a
- * member named `json`, instead of as a string in `value`.
+ * Writes the member `json`, which embeds a stored JSON value directly. If the caller asks for the
+ * `ValueForm` 'json', this member replaces the string in `value`.
  */
 const INLINE_JSON_MEMBER: MemberWriter = {
   head: `"${JSON_MEMBER}":`,

@@ -16,8 +16,8 @@ import {
 import { FieldError } from '../field-error.ts';
 
 /**
- * A limit on the parsed members and array items of one request. No legal request reaches it,
- * because the user documents to be stored stay unparsed and their contents are not counted.
+ * The most members and array items that are parsed for one request. No valid request reaches this
+ * limit, because the JSON values that it stores stay unparsed.
  */
 const ITEMS_MAX = 100_000;
 const [SPACE, QUOTE] = [0x20, 0x22];
@@ -56,8 +56,8 @@ export class JsonSource {
     const text = this.#text;
     const out = Buffer.allocUnsafe(Buffer.byteLength(text));
     let [bytesWritten, copiedUpTo] = [0, 0];
-    // Writes the text not yet copied, up to `start`, to `out`. Then writes `replacement` instead of
-    // the text from `start` to `end`.
+    // Copies the pending text before `start` to `out`. Then writes `replacement` in place of the
+    // text from `start` to `end`.
     const replace = (start: number, end: number, replacement: string): void => {
       bytesWritten += out.write(text.slice(copiedUpTo, start) + replacement, bytesWritten);
       copiedUpTo = end;

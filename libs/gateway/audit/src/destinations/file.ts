@@ -127,7 +127,8 @@ export class FileDestination implements Destination {
   /**
    * Renames `audit.log` to `audit.log.1`, after moving older files up by one number. Only the files
    * below the first unused number move. If no number is unused, the oldest file is overwritten. An
-   * interrupted rotation leaves an unused number, so repeating it overwrites no second file.
+   * interrupted rotation is safe to repeat: it leaves a gap in the numbers, and the next rotation
+   * fills that gap instead of overwriting another file.
    */
   async #rotate(): Promise<void> {
     const { path, filesMax } = this.#options;

@@ -129,8 +129,8 @@ export class SyslogStream {
     // and a proven connection keeps no frames.
     if (this.#stage !== 'unproven') return;
     if (!connection.mayBeRefused) return this.#discardKeptFrames();
-    // Report the refusal until a new connection has lasted twice as long as this one, or long
-    // enough that an orderly close no longer suggests a refusal.
+    // Report the refusal until a new connection has lasted twice as long as this one. That time is
+    // capped at the age after which an orderly close no longer suggests a refusal.
     const untilAgeMs = Math.min(2 * connection.ageMs, REFUSAL_AGE_MS_MAX.close);
     this.#suspectedRefusal = { reason: connection.refusal, untilAgeMs };
     this.onRefused?.();

@@ -53,19 +53,17 @@ export class Decompressor {
     this.#heldBytesMax = heldBytesMax;
   }
 
-  /**
-   * Tries to decompress synchronously first. The call is queued if its message turns out too large
-   * for that, or if small messages already hold too much memory.
-   */
+  /** Decompresses the call's message synchronously if possible, and otherwise queues the call. */
   add(call: CompressedCall): void {
     const { compressed = EMPTY, coding } = call;
     const bytesMax = Math.min(SYNC_BYTES_MAX, this.#bytesMax);
     const result = decompressSync(compressed, coding, bytesMax);
     const exceedsSyncLimit =
       !Buffer.isBuffer(result) && result.code === StatusCode.resourceExhausted;
-    // A small message waits if its budget is full. Its result is then discarded to free the memory,
-    // and computed again later. A message above the synchronous limit waits for the thread pool,
-    // unless it has already exceeded the overall limit.
+    // The call waits in two cases:
+    //   - The message is small, but the budget for small messages is full. The result is discarded
+    //     to free its memory, and computed again later.
+    //   - The message exceeds the synchronous limit, but may still be within `#bytesMax`.
     const mustWait = Buffer.isBuffer(result)
       ? result.length > 0 && this.#heldBytes.small >= this.#heldBytesMax
       : exceedsSyncLimit && bytesMax < this.#bytesMax;

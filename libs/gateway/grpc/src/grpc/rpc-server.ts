@@ -46,8 +46,8 @@ export interface RpcServerOptions {
 }
 
 /**
- * The fractions of `bufferedBytesMax` for large messages that have reserved memory, and for calls
- * that wait to reserve it.
+ * `bufferedBytesMax` is split three ways: one share for large messages that have reserved memory,
+ * one for calls that wait for a reservation, and the rest for small messages.
  */
 const LARGE_MESSAGES_SHARE = 1 / 2;
 const WAITING_CALLS_SHARE = 3 / 8;
@@ -73,9 +73,8 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     this.#refusalOf = options.refusalOf;
     const budget = new BufferBudget(bufferedBytesMax);
     // A large message must reserve its size in this semaphore before the client may send all of it.
-    // The reservations may total `LARGE_MESSAGES_SHARE` of the budget. A call that waits for its
-    // reservation still buffers one initial flow-control window, so only as many calls may wait as
-    // fit in `WAITING_CALLS_SHARE`. The rest of the budget is for small messages.
+    // The second argument limits how many calls may wait, because each waiting call buffers one
+    // initial flow-control window.
     const largeMessages = new ByteSemaphore(
       bufferedBytesMax * LARGE_MESSAGES_SHARE,
       (bufferedBytesMax * WAITING_CALLS_SHARE) / FIRST_WINDOW_BYTES,

@@ -187,9 +187,9 @@ export class StreamCall implements StreamReceiver {
     const stream = this.#stream;
     if (!this.#headersSent) stream.sendHeaders(this.#headers, /* endStream */ false);
     this.#headersSent = true;
-    // If this fills the queue, setting `roomBelow` asks the stream for one call of `onSendRoom`.
     stream.sendMessage(prefix, bytes);
     if (stream.queuedBytes <= HIGH_WATER_BYTES) return true;
+    // The queue is full. Setting `roomBelow` asks the stream to call `onSendRoom` once.
     this.#awaitsDrain = true;
     stream.roomBelow = LOW_WATER_BYTES;
     return false;

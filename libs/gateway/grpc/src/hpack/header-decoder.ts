@@ -1,10 +1,10 @@
 /**
  * Decodes header blocks (RFC 7541, sections 3 and 6) with the dynamic table of one connection.
  *
- * If a block's list of decoded fields is larger than `listBytesMax` (RFC 9113, section 6.5.2: 32
- * octets per field besides its text), it is decoded to its end, so that the table stays in sync
- * with the peer. Its fields are dropped, and `tooLarge` is set. A limit on the encoded size alone
- * would not do, because a one-octet index may expand to 4 KiB.
+ * `listBytesMax` limits a block's decoded size, in which each field counts as its text plus 32
+ * octets (RFC 9113, section 6.5.2). A limit on the encoded size alone would not do, because a
+ * one-octet index may expand to 4 KiB. A block over the limit is still decoded to its end, so that
+ * the table stays in sync with the peer. But its fields are dropped, and `tooLarge` is set.
  *
  * An invalid block throws `HpackError`, and the decoder cannot be used afterwards. For a block in
  * parts, `SplitBlock` calls `begin`, then `add` and `skipField` as often as needed, then `finish`.
@@ -79,7 +79,7 @@ export class HeaderDecoder {
   }
 
   /**
-   * Accounts for a literal field that the caller skipped for being too large for both the list and
+   * Accounts for a literal field that the caller has skipped because it fits neither the list nor
    * the table. The list then counts as too large. If the field was to be added to the table, the
    * table is emptied, as HPACK requires.
    */
@@ -111,8 +111,7 @@ export class HeaderDecoder {
       this.#addField(this.#table.field(integerReader.read(bytes, at, end, 7)));
       return integerReader.at;
     }
-    // The last two arguments are the prefix bits of the name's index, and whether the field is
-    // added to the table.
+    // The index of the field's name begins in the low 6 or 4 bits of the octet.
     if (octet >= 0x40) return this.#decodeLiteral(bytes, at, end, 6, /* addsToTable */ true);
     if (octet < 0x20) return this.#decodeLiteral(bytes, at, end, 4, /* addsToTable */ false);
     // The remaining kind, 001, is a table size update, which is allowed only before a block's first
@@ -130,8 +129,7 @@ export class HeaderDecoder {
     addsToTable: boolean,
   ): number {
     const integerReader = this.#integerReader;
-    // The table index of the field's name begins in the low `prefixBits` bits of the first octet. 0 means
-    // that the name follows as a string.
+    // Index 0 means that the name is not taken from the table, but follows as a string.
     const nameIndex = integerReader.read(bytes, start, end, prefixBits);
     let at = integerReader.at;
     let name: string;

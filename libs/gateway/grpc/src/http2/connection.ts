@@ -9,8 +9,9 @@
  *      counts differ because a handler may keep running after its stream was reset.
  *
  * A connection error is thrown (`ConnectionError`, `HpackError`) and leads to GOAWAY. A stream
- * error leads to RST_STREAM at once. To stop floods, token buckets limit the resets that the peer
- * causes, and useless frames, which advance no request ("idle frames" in `Http2Limits`).
+ * error leads to RST_STREAM at once. Two token buckets stop floods. One limits the resets that the
+ * peer causes. The other limits useless frames: those that advance no request ("idle frames" in
+ * `Http2Limits`).
  */
 import type { HeaderField } from '../hpack/static-table.ts';
 import { ClosedStreams } from './closed-streams.ts';
@@ -349,8 +350,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   /**
-   * PRIORITY is ignored, and counts as a useless frame. The exception is a payload of other than 5
-   * bytes on an open stream, which is a stream error (RFC 9113, section 6.3).
+   * PRIORITY is ignored, and counts as a useless frame. But if the stream is open and the payload
+   * is not 5 bytes long, the frame is a stream error (RFC 9113, section 6.3).
    */
   #onPriority(id: number, length: number): void {
     const stream = length === 5 ? undefined : this.#streams.get(id);

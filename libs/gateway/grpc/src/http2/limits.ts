@@ -20,8 +20,8 @@ export interface Http2Limits {
   /** Reading from the connection pauses while more output bytes than this are waiting to be sent. */
   readonly outputBytesMax: number;
   /**
-   * New streams are refused while more bytes of responses than this wait for room in the peer's
-   * flow-control windows.
+   * The limit on response bytes that wait for room in the peer's flow-control windows. Above it,
+   * new streams are refused.
    */
   readonly queuedBytesMax: number;
   /**

@@ -193,8 +193,8 @@ export class Sender implements StreamSender {
   }
 
   /**
-   * Sends as much as windows and socket allow, one frame per stream in turn. Then tells the
-   * receivers of streams that have room again.
+   * Sends as much as windows and socket allow, one frame per stream in turn. Then notifies the
+   * `receiver` of each stream whose queue has room again.
    */
   pump(): void {
     for (const stream of this.#queuedStreams) {

@@ -224,8 +224,8 @@ export class Http2Session {
 
   /**
    * Ends a draining session once no stream is open, and all responses are handed to the kernel.
-   * Output that was still buffered could be lost, because the socket is destroyed `lingerMsMax`
-   * after the end.
+   * Ending earlier could lose buffered output, because an ended session destroys its socket after
+   * `lingerMsMax`.
    */
   #endIfDrained(): void {
     if (!this.#hasSentFinalGoaway || this.#connection.streamCount > 0) return;

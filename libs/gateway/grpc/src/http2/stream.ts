@@ -2,8 +2,9 @@
  * One request and its response (RFC 9113, section 5.1). A stream is open from its HEADERS until
  * both sides have ended it or one side has reset it.
  *
- * The fields without `#` are managed by the connection. Receivers use the methods, which send
- * nothing if the stream no longer exists. So an answer may come at any time.
+ * The fields without `#` are managed by the connection. The stream's handler (`StreamReceiver`)
+ * uses the methods. They are safe to call at any time, because they send nothing if the stream no
+ * longer exists.
  */
 
 import type { Duplex } from 'node:stream';
@@ -11,8 +12,8 @@ import type { ErrorCode } from './protocol.ts';
 import type { SendQueue } from './send-queue.ts';
 
 /**
- * The owner of a stream. The bytes that it receives are views, which stay valid while they are
- * referenced.
+ * The local handler of a stream. The bytes that it receives are views, which stay valid while they
+ * are referenced.
  */
 export interface StreamReceiver {
   /**

@@ -3,9 +3,9 @@
  * error, including errors from Node's parser; limits on headers, time and connections; a request id
  * on every response; no body parsing, no middleware, no log line per request.
  *
- * Bodies of the methods in `rawBodyMethods` are left to the handler (`request.raw`), because
- * Fastify answers a Content-Type that it cannot parse with 415 before any handler runs, and a store
- * keeps whatever content type the client sends. Other bodies arrive as one Buffer.
+ * Bodies of the methods in `rawBodyMethods` are left to the handler (`request.raw`). The store must
+ * accept any Content-Type, but Fastify would answer one that it cannot parse with 415, before any
+ * handler runs. Other bodies arrive as one Buffer.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
@@ -195,8 +195,9 @@ export class HttpApp {
 
   /**
    * Stops accepting connections, gives requests in flight up to `graceMs` to finish, then runs the
-   * modules' shutdown hooks. Idle connections are closed immediately. `drained` must resolve when
-   * the connections served through the function from `createAcceptor` have closed.
+   * modules' shutdown hooks. Idle connections are closed immediately. A caller that uses
+   * `createAcceptor` passes `drained`, which must resolve when the accepted connections have
+   * closed.
    */
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
     // Repeat the sweep, because Node closes only the connections that are idle when it stops
