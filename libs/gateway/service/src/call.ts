@@ -180,9 +180,11 @@ export class Calls {
   }
 
   /**
-   * Identifies the caller. `authenticator.verify` does the slow checks, and returns undefined if
-   * none are needed. `authenticator.admit` then returns the result. Protocols also use this method
-   * before any call, for a connection or for the header of a request.
+   * Identifies the caller. Protocols also use this method outside of a call, for a connection or
+   * for the header of a request.
+   *
+   * `authenticator.verify` returns a promise only if slow checks are needed. In either case, the
+   * result comes from `authenticator.admit`.
    */
   authenticate(credentials: Credentials): Caller | Failure | Promise<Caller | Failure> {
     const { authenticator } = this.#parts;
@@ -279,8 +281,8 @@ export class Calls {
       callFailure = this.failureOf(error, call.requestId, name);
       return codec.fail(call, callFailure);
     } finally {
-      // `call.memory` belongs to a larger answer of which this call is a part, and is released by
-      // the owner of that answer.
+      // If `call.memory` is set, this call is part of a larger answer, and the owner of that answer
+      // releases the memory.
       if (memory !== call.memory) releaseWhenSent(memory, call);
       monitor.record(callFailure?.code ?? 'OK', call.arrivedMs, call, trace);
       callAudit?.end(callFailure);

@@ -106,8 +106,8 @@ export class GuardedClient implements KvClient {
   readonly #access: Access;
   readonly #limits: Limits;
   /**
-   * The last step of authorized writes, which sends them to the cluster. This gate may check them
-   * further, for example against schemas.
+   * The gate sends authorized writes to the cluster. It may check them further first, for example
+   * against schemas.
    */
   readonly #gate: WriteGate;
   /** Samples the keys that are read and written, for `sampledKeys`. */
@@ -176,8 +176,8 @@ export class GuardedClient implements KvClient {
   }
 
   /**
-   * Checks the idempotency key of a guest's request. Called before the idempotency keys of the
-   * request's writes are derived from that key.
+   * Checks the idempotency key of a guest's request. Called before the keys for the individual
+   * writes are derived from it.
    */
   refusalOfIdempotencyKey(key = ''): Failure | undefined {
     return this.#authorizedUser?.isGuest === true ? refusalOfGuestKey(key) : undefined;
@@ -342,10 +342,13 @@ export class GuardedClient implements KvClient {
 
   /**
    * Opens a watch, and authorizes it again whenever the rules change. `#limits.watch` takes one of
-   * the user's watch slots, or refuses. A refused watch is opened too and ended at once, because
-   * failures are reported through `sink.end`. A watch ends in one of three ways, each of which runs
-   * `cleanUp`: the caller closes it (`close`), this class refuses it (`endWithRefusal`), or the
-   * cluster client ends it.
+   * the user's watch slots, or refuses. Failures are reported through `sink.end`, so even a refused
+   * watch is opened, and then ended at once.
+   *
+   * A watch ends in one of three ways, each of which runs `cleanUp`:
+   *   - The caller closes it (`close`).
+   *   - This class refuses it (`endWithRefusal`).
+   *   - The cluster client ends it.
    */
   #openWatch(request: WatchRequest, sink: WatchSink): Watch {
     let hasEnded = false;

@@ -1,10 +1,11 @@
 /**
- * Guests: requests without credentials, where the configuration gives them roles.
+ * Guests are requests without credentials. They are admitted if the configuration gives them roles.
  *
- * All guests have one principal, and the store cannot tell them apart. So they get nothing that
- * belongs to a principal: no leases (`own-leases.ts`), and no idempotency keys that another guest
- * could collide with. Uploads are safe, because an upload's id is known only to the request that
- * started it.
+ * All guests share one principal, so the store cannot tell them apart. That affects everything that
+ * belongs to a principal:
+ *   - Guests get no leases (`own-leases.ts`).
+ *   - Their idempotency keys must be long, and are hashed with the command to avoid collisions.
+ *   - Uploads are safe, because an upload's id is known only to the request that started it.
  */
 import { hash } from 'node:crypto';
 import type { Config } from '@kvstore/config';
@@ -30,8 +31,8 @@ const IDEMPOTENCY_KEY_LENGTH_MIN = 20;
 
 /**
  * Returns the user that stands for all guests, or undefined if the configuration admits none. The
- * user's `roles` would apply in all namespaces, so the guest roles go into `bindings`, which
- * restricts them to the configured namespaces. Throws `StartError`.
+ * guest roles go into `bindings`, which restricts them to the configured namespaces. In `roles`,
+ * they would apply everywhere. Throws `StartError`.
  */
 export function readGuest(config: GuestConfig): MappedUser | undefined {
   const { guestRoles: roles, guestNamespaces: namespaces, guestWatches: watches } = config;

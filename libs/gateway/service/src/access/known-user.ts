@@ -31,8 +31,8 @@ export interface KnownUser extends UserLimits {
   readonly namespaces: readonly string[] | undefined;
   readonly isGuest: boolean;
   /**
-   * The user's values for the claims that its roles refer to, without unusable values, such as
-   * those that contain a separator (see `RoleTable`). Undefined if the roles refer to no claim.
+   * The user's values for the claims that its roles refer to. Unusable values, such as those that
+   * contain a separator, are left out (see `RoleTable`). Undefined if the roles refer to no claim.
    */
   readonly claimValues: Readonly<Record<string, readonly string[]>> | undefined;
   /**

@@ -38,8 +38,8 @@ export async function refusalOfLeaseChange(
   const mayWrite = (keys: KeyRange | 'some'): boolean => allows(user, { ...write, keys });
   const isAdministrator = allows(user, { service: 'cluster', verb: 'access' });
   const isKeepAlive = kind === 'lease-keep-alive';
-  // A user who may write the whole namespace may keep any of its leases alive, and may also revoke
-  // them if the user is an administrator. The lease then need not be read.
+  // A user who may write the whole namespace may keep any of its leases alive. An administrator
+  // with that permission may also revoke them. Neither case needs to read the lease.
   if (mayWrite(ALL_KEYS) && (isKeepAlive || isAdministrator)) return undefined;
   // Read the lease with one page of its keys at a time, until the request is decided or every key
   // has been checked.

@@ -148,7 +148,7 @@ function needsOfNested(namespace: string, root: Branch): readonly Need[] {
   return needs;
 }
 
-/** Reading a single key does not need `listNeed`, just as in a get. */
+/** A single key that needs `read` does not also need `list`, just as in a get. */
 function needsOfSpan(namespace: string, { key, end }: Span, verbs: readonly KeyVerb[]): Need[] {
   if (end === undefined) {
     const needed = verbs.includes('read') ? verbs.filter((verb) => verb !== 'list') : verbs;
@@ -209,8 +209,8 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
       // The prefix is a leading part of [kind, namespace, name].
       return needsOfDefinitions(query.prefix[0], kinds);
     case 'active':
-      // This query is about active-active namespaces. With `after`, it also returns their writes,
-      // and so needs the permissions of a watch.
+      // This query is about active-active namespaces. With `after`, it also returns the writes made
+      // in them, and so needs the permissions of a watch.
       return query.after === undefined
         ? [CLUSTER_READ]
         : needsOfChanges(query.namespace, { from: new Uint8Array(0), to: undefined });
@@ -242,9 +242,9 @@ function needsOfRange({
 }
 
 /**
- * The permissions to see the answer of an index query, even if that answer is a refusal. The caller
- * needs access to every key that has both the index's prefix and the query's prefix. `spec` is
- * undefined if the index does not exist.
+ * Returns the permissions needed to see the answer of an index query, even if that answer is a
+ * refusal. The caller needs access to every key that has both the index's prefix and the query's
+ * prefix. `spec` is undefined if the index does not exist.
  */
 export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly Need[] {
   if (spec === undefined) return NO_PERMISSIONS;

@@ -76,9 +76,9 @@ export class OwnLeases {
     const answer = await this.#client.query(query, LINEARIZABLE, timeoutMs);
     if (isFailure(answer)) return answer;
     const { lease: found } = answer.result;
-    // A write that names a missing lease is passed on, unless it revokes or renews that lease. The
-    // write may be the retry of a put that succeeded before the lease ended. The store recognizes
-    // such a retry by its idempotency key, and repeats the answer.
+    // If the lease does not exist, refuse only a revoke or a renewal. Any other write is passed on,
+    // because it may be the retry of a put that succeeded before the lease ended. The store
+    // recognizes such a retry by its idempotency key, and repeats the answer.
     const passes = found === undefined ? !isLeaseChange(request) : found.owner === username;
     return passes ? undefined : leaseNotFound(answer.revision);
   }

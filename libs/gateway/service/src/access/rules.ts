@@ -21,9 +21,10 @@ import type { KeyNeed, Need } from './need.ts';
 import { parsePermission, type Permission, type Service, type Verb } from './permission.ts';
 
 /**
- * The fields of an authenticated caller that the rules need. `mapped` is the user, with roles, that
- * the configuration derives for the caller, as through group mappings. It is undefined for a stored
- * user. `claims` are the attributes of the caller's identity, to which permissions can refer.
+ * The fields of an authenticated caller that the rules need:
+ *   - `mapped`: the user and roles that the configuration gives the caller, for example through
+ *     group mappings. Undefined for a stored user.
+ *   - `claims`: the attributes of the caller's identity, to which permissions can refer.
  */
 interface Login {
   readonly principal: string;
@@ -66,8 +67,8 @@ export class Rules {
   }
 
   /**
-   * Whether requests need credentials, which a store without users does not require. An unreadable
-   * document counts as having users, so that it cannot open the store to everyone.
+   * Whether the store has users. Only then do requests need credentials. An unreadable document
+   * counts as having users, so that it cannot open the store to everyone.
    */
   get hasUsers(): boolean {
     return this.isUnreadable || this.#users.size > 0;
@@ -87,8 +88,8 @@ export class Rules {
   }
 
   /**
-   * Whether a stored user takes precedence over this user, whose roles come from group mappings.
-   * `sourceName` is the user's name in the LDAP directory or the JWT.
+   * Whether a stored user takes precedence over the given group-mapped user. `sourceName` is the
+   * mapped user's name in the LDAP directory or the JWT.
    */
   overrides({ sourceName, username }: MappedUser): boolean {
     return this.hasNameLike(sourceName) || this.hasNameLike(username);

@@ -114,9 +114,8 @@ function otherStoreRunning({ consensus }: NodeStatus): Advice | undefined {
 
 /**
  * Finds nodes that could bootstrap a second store. `foundsWith` lists the founders in a node's
- * options: the nodes that create a new store whenever they all start without data. If the cluster
- * has members besides the founders, the original store survives on those members, so two stores
- * then exist.
+ * options: the nodes that create a new store whenever they all start without data. If that happens
+ * while the original store survives on other members, there are two stores.
  */
 function riskOfSecondStore({ nodes }: Observed): readonly Advice[] {
   return nodes.flatMap(({ node, consensus }) => {
@@ -209,8 +208,10 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
 }
 
 /**
- * Advises the first of three ways to enlarge the cache that applies: set `tuning: auto` (which
- * needs no additional memory), double the memory limit, or double `block_cache_size`.
+ * Advises how to enlarge the cache. In order of preference:
+ *   1. Set `tuning: auto`, which needs no additional memory.
+ *   2. Double the memory limit.
+ *   3. Double `block_cache_size`.
  *
  * `cacheSizedBy` says where the cache's size comes from: an option, the memory limit, or the
  * default. `poolBytes` is the memory that memtables and the cache share under `tuning: auto`, and 0
@@ -268,10 +269,9 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
     if (bytes < HISTORY_LARGE.ofDisk * disk.limit) continue;
     const keptRevisions = revision - history.oldest;
     const wanted = Math.ceil(keptRevisions / 4);
-    // Skip the advice in two cases, in which a lower retention would free nothing. First, history
-    // far beyond the configured retention (`history.revisions`) is presumably kept for a sink.
-    // Second, the last two minutes are always kept. They hold about `2 * writes` revisions, because
-    // `writes` is per minute.
+    // Skip the advice if a lower retention would free nothing:
+    //   - History far beyond the configured retention is presumably kept for a sink.
+    //   - The last two minutes are always kept: about `2 * writes` revisions.
     const isHeldBySink = history.revisions !== 0 && keptRevisions > 1.5 * history.revisions;
     const isWithinTwoMinutes = wanted <= 2 * writes;
     if (isHeldBySink || isWithinTwoMinutes) continue;

@@ -141,8 +141,8 @@ export class AnswerBudget {
     const heldBytes = this.#heldBytes + (account.isCounted ? bytes : answerBytesAfter);
     if (!this.#fitsNodeBudget(heldBytes)) return false;
     if (!this.#fitsSharedThird(account, heldBytes) && !this.#claimPriority(account)) return false;
-    // Check again, because another thread may have had priority during the first check. That thread
-    // may have taken more memory after the check, and then released the priority.
+    // Check the node's budget again. Another thread may have had priority during the first check,
+    // and taken more memory before it gave up the priority.
     if (this.#priorityAccount === account && !this.#fitsNodeBudget(heldBytes)) return false;
     this.#setCountedBytes(account, answerBytesAfter);
     return true;
@@ -268,9 +268,9 @@ export class AnswerBudget {
     }
     this.#grantToWaiters();
     this.#ledger?.setWaiting(this.#waiters.size);
-    // Threads queue for priority in the ledger. If an answer here still waits for another thread to
-    // release the priority, `#grantToWaiters` above has scheduled a sweep (see `#claimPriority`). So if no
-    // sweep is scheduled, this thread can leave the queue.
+    // Leave the threads' queue for priority, unless an answer here still waits for it. A scheduled
+    // sweep is the sign of such an answer: `#grantToWaiters` has just called `#claimPriority`,
+    // which schedules a sweep if this thread must wait its turn.
     if (!this.#isSweepScheduled) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }

@@ -65,9 +65,8 @@ export class AnswerMemory {
 
   /**
    * Continues `read` after a result of `bytes` was dropped: waits for that much memory, then
-   * repeats the read. The new result may have another size. If it is smaller, the surplus is
-   * released. If it is larger and the difference is not available at once, it is dropped too, and
-   * the method starts over with the new size.
+   * repeats the read. The new result may have another size. Any surplus memory is released. If the
+   * result has grown and no longer fits, the method drops it and starts over with the new size.
    */
   async readAgain<Result extends object>(
     bytes: number,
@@ -105,8 +104,8 @@ export class AnswerMemory {
 
   /**
    * Declares that the answer has stopped growing. Once the shared part of the budget is used up,
-   * only one answer at a time may keep growing. If this answer is the one that may grow, the call
-   * passes that priority to another answer.
+   * only one answer at a time may keep growing. If this answer had that turn, another answer now
+   * gets it.
    */
   finishGrowing(): void {
     this.budget.yieldPriority(this.#account);

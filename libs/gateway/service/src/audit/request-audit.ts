@@ -186,9 +186,9 @@ class AuditedRequest {
   }
 
   /**
-   * Keeps `client`, so that its principal is read only when the entry is built. The principal may
-   * change during the request: a caller is anonymous while the cached access rules have no users,
-   * and is authenticated if newer rules turn out to have users.
+   * Keeps `client` instead of its principal, which may change before the entry is built. A caller
+   * starts as anonymous if the cached access rules have no users, and is then authenticated if
+   * newer rules do have users.
    */
   setInput(input: object, client: { readonly principal: string }): void {
     this.#input = input;
@@ -212,8 +212,8 @@ class AuditedRequest {
 
   /**
    * Records the request: as a refusal if access was refused, and otherwise under the operation's
-   * event, if it has one. `isChange` is passed to `record` to mark the entry as important, which
-   * lets it use the reserve space of a full queue.
+   * event, if it has one. The entry of an administrative change (`isChange`) may use the reserve
+   * space of the log's queue when that queue is full.
    */
   end(error: Failure | undefined): void {
     // A batch can succeed although some of its keys were denied. It then counts as an authorization
@@ -258,7 +258,7 @@ class AuditedRequest {
       changes: (revision) => output.changes(revision),
       progress: (revision) => output.progress(revision),
       end: (error, delivered) => {
-        // Only `open` sets the output, so a watch without one has failed to open.
+        // Only `open` sets `#output`. If it is unset, the watch has failed to open.
         if (this.#output === undefined) this.end(error);
         else this.interrupted(error);
         output.end(error, delivered);

@@ -11,8 +11,8 @@ import type { Logins } from '../access/logins.ts';
 import type { LdapSessionStore } from './verifiers.ts';
 
 /**
- * The `Authorization` of a request, however its protocol carries it, or a string that represents
- * the client certificate of its connection (`certificateOf`).
+ * Either the `Authorization` value of a request, in any protocol, or a string that stands for the
+ * connection's client certificate (`certificateOf`).
  */
 export type Credentials = string | undefined;
 

@@ -63,9 +63,9 @@ export function ldapLoginOf(session: LdapSession): string {
  * Appends the client's address to Basic credentials, so that a cached login is valid for that
  * address only.
  *
- * A cached login is accepted even from a client that has exceeded the limit on wrong passwords.
- * Without the address, such a client could keep guessing, because a correct guess would match the
- * real user's cached login and succeed.
+ * A cached login is accepted even from a client that has exceeded the limit on wrong passwords. If
+ * logins were cached without the address, such a client could keep guessing: a correct guess would
+ * match the real user's cached login, and succeed.
  */
 export function withSenderAddress(address: string | undefined, authorization: string): string {
   return BASIC.test(authorization)

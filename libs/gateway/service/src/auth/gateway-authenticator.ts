@@ -88,9 +88,9 @@ export class GatewayAuthenticator implements Authenticator {
     if (hasUsers || this.#assignsRoles) return this.#identities.admit(credentials);
     // From here on, `tokenResult` is a failure, or undefined if there is no token file.
     if (credentials === undefined) return tokenResult ?? ANONYMOUS;
-    // Case 4: the credentials are not a valid token, and this gateway knows of no users. They may
-    // still belong to a user that the gateway has not loaded yet. If an outage has kept the gateway
-    // from looking for such a user, report the outage. Otherwise report the invalid token.
+    // Case 4: the credentials are not a valid token. They might still belong to a user that an
+    // outage has kept this gateway from loading. So report an outage in preference to the invalid
+    // token.
     if (tokenResult !== undefined) return this.#outageDuringLogin(credentials) ?? tokenResult;
     // Case 5: the store appears to be open, so the caller is anonymous. The caller carries this
     // callback, which checks its credentials later if users turn out to exist.

@@ -1,8 +1,10 @@
 /**
  * Resolves the credentials of a request to a user. The user is either a `StoredUser` of the access
- * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups. The code tells them apart
- * by `sourceName`, the name in the directory or JWT, which only a `MappedUser` has. A check may be
- * slow, so its result is cached: for a password until it changes, for a JWT until it expires.
+ * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups. Only a `MappedUser` has a
+ * `sourceName` (its name in the directory or JWT), which is how the code tells the two apart.
+ *
+ * Checking credentials may be slow, so its result is cached: for a password until it changes, for a
+ * JWT until it expires.
  *
  * Invariants
  *   1. Before credentials are refused, the access rules are read again, because this gateway's copy
@@ -261,7 +263,8 @@ export class Identities {
   ): void {
     const nowMs = Date.now();
     const previousEntry = this.#logins.get(credentials);
-    // An unchanged user keeps its object, because open watches learn of a revocation through it.
+    // Keep the existing `CachedCaller` if the user is unchanged, because open watches learn of a
+    // revocation through that object.
     const isSame = previousEntry?.answer.fingerprint === newCaller.fingerprint;
     const answer = isSame ? previousEntry.answer : newCaller;
     // Only the groups can differ here: `#onRulesChanged` has already revoked logins whose password
@@ -442,8 +445,8 @@ export class Identities {
   }
 
   /**
-   * Refreshes the rules before treating a name as unknown: the password of a user of the store must
-   * not be sent to the directory.
+   * Refreshes the rules before treating a name as unknown: a stored user's password must not be
+   * sent to the directory.
    */
   async #hasNoStoredUser(username: string): Promise<boolean> {
     if (!this.#access.rules.hasNameLike(username)) await this.#access.refreshFromReplica();

@@ -49,8 +49,8 @@ const NAMESPACE = 'ldap-sessions';
 const MINUTE_MS = 60_000;
 const CONFIRMATION_TTL_MS = 3 * MINUTE_MS;
 /**
- * A session ends after this time without a use. A token lives for an hour after its last use, and
- * the extra minutes allow for uses being noticed only once a minute.
+ * A session ends if it is unused for this long. A token lives for an hour after its last use. The
+ * two extra minutes are a margin, because uses are noticed only once a minute.
  */
 const IDLE_MS = 62 * MINUTE_MS;
 /** Less than a minute, so that a failed confirmation is retried within the same minute. */

@@ -1,7 +1,7 @@
 /**
  * The protocol-independent key-value API. It validates a request, asks the cluster, and converts
  * every outcome to a result or a `Failure`. REST, gRPC and GraphQL only decode and encode, so they
- * cannot behave differently. It knows no header, status code or framework.
+ * cannot behave differently. This file knows no header, status code or framework.
  *
  * Invalid input never throws here. A rejected promise means a bug in the `KvClient`.
  */

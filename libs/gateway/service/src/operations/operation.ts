@@ -1,7 +1,8 @@
 /**
- * A public operation: it takes the request of its method, asks the cluster, and returns the reply.
- * All protocols call the same operations, so operations know nothing about headers or status codes.
- * A protocol's `Codec` decodes before the operation and encodes after it.
+ * The types shared by the operations of the public API. An operation takes a request, asks the
+ * cluster, and returns the reply. All protocols call the same operations, so operations know
+ * nothing about headers or status codes. A protocol's `Codec` decodes before the operation and
+ * encodes after it.
  */
 import type { OperationName, ReplyOf, RequestOf, ValueForm } from '@kvstore/api';
 import type {

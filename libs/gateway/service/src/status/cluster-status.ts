@@ -153,7 +153,6 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
     consensus?.spaceError !== undefined,
     progress?.isStuck,
   );
-  // The second argument says whether the log is out of space, which does not apply to a storage.
   const storageFault = faultOf(
     storage?.diskFault,
     /* isLogDiskFull */ false,

@@ -6,9 +6,8 @@
  * check this before authentication, because another store has different users.
  *
  * Related stores are those in other regions that exchange keys with this one. The gateway reports
- * their ids, but does not accept them in place of its own. A client that is willing to use a
- * related store must list that store's id itself. So the client knows the id of each region that it
- * uses.
+ * their ids, but does not accept them in place of its own. A client must therefore know and list
+ * the id of every region that it is willing to use.
  */
 import type { FeedSource } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException } from '@kvstore/contract';

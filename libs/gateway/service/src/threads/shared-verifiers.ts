@@ -85,9 +85,9 @@ export async function shareVerifiers(
 function withLoginHistory(verifiers: Verifiers): Verifiers {
   const { ldap, ldapGroups } = verifiers;
   const history = new LoginHistory();
-  // Wraps an LDAP verifier, whose argument `wasAccepted` says that a password accepted earlier is
-  // being checked again. The calling thread knows only its own logins, so the history adds those of
-  // the others.
+  // Wraps an LDAP verifier. Its argument `wasAccepted` is true if this password was accepted
+  // before. The calling thread knows only its own logins, so the wrapper also sets the argument if
+  // the password was accepted on another thread.
   const withLdapHistory =
     <Answer extends boolean | object>(
       ask: (username: string, password: string, wasAccepted: boolean) => Promise<Answer>,

@@ -46,8 +46,8 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
   // takes `UPLOADED_BYTES`.
   //
   // When the state machine applies the transaction, it joins the chunks of each such value back
-  // into an ordinary inline value. To bound that work, their total size, `joinedBytes`, has a limit
-  // of its own.
+  // into an ordinary inline value. To bound that work, `JOINED_BYTES_MAX` limits the total size of
+  // these values.
   let joinedBytes = 0;
   for (const put of puts.slice(chosen.length, UPLOADS_MAX)) {
     if (excessBytes <= 0 || put.value.length <= UPLOADED_BYTES) break;
@@ -130,7 +130,10 @@ function putsOf(request: TransactionRequest): readonly Put[] {
   return [...request.success, ...request.failure].filter((each) => each.kind === 'put');
 }
 
-/** The transaction with placeholders for these uploads, to validate and measure it in advance. */
+/**
+ * Returns a draft of the transaction, with placeholders for the uploads of `puts`. The draft is
+ * validated and measured before anything is uploaded.
+ */
 function draftOf(request: TransactionRequest, puts: readonly Put[]): TransactionRequest {
   const uploads = puts.map(
     (put, upload) =>

@@ -68,9 +68,8 @@ export class Slots {
   }
 
   /**
-   * How many chunks may be in flight now: the smaller of the two widths. The share's width is first
-   * raised to at least 1, and far enough that uploads keep their minimum speed (the invariant
-   * above).
+   * How many chunks may be in flight now: the smaller of the two widths. `#shareWidth` counts as at
+   * least 1 and at least `neededSlots`, so that uploads keep their minimum speed.
    */
   get #slotLimit(): number {
     // The concurrency needed to send all waiting chunks within `CHUNK_INTERVAL_MS_MAX`.
@@ -101,9 +100,9 @@ export class Slots {
       return;
     }
     const pauseMs = Math.min(tookMs / shareWidth - tookMs, pauseMsMax);
-    // The pause should end just after a small write, so its length may differ a little from
-    // `pauseMs`. During the last `windowMs` before `latestEndMs`, the first small write that is
-    // answered ends the pause. Without such a write, the pause ends at `latestEndMs`.
+    // The pause should end just after a small write. So the pause ends in a window around
+    // `pauseMs`: with the first small write that is answered in the window, or else when the window
+    // closes at `latestEndMs`.
     const windowMs = Math.min(pauseMs, ALIGNMENT_MS_MAX);
     const latestEndMs = Math.min(pauseMs + windowMs / 2, pauseMsMax);
     const endPause = (): void => {
@@ -112,8 +111,7 @@ export class Slots {
       // Wait for the end of the event-loop turn, so that the small writes are answered first.
       this.#timers.endOfTurn(() => this.#release());
     };
-    // The first timer opens the window in which a small write ends the pause. The second ends the
-    // pause in any case.
+    // The first timer opens the window, and the second closes it.
     const timers = [
       this.#timers.after(latestEndMs - windowMs, () => (share.onWrite = endPause)),
       this.#timers.after(latestEndMs, endPause),
@@ -148,13 +146,13 @@ export class Slots {
 const BASE_LATENCY_DRIFT = 1.02;
 /** Weight of a chunk in the mean. */
 const SMOOTHING = 1 / 16;
-/** The width shrinks when more than this many chunks in flight are estimated to be queueing. */
+/** `#latencyWidth` shrinks when more than this many chunks in flight are estimated to be queueing. */
 const QUEUED_MAX = 0.6;
 const WIDTH_STEP = 0.25;
 /** The longest window in which the end of a pause waits for a small write. */
 const ALIGNMENT_MS_MAX = 25;
 /**
- * An upload may send a chunk at least this often. 64 chunks, as many as a value can have, are then
- * sent within five minutes, if the store is fast enough.
+ * An upload may send a chunk at least this often. The largest value (64 chunks) is then sent within
+ * five minutes, if the store is fast enough.
  */
 const CHUNK_INTERVAL_MS_MAX = 3_500;

@@ -30,7 +30,7 @@ import type { Slots } from './slots.ts';
 
 export type PutAttributes = Omit<PutRequest, 'value'>;
 
-/** A chunk is sent again after these failures. That is safe even if it was stored. */
+/** A chunk is sent again after these failures. That is safe even if the chunk was already stored. */
 const TRANSIENT_CODES: ReadonlySet<Failure['code']> = new Set([
   'COMMIT_UNKNOWN',
   'DEADLINE_EXCEEDED',
@@ -121,8 +121,9 @@ export async function stage(
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,
 ): Promise<Staged | Failure> {
-  // `isFollowUp` exempts a command from rate limits, so that an upload is not stopped halfway. Only
-  // `upload-begin` can be limited: it is sent with the caller's own `isFollowUp`.
+  // `isFollowUp` exempts a command from rate limits, so that an upload is not stopped halfway.
+  // `upload-begin` overrides this field with the caller's value, so it is the only command that can
+  // be limited.
   const commonFields = { namespace, principal, idempotencyKey: undefined, isFollowUp: true };
   // `bytes` is 0 if the size is not known in advance.
   const beginCommand = {

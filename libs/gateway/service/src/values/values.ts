@@ -2,8 +2,8 @@
  * Reads and writes values of any size. Up to 320 KiB, a value is one command and one record. A
  * larger one is written and read in chunks, so a gateway does not have to hold it all in memory.
  *
- * At most four chunks are in flight to the store (fewer while there are small writes), and four
- * from it. Further chunks wait. At most 128 uploads and 256 reads of large values run at once.
+ * At most four chunks are read at a time, and at most four are written (fewer while there are small
+ * writes). Further chunks wait. At most 128 uploads and 256 reads of large values run at once.
  * Further requests are refused. A reader reserves its memory in the `AnswerBudget`.
  */
 import { followUp, type KvClient, type KvEntry, levelRequirement } from '@kvstore/cluster-client';
@@ -99,7 +99,8 @@ export class Values {
       if (error instanceof FailureException) return error.failure;
       throw error;
     } finally {
-      // An upload that is refused at its start reads no further, and would leave the source open.
+      // Close the source. An upload that is refused at its start never reads the source, and would
+      // leave it open.
       await rest.return?.();
     }
   }

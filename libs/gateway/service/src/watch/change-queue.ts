@@ -65,7 +65,7 @@ export class ChangeQueue {
   readonly client: KvClient;
   /**
    * The watched range. Watches of the same range share their reservations. A live query (a watch of
-   * an index) replaces this range once its index has been looked up, before its first revision.
+   * an index) looks up its index and replaces this range before the first revision arrives.
    */
   range: WatchRange;
   isClosed = false;
@@ -84,8 +84,8 @@ export class ChangeQueue {
   /** The reservations of the message that is being built. Undefined if none is being built. */
   #buildingHolds: Hold[] | undefined;
   /**
-   * The reservations for the last message written. This field also serves as a flag: it is set, if
-   * only to an empty list, for as long as the output is full.
+   * The reservations for the last message written. Defined (possibly empty) only while the output
+   * is full, so this field also serves as the "output is full" flag.
    */
   #unsentHolds: readonly (Hold | undefined)[] | undefined;
   #isWatchPaused = false;
@@ -137,8 +137,8 @@ export class ChangeQueue {
   /** Called when the output has room again. */
   resume(): void {
     this.#handOverUnsentHolds();
-    // An output without a format has its own queue, and room there does not mean that the client
-    // has read anything.
+    // Room means that the client has read something only if the output has a format. Any other
+    // output may merely have room in its own queue.
     if (this.#output.format !== undefined) this.#memory.backlogs.onDrained(this.#output.connection);
     this.#sendNext();
   }
@@ -249,8 +249,8 @@ export class ChangeQueue {
     const bytesMax = Math.min(messageBytesMax, format.bytesMax ?? Infinity);
     const reservedBytes = Math.min(this.#worstCaseBytes(watched, format), bytesMax);
     const key = this.#sharingKeyOf(watched);
-    // The second argument is the message's sharing key. That key is undefined, so that the message
-    // is not shared, for a snapshot page or a format without a name.
+    // The second argument is the message's sharing key. A snapshot page or a format without a name
+    // makes that key undefined, and the message is then not shared.
     const hold = this.#memory.holdMessage(
       reservedBytes,
       key && format.name && `${format.name} ${withPrevious} ${key}`,

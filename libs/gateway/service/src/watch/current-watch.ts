@@ -194,8 +194,8 @@ export class CurrentWatch implements Watch {
   /** Passes the changes of one revision, or one page of a snapshot, to the sink. */
   #deliver(revision: WatchedRevision): Delivered {
     const outcome = this.#sink.deliver(revision);
-    // The two outcomes besides `true` pause delivery: `false` means accepted by a sink that is now
-    // full, and `'declined'` means not accepted.
+    // `false` means that the sink has accepted the changes and is now full. `'declined'` means that
+    // it has not accepted them. Both pause delivery.
     if (outcome !== true) this.#startStallTimer();
     return outcome;
   }
@@ -205,7 +205,7 @@ export class CurrentWatch implements Watch {
   }
 
   /**
-   * Waits for `resume` if the sink is full, which a running stall timer indicates. Never resolves
+   * Waits for `resume` if the sink is full, that is, if the stall timer is running. Never resolves
    * for a snapshot that is abandoned while it waits.
    */
   async #waitForRoom(): Promise<void> {

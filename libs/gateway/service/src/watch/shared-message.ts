@@ -79,9 +79,9 @@ export class SharedMessage {
   async #readAllPrevious(): Promise<(KvEntry | undefined)[] | undefined> {
     const { format, bytesMax, readsMax } = this.#options;
     const { changes } = this.#watched;
-    // `roomForPrevious` is the space that the changes themselves leave for previous entries. Each previous
-    // entry takes its bare size (`bareSizesOf`) in any case. `roomForValues` is the part of the rest
-    // that the values may still take.
+    // `roomForPrevious` is the space that the changes themselves leave for previous entries. An
+    // entry needs some of that space even without its value (`bareSizesOf`). The values get a share
+    // of what remains.
     const roomForPrevious = bytesMax - format.bytesOf(this.#watched.renderCached(sizesOf));
     let roomForValues = (roomForPrevious - format.bytesOf(bareSizesOf(changes))) * VALUES_SHARE;
     if (roomForValues < 0) return undefined;

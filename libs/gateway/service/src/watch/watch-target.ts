@@ -14,8 +14,8 @@ const PROGRESS_MS_MAX = 3_600_000;
 
 export type WatchCall = StreamRequestOf<'Watch'> & {
   /**
-   * The id of the store that `from_revision` came from. A client sends it if it cannot check by
-   * itself that it resumes the watch on the same store.
+   * The id of the store that `from_revision` came from. A client sends this id if it cannot itself
+   * detect that the store was replaced.
    */
   readonly from_store?: string | undefined;
   /**

@@ -1,10 +1,10 @@
 /**
- * One watch of a client, in any protocol: opening, changes, progress, end. "Sink" here means the
- * receiver of a watch's events (`WatchSink`), not a stored sink. The protocol provides an output
- * that writes to its connection, and calls `resume` when the connection has room again.
+ * One watch of a client, in any protocol: opening, changes, progress, end. The protocol provides an
+ * output that writes to its connection, and calls `resume` when the connection has room again.
  *
- * This class is the sink of an underlying watch on the store (`#underlying`), which calls `open`,
- * `deliver` and `end`. The underlying watch may be replaced while the client stays connected.
+ * The changes come from an underlying watch on the store (`#underlying`), which calls this class's
+ * `open`, `deliver` and `end`. Those methods form a `WatchSink`, which is unrelated to stored
+ * sinks. The underlying watch may be replaced while the client stays connected.
  *
  * Invariants
  *   1. A client that reads gets a message at most `progressMs` after the last one.

@@ -174,7 +174,10 @@ class BatchSummary {
   /** The newest revision in any result. */
   revision = 0 as Revision;
   #hasAnySucceeded = false;
-  /** A failure of the cluster and not of an item. The same request may succeed later. */
+  /**
+   * The first outage: a failure of the cluster rather than of one item, so the same request may
+   * succeed later.
+   */
   #firstOutage: Failure | undefined;
 
   recordSuccess(revision: Revision): void {

@@ -178,11 +178,11 @@ function writeJsonDirectly(namespace: string, cursor: RangeItems): void {
 }
 
 /**
- * Whether the item can be written as JSON straight from its buffer. Other items are decoded first,
- * by `writeDecodedJson`. The answer depends on `form`:
- *   - `text` shows values as strings. The item qualifies if its record, which lies between the
- *     offsets `to` and `end`, is short.
- *   - `json` shows JSON values inline, which the direct path cannot do. The item qualifies only if
+ * Whether the entry can be written as JSON straight from its buffer. Other entries go through
+ * `writeDecodedJson`. The result depends on `form`:
+ *   - `text` shows values as strings. The entry qualifies if its record (from `cursor.to` to
+ *     `cursor.end`) is short.
+ *   - `json` shows JSON values inline, which the direct path cannot do. The entry qualifies only if
  *     it has no record, as in a keys-only listing.
  */
 function canWriteDirectly(cursor: RangeItems, form: ValueForm): boolean {
@@ -190,7 +190,7 @@ function canWriteDirectly(cursor: RangeItems, form: ValueForm): boolean {
 }
 
 /**
- * Decodes the item and appends it to the shared writer. Yields the writer's content whenever a
+ * Decodes the entry and appends it to the shared writer. Yields the writer's content whenever a
  * piece is full.
  */
 function writeDecodedJson(

@@ -100,8 +100,8 @@ async function pageOf(
     );
     parts.push(part);
     ({ at, resumeAt } = part);
-    // A part that reaches the entry limit fills the page, so its entries need not be measured.
-    // Otherwise they are, and `room.isFull` below tells whether they have reached the byte limit.
+    // Stop if the range has ended or the entry limit is reached. Otherwise count this part's
+    // entries against the page's limits.
     if (resumeAt === undefined || part.count >= limit) break;
     for (const items = new RangeItems(part.items); items.next();)
       room.countEntry(items.key, items.record);
@@ -138,8 +138,8 @@ export function cursorAfterKey(request: ListRequest, reply: ReplyOf<'List'>, key
 export function unpinListCursor(request: ListRequest): string {
   const { cursor, every } = request;
   const listingIdentity = listingIdentityOf(request);
-  // A cursor of split points is valid only for the same `every`, so `splitPoints` appends it to the
-  // identity. The identity here must match.
+  // A cursor of split points is valid only for the same `every`. So append `every` to the identity,
+  // as `splitPoints` does.
   return unpinCursor(cursor, every > 0 ? [...listingIdentity, every] : listingIdentity);
 }
 

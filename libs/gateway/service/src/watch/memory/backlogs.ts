@@ -14,7 +14,7 @@ import type { Hold } from './memory-pool.ts';
 /** A connection may have this many unsent bytes without a `Hold`, which is a reservation of watch memory. */
 export const UNSENT_BYTES_FREE = 64 * 1024;
 /**
- * From this many unsent bytes on, a connection counts as backed up, and is tracked here. A
+ * A connection counts as backed up, and is tracked here, once it has this many unsent bytes. A
  * connection with fewer never pauses a watch.
  */
 const BACKED_UP_BYTES = 16 * 1024;

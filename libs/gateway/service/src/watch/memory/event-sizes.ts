@@ -5,7 +5,7 @@ import { Limits } from '@kvstore/contract';
 
 /**
  * Size totals for a set of events. An entry here is a key's value with its attributes, not a log
- * entry. If an event also carries the key's previous entry, that counts as a second event.
+ * entry. An event that also carries the key's previous entry counts as two events.
  */
 export class EventSizes {
   events = 0;
@@ -45,7 +45,7 @@ export class EventSizes {
 /** How a protocol encodes events. */
 export interface MessageFormat {
   /**
-   * Watches of the same range whose formats have the same name share their encoded messages.
+   * Watches of the same range share their encoded messages if their formats have the same name.
    * Undefined if this watch does not share messages.
    */
   readonly name: string | undefined;

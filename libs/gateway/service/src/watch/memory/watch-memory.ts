@@ -55,7 +55,7 @@ export class WatchMemory {
     this.largeMessages = new MemoryPool(budget, 4 * eighth);
     this.copies = new MemoryPool(budget, 2 * eighth);
     this.messageBytesMax = clamp(MESSAGE_BYTES_BOUNDS, 4 * eighth);
-    // Allow as many reads as there is room for their values in a sixteenth of the budget.
+    // The values that are read concurrently should fit in a sixteenth of the budget.
     this.readsMax = clamp(CONCURRENT_READS_BOUNDS, Math.floor(eighth / 2 / Limits.inlineBytesMax));
     this.snapshotReads = new Semaphore(this.readsMax);
     const pools = [this.revisions, this.messages, this.largeMessages, this.copies];
