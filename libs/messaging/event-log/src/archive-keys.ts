@@ -4,8 +4,9 @@
  * reports and deletes streams.
  *
  * Only the first message of a stream is checked. All its messages name the same master key, because
- * the archiver starts a new stream (an epoch) whenever that name changes. A master key may also be
- * replaced under the same name. But if any message then needs the old key, the first one does.
+ * the archiver starts a new stream (an epoch) whenever that name changes. If a master key is
+ * replaced under the same name, a stream may use both the old key and the new one. The first
+ * message then uses the old key, so the stream is still recognized as stale.
  */
 import type { FrameCodec } from '@kvstore/contract';
 import { KeyUnavailableError } from '@kvstore/encryption';
@@ -80,9 +81,9 @@ export class ArchiveKeys {
   }
 
   /**
-   * Deletes the stale streams: those that are not under the current master key. Resolves to
-   * undefined if all are gone, or else to the reason why one remains. If the caller passes
-   * `reasonToKeep`, nothing is deleted, and that reason is returned if a stale stream exists.
+   * Deletes the stale streams. Resolves to undefined if all are gone, or else to the reason why one
+   * remains. If the caller passes `reasonToKeep`, nothing is deleted, and that reason is returned
+   * if a stale stream exists.
    */
   async deleteStale(reasonToKeep?: string): Promise<string | undefined> {
     const { source, keyring } = this.#options;

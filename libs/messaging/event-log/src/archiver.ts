@@ -113,14 +113,12 @@ export class Archiver {
   readonly #epochBudget: EpochBudget;
   #phase: ArchiverPhase = ArchiverPhase.stopped;
   /**
-   * The state of this node's current term as leader.
-   *
-   * `asked` is the epoch that this leader has requested, and `begins` is that epoch's first log
-   * index. `tidied` is the epoch during which the streams of earlier epochs were last deleted, or
-   * 0.
-   *
-   * `stream.sequence` is the number of the stream's last message, or 0 if it is empty.
-   * `stream.next` is the first log index that the stream lacks.
+   * The state of this node's current term as leader:
+   *   - `asked`: the epoch that this leader has requested.
+   *   - `begins`: the first log index of that epoch.
+   *   - `tidied`: the last epoch in which the former streams were deleted, or 0.
+   *   - `stream.sequence`: the number of the stream's last message, or 0 if the stream is empty.
+   *   - `stream.next`: the first log index that the stream lacks.
    */
   #tenure: Tenure | undefined;
   #consecutiveFailures = 0;
@@ -220,8 +218,8 @@ export class Archiver {
     if (state.epoch === 0) return this.#beginFirstEpoch(tenure);
     const knownStream = currentStream(tenure, state);
     const isEndKnown = knownStream !== undefined && this.#nowMs() < knownStream.inspectAtMs;
-    // Inspect the stream instead of appending if its end is unknown or due for a check, or if the
-    // entry that it needs next has been compacted out of the log.
+    // Append only if the stream's end is known, no inspection is due, and the log still has the
+    // next entry that the stream needs.
     return isEndKnown && knownStream.next >= state.firstIndex
       ? this.#append(tenure, knownStream, state)
       : this.#inspectOrCreateStream(tenure, knownStream, state);
@@ -357,9 +355,9 @@ export class Archiver {
   }
 
   /**
-   * Handles a missing or damaged stream. At first this only returns a pause, after which the stream
-   * is inspected again. The next epoch begins once the loss has lasted for `confirmLossMs`, and the
-   * budget allows it (invariant 4).
+   * Handles a loss: a missing or damaged stream. At first this only returns a pause, after which
+   * the stream is inspected again. The next epoch begins once the loss has lasted for
+   * `confirmLossMs`, and the budget allows it (invariant 4).
    */
   #handleLoss(tenure: Tenure, state: ArchiveState, loss: Loss): number {
     this.#markAvailable(ArchiverPhase.lost);

@@ -6,8 +6,8 @@
  * need no check, because appends are conditional: the NATS server accepts a message only directly
  * after the one that it is meant to continue.
  *
- * Everything else counts as a loss. An unavailable server or encryption key is not a loss, because
- * it says nothing about the stream.
+ * An incomplete stream counts as a loss. An unavailable server or encryption key is not a loss,
+ * because it says nothing about the stream.
  */
 import type { FrameCodec, LogEntry } from '@kvstore/contract';
 import type { Keyring } from '@kvstore/encryption';
@@ -118,8 +118,7 @@ export function lossOf(
 
 /**
  * Whether our log has this entry, and so everything before it. Undefined if the entry is committed,
- * but not yet on our disk. Of the compacted entries, only the one directly before
- * `state.firstIndex` may be passed.
+ * but not yet on our disk. The entry's index must be at least `state.firstIndex - 1`.
  */
 async function isInLog(
   source: ArchiveSource,

@@ -37,7 +37,7 @@ export interface StreamMetadata {
   readonly messages: number;
   /** Size in the server's storage. */
   readonly bytes: number;
-  /** Whether messages on the epoch's subject are stored in this stream. */
+  /** Whether the stream is configured to store the epoch's subject. */
   readonly takesSubject: boolean;
 }
 
@@ -50,7 +50,7 @@ export interface StreamEnd {
   readonly next: LogIndex;
   /** Upper bound for the size of the whole stream. */
   readonly bytes: number;
-  /** The master key of the stream's messages. Absent if they are plain text, or there are none. */
+  /** The master key of the stream's messages. Absent if the stream is empty or not encrypted. */
   readonly masterKey?: string | undefined;
 }
 
@@ -94,11 +94,12 @@ export interface LogStreamsOptions {
 }
 
 /**
- * The header with the creation time of the stream that a message was meant for. A stream may be
- * deleted, recreated, and reach the same length as the old one. An append then passes JetStream's
- * check of the expected sequence, and lands in the wrong stream. The current leader's archiver
- * notices this at its next inspection, because it remembers the old creation time. A later leader's
- * archiver never saw the old stream, and needs this header to notice.
+ * The message header that identifies the intended stream by its creation time.
+ *
+ * A stream may be deleted, be recreated, and grow to the same length as before. An append meant for
+ * the old stream then passes JetStream's sequence check, and lands in the new one. The current
+ * leader's archiver notices this at its next inspection, because it remembers the old creation
+ * time. A later leader's archiver never saw the old stream, so it relies on this header.
  */
 const STREAM_CREATED_HEADER = 'Kv-Stream-Created';
 

@@ -99,8 +99,8 @@ export class StreamArchive implements EntryArchive {
     let message = await this.#locate(epoch, fromIndex, deadlineMs);
     while (message !== undefined) {
       this.#lastReadMessage = message;
-      // `from + found.length` is the index of the next entry needed. Skip the message's entries
-      // before it.
+      // `fromIndex + found.length` is the index of the next entry needed. Skip the message's
+      // entries before it.
       for (const entry of message.entries.slice(fromIndex + found.length - message.first)) {
         bytes += entry.body.length;
         if (found.length > 0 && bytes > maxBytes) return found;
@@ -112,8 +112,8 @@ export class StreamArchive implements EntryArchive {
   }
 
   /**
-   * Finds the message that holds `fromIndex`: in the stream of `epoch`, or in the previous epoch's
-   * stream if `fromIndex` lies before the first entry of `epoch`.
+   * Finds the message that holds `fromIndex`. Looks in the stream of `epoch`, or in the previous
+   * epoch's stream if `fromIndex` is too old for this one.
    */
   async #locate(
     epoch: number,
@@ -122,8 +122,8 @@ export class StreamArchive implements EntryArchive {
   ): Promise<Message | undefined> {
     if (!this.#isBeforeStreamStart(epoch, fromIndex)) {
       const message = await this.#locateInEpoch(epoch, fromIndex, deadlineMs);
-      // The search may have just set `#streamStart`, and so revealed that `fromIndex` lies before this
-      // stream. Only in that case is the previous epoch tried.
+      // Check again, because the search may have just set `#streamStart`. The previous epoch is
+      // tried only if `fromIndex` lies before this stream.
       if (message !== undefined || !this.#isBeforeStreamStart(epoch, fromIndex)) return message;
     }
     const continues = await this.#continuesPreviousEpoch(

@@ -65,9 +65,9 @@ export interface LinkIdentity {
   /** Whether a peer that cannot encrypt is refused: true once every member runs a version that can. */
   readonly refusesPlain: () => boolean;
   /**
-   * Returns true while this process belongs to no store yet. A wrong proof then gets no answer, as
-   * an exception to invariant 4: from `NO_PROOF`, the dialer would conclude that this process is a
-   * member of another store.
+   * Returns true while this process belongs to no store yet. A wrong proof then gets no answer (an
+   * exception to invariant 4), because `NO_PROOF` would make the dialer conclude that this process
+   * is a member of another store.
    */
   readonly hasNoStore?: () => boolean;
 }
@@ -83,7 +83,7 @@ const BINDING_BYTES = 32;
 const BINDING_LABEL = 'EXPORTER-kvstore-link';
 /** The nonce prefix with which a side offers encryption. */
 const ENCRYPTION_OFFER = Buffer.from('KVLINKTL', 'latin1');
-/** The nonce prefix of a side that also accepts a link tag. The rest of a nonce is random. */
+/** The nonce prefix of a side that also offers a link tag. The rest of a nonce is random. */
 const ENCRYPTION_AND_LINK_TAG_OFFER = Buffer.concat([
   ENCRYPTION_OFFER,
   Buffer.from('FRAMETAG', 'latin1'),

@@ -1,10 +1,10 @@
 /**
  * The receiving end of a link: accepts messages and acknowledges them with receipts. A receipt has
- * the number of bytes received since the previous one.
+ * the number of bytes received since the previous receipt.
  *
  * Invariants
- *   1. The first message after a pause is acknowledged at once, all others within `receiptMs` and
- *      in batches: under load a receipt for each would cost as much as the messages.
+ *   1. The first message after a pause is acknowledged at once. Later ones are acknowledged in
+ *      batches, within `receiptMs`, because a receipt costs as much as a message.
  *   2. A peer that does not read its receipts is disconnected before they fill the memory.
  */
 import type { Socket } from 'node:net';
@@ -42,10 +42,7 @@ export interface ReceivingOptions {
  * window does not fill up.
  */
 const UNACKED_BYTES_MAX = 1024 * 1024;
-/**
- * The link is closed if more bytes of receipts than this wait in the socket's write buffer
- * (invariant 2).
- */
+/** The link is closed if the receipts in the socket's write buffer exceed this size (invariant 2). */
 const UNREAD_BYTES_MAX = 64 * 1024;
 
 export class ReceivingLink {

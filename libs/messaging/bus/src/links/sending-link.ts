@@ -81,7 +81,7 @@ export class SendingLink {
     return !this.#isSuspect && this.#socket.writable;
   }
 
-  /** Returns false if the link is full. */
+  /** Returns false if the link is full or no longer writable. */
   send(message: LinkMessage): boolean {
     const bytes = messageBytes(message);
     const unackedBytes = this.#sentBytes - this.#ackedBytes;

@@ -59,8 +59,8 @@ const RECEIPT_DELAY_MS = 250;
 const REDIAL_MS = 250;
 /**
  * Maximum redial interval for a member that is down. A member that has lost its disk learns from
- * these dials that a cluster exists. The interval is short, so that it learns this before it starts
- * serving an empty store.
+ * these dials that a cluster exists. The interval is short, so that a dial arrives before that
+ * member starts serving an empty store.
  */
 const REDIAL_MS_MAX = { sameMachine: 100, otherMachine: 1_000 };
 
@@ -84,9 +84,9 @@ export class MeshBus implements Bus {
   constructor(options: MeshBusOptions) {
     this.#options = options;
     const { listener, lane, peers } = options;
-    // The argument `false` (`isSingle`) keeps a peer's previous link open when a new link arrives
-    // under the same name. The links may come from two processes, and `#onAnnouncement` decides
-    // which process keeps the name.
+    // With `isSingle` false, a peer's previous link stays open when a new link arrives under the
+    // same name. The links may come from two processes, and `#onAnnouncement` decides which process
+    // keeps the name.
     listener.serve(
       lane,
       (message, from, address) => this.#onMessage(message, from, address),

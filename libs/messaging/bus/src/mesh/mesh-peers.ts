@@ -2,7 +2,7 @@
  * The processes of a mesh and their link addresses. Both lanes (traffic classes) of a process share
  * one list.
  *
- * Invariant: a departed process, one that was removed from the cluster, is not dialled, even if
+ * Invariant: a process that has departed (was removed from the cluster) is not dialled, even if
  * others still report its address. The exception is a "visit": if the departed process connects to
  * us, we dial back, so that it can learn of its removal.
  */
@@ -80,7 +80,7 @@ export class MeshPeers {
     else if (!isSame(known, endpoint)) this.#alternativeEndpoints.set(name, endpoint);
   }
 
-  /** The address to dial next: alternates between the known and the reported one. */
+  /** The address to dial next. Takes turns between the known address and the alternative, if there is one. */
   nextEndpoint(name: string): LinkEndpoint | undefined {
     const reported = this.#alternativeEndpoints.get(name);
     if (reported === undefined) return this.#endpoints.get(name);

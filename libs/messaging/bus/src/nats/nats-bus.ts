@@ -75,10 +75,9 @@ export type BusEvent =
 
 export interface NatsBusOptions extends NatsConnectOptions {
   /**
-   * Whether this connection carries heartbeats even while the process is idle. A connection in use
-   * is checked for liveness more often than an idle one, and normally every send counts as
-   * activity. With this option sends do not count, or the heartbeats would keep the connection from
-   * ever looking idle.
+   * Set if this connection carries heartbeats even while the process is idle. Normally every send
+   * counts as activity, which makes liveness checks more frequent. With this option, sends do not
+   * count, so the connection can still become idle.
    */
   readonly hasBeats?: boolean;
   readonly onEvent?: (event: BusEvent) => void;
@@ -111,8 +110,8 @@ export class NatsBus implements Bus {
   /** The underlying connection, exposed for JetStream. Closed by `close`. */
   readonly connection: NatsConnection;
   /**
-   * Another bus of this process. When a send on this bus counts as activity (see `hasBeats`), it
-   * also counts for the companion, whose liveness checks then become more frequent too.
+   * Another bus of this process. A send that counts as activity of this bus (see `hasBeats`) also
+   * counts as activity of the companion.
    */
   companion: NatsBus | undefined;
   readonly #counters = {

@@ -174,7 +174,8 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
   let refusal: BusConnectError | undefined;
   for (;;) {
     const attempt = dialOnce(options);
-    // At least 1 ms, because on a busy machine the pause before may have ended after the deadline.
+    // At least 1 ms, because on a busy machine the pause between two dials may have ended after the
+    // deadline.
     const leftMs = Math.max(1, deadline - performance.now());
     try {
       return await withTimeout(attempt, leftMs);
@@ -271,9 +272,8 @@ function randomReconnectWaitMs(): number {
 }
 
 /**
- * Whether the server has refused the credentials. Authorization timeouts are excluded, because they
- * only mean that the server is busy. A server that is reloading its users can also cause a refusal
- * (see `dialUntil`).
+ * Whether the server has refused the credentials. An authorization timeout does not count, because
+ * it only means that the server is busy.
  */
 function isCredentialsRefusal(error: unknown): error is AuthorizationError {
   return error instanceof AuthorizationError && !/timeout/i.test(error.message);

@@ -1,7 +1,7 @@
 /**
  * Detects a dead connection to a nats-server, by monitoring incoming bytes. A check (a tick) runs
- * every 500 ms. If hardly anything arrives and the connection is not used, it checks every 5 s, so
- * that an idle process can sleep.
+ * every 500 ms. If hardly anything arrives and the connection is not used, checks run only every 5
+ * s, so that an idle process can sleep.
  *
  * A ping is sent if nothing arrived since the last check, and every 2 s in any case. The connection
  * counts as dead in two cases:

@@ -37,7 +37,7 @@ const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const HEADER_BYTES = 14;
 /**
  * The shared memory has three Int32 slots. Slots 0 and 1 count the bytes that side 0 and side 1
- * have consumed. This slot holds the status of the bus, as an index into `STATUSES`.
+ * have consumed. Slot 2 holds the status of the bus, as an index into `STATUSES`.
  */
 const STATUS_SLOT = 2;
 const STATUSES: readonly BusStatus[] = ['connected', 'disconnected', 'closed'];
@@ -70,7 +70,7 @@ export class PortChannel {
     port.on('message', (bytes: ArrayBuffer) => this.#onMessage(new Uint8Array(bytes)));
   }
 
-  /** The status of the bus, as the end that owns it last passed it to `publishStatus`. */
+  /** The status of the bus. The end that owns the bus sets it with `publishStatus`. */
   get status(): BusStatus {
     return STATUSES[Atomics.load(this.#shared, STATUS_SLOT)] as BusStatus;
   }
