@@ -23,8 +23,8 @@ export type AddressedBackupRequest = BackupRequest & {
 };
 
 /**
- * `other-store` means that the request's `clusterTag` is not that of the cluster which the service
- * backs up. The service has done nothing.
+ * `other-store` means that the request's `clusterTag` names a different cluster from the one that
+ * the service backs up. The service has done nothing.
  */
 export type BackupAnswer = BackupReport | { readonly kind: 'other-store' };
 

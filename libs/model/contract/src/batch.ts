@@ -6,9 +6,10 @@
  *
  * The leader never decodes commands: it concatenates as many whole batches as `cutEntry` allows. An
  * entry without batches carries only its timestamp and epoch (the number of the stream that
- * archives the log). Such an entry opens a term, advances the clock, or starts an epoch. Entries
- * normally have format 2. Format 1 predates epochs, and has no epoch field. Format 3 ends with a
- * Raft configuration, which storages ignore.
+ * archives the log). Such an entry opens a term, advances the clock, or starts an epoch.
+ *
+ * Entries normally have format 2. Format 1 predates epochs, and has no epoch field. Format 3 ends
+ * with a Raft configuration, which storages ignore.
  */
 import { ByteReader, ByteWriter, DecodeError, logTimeMs, type LogTimeMs } from '@kvstore/std';
 import { type Batch, type Command, decodeCommand } from '@kvstore/state-machine';

@@ -27,8 +27,8 @@ export interface BusSubscription {
 export type BusStatus = 'connected' | 'disconnected' | 'closed';
 
 /**
- * Functions that take a payload are declared as properties, because TypeScript checks the
- * parameters of methods less strictly. So the compiler refuses an adapter that takes only bytes.
+ * Functions that take a payload are declared as properties, so that the compiler refuses an adapter
+ * that takes only bytes. TypeScript would check the parameters of methods less strictly.
  */
 export interface Bus {
   readonly status: BusStatus;

@@ -5,9 +5,9 @@
  *   u8 version · u8 kind · u64 incarnation · u64 term · u8+cluster · u8+group · u8+sender
  *   · u32+body · 16 bytes MAC
  *
- * The MAC is HMAC-SHA-256 over all that precedes it under the cluster's secret, truncated to 128
- * bits. During a secret rotation, a second secret is also accepted, but never used to sign. A
- * receiver refuses another version, cluster or group, a sender whose role may not send this kind,
+ * The MAC is HMAC-SHA-256 over all preceding bytes, keyed with the cluster's secret and truncated
+ * to 128 bits. During a secret rotation, a second secret is also accepted, but never used to sign.
+ * A receiver refuses another version, cluster or group, a sender whose role may not send this kind,
  * and a wrong MAC; a refused frame is counted by reason and otherwise ignored.
  *
  * Between the services of one process a frame ends with the process's local tag in place of a MAC.
@@ -263,7 +263,10 @@ export class FrameCodec {
     return this.#secondMac !== undefined;
   }
 
-  /** Frames accepted so far under the second secret, by their sender (`storage/node-1`), without the archived log. */
+  /**
+   * The number of frames accepted under the second secret, by sender (such as `storage/node-1`).
+   * Frames of the archived log are not counted.
+   */
   get secondSecretCounts(): ReadonlyMap<string, number> {
     return this.#secondSecretCounts;
   }

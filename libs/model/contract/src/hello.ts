@@ -54,8 +54,8 @@ export interface MemberHello {
   /** Identifies the member's current start, and the last start after which it took part in Raft. */
   readonly start?: OwnStart;
   /**
-   * A start of the requester that this member remembers, but the requester's disk does not. This
-   * shows that the requester's disk is an older copy.
+   * Set if this member remembers an earlier start of the asking process that the asker's own disk
+   * has no record of. That disk must then be an outdated copy.
    */
   readonly forgotten?: StartMark;
   /** The member's address for direct links, as `host:port`. Absent if it accepts none. */

@@ -79,8 +79,9 @@ export type MemberReply =
 
 /**
  * The `extra.reason` of a transient refusal. Before the voters change, a majority of the new
- * voters' storages must have the entries up to the change point on disk. The storages have been
- * asked to flush, so a retry succeeds once enough of them have done so.
+ * voters' storages must durably hold all entries that the logs may have compacted away (up to the
+ * change point). The storages have been asked to flush, so a retry succeeds once enough of them
+ * have done so.
  */
 export const STORAGES_BEHIND = 'storages-behind';
 

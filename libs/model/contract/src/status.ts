@@ -84,8 +84,8 @@ export interface StatusRequest {
    */
   readonly flushTo?: number;
   /**
-   * The id of a running `kvstore init`: a consensus process that is waiting for that command may
-   * found (bootstrap) the cluster.
+   * The id of a running `kvstore init`. Allows a consensus process that is waiting for that command
+   * to found (bootstrap) the cluster.
    */
   readonly init?: string;
 }
@@ -114,8 +114,8 @@ export interface ConsensusStatus {
   /** The id of the `kvstore init` for which this process has founded the cluster. */
   readonly foundedBy?: string | undefined;
   /**
-   * The nodes, including this one, with which the process would found a new cluster without
-   * `kvstore init` if all their disks were empty. Absent if the process never founds a cluster by
+   * If all of these nodes had empty disks, the process would found a new cluster with them, without
+   * `kvstore init`. The list includes its own node. Absent if the process never founds a cluster by
    * itself, or is too old to report this.
    */
   readonly foundsWith?: readonly string[] | undefined;
@@ -193,9 +193,9 @@ export interface StorageStatus {
   /** The feature level of the storage's state. */
   readonly featureLevel?: number;
   /**
-   * The gateways' live sessions. Reported only while the state's feature level is below the highest
-   * that this process supports, because raising the level requires that every session's gateway
-   * supports the new one.
+   * The gateways' live sessions. The feature level may rise only if the gateway of every session
+   * supports the new level. Omitted once the state has the highest level that this process
+   * supports.
    */
   readonly sessions?: readonly LiveSession[];
   readonly appliedIndex: number;

@@ -94,9 +94,13 @@ export function ownFaultIn({ warnings }: StopVerdict, node: string): string | un
 }
 
 /**
- * Refuses the stop if a voter is being removed, if the other fit voters are no majority, or if the
- * node could not start again because of its master key. The faults of other voters are added to the
- * reasons of a refusal, and are otherwise warnings.
+ * Refuses the stop in any of these cases:
+ *   - a voter is being removed
+ *   - the other fit voters do not form a majority
+ *   - the node could not start again because of its master key
+ *
+ * The faults of other voters are listed as reasons if the stop is refused, and otherwise as
+ * warnings.
  */
 function decideVerdict(
   node: string,

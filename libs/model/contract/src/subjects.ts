@@ -1,6 +1,6 @@
 /**
  * The subject grammar: `kv.<cluster>.<group>.…`, so that clusters and groups can share one NATS
- * deployment. All lines below except the last leave out that prefix.
+ * deployment. The list below omits that prefix. Only the inbox subject is shown in full.
  *
  *   live, mark, beacon                      broadcasts: entries, leader status, storage status
  *   consensus.<node>.{propose,read-index,pull,raft,vote,hello,status,members}

@@ -82,8 +82,8 @@ interface RestorePolicy {
       ) => Promise<RestoreObstacle | undefined>)
     | undefined;
   /**
-   * Advice for the operator, by rejection code, for when a definition refuses a restored key
-   * despite the check.
+   * Advice for the operator, by rejection code. Shown if a definition refuses a restored key
+   * although `check` found no obstacle.
    */
   readonly remedies: Readonly<Partial<Record<RejectCode, string>>>;
 }
@@ -113,8 +113,8 @@ interface MirrorPolicy {
    */
   readonly isWritableWhenDemoted: boolean;
   /**
-   * Derives a definition's phase from the result of `status`. A standby copies a definition once it
-   * is ready. Undefined if this kind is always ready.
+   * Derives a definition's phase from the result of `status`. A standby copies only definitions
+   * that are ready. Undefined if this kind is always ready.
    */
   readonly phase: ((state: Uint8Array) => 'building' | 'ready' | 'failed') | undefined;
   /**

@@ -47,8 +47,8 @@ export class EndedChunks {
     const ended = { key: endedChunksKey(revision, upload), revision, upload, at, chunks };
     this.#write(ended);
     const first = this.first;
-    // `first` may come from the cache, and so predate the write above. Replace it if the new entry
-    // sorts earlier.
+    // `first` may be a cached value from before the write above. Replace it if the new entry sorts
+    // earlier.
     const isFirst =
       first === undefined ||
       revision < first.revision ||

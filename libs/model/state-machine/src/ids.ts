@@ -3,8 +3,8 @@
  * revisions. All lie above the state's id base, which is 0 in a new store.
  *
  * A restore or a recovery continues from an older state, while clients still hold ids of the lost
- * entries. So both move the base far ahead. Otherwise the id of a lost lease could be issued again,
- * and its former holder could renew or revoke another client's lease.
+ * entries. So the base is then moved far ahead. Otherwise the id of a lost lease could be issued
+ * again, and its former holder could renew or revoke another client's lease.
  *
  * A store does not always know that ids were issued before: its directory may be an older copy, or
  * it may be a new store that is not restored yet. The base has not moved in those cases, but the
@@ -13,7 +13,7 @@
  */
 import type { LogTimeMs } from '@kvstore/std';
 
-/** Below `TIMED_IDS_LEVEL`, each id is at least base + entry index × `IDS_PER_ENTRY`. */
+/** Before the feature level `TIMED_IDS_LEVEL`, each id is at least base + entry index × `IDS_PER_ENTRY`. */
 export const IDS_PER_ENTRY = 1_024;
 /** The first feature level whose state may have an id base. */
 export const ID_BASE_LEVEL = 18;

@@ -166,8 +166,8 @@ export class JsonScanner {
     while (offset < bytes.length) {
       const byte = bytes[offset] as number;
       if (byte === QUOTE) return offset + 1;
-      // The length of this character or escape in bytes. 0 marks it as invalid, as a control
-      // character is.
+      // The length of this character or escape in bytes, or 0 if it is invalid. Control characters
+      // are invalid.
       let length = byte < 0x20 ? 0 : 1;
       if (byte >= 0x80) length = sequenceLength(bytes, offset);
       else if (byte === BACKSLASH) {
@@ -283,8 +283,7 @@ function hexAt(bytes: Uint8Array, from: number): number {
   let unit = 0;
   for (let offset = from; offset < from + 4; offset++) {
     const byte = bytes[offset] ?? 0;
-    // `| 0x20` makes a letter lowercase, and subtracting 0x57 maps `a` to `f` to the values 10 to
-    // 15.
+    // `| 0x20` makes a letter lowercase. Subtracting 0x57 then gives 10 for `a`, and 15 for `f`.
     if (isWithin(byte, ZERO, ZERO + 9)) unit = 16 * unit + byte - ZERO;
     else if (isWithin(byte | 0x20, 0x61, 0x66)) unit = 16 * unit + (byte | 0x20) - 0x57;
     else return -1;

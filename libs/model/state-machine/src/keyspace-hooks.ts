@@ -49,8 +49,8 @@ export interface KeyspaceHooks extends RetentionHooks {
   /** Predicts the work (the cost, in bytes) of `updateDerived` with this content. */
   readonly derivedWork: (loadedKey: LoadedKey, content: NewValue | undefined) => number | undefined;
   /**
-   * Predicts the work of removing the derived data of this content, or of the current value if
-   * `content` is undefined.
+   * Predicts the work of removing the data that is derived from `content`. If `content` is
+   * undefined, the key's current value is used.
    */
   readonly derivedRemovalWork: (
     loadedKey: LoadedKey,
@@ -74,8 +74,8 @@ export interface KeyspaceHooks extends RetentionHooks {
     bytesDelta: number,
   ) => void;
   /**
-   * Called when the bytes that unfinished uploads add to a namespace's usage (`chargeOf`) have
-   * changed by this amount.
+   * Unfinished uploads count towards a namespace's usage (`chargeOf`). Called when that charge has
+   * changed by `bytesDelta`.
    */
   readonly uploadCharged: (namespace: string, bytesDelta: number) => void;
 

@@ -1,8 +1,8 @@
 /**
  * User keys and their versions. Every write adds a version and an entry in the change list, which
- * is ordered by revision. A removal is also a version (a tombstone). Nothing is overwritten, so
- * every revision from the watermark (the oldest revision kept) on can be read. A key's live version
- * is its newest version, unless that is a tombstone.
+ * is ordered by revision. A removal is also a version (a tombstone). The watermark is the oldest
+ * revision kept. Nothing is overwritten, so that revision and all later ones can be read. A key's
+ * live version is its newest version, unless that is a tombstone.
  *
  * Each version is stored under a "version key", which encodes the namespace, the key and the
  * revision. Newer versions sort first, so lookups start at `newestVersionKey`, which sorts before
@@ -363,8 +363,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       while (walk.nextStored()) {
         const { isLive, versionKey, record } = walk;
         const modRevision = revisionOf(versionKey);
-        // Skip keys that were removed before the watermark: compaction has left them on some
-        // replicas only.
+        // Skip keys that were removed at or before the watermark, because some replicas may have
+        // compacted them away.
         const isOnAllReplicas =
           modRevision > this.#state.watermark || (record !== undefined && isValueRecord(record));
         if (!isOnAllReplicas) continue;
@@ -480,7 +480,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return { kind: 'found', record };
   }
 
-  /** The newest record of a key, which may be a tombstone. A view. */
+  /** Returns a view of the key's newest record, which may be a tombstone. */
   #newestRecord(namespace: string, key: Uint8Array): Uint8Array | undefined {
     const probe = newestVersionKey(namespace, key, this.#versionKeyScratch);
     return this.#store.newest(probe, versionPrefixLength(probe));

@@ -211,9 +211,9 @@ export class LeaseTable {
   }
 
   /**
-   * Returns the lease with this id, if it belongs to the namespace. A number is an assigned id. A
-   * bigint is a wide id: it is looked up first as an alias, and then as the assigned id of a lease
-   * that has no alias.
+   * Returns the lease with this id, if it belongs to the namespace. If `id` is a `number`, it is an
+   * assigned id. A `bigint` is a wide id, and is looked up first as an alias, and then as the
+   * assigned id of a lease that has no alias.
    */
   findIn(namespace: string, id: LeaseId): Lease | undefined {
     if (typeof id === 'number') {
@@ -270,9 +270,9 @@ export class LeaseTable {
   }
 
   /**
-   * Moves a key from lease `from` to lease `to`, which may be the same. If `work`, the cost of
-   * removing the key, is given, it is recorded in lease `to`. `identity` is the key's encoded
-   * namespace and name. An undefined id means no lease.
+   * Moves a key from lease `from` to lease `to`. The two may be the same, and undefined means no
+   * lease. `identity` is the key's encoded namespace and name. The optional `work` is the cost of
+   * removing the key, and is recorded in lease `to`.
    */
   moveKey(
     identity: Uint8Array,

@@ -38,8 +38,8 @@
  *
  * `text` is escaped and terminated so that byte order is the order of the tuples: 00 is written as
  * 00 FF, the end as 00 01. Revisions are stored complemented, so the versions of a key sort newest
- * first. The first pair at or after (key, r) with the key's prefix is therefore its newest version
- * at or below r.
+ * first. Seeking to (key, r) therefore finds the key's newest version at or below revision r, if
+ * there is one.
  *
  * A version key without space byte and revision is the key's `identity`. Indexes refer to keys by
  * it.

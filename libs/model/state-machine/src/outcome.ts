@@ -14,7 +14,7 @@ export const RejectCode = {
   conditionFailed: 2,
   idempotencyConflict: 3,
   keyNotFound: 4,
-  /** An addition to a value that is not an integer, or with a result out of range. */
+  /** The command adds to a value that is not an integer, or the sum is out of range. */
   notAnInteger: 5,
   /**
    * The command needs a higher feature level than the state has, or the gateway does not support
@@ -91,12 +91,12 @@ export const RejectCode = {
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
 /**
- * The rejections that can arise while a write is applied, but are not stored under its idempotency
- * key. A retry of the request must be able to succeed once the cause is gone. Also, a namespace
- * that is over its quota must not use up more space through stored rejections.
+ * Rejections that are not stored under the write's idempotency key, so that a retry can succeed
+ * once the cause is gone. Storing them would also let a namespace that is over its quota use up
+ * more space.
  *
- * `accessChanged`, `schemasChanged` and `notPrimary` arise before a write is applied. Rejections at
- * that stage are never stored either.
+ * `accessChanged`, `schemasChanged` and `notPrimary` are not stored either. They need not be listed
+ * here, because they arise before a write is applied.
  */
 export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
   RejectCode.quotaExceeded,
@@ -288,7 +288,7 @@ export type Outcome =
 
 const DETAIL_CHARACTERS_MAX = 256;
 
-/** `actual` has the attributes of the key that caused the rejection. */
+/** `actual` holds the attributes of the key for which the command was rejected. */
 export function rejected(
   code: RejectCode,
   revision: Revision,

@@ -3,9 +3,9 @@
  * replica reads anything, even if its files still hold older versions. The store's rule
  * (`RetentionRule`) limits history by age and by number of revisions.
  *
- * A change is a stored record that points from a revision to a key version written in it. That
- * version stores its write time. So the time of a revision is found through one of its changes
- * (`timeOf`), without a separate index.
+ * A "change" is a stored record that names a key written at a given revision. Each version of a key
+ * stores its write time. So the time of a revision is found through one of its changes (`timeOf`),
+ * without a separate index.
  *
  * Invariants
  *   1. The watermark never decreases. Every state that was current within the last two minutes of
@@ -129,9 +129,8 @@ export class Retention {
   }
 
   /**
-   * Returns the log time at which the age rule lets the watermark reach a revision written at
-   * `writtenAt`. Returns undefined if that never happens, or only after another write. The time is
-   * rounded up, because the rule is applied only once in each period.
+   * Returns the log time at which the age limit lets the watermark reach `revision`, which was
+   * written at `writtenAt`. Returns undefined if that never happens, or only after another write.
    */
   timeWatermarkReaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
     const { ageMs } = this.#rule;
@@ -141,14 +140,13 @@ export class Retention {
     const revisionToAgeOut = (revision + this.#extraRevisions) as Revision;
     if (ageMs === 0 || revisionToAgeOut > currentRevision) return undefined;
     const agingStartsAt = revisionToAgeOut === revision ? writtenAt : this.timeOf(revisionToAgeOut);
-    // The first period that begins once the age limit has passed. The current period's check has
-    // already run, so the next period is the earliest.
+    // The rule is applied only when a period begins, so round up to the start of a period. The
+    // current period's check has already run, so the next period is the earliest.
     const period = Math.max(
       Math.ceil((agingStartsAt + ageMs) / CHECK_PERIOD_MS),
       periodOf(logTime) + 1,
     );
-    // Return the start of that period. `after(time, ms)` adds its arguments, and is used here
-    // because it caps the sum at `LOG_TIME_MAX`.
+    // `after` adds its arguments, and caps the sum at `LOG_TIME_MAX`.
     return after(0 as LogTimeMs, period * CHECK_PERIOD_MS);
   }
 

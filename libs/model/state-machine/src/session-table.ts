@@ -7,9 +7,9 @@
  * not applied again, in whatever order batches arrive. Below `doneBelow` outcomes may be gone, so
  * such a batch is refused.
  *
- * The work budget limits how much work applying one log entry may take. A batch that uses it up
- * pauses its session. The writes of a paused session are deferred: they are not applied, and the
- * gateway sends them again.
+ * The work budget limits how much work applying one log entry may take. If a batch uses up that
+ * budget, its session is paused. The writes of a paused session are deferred: they are not applied,
+ * and the gateway sends them again.
  *
  * Invariants
  *   1. Outcomes are stored exactly for the applied batches from doneBelow to highest.
@@ -146,18 +146,16 @@ export class SessionTable {
   }
 
   /**
-   * Whether the writes of this batch must be deferred: not applied, but left for the gateway to
-   * send again. That is so until `doneBelow` shows that the gateway has the outcome of batch
-   * `pausedAt` (invariant 4).
+   * Whether the writes of this batch must be deferred. The pause lasts until `doneBelow` shows that
+   * the gateway has the outcome of batch `pausedAt` (invariant 4).
    */
   isPaused(session: Session, batch: BatchNumbers): boolean {
     return session.pausedAt >= doneBelowAfter(session, batch);
   }
 
   /**
-   * Records an applied batch and stores its encoded outcomes. `defersLaterWrites` is true if the batch was
-   * deferred or used up its entry's work budget, so that the session's later writes must be
-   * deferred (invariant 4).
+   * Records an applied batch and stores its encoded outcomes. `defersLaterWrites` pauses the
+   * session at this batch (see `pausedAt`).
    */
   recordApplied(
     session: Session,

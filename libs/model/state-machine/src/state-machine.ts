@@ -173,8 +173,8 @@ export class StateMachine {
   }
 
   /**
-   * Decides which commands are allowed and what records may hold. Raised when every process of the
-   * cluster knows the next level.
+   * The feature level decides which commands are allowed and what records may hold. It is raised
+   * when every process of the cluster knows the next level.
    */
   get featureLevel(): number {
     return this.#state.featureLevel;
@@ -232,8 +232,8 @@ export class StateMachine {
   }
 
   /**
-   * The log time at which the next expiry or other background work is due, and to which log time
-   * should therefore advance. Undefined if nothing is scheduled.
+   * The log time at which the next expiry or other background work is due, or undefined if nothing
+   * is scheduled. Log time has to be advanced to that point for the work to run.
    */
   get nextDue(): LogTimeMs | undefined {
     if (this.#keyspace.features.hasWork()) return this.#state.logTime;
@@ -394,9 +394,9 @@ export class StateMachine {
     this.#isSessionPaused = this.#sessions.isPaused(session, batch);
     this.#batchHasDeferred = false;
     const outcomes = this.#applyCommands(batch, position);
-    // `#defer` has set `#batchHasDeferred` if it deferred a command of this batch. Pausing the
-    // session defers its later batches too, until the gateway has this batch's outcome. So later
-    // writes cannot overtake deferred ones.
+    // Pause the session if this batch had a deferred command or used up the work budget. The
+    // session's later writes are then deferred until the gateway has this batch's outcome, so they
+    // cannot overtake the deferred ones.
     const shouldPauseSession = this.#batchHasDeferred || this.#keyspace.work.isStepBudgetSpent;
     this.#sessions.recordApplied(session, batch, outcomes, shouldPauseSession);
     return outcomes;
@@ -535,8 +535,8 @@ export class StateMachine {
     }
     const invalid = invalidSession(command);
     if (invalid !== undefined) return this.#invalid(invalid);
-    // An id may be derived from the entry's index and `position`, which leaves each entry a fixed
-    // number of ids.
+    // An id may be derived from the entry's index and `position`, so an entry has only
+    // `IDS_PER_ENTRY` ids to give out.
     if (position >= IDS_PER_ENTRY) return this.#invalid('too many commands in one entry');
     const session = this.#state.nextId(position);
     if (!isCount(session)) return this.#invalid('no session ids are left');

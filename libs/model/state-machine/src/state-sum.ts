@@ -102,9 +102,9 @@ export class StateSum {
    */
   run(isTimeUp: () => boolean): boolean {
     let examined = 0;
-    // Each iteration starts a scan at `#nextKey`. `#visit` may move `#nextKey` ahead of the scan, which
-    // then skips pairs. The scan ends when the slice is complete, the space has no more pairs, or
-    // too many were skipped. Only the last case leads to another iteration.
+    // Each iteration starts a scan at `#nextKey`. When `#visit` moves `#nextKey` ahead, the scan
+    // steps over the pairs in between. After `SKIPPED_PAIRS_MAX` such pairs, the next iteration
+    // starts a new scan.
     while (!this.#isSliceComplete) {
       // `isOnePass` tells the store that it need not cache what is read.
       const bounds = { ...this.#bounds(), isOnePass: true };
@@ -160,9 +160,8 @@ export class StateSum {
   }
 
   /**
-   * Adds the pair if it belongs in the sum, and moves `#nextKey` to the next key that may belong. Of a
-   * key's versions, those above `revision` are skipped, and so are those after the first one at or
-   * below `oldest`.
+   * Adds the pair if it belongs in the sum, and moves `#nextKey` to the next key that may belong. A
+   * version belongs only if a read at some revision from `oldest` to `revision` can find it.
    */
   #visit(key: Uint8Array, value: Uint8Array): void {
     if (this.#spacePrefix !== Space.versions) {

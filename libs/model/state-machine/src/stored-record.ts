@@ -150,7 +150,7 @@ export function readVersion(record: Uint8Array): Version | undefined {
 
 /**
  * Returns true for a live version, and false for a tombstone. Throws `DecodeError` for an unknown
- * kind. Here and below, a record may begin at `at` of a larger buffer.
+ * kind. Here and below, `at` is the record's offset within a larger buffer.
  */
 export function isValueRecord(record: Uint8Array, at = 0): boolean {
   const kind = record[at];
@@ -183,7 +183,7 @@ export function readModRevision(record: Uint8Array): Revision {
 }
 
 /**
- * Copies a value record as if its key had been created and last written at revision `created`. With
+ * Copies a value record with both its create revision and its mod revision set to `created`. With
  * `resetAt`, the copy also becomes version 1, written at that time.
  */
 export function asCreatedAt(
@@ -429,8 +429,8 @@ export class RecordView {
   #bytes: Uint8Array = NOTHING;
   #view: DataView = NO_VIEW;
   /**
-   * The offset in `#bytes` of the length byte of the content type that was decoded last. It is -1
-   * if no content type has been decoded from this buffer yet.
+   * Where the last decoded content type begins in `#bytes`, including its length byte. -1 if none
+   * has been decoded from this buffer yet.
    */
   #lastTypeOffset = -1;
   #valueStart = 0;

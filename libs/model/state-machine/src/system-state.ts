@@ -78,8 +78,8 @@ export class SystemState {
     state.watermark = revision(reader.u64());
     state.keys = reader.u64();
     state.bytes = reader.u64();
-    // The record may end with `idBase`, or with `idBase` and `#lastTimedId`. `save` omits these
-    // fields rather than end with a 0, so a final 0 is invalid.
+    // `idBase` and `#lastTimedId` are optional fields at the end of the record. `save` omits
+    // trailing zeros among them, so the last one that is present must not be 0.
     if (state.featureLevel >= ID_BASE_LEVEL && reader.remaining > 0) {
       state.idBase = reader.u64();
       if (state.featureLevel >= TIMED_IDS_LEVEL && reader.remaining > 0) {
@@ -117,9 +117,8 @@ export class SystemState {
    * From `TIMED_IDS_LEVEL` on, the id is derived from log time, and each call returns a higher id.
    *
    * Below that level, or while the clock has never been set (`elapsedIds` is 0), the id is derived
-   * from the entry's index and the command's `position` in the entry. Two calls in one entry that
-   * both omit `position` then get the same id. A caller that omits it must therefore make sure
-   * itself that its ids increase.
+   * from the entry's index and the command's `position` in the entry. Calls without `position` then
+   * get the same id within one entry, so the caller has to make its ids increase.
    */
   nextId(position = 0): number {
     const elapsed = this.featureLevel < TIMED_IDS_LEVEL ? 0 : elapsedIds(this.logTime);

@@ -40,8 +40,9 @@ import type { Chunks } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 
 /**
- * A chunk leaves room for other commands in its entry, and 64 chunks make a 16 MiB value. Larger
- * ones would make the other commands wait longer, smaller ones would cost more entries.
+ * At this size, a chunk leaves room for other commands in its log entry, and 64 chunks make a 16
+ * MiB value. Larger chunks would delay the other commands, and smaller chunks would need more
+ * entries.
  */
 export const CHUNK_BYTES_MAX = 256 * 1024;
 export const UPLOAD_CHUNKS_MAX = 64;
@@ -81,7 +82,7 @@ export interface StagedTotals {
   readonly uploads: number;
   /** The total size of the chunks of unfinished uploads. */
   readonly bytes: number;
-  /** Number of all stored chunks, also those of values and of their history. */
+  /** The number of all stored chunks, including those of current values and of old versions. */
   readonly chunks: number;
 }
 
@@ -136,7 +137,7 @@ export class UploadTable {
     return bytes;
   }
 
-  /** Starts an upload. The second argument is the size of the key's current value. */
+  /** Starts an upload. `replacedBytes` is the size of the key's current value. */
   begin(namespace: string, replacedBytes: number): Upload {
     // `nextId` may return the same id twice within one entry, so `#lastId` keeps the ids increasing
     // (invariant 3).
@@ -278,9 +279,9 @@ export class UploadTable {
 }
 
 /**
- * Chunks are normally kept until the oldest readable revision reaches the revision that replaced
- * their value. Discarded chunks get revision 0 instead: no version ever referred to them, so they
- * can be removed at once.
+ * The revision that is recorded for discarded chunks. Other chunks are kept as long as a readable
+ * revision still has their value. No version ever referred to discarded chunks, so revision 0 lets
+ * them be removed at once.
  */
 const DISCARDED_REVISION = 0 as Revision;
 

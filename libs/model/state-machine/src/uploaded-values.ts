@@ -104,8 +104,8 @@ export class UploadedValues {
   }
 
   /**
-   * Returns the value that the put will store. Writes nothing to the store, but notes in `#kept` an
-   * upload whose chunks must stay.
+   * Returns the value that the put will store, without writing to the store. If the value stays in
+   * chunks, its upload is added to `#kept`.
    */
   valueOf(content: NewValue, uploaded: Uploaded): NewValue | Rejected {
     const { uploads, revision } = this.#keyspace;

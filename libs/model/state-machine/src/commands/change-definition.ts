@@ -39,8 +39,8 @@ export type DefinitionChange =
   /** If there is no such definition, nothing changes. */
   | { readonly kind: 'delete' }
   /**
-   * Takes a time-limited lock on the definition. Refused until the claim of another holder has
-   * expired. A claim by the current holder extends its claim.
+   * Takes a time-limited lock on the definition. Refused while another holder has an unexpired
+   * claim. A claim by the current holder extends its claim.
    */
   | { readonly kind: 'claim'; readonly holder: string; readonly ttlMs: number };
 
@@ -90,7 +90,7 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   invalidReason: (command, kinds) => invalidDefinitionChange(kinds, command),
   apply(keyspace, { id, ifVersion, change }) {
     const { definitions, revision } = keyspace;
-    // `effects` is the further work that this kind of definition needs when one is set or deleted.
+    // `effects` has the hooks that run when a definition of this kind is set or deleted.
     const { effects } = keyspace.table(DefinitionKinds).of(id.kind);
     const existing = definitions.find(id);
     const version = existing?.version ?? 0;

@@ -85,8 +85,8 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     const { doomed, next } = planStep(keyspace, command);
     const { length: deleted } = doomed;
     keyspace.atOnce(() => {
-      // Remove each key from the list as it is deleted. A loaded key holds its terms for the
-      // secondary indexes, which would otherwise stay in memory until the end.
+      // Remove each key from the list as it is deleted, to free memory early: a loaded key holds
+      // its terms for the secondary indexes.
       for (let loaded = doomed.shift(); loaded !== undefined; loaded = doomed.shift())
         keyspace.delete(loaded);
     });
@@ -107,8 +107,8 @@ interface Step {
 }
 
 /**
- * A step is the part of a range that one command deletes. Chooses its keys (`doomed`), and the key
- * at which the next command continues.
+ * Chooses the keys that this command deletes (`doomed`), and the key at which the next command
+ * continues.
  *
  * Clients rely on a range of up to 1,000 keys being deleted in one revision. So the first command,
  * which has no `notAfter`, may use the whole work limit to finish the range. If the range turns out

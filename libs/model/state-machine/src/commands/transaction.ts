@@ -82,8 +82,8 @@ export const transaction: WriteType<TransactionCommand> = {
       // length (at most 8).
       bytes += Math.max(12 + key.length + operandBytes, FAILED_BYTES);
     }
-    // The records that `get` operations return in the outcome. Each record has a size limit, and so
-    // has their total.
+    // An upper bound for the records that `get` operations return in the outcome.
+    // `RECORD_BYTES_MAX` limits each record, and `RECORDS_BYTES_MAX` their total.
     let recordsBytes = 0;
     for (const operation of failure.length === 0 ? success : [...success, ...failure]) {
       const contentBytes = operation.kind === 'put' ? contentBytesMax(operation) : 0;

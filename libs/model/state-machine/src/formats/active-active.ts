@@ -33,8 +33,8 @@ export type ActiveAction =
   | AddActiveAction
   | { readonly kind: 'remove' }
   /**
-   * Records the timestamp of the latest write before writes are sent to the peer. If the peer ever
-   * acknowledges a higher timestamp than the recorded one, this store must have lost writes.
+   * Applied before writes are sent to the peer, to record the timestamp of the latest write. If the
+   * peer ever acknowledges a higher timestamp, this store must have lost writes.
    */
   | { readonly kind: 'offer' }
   | (Step & {

@@ -76,8 +76,8 @@ export interface ActiveState {
   readonly clock: number;
   /**
    * The value of `clock` when writes were last sent to the peer. If the peer acknowledges a higher
-   * stamp, this store must have lost writes. Recorded only from feature level 21 on: for a
-   * namespace that was added below that level, undefined until the first send is recorded.
+   * stamp, this store must have lost writes. The field needs feature level 21. If the namespace was
+   * added below that level, the field is undefined until a send is first recorded.
    */
   readonly offered: number | undefined;
   /** The peer has acknowledged the local writes up to this stamp. */
@@ -104,7 +104,7 @@ export interface ActiveState {
   /** Whether the peer had more writes to send at the last step. */
   readonly isBehind: boolean;
   /**
-   * The problem with the exchange that a gateway last reported. Empty if there was none, or a merge
+   * The last replication problem that a gateway reported. Empty if there was none, or if a merge
    * has succeeded since.
    */
   readonly problem: string;

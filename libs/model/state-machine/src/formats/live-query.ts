@@ -54,7 +54,10 @@ export interface IndexChangesQuery {
   readonly kind: 'index-changes';
   readonly build: IndexBuild;
   readonly terms: TermRange;
-  /** The query for the changes that are filtered. It must start after the revision `build.readyAt`. */
+  /**
+   * The underlying query, whose changes are filtered by `terms`. It must start after the revision
+   * `build.readyAt`.
+   */
   readonly changes: ChangesQuery;
 }
 

@@ -61,8 +61,8 @@ export type MirroredChange = UserKey &
         readonly checksum: number;
       }
     /**
-     * The form in which the mirror stages a `put-chunks`. `upload` is the id of the upload that
-     * keeps this value's chunks, so that the chunks of another value can follow.
+     * The form in which the mirror stages a `put-chunks`. The value's chunks are stored under the
+     * id `upload`, which keeps them apart from the chunks of the next value.
      */
     | {
         readonly kind: 'put-upload';
@@ -105,8 +105,8 @@ export type MirrorItem =
 
 /**
  * `syncedAt` is the last time at which the source had nothing newer than the mirror. `drained` is 0
- * until the source has given up the primary role and all its writes are copied. From then on,
- * `drained` holds the source's `turn` (its count of role changes) at that demotion.
+ * until the source is demoted and all its writes are copied. From then on, it holds the source's
+ * `turn` (count of role changes) as of the demotion.
  */
 type Progress = Pick<MirrorState, 'sourceRevision' | 'syncedAt' | 'drained' | 'problem'>;
 

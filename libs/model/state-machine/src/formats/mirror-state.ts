@@ -80,9 +80,8 @@ export interface MirrorState {
 
 interface Copy {
   /**
-   * This store's revision when the copy began. The copy rewrites every key of the source. So when
-   * the copy ends, any local key last written at or before this revision is a key that the source
-   * no longer has.
+   * This store's revision when the copy began. The copy rewrites every key of the source. So if a
+   * local key has no later revision when the copy ends, the source no longer has that key.
    */
   readonly notAfter: Revision;
   /** Where the copy continues. Only the source interprets this value. */

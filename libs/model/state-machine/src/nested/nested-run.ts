@@ -38,9 +38,9 @@ import { SpanReader } from './span-reader.ts';
 
 const CONTENT_TYPE = 'application/octet-stream';
 /**
- * Placeholders for the fields of a `LoadedKey` that is to be deleted. The checks in
- * `commitTransaction` need only the key's name, and the records of up to 100,000 keys would not fit
- * in memory.
+ * Placeholders for the fields of a `LoadedKey` that is to be deleted. A transaction may delete up
+ * to 100,000 keys, whose records would not fit in memory. The checks in `commitTransaction` need
+ * only the keys' names.
  */
 const NOT_LOOKED_UP = { live: undefined, stored: undefined, recordBytes: 0, derived: undefined };
 

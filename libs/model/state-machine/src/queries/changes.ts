@@ -195,8 +195,8 @@ export function runChanges(
  */
 function rangeFilterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
   // An empty namespace selects all namespaces except the reserved ones, which hold indexes and
-  // begin with `~` (`RESERVED_START[1]`). A change in a reserved namespace is not a user's write:
-  // it only records the time of a revision that was used for work on an index.
+  // begin with `~` (`RESERVED_START[1]`). Their changes are not users' writes: when work on an
+  // index takes a revision, such a change records that revision's time.
   if (namespace === '') return (identity) => identity[0] !== RESERVED_START[1];
   const rangeStart = identityOf(newestVersionKey(namespace, from));
   const hasNoUpperBound = to === undefined || to.length === 0;

@@ -69,8 +69,8 @@ export class CountCache {
     const firstIndex = this.#blockIndexOf(from);
     for (let index = firstIndex, lastIndex = this.#blockIndexOf(to); index <= lastIndex; index++) {
       const block = blocks[index] as Block;
-      // `start` is the very object `block.from` unless the range begins inside the block. So `===`,
-      // here and in `#scanBlock`, tests whether the count starts at the block's beginning.
+      // Unless the range begins inside the block, `start` is the same object as `block.from`. So
+      // `===` (below and in `#scanBlock`) tells whether counting starts at the block's beginning.
       const start = index === firstIndex && compareBytes(from, block.from) > 0 ? from : block.from;
       // Use the cached count if the whole block lies in the range, and the count is valid at
       // `revision`. Otherwise scan the block's keys.
@@ -116,7 +116,8 @@ export class CountCache {
       }
       const { nextVersionKey } = walk;
       if (nextVersionKey !== undefined) {
-        // If keys remain although the block is not full, the work budget has run out.
+        // If keys remain although fewer than `BLOCK_KEYS` were scanned, the work budget has run
+        // out.
         if (scannedKeys < BLOCK_KEYS) return { count, ahead: nextVersionKey };
         // Split before all versions of the next key. Versions sort newest first, so the highest
         // possible revision, `ABOVE_ALL`, precedes them.

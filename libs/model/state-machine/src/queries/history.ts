@@ -45,10 +45,7 @@ export interface HistoryQuery {
 }
 
 export interface HistoryResult {
-  /**
-   * History is kept from this revision on. Of the older versions only the one that was current then
-   * is kept.
-   */
+  /** History is kept from this revision on, including the version that was current at this revision. */
   readonly oldest: Revision;
   readonly versions: readonly StoredRecord[];
   /** `below` of the next page. Undefined on the last page. */
@@ -136,9 +133,9 @@ function* keptVersions(
   const to = from.slice();
   // Versions sort newest first, so revision 0 comes after all versions of the key.
   setRevision(to, 0 as Revision);
-  // Start the scan at `oldest` or above, even if `below` is lower. The loop treats the first
-  // version that it finds at or below `oldest` as the one that was current at `oldest`. A scan that
-  // started lower could miss that version, and return an older one that is no longer retained.
+  // Never start the scan below `oldest`. The loop must see the version that was current at
+  // `oldest`, because that is where it stops. Otherwise it could return an older version that is no
+  // longer retained.
   if (below !== undefined) setRevision(from, Math.max(below - 1, oldest) as Revision);
   for (const { value: record } of store.scan({ from, to })) {
     // Read the revision from the record. After a restore, the record has the revision of the

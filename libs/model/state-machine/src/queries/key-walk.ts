@@ -219,8 +219,8 @@ export class KeyWalk {
   }
 
   /**
-   * Moves to the next pair. A `skipPrefixLength` above 0 skips all pairs that share that many
-   * leading bytes with the current one, which are the key's remaining versions.
+   * Moves to the next pair. A `skipPrefixLength` above 0 skips the key's remaining versions: all
+   * pairs that share that many leading bytes with the current pair.
    */
   #step(skipPrefixLength: number): PairView | undefined {
     this.#lookahead = this.#cursor?.next(skipPrefixLength);

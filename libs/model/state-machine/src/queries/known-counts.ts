@@ -103,7 +103,7 @@ export function countFrom(
   }
 }
 
-/** The namespace of the first version at or after `from`, except the reserved ones. */
+/** The namespace of the first version at or after `from`. Reserved namespaces are ignored. */
 export function namespaceAt(store: OrderedStore, from: Uint8Array): string | undefined {
   for (const { key } of store.scan({ from, to: RESERVED_START })) {
     return decodeIdentity(identityOf(key)).namespace;

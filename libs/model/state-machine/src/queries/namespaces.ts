@@ -108,8 +108,8 @@ export function runNamespaces(
 }
 
 /**
- * Counts one namespace after another, until all are counted or `slice` is used up. In the latter
- * case, `countFrom` returns the key at which it stopped.
+ * Counts one namespace after another, until all are counted or `slice` is used up. If `countFrom`
+ * has to stop early, it returns the key at which to resume.
  */
 function countSlice(
   store: OrderedStore,

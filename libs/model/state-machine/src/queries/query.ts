@@ -1,6 +1,6 @@
 /**
- * Encodes, decodes and runs queries: all reads other than a single-key get. A query runs between
- * the application of two log entries. Its result is encoded directly from the store, so each record
+ * Encodes, decodes and runs queries: all reads other than a single-key get. A query never runs
+ * while a log entry is being applied. Its result is encoded directly from the store, so each record
  * is copied only once.
  *
  * A query is encoded as a u8 kind (`QueryKind`), followed by the fields of that kind. Its result
@@ -320,7 +320,6 @@ function readQuery(reader: ByteReader): Query {
     case QueryKind.usage:
       return readUsageQuery(reader);
     case QueryKind.lease:
-      // The second argument says whether the lease id is wide.
       return readLeaseQuery(reader, /* isWide */ false);
     case WIDE_LEASE:
       return readLeaseQuery(reader, /* isWide */ true);
@@ -386,7 +385,7 @@ export function runQuery(
     query.kind === 'usage'
   ) {
     const readPoint = readPointOf(state, query.at);
-    // The result has a `kind` only if it is an `Unreadable`: the revision is compacted, or in the
+    // `readPoint` has a `kind` only if it is an `Unreadable`: the revision is compacted, or in the
     // future.
     if ('kind' in readPoint) return writeUnreadable(writer, readPoint);
     writer.u8(QueryKind[query.kind]);

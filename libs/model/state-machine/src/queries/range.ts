@@ -223,15 +223,10 @@ class RangePage {
   }
 
   /**
-   * Fills the page, and returns where the next page begins, or undefined if this page is the last.
-   * There are three cases:
-   *   1. Normally, the keys are visited one by one.
-   *   2. With `countsRest`, an ascending query that only counts is answered by the cache `counts`.
-   *   3. Any other query with `countsRest` visits the keys of the page, and the cache counts the
-   *      rest.
+   * Fills the page. Returns where the next page begins, or undefined if this page is the last.
    *
-   * If the work budget runs out, the cache also returns the version key of the first key that it
-   * did not count.
+   * With `countsRest`, the cache `counts` does the counting. If its work budget runs out, the cache
+   * returns a partial count and the version key at which it stopped (`ahead`).
    */
   #read({ store, counts }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
@@ -381,9 +376,9 @@ function hasDelimiterAt(key: Uint8Array, at: number, delimiter: Uint8Array): boo
 }
 
 /**
- * Returns the version keys between which a page walks: the intersection of the prefix, the query's
- * bounds, and what remains from `resumeAt` on. Versions are sorted newest first, so
- * `newestVersionKey` is where a key's versions begin.
+ * Returns the bounds of a page as version keys. They are the intersection of the prefix, the
+ * query's bounds, and the keys that earlier pages have left (`resumeAt`). Versions are sorted
+ * newest first, so `newestVersionKey` is where a key's versions begin.
  */
 export function boundsOf(
   query: Pick<RangeQuery, 'namespace' | 'prefix' | 'from' | 'to' | 'reverse' | 'resumeAt'>,

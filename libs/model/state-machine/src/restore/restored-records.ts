@@ -121,9 +121,10 @@ class RestoredRecords implements OrderedStore {
 
   /**
    * Returns `stored` as readers must see it: a value from before the restore gets the restore's
-   * revision. Only the first byte of `key` is read, to check that the record is a version of a
-   * user's key. So `newest`, which does not learn the record's own key, can pass its search key
-   * instead.
+   * revision.
+   *
+   * `key` may be the record's key or the key that was searched for. Only its first byte is used, to
+   * check that the record is a version of a user's key.
    */
   adjustRecord(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { revision: restoreRevision, reset } = this.#restore;

@@ -45,8 +45,8 @@ export interface StartedOver {
 
 /**
  * The most store keys that one step visits. The number is small because one store key can mean much
- * work: it may stand for a lease, most of which have up to 1,000 user keys, or for a definition of
- * up to 64 KiB.
+ * work: it may stand for a lease with all its user keys (usually at most 1,000), or for a
+ * definition of up to 64 KiB.
  */
 const STORE_KEYS_PER_PAGE = 128;
 
