@@ -55,9 +55,9 @@ export interface SealedData {
 }
 
 /**
- * Opens the keys of `files`, and returns them keyed by `keyIdText` of their ids. Call it before
- * changing anything on disk. Rejects with a `KeyUnavailableError` that says how many bytes need the
- * missing master key.
+ * Unwraps the data keys of `files`, and returns a map from key id (`keyIdText`) to key. Call it
+ * before changing anything on disk. Rejects with a `KeyUnavailableError` that says how many bytes
+ * need the missing master key.
  */
 export async function openKeys(
   keyring: Keyring | undefined,

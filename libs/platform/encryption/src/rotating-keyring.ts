@@ -111,9 +111,8 @@ export class RotatingKeyring implements Keyring {
   }
 
   /**
-   * Whether `key` is wrapped by the current master key, which here means the master key of the
-   * current data key. An equal name is not enough, because the master key may have been recreated
-   * under that name.
+   * Whether `key` has the same master key as the current data key. An equal name is not enough,
+   * because the master key may have been recreated under that name.
    */
   isCurrentMaster(key: WrappedKey): boolean {
     return (
@@ -252,15 +251,15 @@ export class RotatingKeyring implements Keyring {
       // the next check tries that key again.
       if (this.#storedKeys.hasFailed(key)) break;
     }
-    // Do not rotate away from a lost master key while stored data depends on it (invariant 6).
-    // `failure()` covers the current data key only once `monitor` has been called, so a keyring
-    // without monitored files does rotate.
+    // Do not rotate away from a lost master key while stored data depends on it (invariant 6). If
+    // `monitor` was never called, `failure()` ignores the current data key, and the rotation goes
+    // ahead.
     if (isCurrentLost && this.#storedKeys.failure() !== undefined) return;
     // Use the absolute difference: a clock that was set back must not postpone the rotation.
     const isDue =
       Math.abs(freshKey.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
-    // The last test finds a new version of the master key: `freshKey` then has another `masterKey`
-    // name than the current data key.
+    // `freshKey` fails `isCurrentMaster` if the master key has a new version, which changes the
+    // `masterKey` name.
     if (isCurrentLost || isDue || !this.isCurrentMaster(freshKey.wrapped))
       await this.#makeCurrent(freshKey);
   }

@@ -110,12 +110,15 @@ function rangesOf(...ranges: readonly (readonly [string, number])[]): BlockList 
  */
 const EMBEDDED_IPV4 = /^(?:::ffff:|64:ff9b::|::)([\da-f]{1,4}):([\da-f]{1,4})$/;
 
-/** Returns the IPv4 address embedded in an IPv6 address. Other addresses and names are returned unchanged. */
+/**
+ * Returns the IPv4 address embedded in an IPv6 address. Other IPv6 addresses are only normalized.
+ * IPv4 addresses and names are returned unchanged.
+ */
 function embeddedIpv4(host: string): string {
   if (!isIPv6(host)) return host;
   const normal = withoutBrackets(new URL(`http://[${host}]`).hostname);
   const [, high, low] = EMBEDDED_IPV4.exec(normal) ?? [];
   if (high === undefined || low === undefined) return normal;
-  // `URL` rewrites a host that is one 32-bit number in dotted form.
+  // `URL` converts the 32-bit number to a dotted IPv4 address.
   return new URL(`http://${parseInt(high, 16) * 0x1_0000 + parseInt(low, 16)}`).hostname;
 }

@@ -75,8 +75,8 @@ export function reloading<Files extends TlsFiles>(
     },
   });
   if ((files.current.ca ?? files.current.cert) !== undefined) {
-    // Register the certificates for warnings about their expiry. This thread's list of certificates
-    // is looked up by `log`.
+    // Register the certificates for warnings about their expiry. `log` serves as the key for
+    // finding this thread's list of certificates.
     CertificatesInUse.of(log).add(ownerName, {
       current: () => files.current,
       fault: () => files.fault,

@@ -1,6 +1,6 @@
 /**
  * Parses user-supplied JSON. `JSON.parse` alone is unsafe in Node.js 24 and 25: if a member name
- * contains a backslash escape, it may return a name from a previously parsed text instead
+ * contains a backslash escape, `JSON.parse` may return a name from a previously parsed text instead
  * (nodejs/node#63785). For texts with such a name `JSON.parse` only checks the syntax, and the
  * value is built here. `parseJsonText` and `parseExactJson` throw the `SyntaxError` of
  * `JSON.parse`.

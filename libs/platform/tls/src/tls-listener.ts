@@ -1,7 +1,7 @@
 /**
  * Terminates TLS in front of a server for another protocol. That server listens and counts
- * connections as it does without TLS. It gets each socket when its handshake has succeeded, and
- * reads from it like a plain socket.
+ * connections as it does without TLS. The server gets each socket after a successful handshake, and
+ * treats it like a plain socket.
  *
  * Invariant: what a peer sends is passed on only after its certificate was accepted, if one is
  * asked for. With client certificates, sessions are never resumed: resuming would skip the check of

@@ -1,9 +1,11 @@
 /**
  * Logs in to Vault with an AppRole, without triggering a lockout. By default, five failed logins
  * with less than 15 minutes between them lock the role for 15 minutes, even for valid secret ids.
- * The failures of all nodes count together, and the nodes cannot coordinate before Vault has
- * decrypted their encryption keys. So each node records expired and refused secret ids in a local
- * file, the `SecretIdNote`.
+ * Vault adds up the failures of all nodes.
+ *
+ * The nodes cannot coordinate their logins, because they first need Vault to decrypt their
+ * encryption keys. So each node records expired and refused secret ids in a local file, the
+ * `SecretIdNote`.
  *
  * Invariants, for all processes that share a `SecretIdNote`
  *   1. A secret id that Vault has shown to be expired or gone is never sent.

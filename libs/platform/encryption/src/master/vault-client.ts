@@ -1,21 +1,24 @@
 /**
  * Authenticated requests to HashiCorp Vault or OpenBao. The token is renewed as a side effect of
- * requests, so the client must be used a few times within its TTL. The token is either configured,
- * or obtained by logging in with an AppRole (a role id and a secret id). With an AppRole, the
- * client logs in again when its token is refused.
+ * requests, so the client must be used a few times within the token's TTL. The token is either
+ * configured, or obtained by logging in with an AppRole (a role id and a secret id). With an
+ * AppRole, the client logs in again when its token is refused.
  */
 import { AppRole, type AppRoleSettings } from './app-role.ts';
 import { fieldOf, type JsonAnswer, type KeyService, requestJson } from './request-json.ts';
 import { successBodyOf, reasonOf } from './vault-answer.ts';
 
 export interface VaultSettings extends KeyService, AppRoleSettings {
-  /** The AppRole's id. If set, `readSecret` returns the role's secret id, and otherwise a token. */
+  /**
+   * The AppRole's id. If it is set, `readSecret` returns the role's secret id. Otherwise
+   * `readSecret` returns a token.
+   */
   readonly roleId?: string | undefined;
   /** Called once if a configured token still works, but cannot be kept from expiring. */
   readonly onExpiring: (cause: string) => void;
 }
 
-/** The part of its TTL after which a token is renewed. */
+/** A token is renewed after this fraction of its TTL. */
 const RENEW_FRACTION = 1 / 3;
 
 export class VaultClient {

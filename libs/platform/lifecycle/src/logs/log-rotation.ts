@@ -3,10 +3,10 @@
  *
  * Invariant: every line that a process logs is in one of its files, until the oldest one is deleted.
  *
- * In a local cluster, each process's standard output and error point directly at its log file. With
- * a pipe, a suspended or slow supervisor would block the process. Node.js cannot point these
- * descriptors at another file. After a rename, all output on them, including the fatal errors of
- * Node.js itself, would still go to the renamed file.
+ * In a local cluster, each process's standard output and error point directly at its log file. (A
+ * pipe to the supervisor would block the process whenever the supervisor is slow or suspended.)
+ * Node.js cannot redirect either stream later. If the log were renamed, all output, including the
+ * fatal errors of Node.js itself, would still go to the renamed file.
  *
  * So a running process copies its log and then truncates it. The last bytes are copied and the log
  * is truncated under a lock. Other threads take the same lock for each line that they write.
