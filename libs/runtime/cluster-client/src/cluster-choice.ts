@@ -33,9 +33,11 @@ export interface ClusterChoiceOptions {
 }
 
 /**
- * The verdict on a mark. `followed`: it is from the followed cluster. `changed`: the gateway has
- * switched to the mark's cluster. `foreign`: it is from another cluster. `too-early`: it is from a
- * single node, during `listenMs`.
+ * The verdict on a mark:
+ *   - `followed`: the mark is from the followed cluster.
+ *   - `changed`: the gateway has switched to the mark's cluster.
+ *   - `foreign`: the mark is from another cluster.
+ *   - `too-early`: the mark is from a single node, and `listenMs` has not passed yet.
  */
 export type Choice = 'followed' | 'changed' | 'foreign' | 'too-early';
 

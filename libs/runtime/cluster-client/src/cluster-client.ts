@@ -1,6 +1,6 @@
 /**
- * A gateway's client for its cluster. Implements `KvClient` over the bus. `Writer` and `Reader`
- * share its routing.
+ * A gateway's client for its cluster. Implements `KvClient` over the bus, with a `Writer` and a
+ * `Reader` that share one `Routing`.
  */
 import {
   askControl,
@@ -428,9 +428,9 @@ export class ClusterClient implements KvClient, FeedSource {
    * Sends a write. The cluster rejects the write if it was checked against outdated access rules or
    * schemas.
    *
-   * For a user's write, `allowedBy` is the revision of the access rules that authorized it, and
-   * such a rejection is returned to the caller. If `allowedBy` is undefined, the write comes from
-   * the cluster's own services, and is retried here.
+   * For a user's write, `allowedBy` is the revision of the access rules that authorized it. The
+   * rejection is then returned to the caller. A write by the cluster's own services has no
+   * `allowedBy`, and is retried here instead.
    *
    * `route` is set only for a traced write. The writer records in it where and when the write was
    * sent.
@@ -497,8 +497,9 @@ export class ClusterClient implements KvClient, FeedSource {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    // A single node passes level 0, which skips the check in `#sendOnceLevelReached`. That check could raise
-    // the feature level, and a query, which writes nothing, should not prevent a later downgrade.
+    // On a single node, use level 0 to skip the check in `#sendOnceLevelReached`. That check could
+    // raise the feature level, which prevents a later downgrade. A read-only query should not have
+    // that effect.
     const level = this.#options.isAlone === true ? 0 : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
     return this.#traced(options, this.#sendOnceLevelReached(level, timeoutMs, ask));

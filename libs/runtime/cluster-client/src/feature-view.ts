@@ -64,7 +64,10 @@ export function featureView(
   };
 }
 
-/** Sorts by name, because members are listed in the order in which this gateway discovered them. */
+/**
+ * Sorts members by name. Otherwise they would be listed in the order in which this gateway
+ * discovered them.
+ */
 function byNode(a: NodeStatus, b: NodeStatus): number {
   return a.node.localeCompare(b.node, 'en', { numeric: true });
 }

@@ -29,7 +29,7 @@ export interface FeaturesOptions {
    * True if no other process works on this state.
    *
    * Raising the level above that of the last release (`RELEASED_LEVEL`) prevents a downgrade. So a
-   * lone process raises it only when a request needs it. If the level is already above
+   * lone process waits until a request needs the higher level. If the level is already above
    * `RELEASED_LEVEL`, a downgrade is impossible anyway, so the level rises at once.
    */
   readonly isAlone: boolean;

@@ -17,10 +17,7 @@ import { backoffMs, type Clock, type NodeId } from '@kvstore/std';
 /** The storage of the gateway's own node, or the gateway's zero-based number if it has no local storage. */
 export type PreferredHome = NodeId | number;
 
-/**
- * How long a storage must have been the best choice before the gateway leaves a good home for it
- * (invariant 2).
- */
+/** The wait before a return: a move from a good home to a better one (invariant 2). */
 const RETURN_BACKOFF = { pauseMsMin: 2_000, pauseMsMax: 60_000 };
 
 export class HomeChoice {
@@ -34,10 +31,7 @@ export class HomeChoice {
   #best: NodeId | undefined;
   #bestSinceMs = 0;
   #hasBeaconFromBest = false;
-  /**
-   * When the gateway last left a good home for a better one (invariant 2). Such a move is called a
-   * return.
-   */
+  /** When the gateway last left a good home for a better one. */
   #returnedAtMs = Number.NEGATIVE_INFINITY;
   #failedReturns = 0;
   /** How often the home has changed. */

@@ -70,8 +70,8 @@ export class LogClock implements Clock {
   }
 
   /**
-   * Converts log time to Unix time, for comparison with other clocks. Log time does not go back, so
-   * it is ahead of Unix time after the clocks of a majority of nodes were set back.
+   * Converts log time to Unix time, for comparison with other clocks. The two differ if a majority
+   * of the nodes have had their clocks set back, because log time never goes back.
    */
   toUnixMs(logTimeMs: number): number {
     return this.#aheadMs > TOLERANCE_MS ? logTimeMs - this.#aheadMs : logTimeMs;

@@ -78,7 +78,7 @@ export function routesOf(writes: readonly PendingWrite[]): readonly WriteRoute[]
   return routes;
 }
 
-/** Records in the routes of the traced writes that the batch was handed to the bus. */
+/** Records this attempt to send the batch in the route of each traced write. */
 export function recordAttempt({ routes }: OutstandingBatch, home: NodeId, nowMs: number): void {
   for (const route of routes) {
     const { firstMs = nowMs, attempts = 0 } = route.sent ?? {};

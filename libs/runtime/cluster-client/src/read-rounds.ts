@@ -98,7 +98,7 @@ export class ReadRounds {
   #awaitingRound: WaitingRead[] = [];
   /** Reads that need no round and are about to be sent. */
   #directReads: WaitingRead[] = [];
-  /** Reads that need no round if there is a lease when they are about to be sent. */
+  /** `lease` reads. They skip the round if the leader's lease is valid when they are sent. */
   #leaseReads: WaitingRead[] = [];
   /** Reads that no storage has answered, grouped by the log index that the storage must have applied. */
   #retriesByIndex = new Map<LogIndex, WaitingRead[]>();
@@ -207,9 +207,9 @@ export class ReadRounds {
     const round = { reads: this.#awaitingRound, overdueAtMs };
     this.#awaitingRound = [];
     this.#openRound = round;
-    // The leader combines the requests of busy gateways (ADR 33). Measure the load over two rounds,
-    // because clients that wait for their answers form two groups: one is in the open round while
-    // the other waits for the next. The groups may differ much in size.
+    // The leader combines the requests of busy gateways (ADR 33). One round is a poor measure of
+    // load, because clients split into two groups that may differ much in size: one group is in the
+    // open round, while the other waits for the next. So add up two rounds.
     const isBusy =
       this.#lastRoundSize + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);
     this.#lastRoundSize = round.reads.length;

@@ -34,7 +34,7 @@ export class RefusedBatches {
     // Reset the writer's separate backoff for unanswered proposals, because the leader has
     // answered.
     batch.attempts = 0;
-    // Retry only if the length of another pause remains for the answer to arrive.
+    // Retry only if the answer would then have more than `pauseMs` to arrive before the deadline.
     batch.nextActionMs = nextMs + pauseMs < batch.earliestDeadlineMs ? nextMs : Infinity;
   }
 
@@ -51,12 +51,12 @@ export class RefusedBatches {
   }
 
   /**
-   * Called when a batch ends. If this batch may have reached the log (`copies` is above 0), a retry
-   * of an earlier batch would land after it, and could reorder two writes of one key. So each
-   * earlier, uncommitted batch whose writes (`waiting`) may share a key with this batch is marked
-   * `hasLaterConflict`. A batch with that mark is not retried if the leader refuses it.
+   * Called when a batch ends, to keep the writes of each key in order. If this batch may have
+   * reached the log (`copies` is above 0), a retry of an earlier batch would land after it. So
+   * earlier, uncommitted batches that may share a key with this one are marked `hasLaterConflict`,
+   * and are not retried if the leader refuses them.
    *
-   * The comparison of keys is rarely needed, because batches nearly always end in order.
+   * Keys rarely have to be compared, because batches nearly always end in order.
    */
   onFinished(batch: OutstandingBatch): void {
     this.#refused.delete(batch);

@@ -3,9 +3,9 @@
  * gateway.
  *
  * A registration has two forms. The legacy form carries no feature level, so every build can apply
- * it. The gateway sends that form until it learns that the cluster's feature level is above 1. Such
- * a cluster refuses the legacy form. The gateway then sends the newer form, which states the
- * highest level that the gateway supports.
+ * it. The gateway sends that form until it learns that the cluster's feature level is above 1. A
+ * cluster above level 1 refuses the legacy form, so from then on the gateway sends the newer form,
+ * which states the highest level that the gateway supports.
  *
  * A registration that is retried because its outcome was slow or lost may begin several sessions.
  * The gateway reports ("claims") all of them as its own. Otherwise the cluster would have to assume
@@ -42,7 +42,7 @@ export interface RegistrationOptions {
   readonly knows: number;
   /** Feature level of the cluster's state, as far as it is known. */
   readonly featureLevel: () => number;
-  /** Called when the state is known to have at least this level. */
+  /** Called when a refusal shows that the cluster's feature level is at least `level`. */
   readonly onLevel: (level: number) => void;
   readonly onFatal: (error: unknown) => void;
 }
@@ -178,10 +178,10 @@ export class Registration {
   #onRefused(detail: string): void {
     const { onLevel, knows: supportedLevel } = this.#options;
     this.#currentBatchNo = undefined;
-    // A refusal of the legacy form only shows that the cluster is above level 1, so register again
-    // with this build's level. This gateway is too old if the newer form was refused, or if this
-    // build knows only level 1. `#hasSentLegacyForm` decides, and not `featureLevel()`, which may have
-    // risen since the registration was sent.
+    // This gateway is too old if only the newer form was sent, or if this build knows only level 1.
+    // Otherwise the refusal just shows that the cluster is above level 1, so register again in the
+    // newer form. `featureLevel()` cannot tell which form was sent, because the level may have
+    // risen since.
     if (!this.#hasSentLegacyForm || supportedLevel === LEVEL_MIN) {
       this.refusal = detail;
       return;

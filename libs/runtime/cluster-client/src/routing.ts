@@ -1,7 +1,7 @@
 /**
  * Tracks where to send requests. It learns the leader and the members from marks (the leader's
- * periodic announcements) and from refusals, and the storages from beacons (their periodic status
- * messages).
+ * periodic announcements) and from refusals. It learns about the storages from beacons (their
+ * periodic status messages).
  *
  * The home storage sends the outcomes of this gateway's batches and is asked first. It is chosen
  * (`home-choice.ts`) among those that send beacons, are healthy, not too far behind, and answer.
@@ -200,8 +200,8 @@ export class Routing {
   /**
    * The local storage, as a fallback while this node is cut off from the cluster. The storage then
    * reports itself as unhealthy in its beacons, so `storages` omits it, although this process can
-   * still reach it. No check for a fence is needed, because a fenced storage refuses reads by
-   * itself.
+   * still reach it. Ignoring the reported health is safe: a storage with untrusted data (a fenced
+   * one) refuses reads by itself.
    */
   get fallbackStorage(): NodeId | undefined {
     const { home, lanes } = this.#options;

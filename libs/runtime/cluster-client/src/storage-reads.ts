@@ -7,8 +7,7 @@
  * take the timeouts for a failure of its home, and switch to a remote storage.
  *
  * A ReadIndex round is one `read-index` request to the leader, shared by several linearizable
- * reads. The "backlog" is the range queries that have got their index from such a round, and are
- * still queued.
+ * reads. The "backlog" consists of the queued range queries whose round is complete.
  */
 import {
   type Bus,
@@ -171,8 +170,8 @@ export class StorageReads {
 
   /**
    * Whether range queries from a ReadIndex round are still queued. Queries that need no round, such
-   * as eventual reads and those that may use the leader's lease, do not count: they may keep the
-   * queue filled, and the next round would then be postponed forever.
+   * as eventual and lease reads, do not count. Otherwise a steady stream of them could postpone the
+   * next round forever.
    */
   get #hasBacklog(): boolean {
     return this.#queuedRanges.some(({ read }) => read.isLinearizable && !read.mayUseLease);

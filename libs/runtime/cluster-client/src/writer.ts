@@ -111,10 +111,7 @@ const DISK_FULL = 'the disk of the leader is full: nothing was written';
 const DIRECTORY_LOST =
   'the data directory was removed or replaced: nothing was written. Do not stop the store: save its data with `kvstore export`, then see `kvstore status`';
 const KEEP_ALIVE_BYTES = 16;
-/**
- * Fraction of its TTL for which an unused session is certain to exist, given that log time may run
- * 10% fast.
- */
+/** An unused session is certain to survive for this fraction of its TTL, even if log time runs 10% fast. */
 const SESSION_SAFE_FRACTION = 0.8;
 const SWEEP_MS = 10;
 const IDLE_SWEEP_MS = 5_000;
@@ -138,12 +135,12 @@ export class Writer {
   /** After `begin`, lets writes accumulate for a few event-loop turns, and then calls `#flush`. */
   readonly #gathering: Gathering;
   /**
-   * Paces the resending of writes that the state machine has deferred, because their entry had used
-   * up its work budget.
+   * Paces the resending of deferred writes. The state machine defers a write when its log entry has
+   * used up its work budget.
    */
   readonly #deferrals = new Deferrals();
   readonly #outstanding = new Map<number, OutstandingBatch>();
-  /** The batches for which the leader had no room. No new batch is sent until all of them have finished. */
+  /** The batches for which the leader had no room. No new batch is sent until all of them have ended. */
   readonly #refusedBatches = new RefusedBatches(this.#outstanding);
   #session: Session | undefined;
   readonly #registration: Registration;
@@ -179,8 +176,9 @@ export class Writer {
   }
 
   /**
-   * Adds to `formerSessions` those of the cluster's live `sessions` that this process has
-   * registered. That finds the registrations whose outcome, with the session id, was lost.
+   * Searches the cluster's live `sessions` for any that this process has registered, and adds them
+   * to `formerSessions`. If the outcome of a registration was lost, this is how the process learns
+   * the session's id.
    */
   addOwnSessions(sessions: readonly LiveSession[]): void {
     this.#registration.claimOwnSessions(sessions);
@@ -431,9 +429,9 @@ export class Writer {
   }
 
   /**
-   * Proposes a refused batch again when it is due, or fails it at its earliest deadline.
-   * If a later batch that may write the same key is already in the log, a retry could reorder those
-   * writes, so the batch fails instead.
+   * Proposes a refused batch again when it is due, or fails it at its earliest deadline. The batch
+   * also fails if a later batch with one of the same keys may be in the log, because a retry could
+   * reorder their writes.
    */
   #retryRefused(batch: OutstandingBatch, now: number): void {
     if (batch.hasLaterConflict || batch.earliestDeadlineMs <= now)
@@ -614,10 +612,10 @@ export class Writer {
   #sendKeepAlive(session: Session): void {
     const { leader, home } = this.#options.routing;
     if (session.isFull || leader === undefined || home === undefined) return;
-    // Postpone the keep-alive while deferred or refused writes wait to be resent. A keep-alive is a
-    // batch too, and would disturb their order unless the window is empty. For example, like every
-    // batch, it reports which outcomes this gateway has received. The state machine would then stop
-    // deferring, and could apply a batch that is still in flight ahead of the deferred writes.
+    // While deferred or refused writes wait to be resent, a keep-alive could disturb their order,
+    // so it waits for an empty window. For example, a keep-alive acknowledges the outcomes received
+    // so far, as every batch does. That makes the state machine stop deferring, so a batch that is
+    // still in flight could overtake the deferred writes.
     const hasWritesToResend = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
     if (hasWritesToResend && this.#outstanding.size > 0) return;
     this.#isKeepAliveDue = false;
@@ -693,9 +691,9 @@ export class Writer {
   }
 
   /**
-   * The deadline of a request has passed, and its batch is certainly not in the log. The batch is
-   * given up, and requests that still have time go back to the queue. The same bytes cannot be
-   * resent, because they contain the write that is now answered as certainly not applied.
+   * Gives up a batch that is certainly not in the log, after one of its writes has timed out.
+   * Overdue writes fail, and the others go back to the queue. The batch cannot be resent, because
+   * it contains a write that is now reported as not applied.
    */
   #withdrawBatch(batch: OutstandingBatch, now: number): void {
     this.#removeFromWindow(batch);

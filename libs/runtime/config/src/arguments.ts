@@ -94,9 +94,8 @@ export function readArguments(
   const words: string[] = [];
   const program: string[] = [];
   const given = new Map<string, string[]>();
-  // The list that receives positional arguments. With `takesProgram`, the arguments after `--` go
-  // to `program` instead. The loop's last branch handles `--`, the only token that is neither
-  // positional nor an option.
+  // The list that receives positional arguments. With `takesProgram`, the loop's last branch
+  // switches this list to `program` at the token `--`.
   let positionalTarget = words;
   for (const token of tokenize(argv, options)) {
     const word = argv[token.index] as string;
@@ -152,7 +151,7 @@ export function conflict(one: string, other: string): UsageError {
 }
 
 /**
- * Whether `--help` or `-h` is given as an option, so neither after `--` nor in the place of another
+ * Whether `--help` or `-h` is given as an option. The word does not count after `--`, or as another
  * option's value. A request for help takes precedence over any error in the line.
  */
 export function asksForHelp(argv: readonly string[], options: Options): boolean {

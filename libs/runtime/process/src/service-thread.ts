@@ -3,8 +3,10 @@
  * worker's.
  *
  * Invariant: neither thread outlives the other. When the service's thread exits, the process exits
- * with its code (1 instead of 0, as the exit was not requested); the thread is never restarted
- * alone. The exception is a thread that `mayEnd`: the process continues without it.
+ * with the same code. Code 0 becomes 1, because the exit was not requested. The thread is never
+ * restarted alone.
+ *
+ * Exception: if `mayEnd` is set, the process continues without the thread.
  */
 import { once } from 'node:events';
 import { type Transferable, Worker } from 'node:worker_threads';

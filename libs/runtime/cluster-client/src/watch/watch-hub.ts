@@ -56,9 +56,9 @@ const LONG_POLL_MS = 500;
 const RETRY_PAUSE_MS = 100;
 /**
  * The hub pauses between polls, so that changes accumulate and share socket writes. The pause is
- * `GATHER_MS_PER_WATCHER` times the number of watchers that were just notified: 5 ms for 50 watchers. If none
- * was notified, the number of revisions read is used instead, so that a busy store is not polled
- * constantly for changes that no watcher wants.
+ * `GATHER_MS_PER_WATCHER` times the number of watchers that were just notified: 5 ms for 50
+ * watchers. If no watcher was notified, each revision read counts as one watcher. That keeps the
+ * hub from polling a busy store constantly for changes that no watcher wants.
  */
 const GATHER_MS_PER_WATCHER = 0.1;
 const GATHER_MS_MAX = 10;

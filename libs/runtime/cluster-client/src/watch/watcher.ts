@@ -60,8 +60,8 @@ export class Watcher implements Watch, Listener {
   #pausedSinceMs = 0;
   /**
    * Whether the next read has to be linearizable. The first read of a watch, and the first after
-   * `returnToCatchUp`, check the watcher's position against the current state: that revision may
-   * have been compacted, or may never have existed.
+   * `returnToCatchUp`, check the watcher's position against the current state: the watcher's
+   * revision may have been compacted, or may never have existed.
    */
   #needsLinearizableRead = true;
 
@@ -184,16 +184,16 @@ export class Watcher implements Watch, Listener {
         return undefined;
     }
     if (changes.at(-1)?.record.modRevision === next.revision) {
-      // The answer ends within a revision. The partial revision is not kept, because thousands of
-      // watchers might each hold a copy. The next page reads that revision again from its start.
-      // But if this page already began in that revision, the revision does not fit a page, and
-      // `#readLarge` reads it.
+      // The page ends within a revision. Drop the partial revision, because thousands of watchers
+      // might each hold a copy. The next page reads that revision again from its start. If this
+      // page also began in that revision, the revision is larger than a page, and `#readLarge`
+      // reads it instead.
       const { revision } = next;
       return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
     }
-    // The page may also end within a revision of which it returned no change, because those read so
-    // far (`taken`) were outside the range. Nothing needs to be read again, but finish that
-    // revision before joining the hub.
+    // If `next.taken` is positive, the page ends within a revision too, but the revision's changes
+    // so far were all outside the range. So nothing has to be read again. Finish the revision
+    // before joining the hub.
     if (next.taken > 0) return { at: next };
     this.#delivered = Math.max(this.#delivered ?? 0, next.revision - 1) as Revision;
     if (this.#hub.join(range, this, this.#delivered)) {

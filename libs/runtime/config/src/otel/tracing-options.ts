@@ -57,8 +57,8 @@ export function readOtelSettings(
     isSdkDisabled(variables, explicitOptions) || !selectsOtlp(variables, explicitOptions);
   const hasEndpoint = explicitOptions.has('tracingEndpoint') || variables.hasOtlp('ENDPOINT');
   const receiver = hasEndpoint ? takeReceiver(variables, config, explicitOptions) : undefined;
-  // Return the receiver even if tracing is disabled. Without an endpoint, the caller would refuse
-  // any other tracing flags as unused. The caller clears the endpoint after that check.
+  // Return the endpoint even if tracing is disabled, because the caller rejects tracing flags that
+  // come without an endpoint. The caller clears the endpoint after that check.
   if (isDisabled) return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
   if (receiver?.tracingEndpoint === undefined) {
     variables.warnIgnored(

@@ -12,8 +12,9 @@
  * the leader's first mark.
  *
  * `established` is set before the member first takes part: from then on its log and its term and
- * vote must exist, and a directory without them is damaged, not new. `yielded_to` is set when an
- * empty store stops permanently in favor of an older cluster, and names a node of that cluster.
+ * vote must exist, and a directory without them is damaged, not new. `yielded_to` names a node of
+ * an older cluster. It is set when this store, still empty, stops permanently in favor of that
+ * cluster.
  *
  * `checksum` is the CRC-32C of all other fields. Without it, a flipped bit in a name such as
  * `cluster_id` would make that optional field look absent, and the member would forget its cluster.
@@ -54,7 +55,6 @@ export interface NodeIdentity {
   readonly founders: MemberHello['founders'];
   readonly clusterTag: number | undefined;
   readonly yieldedTo: string | undefined;
-  /** The directory's format. The first release can open only format 1. */
   readonly format: number;
 }
 

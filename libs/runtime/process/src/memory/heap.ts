@@ -1,10 +1,10 @@
 /**
  * Tunes V8's garbage collector, to correct two defaults (ADR 28).
  *
- * V8 marks too often. It starts marking the old generation as soon as the room left there is
- * smaller than the young generation, which grows to 64 MiB under load. A gateway with 37 MiB of
- * live objects then marks after every second scavenge (minor GC). `tuneHeaps` sets percentage
- * triggers instead.
+ * V8 starts full collections too often. It begins marking as soon as the old generation has less
+ * free room than the size of the young generation, which grows to 64 MiB under load. A gateway with
+ * 37 MiB of live objects then marks after every second scavenge (minor GC). `tuneHeaps` sets
+ * percentage triggers instead.
  *
  * V8 also keeps too much garbage: about 130 MiB off the heap (requests, frames and blocks), and on
  * the heap several times the size of the live objects. `limitGarbage` forces collections earlier.
@@ -25,8 +25,8 @@ type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } }
 type GarbageBudget = Pick<MemoryBudget, 'garbageBytes' | 'pauseAboveBytes'>;
 
 /**
- * V8's two thresholds for starting to mark, as percentages of the headroom between the heap size
- * after the last collection and V8's allocation limit.
+ * V8's two thresholds for starting to mark, as percentages of the headroom. The headroom is V8's
+ * allocation limit minus the heap size after the last collection.
  */
 const SOFT_TRIGGER = 80;
 const HARD_TRIGGER = 95;

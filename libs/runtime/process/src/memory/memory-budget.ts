@@ -36,9 +36,10 @@ export interface MemoryBudget extends MemorySettings {
    */
   readonly poolBytes: number;
   /**
-   * What decides the size of the block cache. `option`: the operator has set the size. `limit`: the
-   * memory limit. `default`: the cache has reached its default size, so a higher limit would not
-   * enlarge it.
+   * The setting that determines the size of the block cache:
+   *   - `option`: the operator has set the size.
+   *   - `limit`: the size follows from the memory limit.
+   *   - `default`: the cache has reached its default size, so a higher limit would not enlarge it.
    */
   readonly cacheSizedBy: 'option' | 'limit' | 'default';
   /** Maximum bytes of log that one memtable covers. */
@@ -112,8 +113,8 @@ const GATEWAY_THREAD_BYTES = 64 * MIB;
 /** The share of the limit that the kernel uses for sockets and file reads. */
 const KERNEL_SHARE = 0.05;
 /**
- * The garbage that V8 tolerates by default. Memory counts as tight (`isShort`) if this amount,
- * times the number of gateway threads, exceeds `GARBAGE_SHARE` of the limit.
+ * The garbage that V8 tolerates by default. A process is short of memory (`isShort`) if this
+ * amount, times the number of gateway threads, exceeds `GARBAGE_SHARE` of the limit.
  */
 const V8_DEFAULT_GARBAGE_BYTES = 130 * MIB;
 const GARBAGE_SHARE = 0.1;

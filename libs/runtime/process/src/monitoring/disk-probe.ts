@@ -6,7 +6,7 @@
  * Invariants
  *   1. One round runs at a time, so blocked threads do not pile up on a stalled disk.
  *   2. A stall is measured by counting calls of `tick`, not by a clock. A paused or busy process
- *      misses ticks, so neither such a process nor a wrong clock is mistaken for a stalled disk.
+ *      misses ticks, so its delay is not mistaken for a stalled disk. Nor is a clock that jumps.
  */
 import type { DirectoryFault, DiskFault } from '@kvstore/contract';
 import { errorCode } from '@kvstore/lifecycle';
@@ -55,9 +55,9 @@ export class DiskProbe {
   }
 
   /**
-   * Called once a second. While a round is running, the disk counts as stalled once the pending
-   * call has lasted `STALL_TICKS` ticks, including this one. Otherwise a new round starts every
-   * `ROUND_TICKS` ticks.
+   * Called once a second. Starts a round every `ROUND_TICKS` ticks, unless one is still running.
+   * The disk counts as stalled once a pending call has lasted `STALL_TICKS` ticks, including this
+   * one.
    */
   tick(): void {
     const earlierTicks = this.#ticks++;

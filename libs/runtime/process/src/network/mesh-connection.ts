@@ -174,8 +174,9 @@ export async function connectToMesh(
 }
 
 /**
- * Stops the process if another process has the same node name. It waits first, because after a
- * crash the others need a few seconds to notice that this node's previous process is gone.
+ * Stops the process if another process has the same node name. A brief conflict is tolerated,
+ * because after a crash the peers need a few seconds to notice that this node's previous process is
+ * gone.
  */
 class NameConflictMonitor {
   readonly #node: NodeId;

@@ -23,8 +23,8 @@ export class Matches {
   comparisons = 0;
 
   /**
-   * Adds the event to each group, unless the group's last event is for the same key. So a group
-   * gets only the first event that is offered for a change.
+   * Adds the event to each group. A group gets at most one event for a change: the event is skipped
+   * if the group's last event is for the same key.
    */
   add(groups: readonly Group[], event: WatchedChange): void {
     const { size } = this;
@@ -83,7 +83,7 @@ export class IndexAudience {
     if (byPrefix?.size === 0) this.#trees.delete(prefix.length);
   }
 
-  /** Whether a change in the namespace of the index has to be matched. */
+  /** Whether `match` has to be called for the change. The change must be in the namespace of the index. */
   covers({ key, record }: Change): boolean {
     const { prefix } = this.index;
     return record.modRevision > this.#joinedAt && sharesPrefix(key, prefix, prefix.length);

@@ -77,9 +77,9 @@ export class LiveQueries {
   }
 
   /**
-   * Reads the previous terms that `deliver` needs for these revisions, for each change that an
-   * index covers (the key is in the index's namespace and has its prefix). The terms are held until
-   * `release`.
+   * Reads the previous terms that `deliver` will need for these revisions, and holds them until
+   * `release`. Only changes that an index covers count: the key must be in the index's namespace
+   * and have its prefix.
    */
   async prepare(changesByRevision: readonly (readonly Change[])[]): Promise<void> {
     const changesByAudience = new Map<IndexAudience, Change[]>();
@@ -119,8 +119,7 @@ export class LiveQueries {
     const matches = new Matches();
     this.#forEachCovered(changes, (audience, change) => {
       const isWithinLimits = matches.size <= MATCHES_MAX && matches.comparisons <= COMPARISONS_MAX;
-      // `match` adds the change's events to `matches`. It returns false if it failed, not if
-      // nothing matched.
+      // `match` adds the change's events to `matches`. It returns false only on failure.
       if (!isWithinLimits || !audience.match(change, this.#recentTerms, matches))
         this.#dismissAudience(audience);
     });
@@ -143,8 +142,6 @@ export class LiveQueries {
     if (this.#isVerifying) return;
     this.#isVerifying = true;
     for (const audience of this.#allAudiences()) {
-      // A request without versions only checks the index: `terms` is undefined if the index is
-      // gone.
       const answer = await this.#readTerms(audience, []);
       if (isFailure(answer)) break;
       if (answer.result.terms === undefined) this.#dismissAudience(audience);
@@ -224,9 +221,8 @@ export class LiveQueries {
   ): Promise<QueryAnswer<IndexTermsQuery>> {
     const [first] = versions;
     const at = first && { revision: first.revision, logTime: undefined };
-    // The storage must have applied the last of the changes. Otherwise it could not know whether
-    // the index was removed before that change. For a change at revision 10, `versions` has
-    // revision 9, hence the + 1.
+    // The storage must have applied the last change, to know whether the index still existed at
+    // that point. `versions` has the revision just before each change, hence the + 1.
     //
     // If `versions` is empty, the storage must have reached `readyAt`, the revision at which the
     // index became ready.
